@@ -156,6 +156,13 @@ export const { behaviours, isEnabled } = defineBehaviours({
       'An observation of a `defineRole` chart that does not fit its fields is a `crash`, as under `role` and `chart`. ' +
       'Earlier editions warn.',
   },
+  attackersPlayParts: {
+    since: 7,
+    about:
+      '`as: any` also tries [a lie about rows, attackers with different parts, and the worst case]' +
+      '(topics/robust-learning.md#how-a-seed-chooses-its-attack) that a search finds. ' +
+      'An attack file knows its `rank`, and may lie about its rows.',
+  },
   studiesVaryTrainings: {
     since: 7,
     about:

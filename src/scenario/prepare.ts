@@ -22,7 +22,7 @@ import type { SimWorldOptions } from '../simulator/world-options.ts';
 import type { JobWatch } from './invitations/stewardship.ts';
 import { fitTimeouts, type CarrierNote } from './machines/carrier-timeouts.ts';
 import { amongRoles, findAdversaryOfWrap, type Registry } from './registry.ts';
-import { listWithoutData, type ResolvedScenario } from './resolved.ts';
+import { listRowClaimers, listWithoutData, type ResolvedScenario } from './resolved.ts';
 import { versionsOf } from './roles/role-versions.ts';
 
 /** What a scenario needs from outside before it can start. */
@@ -116,7 +116,7 @@ export function prepareSections(
 ): Record<string, ValueMap> {
   const { counts } = membersOf(scenario);
   const { siteRules, draws: edition } = scenario;
-  const withoutData = listWithoutData(scenario);
+  const attackers = { withoutData: listWithoutData(scenario), rowClaimers: listRowClaimers(scenario) };
   const sections: Record<string, ValueMap> = {};
   const module = (path: string): OwnModule => registry.modules.get(path) ?? withoutModules(path);
   for (const [key, section] of Object.entries(scenario.sections)) {
@@ -125,7 +125,7 @@ export function prepareSections(
     const input = { files, counts, indices: scenario.nodes, beside: scenario.sections, gunzip, write, module };
     sections[key] = underKeys(
       [key],
-      () => definition.prepare?.(section, { ...input, edition, siteRules, withoutData }) ?? section,
+      () => definition.prepare?.(section, { ...input, edition, siteRules, ...attackers }) ?? section,
     );
   }
 

@@ -63,6 +63,10 @@ export function withoutAttackers(wraps: readonly Wrap[], isRemoved: (wrap: Wrap)
 export const listWithoutData = ({ wrap }: Pick<ResolvedScenario, 'wrap'>): NodeId[] =>
   wrap.flatMap(({ nodes, holdsData }) => (holdsData === false ? nodes : []));
 
+/** The attackers that may lie about their rows. */
+export const listRowClaimers = ({ wrap }: Pick<ResolvedScenario, 'wrap'>): NodeId[] =>
+  wrap.flatMap(({ nodes, options }) => (options.rowsFactor === undefined ? [] : nodes));
+
 /** The start that a run shares with other seeds: until `untilUs` it draws from this seed. */
 export interface WarmStart {
   readonly untilUs: Micros;

@@ -11,7 +11,7 @@ import type { BlobRef, BlobStore } from '../kernel/storage/blobs.ts';
 import { figuresOf } from './machines/carry.ts';
 import { prepareSections, type Supplies } from './prepare.ts';
 import type { Registry } from './registry.ts';
-import { listWithoutData, type ResolvedScenario } from './resolved.ts';
+import { listRowClaimers, listWithoutData, type ResolvedScenario } from './resolved.ts';
 
 type Sections = Record<string, ValueMap>;
 type Files = Pick<Supplies, 'files' | 'gunzip'>;
@@ -49,6 +49,7 @@ export class SectionCache {
       siteRules,
       edition,
       listWithoutData(scenario),
+      listRowClaimers(scenario),
     ]);
     const known = this.#find(key, registry, supplies);
     if (known !== undefined) {

@@ -13,6 +13,7 @@ import type { JobQueue } from './invitations/stewardship.ts';
 import type { FirstAttackRounds, MergeWatch } from './merge-watch.ts';
 import type { KeyPath } from './problems.ts';
 import type { Registry } from './registry.ts';
+import type { RuleSearch } from './rule-search.ts';
 
 export interface SystemServices {
   readonly publishedFiles?: readonly PublishedFile[];
@@ -27,6 +28,8 @@ export interface SystemServices {
   readonly directRounds?: () => Promise<DirectRounds>;
   /** Begins to follow the merges of one run. */
   readonly watchMerges?: (attackers: FirstAttackRounds) => Promise<MergeWatch>;
+  /** Loads the search for the worst case of the system's aggregation rules. */
+  readonly ruleSearch?: () => Promise<RuleSearch>;
   /** `changed` is called when a device was taken, or has failed. */
   readonly accelerator?: (changed?: (placement: TaskPlacement) => void) => Promise<Accelerator>;
 }

@@ -42,7 +42,9 @@ export {
   type ScenarioPropertyOptions,
 } from './scenario-property.ts';
 
-// Drawn attacks on an aggregation rule
+// Attacks on an aggregation rule
+export { searchWorstCase } from './worst-case.ts';
+export type { RuleSetting, WorstCase } from '../scenario/rule-search.ts';
 export { attackedRoundsOf, type RoundChoice } from './round-arbitrary.ts';
 
 // Guided search

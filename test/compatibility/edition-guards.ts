@@ -76,6 +76,7 @@ export const guards: Readonly<Record<string, Pins | NamedTest>> = {
   lawsFailRuns: { file: 'protocols/learning/own-roles/laws/editions.test.ts', title: 'fails a run from edition 7 on' },
   largeRunFilesAreCompressed: { file: 'run/folder/compress.test.ts', title: 'are compressed from edition 6 on' },
 
+  attackersPlayParts: { file: 'scenario/attack-ladder.test.ts', title: 'among the first seeds of edition 7' },
   studiesVaryTrainings: { file: 'analysis/study/seeding.test.ts', title: 'is that of the run from edition 7 on' },
   dataSetsApplyConsent: {
     file: 'ml/data/persons/data-sets.test.ts',

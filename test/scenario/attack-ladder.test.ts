@@ -52,6 +52,20 @@ describe('the attack of a seed', () => {
     `);
   });
 
+  it('has the worst case, a lie about rows and different parts among the first seeds of edition 7', () => {
+    const text = `edition: 7\n${withWrap(any)}`;
+    const attacks = seeds(1, 7).map((seed) => describeAttack(resolved(text, [], { seed }, registry).wrap[0], registry));
+    expect(attacks).toEqual([
+      'ipm with factor 100 on worker-00, worker-01 from round 1',
+      'worst-case on worker-02, worker-06 from round 1',
+      'optimal-ipm with search wide on worker-07, worker-08 from round 1',
+      'optimal-alie with search wide on worker-02, worker-06 from round 1',
+      'ipm with factor 1 and rowsFactor 1000 on worker-07, worker-08 from round 1',
+      'decoy with factor 1000 on worker-00, worker-01 from round 1',
+      'ipm with factor 8 on worker-02, worker-06 from round 1',
+    ]);
+  });
+
   it('varies strength, attackers and first round beyond the ladder', () => {
     const attacks = attacksOf('worker: { count: 2, as: [ipm] }', 4, 43);
     const factors = attacks.map(({ options }) => options.factor);

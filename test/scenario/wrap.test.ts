@@ -136,7 +136,7 @@ describe('words that are wrong', () => {
     [
       'an option that means nothing',
       'worker: { as: zero, count: 1, factor: 2 }',
-      'wrap.worker.factor: does not apply to zero, which reads no option',
+      'wrap.worker.factor: does not apply to zero, which reads rowsFactor',
     ],
     [
       'an option of another',

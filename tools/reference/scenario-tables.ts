@@ -84,11 +84,13 @@ export const listings: readonly Listing[] = [
     title: 'Adversaries',
     head: ['adversary', 'roles', 'tap', 'options and defaults', 'behaviour'],
     rows: (registry) =>
-      listUsableAdversaries(registry).map(({ name, roles, tap, reads, about }) => [
+      listUsableAdversaries(registry).map(({ name, roles, tap, reads, alsoReads = [], about }) => [
         code(name),
         roles?.join(', ') ?? 'any',
         tap,
-        Object.entries(reads).map(adversaryOption).join(', '),
+        [...Object.entries(reads).map(adversaryOption), ...alsoReads.filter((key) => !(key in reads)).map(code)].join(
+          ', ',
+        ),
         about,
       ]),
   },

@@ -22,7 +22,7 @@ import { flowerOptionsOf } from '../../protocols/flower/options.ts';
 import type { ClientInput, ClientResult } from '../../protocols/flower/tasks.ts';
 import { attackByFile } from '../learning/adversaries/attack-file.ts';
 import { forgeryKinds } from '../learning/adversaries/forgery-kinds.ts';
-import { readAttackName, type Forgery } from '../learning/adversaries/forging.ts';
+import { declareOptions, makeRankField, readAttackName, type Forgery } from '../learning/adversaries/forging.ts';
 
 const alone = { roles: ['supernode'], tap: 'own', overhears: [], copies: 1 } as const;
 const patienceTimer = `${ownPrefix}patience`;
@@ -94,7 +94,8 @@ function finishForging(memory: Forger, event: InputEvent): AdversaryReaction<For
   return { ...unchanged, give: [{ copy: 0, event: changedResult(held, { content: forged.content }) }], say };
 }
 
-function defineForger({ name, about, readsHonest, reads, refuses, attack }: Forgery): AdversaryDefinition {
+function defineForger(forgery: Forgery): AdversaryDefinition {
+  const { name, about, readsHonest, refuses, attack } = forgery;
   return defineAdversary<Forger>({
     ...alone,
     ...(readsHonest && { tap: 'allHonest', overhears: ['FlowerReply'] }),
@@ -103,7 +104,7 @@ function defineForger({ name, about, readsHonest, reads, refuses, attack }: Forg
       command.type === 'compute' ? (command.input as ClientInput).instruction?.round : undefined,
     name,
     about,
-    reads: readsHonest ? { ...reads, patience: patienceDefaultUs } : reads,
+    ...declareOptions(forgery, patienceDefaultUs),
     start: ({ self, config, options, honest, liars }) => ({
       input: {
         attack: attack(options, { name: 'mean' }),
@@ -111,6 +112,8 @@ function defineForger({ name, about, readsHonest, reads, refuses, attack }: Forg
         worker: self,
         workers: honest.length + liars.length,
         liars: liars.length,
+        ...makeRankField(attack(options, { name: 'mean' }), liars, self),
+        ...(options.rowsFactor !== undefined && { rowsFactor: options.rowsFactor }),
       },
       patienceUs: options.patience ?? 0,
       honest: readsHonest ? honest : [],

@@ -19,6 +19,7 @@ import { findLawLearner } from '../../run/law-learner.ts';
 import { chaosKindsDefault } from '../../scenario/chaos/words.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { readProjectEdition, withEditionAsDraws, withOneEdition } from '../../scenario/edition-key.ts';
+import { findAnyAttack } from '../../scenario/faults/attack-ladder.ts';
 import { faultKind } from '../../scenario/faults/fault-kinds.ts';
 import { codeId } from '../../scenario/identity.ts';
 import { loadScenario, readScenarioText, type Loaded, type LoadRequest } from '../../scenario/load.ts';
@@ -27,6 +28,7 @@ import { wordsWithoutPaths, youngerKey, type Registry } from '../../scenario/reg
 import { openScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { roleFileDigest } from '../../scenario/roles/role-files.ts';
+import type { WorstCase } from '../../scenario/rule-search.ts';
 import { foreignCommand } from '../../scenario/subprocesses/foreign-command.ts';
 import { overridesOf } from '../../scenario/switches.ts';
 import { findProjectSystem, withDefaults, withProjectDefaults } from '../../scenario/text/overrides.ts';
@@ -78,8 +80,19 @@ export interface Planned {
   readonly writtenRoot: SourceNode;
   /** The first finding of a baseline run that failed. */
   readonly baselineFinding?: Finding;
+  /** Present for a scenario with `as: any`. */
+  readonly worstCase?: HuntedWorstCase;
   readonly notes: readonly string[];
 }
+
+/** The worst case of a scenario's rule, and what the hunt does with it. */
+export interface HuntedWorstCase {
+  /** A text says why the rule was not searched. */
+  readonly found: WorstCase | string;
+  /** Whether the hunt plays the flaw that was found, or why not. It is `none` if the search has found no flaw. */
+  readonly played: 'found' | 'notInEdition' | 'notUsable' | 'none';
+}
+
 type Refused = { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 
@@ -104,7 +117,7 @@ export async function planHunt(request: HuntRequest): Promise<PlannedHunt> {
   if (messages.length > 0) return { kind: 'refused', messages };
 
   const planned: Planned[] = [];
-  for (const one of unlearned) planned.push(await learnScenario(one, request));
+  for (const one of unlearned) planned.push(await searchAndLearn(one, request));
   return {
     kind: 'planned',
     plan: { code: codeId(), scenarios: planned.map(({ scenario }) => scenario), seeds: request.seeds },
@@ -130,6 +143,41 @@ export function fitRunSeconds(
   let seconds = runSeconds;
   while (seconds < slowdownMax * wallSeconds) seconds *= 2;
   return seconds;
+}
+
+const findBaselineSecondsMax = ({ fitsRunSeconds, runSeconds }: HuntRequest): number =>
+  (fitsRunSeconds === true ? undefined : runSeconds) ?? baselineSecondsMax;
+
+/** Searches the worst case of a scenario with `as: any`, and plans it again with the forgery that was found. */
+async function searchAndLearn(first: Planned, request: HuntRequest): Promise<Planned> {
+  const { root, scenario, registry, files } = first.subject;
+  const { file, name, text } = first.scenario;
+  const entry = findAnyAttack(root, scenario, registry);
+  if (entry === undefined || request.baseline === undefined) return learnScenario(first, request);
+
+  request.baseline.tell(`Searching the worst case of the rule of ${name}.`);
+  const { searchBeforeHunt } = await import('./worst-case.ts');
+  const options = { signal: request.baseline.signal, secondsMax: findBaselineSecondsMax(request) };
+  const found = await searchBeforeHunt(first, entry.attack, options);
+  const learnUnplayed = async (played: HuntedWorstCase['played']): Promise<Planned> => ({
+    ...(await learnScenario(first, request)),
+    worstCase: { found, played },
+  });
+  const planPath = [...entry.path, 'plan'];
+  const plan = typeof found === 'string' || nodeAt(root, planPath) !== undefined ? undefined : found.aimedPlan;
+  if (plan === undefined) return learnUnplayed('none');
+  if (!isEnabled('attackersPlayParts', scenario.draws)) return learnUnplayed('notInEdition');
+
+  const playing = { ...request, overrides: [...request.overrides, `${planPath.join('.')}=${JSON.stringify(plan)}`] };
+  const again = await planScenario(file, playing, text, { runSeconds: fitRunSeconds(request), files });
+  // The key `plan` is refused where `any` leaves the attack `worst-case` out.
+  if (again.kind === 'refused') return learnUnplayed('notUsable');
+  const learned = await learnScenario({ ...first, subject: again.subject, scenario: again.scenario }, playing);
+  return {
+    ...learned,
+    scenario: { ...learned.scenario, givenOverrides: request.overrides },
+    worstCase: { found, played: 'found' },
+  };
 }
 
 /** Plans a scenario again with what its baseline run shows, if it has a learner. */
@@ -165,7 +213,7 @@ async function learnScenario(first: Planned, request: HuntRequest): Promise<Plan
   }
 
   const { planFromBaseline } = await import('./baseline.ts');
-  const secondsMax = (request.fitsRunSeconds === true ? undefined : request.runSeconds) ?? baselineSecondsMax;
+  const secondsMax = findBaselineSecondsMax(request);
   return planFromBaseline({ learner, isWritten, plan, edition }, { ...request.baseline, secondsMax });
 }
 

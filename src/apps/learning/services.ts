@@ -42,6 +42,7 @@ export const services: LiveServices = {
     const { TrainingWatch } = await import('./merges/training-watch.ts');
     return new TrainingWatch(attackers);
   },
+  ruleSearch: async () => (await import('./worst-case/rule-search.ts')).ruleSearch,
   backend: {
     wideKernels: denseKernels,
     async start(compiled) {

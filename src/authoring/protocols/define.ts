@@ -418,6 +418,8 @@ export interface PrepareInput {
   readonly beside?: Readonly<Record<string, ValueMap>>;
   /** The attackers that hold no data, of the role that the section's `dealsData` names. */
   readonly withoutData?: readonly NodeId[];
+  /** The attackers that may lie about their rows. */
+  readonly rowClaimers?: readonly NodeId[];
   /** The scenario's edition; the first if left out. */
   readonly edition?: number | undefined;
   /** The scenario's `siteRules`; `protected` if left out. */

@@ -5,6 +5,7 @@
  * own file, and forge.ts chooses among them. Which workers attack, when and whom is decided elsewhere.
  */
 import * as Schema from 'effect/Schema';
+import { ForgeryPlan } from './worst-case/plan.ts';
 
 const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 
@@ -55,6 +56,8 @@ export const Attack = Schema.Union([
   Schema.Struct({ name: Schema.Literal('fang'), against }),
   Schema.Struct({ name: Schema.Literal('optimal-alie'), evaluations, search }),
   Schema.Struct({ name: Schema.Literal('optimal-ipm'), evaluations, search }),
+  Schema.Struct({ name: Schema.Literal('decoy'), factor }),
+  Schema.Struct({ name: Schema.Literal('worst-case'), evaluations, plan: Schema.NullOr(ForgeryPlan) }),
   Schema.Struct({
     name: Schema.Literal('file'),
     file: Schema.String,
@@ -62,9 +65,15 @@ export const Attack = Schema.Union([
     options: Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String, Schema.Boolean])),
     /** For an attacker that overhears nothing, and so cannot count a round: n and f as the scenario has them. */
     alone: Schema.NullOr(Schema.Struct({ workers: Schema.Int, liars: Schema.Int })),
+    /** Set if the attack is told its rank, and may claim rows. Both would change the traces of earlier editions. */
+    playsParts: Schema.optionalKey(Schema.Literal(true)),
   }),
 ]);
 export type Attack = typeof Attack.Type;
+
+/** Whether the attackers play different parts, so that each must be told its rank. */
+export const needsRank = (attack: Readonly<Record<string, unknown>>): boolean =>
+  attack['name'] === 'decoy' || attack['name'] === 'worst-case' || attack['playsParts'] === true;
 
 export interface AttackDefinition {
   readonly name: Attack['name'] | 'label-flip';
@@ -152,6 +161,18 @@ export const attacks: readonly AttackDefinition[] = [
     about: 'ipm with the factor that harms the rule most',
     usual: { name: 'optimal-ipm', evaluations: 20, search: 'line' },
     needs: { ...nothing, honest: true },
+  },
+  {
+    name: 'decoy',
+    about: 'one attacker pulls the mean far away, and the others wait where it lands',
+    usual: { name: 'decoy', factor: 1_000 },
+    needs: { ...nothing, honest: true },
+  },
+  {
+    name: 'worst-case',
+    about: 'the forgeries that a search finds most harmful',
+    usual: { name: 'worst-case', evaluations: 60, plan: null },
+    needs: { ...nothing, own: true, honest: true },
   },
   {
     name: 'label-flip',

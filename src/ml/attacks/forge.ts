@@ -3,25 +3,28 @@
  *
  * An update counts only if it is within the range that a merge accepts. So the results of all attacks are clamped,
  * except the one that tests these limits, and clamping is reported as a weakening. An attack that lacks an input throws
- * `TaskRefused`. A user's attack from a file is called with copies, and what it returns is checked.
+ * `TaskRefused`. own-attack.ts calls a user's attack from a file.
  */
 import { present } from '../../kernel/assert.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { TaskRefused } from '../../kernel/node/tasks.ts';
-import { moduleOf, type ModuleExports } from '../../kernel/user-code/modules.ts';
-import { callUser, UserMistake, describeValue } from '../../kernel/user-code/user-calls.ts';
+import { moduleOf } from '../../kernel/user-code/modules.ts';
 import { coordinateMax, requireMergeable } from '../merging/merge.ts';
 import { outlierScores, ranked } from '../rules/geometry.ts';
 import { streamOf, type Stream } from '../streams.ts';
 import type { Attack } from './attack.ts';
+import { forgeDecoy } from './decoy.ts';
 import { fangAgainstKrum, fangAgainstTrimming, lambdaMin } from './fang.ts';
 import { gaussian } from './gaussian.ts';
 import { innerProductManipulation } from './inner-product-manipulation.ts';
 import { largestHiddenZ, littleIsEnough } from './little-is-enough.ts';
 import { nonFinite } from './non-finite.ts';
-import { optimised, type Rehearsal } from './optimised.ts';
+import { optimised, type Rehearsal, type SentUpdate } from './optimised.ts';
+import { findOwnAttack, runOwnAttack } from './own-attack.ts';
 import { scaling, signFlip } from './own-update.ts';
 import { withinDistances } from './within-distances.ts';
+import { listStandIns, searchRound } from './worst-case/attack.ts';
+import { HonestRound } from './worst-case/honest-round.ts';
 
 /** What an adversary knows. */
 export interface Knowledge {
@@ -34,6 +37,8 @@ export interface Knowledge {
   readonly workers: number;
   /** f: how many of them are Byzantine. */
   readonly liars: number;
+  /** Which of the Byzantine workers this one is, in id order. Given for the attacks whose attackers play different parts. */
+  readonly rank?: number | undefined;
   readonly seed: number;
   readonly worker: string;
   readonly round: number;
@@ -45,7 +50,14 @@ export interface Knowledge {
 
 /** One way in which an attack fell short of its definition. */
 export type Weakening = {
-  readonly cause: 'clamped' | 'not selected' | 'missed optimum' | 'partial knowledge' | 'not forged' | 'late';
+  readonly cause:
+    | 'clamped'
+    | 'not selected'
+    | 'missed optimum'
+    | 'partial knowledge'
+    | 'not forged'
+    | 'late'
+    | 'no rows';
   readonly detail: string;
 };
 
@@ -55,6 +67,8 @@ export interface Forged {
   readonly weakenings: readonly Weakening[];
   /** The index of the honest update that mimic copied. */
   readonly victim?: number;
+  /** The multiple of its rows that the attacker claims, if the attack itself has chosen another than 1. */
+  readonly rowsFactor?: number;
 }
 
 /** The largest float32 number below coordinateMax: float32 numbers from 32 on are 2^-18 apart. */
@@ -84,7 +98,9 @@ export function forgeUpdate(attack: Attack, knowledge: Knowledge): Forged {
     case 'optimal-ipm':
       return searched(attack, knowledge);
     case 'file':
-      return sendable(forgeByFile(attack, knowledge));
+      return withRows(forgeByFile(attack, knowledge));
+    case 'worst-case':
+      return withRows(forgeWorstCase(attack, knowledge));
     default:
       return sendable(lieOf(attack, knowledge));
   }
@@ -102,8 +118,49 @@ function mimic(honest: readonly Float32Array[], named: number | null, stream: St
   return { update: update.slice(), weakenings: [], victim };
 }
 
-function forgeByFile(attack: Extract<Attack, { name: 'file' }>, knowledge: Knowledge): Float32Array {
-  const { file, module, options, alone } = attack;
+function withRows({ update, rowsFactor }: SentUpdate): Forged {
+  return { ...sendable(update), ...(rowsFactor !== 1 && { rowsFactor }) };
+}
+
+/** In a round that samples its workers, the attackers do not know which of them take part, and so share the ranks. */
+const findRank = ({ rank = 0 }: Knowledge, liars: number): number => rank % liars;
+
+function forgeWorstCase(attack: Extract<Attack, { name: 'worst-case' }>, knowledge: Knowledge): SentUpdate {
+  const { liars: attackers, round } = knowledge;
+  const honest = new HonestRound(honestOf(attack, knowledge, 2));
+  const plan =
+    attack.plan ??
+    searchRound({
+      honest,
+      attackers,
+      round,
+      trials: attack.evaluations,
+      rehearse: requireRehearsal(attack, knowledge),
+    });
+  const rank = findRank(knowledge, attackers);
+  const { update, rowsFactor } = honest.forge(
+    plan,
+    listStandIns(honest, attackers).with(rank, ownOf(attack, knowledge)),
+    round,
+  )[rank]!;
+  return { update: clamped(update), rowsFactor };
+}
+
+function requireRehearsal({ name }: Attack, { rehearse }: Knowledge): Rehearsal {
+  if (rehearse === undefined) throw new TaskRefused(`${name} needs the rule of the committee, and does not know it`);
+  return clampRehearsed(rehearse);
+}
+
+/** The same rehearsal, of the forgeries as they would be sent. */
+export function clampRehearsed(rehearse: Rehearsal): Rehearsal {
+  return (forged) =>
+    rehearse(
+      forged instanceof Float32Array ? clamped(forged) : forged.map((one) => ({ ...one, update: clamped(one.update) })),
+    );
+}
+
+function forgeByFile(attack: Extract<Attack, { name: 'file' }>, knowledge: Knowledge): SentUpdate {
+  const { file, module, options, alone, playsParts } = attack;
   const { round, rehearse } = knowledge;
   const { workers, liars } = alone ?? knowledge;
   return runOwnAttack(`the attack of ${file}`, findOwnAttack(file, moduleOf(module)), {
@@ -115,19 +172,17 @@ function forgeByFile(attack: Extract<Attack, { name: 'file' }>, knowledge: Knowl
     round,
     options,
     random: streamFor(attack, knowledge),
-    rehearse: rehearse && ((forged) => rehearse(clamped(forged))),
+    rehearse: rehearse && clampRehearsed(rehearse),
+    readRank: playsParts && (() => findRank(knowledge, liars)),
   });
 }
 
-type Searching = Extract<Attack, { evaluations: number }>;
+type Searching = Extract<Attack, { search: string }>;
 
 function searched(attack: Searching, knowledge: Knowledge): Forged {
-  const { rehearse } = knowledge;
-  if (rehearse === undefined) {
-    throw new TaskRefused(`${attack.name} needs the rule of the committee, and does not know it`);
-  }
+  const rehearse = requireRehearsal(attack, knowledge);
   const honest = honestOf(attack, knowledge, attack.name === 'optimal-alie' ? 2 : 1);
-  const { line, wide } = optimised(attack.name, honest, attack.evaluations, (forged) => rehearse(clamped(forged)));
+  const { line, wide } = optimised(attack.name, honest, attack.evaluations, rehearse);
   if (attack.search === 'wide' || wide === line) return sendable(wide.forged);
   const [found, better] = [line, wide].map(
     ({ tau, harm }) => `${Math.sqrt(harm).toPrecision(3)} with τ = ${tau.toPrecision(3)}`,
@@ -154,7 +209,7 @@ function sendable(lie: Float32Array, weakenings: readonly Weakening[] = []): For
 }
 
 function lieOf(
-  attack: Exclude<Attack, { name: 'non-finite' | 'mimic' | 'fang' | 'file' } | Searching>,
+  attack: Exclude<Attack, { name: 'non-finite' | 'mimic' | 'fang' | 'file' | 'worst-case' } | Searching>,
   knowledge: Knowledge,
 ): Float32Array {
   switch (attack.name) {
@@ -169,6 +224,8 @@ function lieOf(
       return new Float32Array(knowledge.dimensions);
     case 'ipm':
       return innerProductManipulation(honestOf(attack, knowledge, 1), attack.tau);
+    case 'decoy':
+      return forgeDecoy(honestOf(attack, knowledge, 1), attack.factor, findRank(knowledge, knowledge.liars));
     case 'alie':
       return littleIsEnough(honestOf(attack, knowledge, 2), attack.z ?? hiddenZOf(knowledge));
     case 'min-max':
@@ -205,109 +262,4 @@ function streamFor({ name }: Attack, { seed, worker, round }: Knowledge): Stream
 /** A copy within the range that a merge accepts. */
 export function clamped(update: Float32Array): Float32Array {
   return update.map((coordinate) => Math.min(Math.max(coordinate, -largestCoordinate), largestCoordinate));
-}
-
-/** What an attacker knows of a round. All vectors are copies. */
-export interface OwnAttackContext {
-  /** The update that the attacker would send if it were honest. */
-  readonly own: Float32Array;
-  /** The honest updates that it has overheard, at least one, in the order of their senders' ids. */
-  readonly honest: Float32Array[];
-  /** The model that its training started from. */
-  readonly weights: Float32Array;
-  /** n: the workers of the round, attackers included. */
-  readonly workers: number;
-  /** f: how many of them run this attack. */
-  readonly byzantine: number;
-  readonly round: number;
-  /** `options` of its entry under `wrap`. */
-  readonly options: Readonly<Record<string, number | string | boolean>>;
-  /** Uniform in [0, 1), from the training seed, the attacker and the round. */
-  readonly random: () => number;
-  /** What the rule would make of the honest updates if every attacker sent `forged`. */
-  readonly tryRule: (forged: ArrayLike<number>) => Float32Array;
-}
-
-/** The export `attack` of the file, or its default export: a pure function that returns the update to send. */
-export type OwnAttack = (context: OwnAttackContext) => ArrayLike<number>;
-
-/** The function that an attack's file exports. Throws `UserMistake` if there is none. */
-export function findOwnAttack(file: string, exports: ModuleExports): OwnAttack {
-  const attack = exports['attack'] ?? exports['default'];
-  if (typeof attack === 'function') return attack as OwnAttack;
-  const found = Object.keys(exports).join(', ') || 'nothing';
-  throw new UserMistake(`${file} exports ${found}: expected "export function attack(context)"`);
-}
-
-/** What the caller of an attack knows. */
-export interface AttackInputs extends Omit<OwnAttackContext, 'honest' | 'tryRule'> {
-  /** Undefined for an attacker that overhears nothing. */
-  readonly honest: readonly Float32Array[] | undefined;
-  /** Undefined for an attacker that does not know the rule. */
-  readonly rehearse: ((forged: Float32Array) => Float32Array) | undefined;
-}
-
-const whereUnheard =
-  'it overhears none under secureAggregation, with patience: 0s, or in the sections asynchronous, swarm and gossip-averaging';
-
-/**
- * Calls the attack `title`. Throws `UserMistake` unless it returns an update, and `TaskRefused` if it needs honest
- * updates, of which none came in this round.
- */
-export function runOwnAttack(title: string, attack: OwnAttack, inputs: AttackInputs): Float32Array {
-  const { own, honest, weights, workers, byzantine, round, options, random, rehearse } = inputs;
-  const where = `${title}, in round ${round},`;
-  let copies: Float32Array[] | undefined;
-  const requireHonest = (): readonly Float32Array[] => {
-    if (honest === undefined) throw new UserMistake(`${where} needs honest updates, and ${whereUnheard}`);
-    if (honest.length === 0) throw new TaskRefused(`${title} needs honest updates, and knows none`);
-    return honest;
-  };
-  const context: OwnAttackContext = {
-    own: own.slice(),
-    get honest() {
-      return (copies ??= requireHonest().map((update) => update.slice()));
-    },
-    weights: weights.slice(),
-    workers,
-    byzantine,
-    round,
-    options: { ...options },
-    random,
-    tryRule(forged) {
-      requireHonest();
-      if (rehearse === undefined) {
-        throw new UserMistake(
-          `${where} called tryRule, which a Flower project lacks, because its ServerApp holds the rule`,
-        );
-      }
-      return rehearse(checkUpdate(forged, own.length, `${where} gave tryRule`));
-    },
-  };
-  return checkUpdate(
-    callUser(where, () => attack(context)),
-    own.length,
-    `${where} returned`,
-  );
-}
-
-function checkUpdate(given: unknown, dimensions: number, subject: string): Float32Array {
-  const expected = `expected an array of ${dimensions} numbers, one for each weight`;
-  if (!(Array.isArray(given) || given instanceof Float32Array || given instanceof Float64Array)) {
-    throw new UserMistake(`${subject} ${describeValue(given)}: ${expected}`);
-  }
-  if (given.length !== dimensions) throw new UserMistake(`${subject} ${given.length} values: ${expected}`);
-  const unfit = given.findIndex((value: unknown) => !Number.isFinite(value));
-  if (unfit < 0) return new Float32Array(given);
-  throw new UserMistake(`${subject} ${describeValue(given[unfit])} at coordinate ${unfit}: expected a finite number`);
-}
-
-/** Turns the mistake of a user's attack into a result, so that it reaches the adversary from any thread. */
-export function catchMistake<Result>(compute: () => Result): Result | { readonly mistake: string } {
-  try {
-    return compute();
-  } catch (error) {
-    if (error instanceof UserMistake) return { mistake: error.message };
-    throw error;
-  }
 }

@@ -9,8 +9,17 @@
 import { squaredDistancesFrom } from '../vector-arithmetic.ts';
 import { deviationOf, meanOf } from './honest-moments.ts';
 
-/** Returns the rule's aggregate of the honest updates and one copy of `forged` per Byzantine worker. */
-export type Rehearsal = (forged: Float32Array) => Float32Array;
+/** What one attacker sends: its update, and the multiple of its rows that it claims. */
+export interface SentUpdate {
+  readonly update: Float32Array;
+  readonly rowsFactor: number;
+}
+
+/**
+ * Returns the rule's aggregate of the honest updates and the forged ones. These are one update that every Byzantine worker
+ * sends, or a list with an entry for each of them, in the order of their ids.
+ */
+export type Rehearsal = (forged: Float32Array | readonly SentUpdate[]) => Float32Array;
 
 /**
  * Extra factors to try. The line search never backtracks: if a rule rejects the forgeries at τ = 10, it may stay there

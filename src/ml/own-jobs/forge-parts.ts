@@ -47,6 +47,7 @@ type Input = ValueMap & {
 type Forged = {
   readonly update: BlobRef;
   readonly victim?: number;
+  readonly rowsFactor?: number;
   readonly mistake?: string;
   readonly [notesKey]?: readonly Weakening[];
 };
@@ -86,6 +87,8 @@ class PartsForger {
   readonly #context: TaskContext;
   readonly notes: Weakening[] = [];
   victim: number | undefined;
+  /** A message states its rows once, so the first part that lies about them decides. */
+  rowsFactor: number | undefined;
   mistake: string | undefined;
 
   constructor(input: Input, context: TaskContext) {
@@ -96,8 +99,10 @@ class PartsForger {
   /** Undefined where the attack cannot be made, such as one that needs more honest vectors of this shape. */
   #forge(input: ValueMap): BlobRef | undefined {
     try {
-      const { update, victim, mistake, [notesKey]: notes = [] } = forgeTask.run(input, this.#context) as Forged;
+      const forged = forgeTask.run(input, this.#context) as Forged;
+      const { update, victim, mistake, rowsFactor, [notesKey]: notes = [] } = forged;
       this.mistake ??= mistake;
+      this.rowsFactor ??= rowsFactor;
       if ((input['honest'] as readonly BlobRef[]).length === this.#input.honest.length) this.victim ??= victim;
       this.notes.push(...notes);
       return update;
@@ -171,10 +176,15 @@ function forgeParts(input: Input, context: TaskContext): ValueMap {
     path,
     isTensorsRef(part) ? forger.forgeTensors(path, part) : forger.forgeVector(path, part),
   ]);
-  const { mistake, victim } = forger;
+  const { mistake, victim, rowsFactor } = forger;
   if (mistake !== undefined) return { mistake };
   const notes = [...new Map(forger.notes.map((note) => [note.cause, note])).values()];
-  return { update: Object.fromEntries(entries), ...(victim !== undefined && { victim }), [notesKey]: notes };
+  return {
+    update: Object.fromEntries(entries),
+    ...(victim !== undefined && { victim }),
+    ...(rowsFactor !== undefined && { rowsFactor }),
+    [notesKey]: notes,
+  };
 }
 
 /** Gives what `learning/forge` gives, with the forged parts as its `update`. */

@@ -37,6 +37,18 @@ export function meanAt(vectors: readonly Float32Array[], places: readonly number
   return mean;
 }
 
+/** The mean of updates, each weighed by its samples. */
+export function averageBySamples(
+  updates: readonly { readonly delta: Float32Array; readonly samples: number }[],
+): Float32Array {
+  const total = updates.reduce((sum, { samples }) => sum + samples, 0);
+  const sums = weightedSum(
+    updates.map(({ delta }) => delta),
+    updates.map(({ samples }) => samples),
+  );
+  return new Float32Array(sums.map((sum) => sum / total));
+}
+
 /** For each vector, its squared distances from all vectors. */
 export function distanceRows(vectors: readonly Float32Array[]): Float64Array[] {
   const distances = pairwiseSquaredDistances(vectors);

@@ -13,12 +13,15 @@ import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { notesKey } from '../../kernel/verdicts/notes.ts';
 import { Attack } from '../attacks/attack.ts';
-import { catchMistake, forgeUpdate, type Forged } from '../attacks/forge.ts';
+import { forgeUpdate, type Forged } from '../attacks/forge.ts';
 import { smallFactors, type Rehearsal } from '../attacks/optimised.ts';
+import { catchMistake } from '../attacks/own-attack.ts';
 import { Compression } from '../compression/compression.ts';
+import type { WeightedUpdate } from '../merging/merge.ts';
 import { Model, parameterCount } from '../models/models.ts';
 import { applyUpdate, computeUpdate } from '../models/tensor-kinds.ts';
 import { AggregationRule, refusalOf, type RobustRule } from '../rules/aggregation-rule.ts';
+import { averageBySamples } from '../rules/geometry.ts';
 import { excessOf } from '../rules/rule-work.ts';
 import { Strategy, noteBytesOf } from '../strategies/strategy.ts';
 import { withNote } from '../training/attachments.ts';
@@ -30,8 +33,8 @@ import { Blob, integer, Round, Seed } from './task-inputs.ts';
 import { readVectors, writeVectors } from './vector-blobs.ts';
 
 /**
- * `learning/forge`: gives `{ update }`, mimic's `victim`, and weakenings as notes. What an attack needs is in
- * attacks/attack.ts. For an attack file that fails, it gives `{ mistake }`.
+ * `learning/forge`: gives `{ update }`, mimic's `victim`, a chosen `rowsFactor`, and weakenings as notes. What an attack
+ * needs is in attacks/attack.ts. For an attack file that fails, it gives `{ mistake }`.
  */
 const ForgeInput = Schema.Struct({
   model: Model,
@@ -52,6 +55,8 @@ const ForgeInput = Schema.Struct({
   workers: integer(1, limits.nodesMax),
   /** How many of them are Byzantine. */
   liars: integer(1, limits.nodesMax),
+  /** Which of those this one is. Given where `needsRank` says so. */
+  rank: Schema.optionalKey(integer(0, limits.nodesMax)),
   /** For attacks that may simulate the rule. `senders` are those of `honest`, and then the Byzantine workers. */
   defence: Schema.optionalKey(
     Schema.Struct({
@@ -73,6 +78,7 @@ function operationsOf({ name }: Attack, honest: number): number {
     case 'gaussian':
       return 40; // A keyed uniform and the quotient of two polynomials.
     case 'ipm':
+    case 'decoy':
       return 2 * honest + 2;
     case 'alie':
     case 'min-max':
@@ -80,6 +86,7 @@ function operationsOf({ name }: Attack, honest: number): number {
     case 'fang':
     case 'optimal-alie':
     case 'optimal-ipm':
+    case 'worst-case':
       return 5 * honest + 4; // Two for the mean, three for the deviation.
     default:
       return 2;
@@ -129,13 +136,14 @@ function forge(input: ForgeInput, context: TaskContext): ValueMap {
     const seen = honestParts.map((update) => update[part]!);
     const attack: Attack = parts[0]?.victim === undefined ? input.attack : { name: 'mimic', victim: parts[0].victim };
     const prepareRehearsal = () => rehearsalOf(input, seen, part === 1, context);
-    // Most attack files never try the rule, and must not pay for it or be refused by it.
-    const rehearse = attack.name === 'file' ? lazily(prepareRehearsal) : prepareRehearsal();
+    // Most attack files never try the rule, and nor does a given plan. They must not pay for it or be refused by it.
+    const rehearse =
+      attack.name === 'file' || attack.name === 'worst-case' ? lazily(prepareRehearsal) : prepareRehearsal();
     parts.push(
       forgeUpdate(attack, { ...input, dimensions, own: ownParts[part] ?? null, honest: seen, rehearse, weights }),
     );
   }
-  const { victim } = parts[0]!;
+  const { victim, rowsFactor } = parts[0]!;
   const notes = parts
     .flatMap(({ weakenings }) => weakenings)
     .filter((note, place, all) => all.findIndex(({ cause }) => cause === note.cause) === place);
@@ -145,6 +153,7 @@ function forge(input: ForgeInput, context: TaskContext): ValueMap {
       context,
     ),
     ...(victim !== undefined && { victim }),
+    ...(rowsFactor !== undefined && { rowsFactor }),
     ...(notes.length > 0 && { [notesKey]: notes }),
   };
 }
@@ -176,7 +185,7 @@ function forgeWithNote(given: ForgeInput, context: TaskContext): ValueMap {
 
 function lazily(prepare: () => Rehearsal | undefined): Rehearsal {
   let rehearse: Rehearsal | undefined;
-  return (forged) => (rehearse ??= present(prepare(), 'the rule for an attack from a file'))(forged);
+  return (forged) => (rehearse ??= present(prepare(), 'the rule for an attack that tries it out'))(forged);
 }
 
 function rehearsalOf(
@@ -192,18 +201,25 @@ function rehearsalOf(
   const times = 'evaluations' in attack ? attack.evaluations + smallFactors.length : 1;
   const refusal = refusalOf(rule, senders.length) ?? excessOf(rule, senders.length, parameterCount(model), times);
   if (refusal !== undefined) throw new TaskRefused(`${attack.name} cannot try the rule out: ${refusal}`);
+  // The attackers do not know the rows of others, so every worker counts as one that holds a single row.
+  const listUpdates = (forged: Parameters<Rehearsal>[0]): WeightedUpdate[] =>
+    senders.map((worker, place) => {
+      if (place < honest.length) return { worker, samples: 1, delta: honest[place]! };
+      if (forged instanceof Float32Array) return { worker, samples: 1, delta: forged };
+      const { update, rowsFactor } = forged[place - honest.length]!;
+      return { worker, samples: rowsFactor, delta: update };
+    });
   if (isReport) {
     return (forged) =>
       aggregateReports(
         rule,
-        senders.map((_, place) => honest[place] ?? forged),
+        listUpdates(forged).map(({ delta }) => delta),
       );
   }
   const aggregate = ruleOfRound(rule, { ...defence, model, round }, context, 'adversary');
-  return (forged) =>
-    aggregate(
-      senders
-        .map((worker, place) => ({ worker, samples: 1, delta: honest[place] ?? forged }))
-        .sort((a, b) => compareNodeIds(a.worker, b.worker)),
-    );
+  return (forged) => {
+    const updates = listUpdates(forged).sort((a, b) => compareNodeIds(a.worker, b.worker));
+    const isWeighted = defence.rule.name === 'mean' && updates.some(({ samples }) => samples !== 1);
+    return isWeighted ? averageBySamples(updates) : aggregate(updates);
+  };
 }

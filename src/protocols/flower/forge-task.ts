@@ -4,12 +4,15 @@ import type { TaskContext, TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { parseReply } from '../../kernel/user-code/programs.ts';
 import type { Attack } from '../../ml/attacks/attack.ts';
-import { catchMistake, forgeUpdate, type Knowledge, type Weakening } from '../../ml/attacks/forge.ts';
+import { multiplyRows } from '../../ml/attacks/claimed-rows.ts';
+import { forgeUpdate, type Knowledge, type Weakening } from '../../ml/attacks/forge.ts';
+import { catchMistake } from '../../ml/attacks/own-attack.ts';
 import { asTaskRefusal } from '../../ml/tasks/task-definition.ts';
 
 /** `sent` is the content of the ServerApp's message, and `own` and `honest` are those of replies. */
-export type ForgeInput = Pick<Knowledge, 'workers' | 'liars' | 'seed' | 'worker' | 'round'> & {
+export type ForgeInput = Pick<Knowledge, 'workers' | 'liars' | 'seed' | 'worker' | 'round' | 'rank'> & {
   readonly attack: Attack;
+  readonly rowsFactor?: number;
   readonly sent: BlobRef;
   readonly own: BlobRef;
   readonly honest: readonly BlobRef[];
@@ -42,7 +45,30 @@ function concatenate(arrays: readonly Floats[]): Float64Array {
   return all;
 }
 
-function forgeReply({ attack, sent, own, honest, ...known }: ForgeInput, context: TaskContext): ForgeResult {
+type Records = readonly (readonly [name: string, kind: string, items: [key: string, value: unknown][]])[];
+
+/** The keys under which Flower's two kinds of apps state their rows. */
+const rowKeys: ReadonlySet<string> = new Set(['num-examples', 'num_examples']);
+
+/** The same blob of records with a multiple of its rows; undefined if it states none. */
+function claimRows(blob: Uint8Array, factor: number): Uint8Array | undefined {
+  const { head, body } = present(parseReply(blob), 'the first line of a blob of records');
+  const counts = (head['records'] as Records).flatMap(([, , items]) => items).filter(([key]) => rowKeys.has(key));
+  if (counts.length === 0) return undefined;
+  for (const count of counts) count[1] = multiplyRows(Number(count[1]), factor);
+
+  // The arrays behind the line must begin at a multiple of 8 bytes.
+  const line = new TextEncoder().encode(JSON.stringify(head));
+  const lineBytes = 8 * Math.ceil((line.length + 1) / 8);
+  const changed = new Uint8Array(lineBytes + body.length).fill(' '.charCodeAt(0), 0, lineBytes);
+  changed.set(line);
+  changed[lineBytes - 1] = '\n'.charCodeAt(0);
+  changed.set(body, lineBytes);
+  return changed;
+}
+
+function forgeReply(input: ForgeInput, context: TaskContext): ForgeResult {
+  const { attack, sent, own, honest, rowsFactor: writtenFactor = 1, ...known } = input;
   const readWeights = (ref: BlobRef): Float64Array => concatenate(copyRecords(context.read(ref)).arrays);
   const reply = copyRecords(context.read(own));
   const trained = concatenate(reply.arrays);
@@ -55,7 +81,11 @@ function forgeReply({ attack, sent, own, honest, ...known }: ForgeInput, context
   const toUpdate = (weights: Float64Array) => new Float32Array(weights.map((weight, index) => weight - base[index]!));
   const others = honest.map(readWeights).filter(({ length }) => length === dimensions);
   const knowledge = { ...known, dimensions, own: toUpdate(trained), honest: others.map(toUpdate) };
-  const { update, weakenings } = forgeUpdate(attack, {
+  const {
+    update,
+    weakenings,
+    rowsFactor = 1,
+  } = forgeUpdate(attack, {
     ...knowledge,
     weights: attack.name === 'file' ? new Float32Array(base) : undefined,
   });
@@ -63,7 +93,13 @@ function forgeReply({ attack, sent, own, honest, ...known }: ForgeInput, context
   const forged = base.map((weight, index) => weight + update[index]!);
   let offset = 0;
   for (const array of reply.arrays) array.set(forged.subarray(offset, (offset += array.length)));
-  return { content: context.write(reply.bytes), weakenings };
+  const factor = writtenFactor * rowsFactor;
+  const claiming = factor === 1 ? reply.bytes : claimRows(reply.bytes, factor);
+  const noRows: Weakening = { cause: 'no rows', detail: 'its reply has no num-examples in which it could lie' };
+  return {
+    content: context.write(claiming ?? reply.bytes),
+    weakenings: claiming ? weakenings : [...weakenings, noRows],
+  };
 }
 
 /** From `ForgeInput` to `ForgeResult`. */

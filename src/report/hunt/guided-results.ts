@@ -11,6 +11,7 @@ import { maskKnown } from '../../platform/masking.ts';
 import { shellWord } from '../../platform/user-shell.ts';
 import { jsonKind } from '../file-kinds.ts';
 import { countKnown } from './known-failures.ts';
+import { makeKappaField, makeKappaJson, makeWorstCaseJson, type WorstCases } from './worst-case.ts';
 
 export const guidedJsonKind = jsonKind('summary of a guided hunt', 'hunt', 'search');
 
@@ -46,7 +47,7 @@ function countsOf(outcomes: readonly SearchOutcome[]): Record<string, number> {
 }
 
 /** `hunt=clean scenario=NAME runs=900 known=0 failed=0 distinct=0 situations=412 cpu=24.100 wall=12.500` */
-export function guidedLastLine(outcomes: readonly SearchOutcome[]): string {
+export function guidedLastLine(outcomes: readonly SearchOutcome[], worstCases?: WorstCases): string {
   const { processorSeconds, wallSeconds } = outcomes.at(-1)!.spent;
   const counts = countsOf(outcomes);
   const fields = {
@@ -54,6 +55,7 @@ export function guidedLastLine(outcomes: readonly SearchOutcome[]): string {
     scenario: outcomes.map(({ name }) => name).join(','),
     ...counts,
     ...countKnown(outcomes, counts['known']!),
+    ...makeKappaField(worstCases),
     cpu: processorSeconds.toFixed(3),
     wall: wallSeconds.toFixed(3),
   };
@@ -68,7 +70,11 @@ const rounded = ({ wallSeconds, processorSeconds }: SpentTime): SpentTime => ({
 });
 
 /** The whole results as plain data; `code` is that of the hunt's plan. */
-export function guidedJson(outcomes: readonly SearchOutcome[], code: string): Record<string, unknown> {
+export function guidedJson(
+  outcomes: readonly SearchOutcome[],
+  code: string,
+  worstCases?: WorstCases,
+): Record<string, unknown> {
   const { seed, spent } = outcomes.at(-1)!;
   const [first] = outcomes.flatMap(({ untilFirstFailure }) => untilFirstFailure ?? []);
   return {
@@ -77,10 +83,14 @@ export function guidedJson(outcomes: readonly SearchOutcome[], code: string): Re
     seed,
     code,
     ...countsOf(outcomes),
+    ...makeKappaJson(worstCases),
     interrupted: guidedResult(outcomes) === 'interrupted',
     ...rounded(spent),
     untilFirstFailure: first === undefined ? null : rounded(first),
-    scenarios: outcomes.map(scenarioJson),
+    scenarios: outcomes.map((outcome, index) => ({
+      ...scenarioJson(outcome),
+      ...makeWorstCaseJson(worstCases?.[index]),
+    })),
   };
 }
 

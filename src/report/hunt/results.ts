@@ -12,6 +12,7 @@ import { maskKnown } from '../../platform/masking.ts';
 import { shellWord } from '../../platform/user-shell.ts';
 import { coverageJson } from './coverage.ts';
 import { amount, type DigestAbort } from './digest.ts';
+import { makeKappaJson, makeWorstCaseJson, type WorstCases } from './worst-case.ts';
 
 /** The class of a hunt: a run failed, none did, a run was aborted, or something expected was never shown. */
 export type HuntClass = 'found' | 'clean' | 'aborted' | 'vacuous';
@@ -34,6 +35,7 @@ export interface HuntResults {
   readonly timeIsUp: boolean;
   readonly wallSeconds: number;
   readonly pasteLines: PasteLines;
+  readonly worstCases?: WorstCases;
 }
 
 /** The class of a hunt. One without runs is vacuous. */
@@ -88,12 +90,16 @@ export function huntJson(results: HuntResults): Record<string, unknown> {
     seeds: huntSeedsText(plan.seeds),
     code: plan.code,
     ...huntCounts(results),
+    ...makeKappaJson(results.worstCases),
     known,
     repeated,
     interrupted,
     timeIsUp,
     wallSeconds: Math.round(wallSeconds * 1_000) / 1_000,
-    scenarios: plan.scenarios.map((scenario, index) => scenarioJson(scenario, tallies[index]!, pasteLines)),
+    scenarios: plan.scenarios.map((scenario, index) => ({
+      ...scenarioJson(scenario, tallies[index]!, pasteLines),
+      ...makeWorstCaseJson(results.worstCases?.[index]),
+    })),
     coverage: coverageJson(coverage),
   };
 }

@@ -19,6 +19,7 @@ import {
   type HuntResults,
   type PasteLines,
 } from './results.ts';
+import { makeKappaField, worstCaseLabel } from './worst-case.ts';
 
 /** Maximum number of distinct failures that are shown; hunt.json has all of them. */
 const toldFailuresMax = 20;
@@ -43,7 +44,13 @@ function scenarioLines(
   digest?: ScenarioDigest,
 ): string[] {
   const attackFacts = digest === undefined ? [] : listAttackFacts(tally.evidence, digest.source.root);
-  const facts = [...listKnownFacts(tally.knownFailures), ...attackFacts, ...listEvidenceFacts(tally.evidence)];
+  const ofRule = digest?.facts.filter(({ label }) => label === worstCaseLabel) ?? [];
+  const facts = [
+    ...listKnownFacts(tally.knownFailures),
+    ...ofRule,
+    ...attackFacts,
+    ...listEvidenceFacts(tally.evidence),
+  ];
   const verdicts = [...tally.verdicts].sort((a, b) => b[1] - a[1]).map(([verdict, runs]) => `${verdict} ${runs}`);
   return [
     `${scenario.name}: ${counted(tally.runs, 'run')}${verdicts.length === 0 ? '' : `: ${verdicts.join(', ')}`}`,
@@ -119,7 +126,9 @@ export function huntLastLine(results: HuntResults): string {
   const names = results.plan.scenarios.map(({ name }) => name).join(',');
   const { known, cached } = countKnown(results.tallies, results.known);
   const ofLedger = cached === undefined ? '' : ` cached=${cached}`;
-  const counts = `runs=${runs} known=${known} failed=${failed} distinct=${distinct}${ofLedger}`;
+  const { kappa } = makeKappaField(results.worstCases);
+  const ofRule = kappa === undefined ? '' : ` kappa=${kappa}`;
+  const counts = `runs=${runs} known=${known} failed=${failed} distinct=${distinct}${ofLedger}${ofRule}`;
   const times = `virtual=${virtualSeconds.toFixed(6)} wall=${results.wallSeconds.toFixed(3)}`;
   return `hunt=${huntResultOf(results)} scenario=${names} ${counts} ${times}`;
 }

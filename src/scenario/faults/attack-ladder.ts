@@ -9,8 +9,10 @@ import type { OptionValues } from '../../authoring/actors/adversaries/options.ts
 import type { AttackLadder, AttackerPlacement, Rung, AttackStrength } from '../../authoring/actors/system.ts';
 import { pow } from '../../kernel/arithmetic.ts';
 import { childKey, drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
+import { firstEdition } from '../../kernel/editions.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
+import type { KeyPath } from '../problems.ts';
 import { findAdversary, type Registry } from '../registry.ts';
 import type { ResolvedScenario, Wrap } from '../resolved.ts';
 import { nodeAt, plainValue, type SourceNode } from '../text/source.ts';
@@ -69,14 +71,26 @@ export function listAttacksOnLearning({ wrap }: ResolvedScenario, registry: Adve
 }
 
 /** The rungs of `any`, or of a list. A listed adversary that the ladder lacks comes last, with its defaults. */
-export function listRungs(as: typeof anyAttack | readonly string[], registry: Systems): readonly Rung[] {
-  const ladder = findLadder(registry).rungs;
-  if (as === anyAttack) return ladder;
+export function listRungs(
+  as: typeof anyAttack | readonly string[],
+  registry: Systems,
+  edition: number = firstEdition,
+): readonly Rung[] {
+  const ofEdition = findLadder(registry).rungs.filter(({ since = firstEdition }) => since <= edition);
+  if (as === anyAttack) return ofEdition;
+  // A user who lists attacks has not asked for a lie about rows.
+  const ladder = ofEdition.filter(({ options }) => options?.rowsFactor === undefined);
   const others = [...new Set(as)].filter((name) => ladder.every((rung) => rung.as !== name));
   return [
     ...ladder.filter((rung) => as.includes(rung.as)),
     ...others.map((name): Rung => ({ as: name, placement: 'drawn' })),
   ];
+}
+
+/** A user's section may have the name of one of the two keys, and is then no number. */
+function readNamedEdition(root: SourceNode): number | undefined {
+  const values = ['edition', 'draws'].flatMap((key) => nodeAt(root, [key]) ?? []).map(plainValue);
+  return values.find((value) => typeof value === 'number');
 }
 
 /** The rungs of each entry of a file's `wrap` that leaves the attack to the seed, with those that a run may leave out. */
@@ -85,7 +99,24 @@ export function listLadders(root: SourceNode, registry: Systems): (readonly Rung
   if (wrap?.kind !== 'map') return [];
   const entries = Object.values(plainValue(wrap) as Record<string, { readonly as?: unknown } | null>).flat();
   const names = entries.map((entry) => entry?.as);
-  return names.flatMap((as) => (as === anyAttack || Array.isArray(as) ? [listRungs(as, registry)] : []));
+  const edition = readNamedEdition(root);
+  return names.flatMap((as) => (as === anyAttack || Array.isArray(as) ? [listRungs(as, registry, edition)] : []));
+}
+
+/** The first entry of a file's `wrap` that has `as: any` and some nodes, with its path in the file. */
+export function findAnyAttack(
+  root: SourceNode,
+  { wrap }: ResolvedScenario,
+  registry: Adversaries,
+): { readonly attack: Wrap; readonly path: KeyPath } | undefined {
+  for (const attack of wrap.filter(({ nodes }) => nodes.length > 0)) {
+    const ofRole = ['wrap', attack.role];
+    const index = wrap.filter(({ role }) => role === attack.role).indexOf(attack);
+    const path = nodeAt(root, ofRole)?.kind === 'map' ? ofRole : [...ofRole, index];
+    const as = nodeAt(root, [...path, 'as']);
+    if (as !== undefined && plainValue(as) === anyAttack && isOnLadder(registry, attack)) return { attack, path };
+  }
+  return undefined;
 }
 
 /** The seeds from 1 to this number try every rung of a file. It is 0 if no attack is left to the seed. */
@@ -167,7 +198,11 @@ export function placeAttackers(
 export function nameAttack({ as, options }: Wrap, registry: Systems): string {
   const option = findStrength(registry, as)?.option ?? 'search';
   const value = options[option] ?? null;
-  return value === null ? as : `${as} with ${option} ${value}`;
+  const settings = [
+    ...(value === null ? [] : [`${option} ${value}`]),
+    ...((options.rowsFactor ?? 1) === 1 ? [] : [`rowsFactor ${options.rowsFactor}`]),
+  ];
+  return settings.length === 0 ? as : `${as} with ${settings.join(' and ')}`;
 }
 
 const namedAttackersMax = 5;

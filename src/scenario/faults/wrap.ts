@@ -6,11 +6,12 @@
  * name the property that this breaks. For `as: any`, or a list, the seed chooses the attack (attack-ladder.ts).
  */
 import * as Schema from 'effect/Schema';
-import type { AdversaryDefinition } from '../../authoring/actors/adversaries/define.ts';
+import { listOptionsRead, type AdversaryDefinition } from '../../authoring/actors/adversaries/define.ts';
 import { optionSchemas, type OptionName, type OptionValues } from '../../authoring/actors/adversaries/options.ts';
-import type { Rung } from '../../authoring/actors/system.ts';
+import type { AttackerPlacement, Rung } from '../../authoring/actors/system.ts';
 import { present } from '../../kernel/assert.ts';
-import { childKey } from '../../kernel/draws.ts';
+import { childKey, type DrawKey } from '../../kernel/draws.ts';
+import { isEnabled, type Edition } from '../../kernel/editions.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
 import type { KeyPath } from '../problems.ts';
@@ -96,6 +97,7 @@ export type WrapWords = { readonly [role: string]: EntryWords | readonly EntryWo
 export interface WrapContext extends ResolveContext {
   /** The seed that the run begins with. */
   readonly seed: number;
+  readonly edition?: Edition;
   /** Gets what the user should know although nothing is wrong. */
   readonly notes: string[];
 }
@@ -178,7 +180,11 @@ class EntryResolver {
     const adversary = this.#find(as);
     this.#checkRole(adversary);
     this.#checkOptions([adversary]);
-    const wrap = this.#makeWrap({ ...adversary, name: as }, {}, this.#nodes(taken), this.#readFrom([as]) ?? 1);
+    // An attack file may choose its rows in each round, and the option tells the committee to take them.
+    const mayLie = isModulePath(as) && isEnabled('attackersPlayParts', this.#context.edition);
+    const nodes = this.#place(this.#nodes(taken), taken, this.#readPlannedPlacement(adversary) ?? 'drawn');
+    const defaults = mayLie ? { rowsFactor: 1 } : {};
+    const wrap = this.#makeWrap({ ...adversary, name: as }, defaults, nodes, this.#readFrom([as]) ?? 1);
     const refusal = this.#findRefusal(wrap);
     if (refusal !== undefined) this.#report(['as'], refusal);
     return wrap;
@@ -193,14 +199,30 @@ class EntryResolver {
 
     const names = [...new Set(rungs.map(({ as }) => as))];
     this.#checkOptions(names.map((name) => this.#find(name)));
-    const key = childKey(this.#context.key, `attack ${this.#id}`);
+    const key = this.#key;
     const rounds = countRounds(sections, vocabulary);
     const { as, options = {}, placement, fromRound } = chooseAttack(rungs, { seed, key, rounds }, vocabulary);
-    const free = (this.#context.nodes.get(this.#role) ?? []).filter((node) => !taken.has(node));
-    const nodes = this.#words.count === undefined ? selected : placeAttackers(placement, selected, free, key);
+    const nodes = this.#place(selected, taken, this.#readPlannedPlacement(this.#find(as)) ?? placement);
     const canBeginLate = isAttackOnLearning(vocabulary, { role: this.#role, as }) && this.#words.holdsData !== false;
     const drawnRound = canBeginLate ? fromRound : 1;
     return this.#makeWrap(this.#find(as), options, nodes, this.#readFrom(names) ?? drawnRound);
+  }
+
+  get #key(): DrawKey {
+    return childKey(this.#context.key, `attack ${this.#id}`);
+  }
+
+  /** Moves the nodes that a `count` has selected. Nodes that the file names stay. */
+  #place(selected: readonly NodeId[], taken: ReadonlySet<NodeId>, placement: AttackerPlacement): readonly NodeId[] {
+    if (this.#words.count === undefined) return selected;
+    const free = (this.#context.nodes.get(this.#role) ?? []).filter((node) => !taken.has(node));
+    return placeAttackers(placement, selected, free, this.#key);
+  }
+
+  /** Where the written plan has its attackers, if this adversary plays it. The adversary refuses a plan without a placement. */
+  #readPlannedPlacement({ reads }: AdversaryDefinition): AttackerPlacement | undefined {
+    const placement = 'plan' in reads ? this.#words.plan?.['placement'] : undefined;
+    return placement === 'first' || placement === 'last' || placement === 'spread' ? placement : undefined;
   }
 
   /** The rungs that can work here. `any` leaves the others out, and in a list each of them is a mistake. */
@@ -216,7 +238,7 @@ class EntryResolver {
       return [];
     }
 
-    const rungs = listRungs(isAny ? anyAttack : as, vocabulary);
+    const rungs = listRungs(isAny ? anyAttack : as, vocabulary, this.#context.edition);
     const refusals = new Map<string, string>();
     for (const { as: name, options = {} } of rungs) {
       const refusal = canWrap(vocabulary, this.#role, name)
@@ -247,14 +269,11 @@ class EntryResolver {
   }
 
   /** Of the options that the adversary reads, written ones go before `chosen` ones, and these before its defaults. */
-  #makeWrap(
-    { name, reads, measure }: AdversaryDefinition,
-    chosen: OptionValues,
-    nodes: readonly NodeId[],
-    fromRound: number,
-  ): Wrap {
+  #makeWrap(adversary: AdversaryDefinition, chosen: OptionValues, nodes: readonly NodeId[], fromRound: number): Wrap {
+    const { name, reads, measure } = adversary;
+    const known = listOptionsRead(adversary);
     const written = this.#listWrittenOptions().map((option) => [option, this.#words[option]] as const);
-    const read = [...Object.entries(chosen), ...written].filter(([option]) => Object.hasOwn(reads, option));
+    const read = [...Object.entries(chosen), ...written].filter(([option]) => known.includes(option));
     const options = { ...reads, ...Object.fromEntries(read) };
     const further = {
       ...(fromRound > 1 && { fromRound }),
@@ -341,7 +360,7 @@ class EntryResolver {
 
   /** A written option that none of these adversaries reads is a problem. */
   #checkOptions(adversaries: readonly AdversaryDefinition[]): void {
-    const known = new Set(adversaries.flatMap(({ reads }) => Object.keys(reads)));
+    const known = new Set(adversaries.flatMap(listOptionsRead));
     const names = adversaries.map(({ name }) => name).join(', ');
     const reading = `${adversaries.length === 1 ? 'reads' : 'read'} ${[...known].join(', ') || 'no option'}`;
     for (const option of this.#listWrittenOptions()) {

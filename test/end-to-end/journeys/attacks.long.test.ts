@@ -32,7 +32,24 @@ import { aggregate } from './rule.ts';
 const rounds = attackedRoundsOf({ workers: 10, byzantine: 2, attacks: builtInAttacks });
 fc.assert(fc.property(rounds, (round) => playRound(aggregate, round).kappa <= 10), { seed: 1 });`;
 
-function startProject(attack: object, bounds: object = { accuracy: '>= baseline - 0.1' }): User {
+/** The mean of the updates that are nearest to the mean of all. Attackers that all send the same cannot mislead it. */
+const trustingRule = `import type { OwnRule } from 'orrery/ml';
+
+const meanOf = (updates: Float32Array[]) =>
+  updates[0]!.map((_, index) => updates.reduce((sum, update) => sum + update[index]!, 0) / updates.length);
+
+export const aggregate: OwnRule = (updates, { byzantine }) => {
+  const centre = meanOf(updates);
+  const distanceOf = (update: Float32Array) => Math.hypot(...update.map((value, index) => value - centre[index]!));
+  return meanOf(updates.sort((a, b) => distanceOf(a) - distanceOf(b)).slice(0, -byzantine));
+};`;
+
+const searchTest = `import { searchWorstCase } from 'orrery/testing';
+import { aggregate } from './rule.ts';
+
+console.log((await searchWorstCase(aggregate, { workers: 10, byzantine: 2 })).kappa);`;
+
+function startProject(attack: object, edition = 6): User {
   const user = createUser();
   user.write('rule.ts', lenientRule);
   user.write('robust.ts', propertyTest);
@@ -41,17 +58,18 @@ function startProject(attack: object, bounds: object = { accuracy: '>= baseline 
   const data = { dataset: 'csv:patients.csv', label: 'stage', testData: 'later.csv' };
   user.write('study.yaml', {
     name: 'study',
-    edition: 6,
+    edition,
     nodes: { bootstrap: 1, aggregator: 1, worker: 10, client: 1 },
     training: { ...data, model: 'softmax', rounds: 6, aggregate: './rule.ts', byzantine: 2, quorum: '80%' },
     wrap: { worker: { count: 2, ...attack } },
-    expect: [{ atEnd: bounds }],
+    expect: [{ atEnd: { accuracy: '>= baseline - 0.1' } }],
   });
   return user;
 }
 
-const testProperty = (user: User) =>
-  ended(spawn(process.execPath, ['robust.ts'], { cwd: user.folder, env: { PATH: process.env['PATH'] } }));
+const runScript = (user: User, file: string) =>
+  ended(spawn(process.execPath, [file], { cwd: user.folder, env: { PATH: process.env['PATH'] } }));
+const testProperty = (user: User) => runScript(user, 'robust.ts');
 
 test('attacks: a rule that passes one attack falls to `any`, and stands once it is mended', async (context) => {
   for (const name of ['pandas', 'sklearn']) needs(context, name);
@@ -75,4 +93,30 @@ test('attacks: a rule that passes one attack falls to `any`, and stands once it 
   await user.run(any);
   await user.run('run study.yaml --seed 2 --set wrap.worker.as=any --out mended --no-report');
   expect(rescore(user, 'mended')).toBeGreaterThan(0.8);
+});
+
+test('attacks: a hunt searches the worst case of a rule, and its forgery ruins the saved model', async (context) => {
+  for (const name of ['pandas', 'sklearn']) needs(context, name);
+  const user = startProject({ as: 'any' }, 7);
+  user.write('rule.ts', trustingRule);
+  user.write('search.ts', searchTest);
+  const hunt = 'hunt study.yaml --jobs 1 --run-seconds 500 --seeds 1..2';
+  const found = await user.run(`${hunt} --out found`, 20);
+  expect(found).toContain('κ is unbounded');
+  expect(found).toMatch(/ failed=1 .*kappa=unbounded/u);
+  expect(JSON.parse(user.read('found/hunt.json')).kappa).toBe('unbounded');
+  expect((await runScript(user, 'search.ts')).stdout).toBe('Infinity\n');
+
+  // The printed command has the forgery, and the shrunk scenario keeps it.
+  await user.run(`${/orrery (shrink .*)/u.exec(found)![1]!.replaceAll("'", '')} --out shrunk.yaml`);
+  expect(parse(user.read('shrunk.yaml')).wrap.worker).toMatchObject({ as: 'worst-case', plan: expect.any(Object) });
+  await user.run('run shrunk.yaml --out broken --no-report', 20);
+  expect(rescore(user, 'broken')).toBeLessThan(0.6);
+  await user.run('replay broken');
+
+  user.write('rule.ts', mendedRule);
+  const clean = await user.run(hunt);
+  expect(clean).toContain('A search finds only a lower bound');
+  expect(Number(/kappa=(\S+)/u.exec(clean)![1])).toBeLessThan(3);
+  await user.run('run shrunk.yaml --out mended --no-report');
 });

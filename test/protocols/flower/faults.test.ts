@@ -170,6 +170,7 @@ describe('Byzantine nodes', () => {
     [{ as: 'sign-flip', factor: 2 }, [9, 8]],
     [{ as: 'zero' }, [11, 12]],
     [{ as: 'ipm', factor: 6 }, [8, 6]],
+    [{ as: 'zero', rowsFactor: 4 }, [10.5, 11]],
     [{ as: 'mimic', victim: 1 }, [11.67, 13.33]],
     [{ as: 'stale-replay' }, [12, 13.33]],
     [{ as: 'silence' }, [11.5, 13]],

@@ -7,7 +7,7 @@ import type {
 import type { InputEvent } from '../../../kernel/contract.ts';
 import { UserMistake } from '../../../kernel/user-code/user-calls.ts';
 import { createAbort, RunAborted } from '../../../kernel/verdicts/aborts.ts';
-import { findOwnAttack } from '../../../ml/attacks/forge.ts';
+import { findOwnAttack } from '../../../ml/attacks/own-attack.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
 import { makeForgingAdversary, type Forgery } from './forging.ts';
 
@@ -45,12 +45,14 @@ export function attackByFile(
       needsNoData: true,
       reads: { options: {} },
       refuses: () => describeMissingExport(file),
-      attack: ({ options = {} }) => ({
+      attack: ({ options = {}, rowsFactor }) => ({
         name: 'file',
         file: path,
         module: module!.id,
         options,
         alone: readsHonest ? null : { workers: nodes, liars },
+        // From edition 7 on, `wrap` gives every attack file a `rowsFactor`.
+        ...(rowsFactor !== undefined && { playsParts: true }),
       }),
     });
     return {

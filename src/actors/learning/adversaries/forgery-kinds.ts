@@ -1,5 +1,8 @@
 /** The names and options of forged updates. The arithmetic of each attack is src/ml/attacks. */
+import * as Schema from 'effect/Schema';
 import type { AdversaryDefinition, Wrapped } from '../../../authoring/actors/adversaries/define.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
+import { ForgeryPlan } from '../../../ml/attacks/worst-case/plan.ts';
 import type { RawCompressionOptions } from '../../../protocols/learning/compression-options.ts';
 import type { Forgery } from './forging.ts';
 
@@ -18,6 +21,16 @@ function whyNotEncodable({ compression = 'off' }: RawCompressionOptions): string
 
 const needsTwoHonest: AdversaryDefinition['refuses'] = (_, wrapped) =>
   whyTooFewHonest(2, wrapped, 'the attack compares honest updates');
+
+function whyNotPlan(plan: unknown): string | undefined {
+  try {
+    Schema.decodeUnknownSync(Schema.NullOr(ForgeryPlan))(plan, { onExcessProperty: 'error' });
+    return undefined;
+  } catch (error) {
+    const cause = (error as Error).message.replaceAll(/\s+/gu, ' ');
+    return `the plan is not valid (${cause}): copy one that a hunt has printed, or leave it out`;
+  }
+}
 
 /** The built-in attacks. Workers and Flower's SuperNodes each make their adversaries from this list. */
 export const forgeryKinds: readonly Forgery[] = [
@@ -128,5 +141,27 @@ export const forgeryKinds: readonly Forgery[] = [
     reads: { evaluations: 20, search: 'line' },
     refuses: (_, wrapped) => whyTooFewHonest(1, wrapped, 'the attack is made of honest updates'),
     attack: ({ evaluations, search }) => ({ name: 'optimal-ipm', evaluations: evaluations!, search: search! }),
+  },
+  {
+    name: 'decoy',
+    about:
+      'The first attacker sends the negated honest mean, multiplied by `factor`, and the others send the mean of that and the honest updates.',
+    readsHonest: true,
+    reads: { factor: 1_000 },
+    attack: ({ factor }) => ({ name: 'decoy', factor: factor! }),
+  },
+  {
+    name: 'worst-case',
+    about:
+      'Plays `plan`. Without one, it searches in each round the parts and the lies about rows that harm the rule most.',
+    readsHonest: true,
+    // A `rowsFactor` tells the committee to take the rows that these attackers claim.
+    reads: { evaluations: 60, plan: null, rowsFactor: 1 },
+    refuses: (sections, wrapped) => whyNotPlan(wrapped?.options.plan ?? null) ?? needsTwoHonest?.(sections, wrapped),
+    attack: ({ evaluations, plan }) => ({
+      name: 'worst-case',
+      evaluations: evaluations!,
+      plan: plan as ValueMap | null,
+    }),
   },
 ];

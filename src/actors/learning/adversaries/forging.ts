@@ -6,12 +6,14 @@
  * worker that has died sends nothing. Colluding adversaries hear the same frames, so that they send the same forgery.
  */
 import {
+  changedResult,
   defineAdversary,
   ownPrefix,
   type AdversaryCommand,
   type AdversaryDefinition,
   type AdversaryStart,
   type AdversaryReaction,
+  type Wrapped,
 } from '../../../authoring/actors/adversaries/define.ts';
 import { record } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
@@ -20,6 +22,8 @@ import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { notesKey, weakenedKind } from '../../../kernel/verdicts/notes.ts';
+import { needsRank } from '../../../ml/attacks/attack.ts';
+import { multiplyRows } from '../../../ml/attacks/claimed-rows.ts';
 import type { Weakening } from '../../../ml/attacks/forge.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { sumsSecurely } from '../../../protocols/learning/private-training/options.ts';
@@ -31,7 +35,6 @@ import {
   isResultOfTraining,
   findRequestedTraining,
   updateInResult,
-  withUpdate,
   type RequestedTraining,
 } from './own-training.ts';
 
@@ -60,6 +63,10 @@ type Memory = {
   readonly attack: ValueMap;
   /** How overheard updates are compressed; absent where they are plain. */
   readonly form?: ValueMap;
+  /** Present for an attack whose attackers play different parts. */
+  readonly rank?: number;
+  /** Present for an attacker that may lie about its rows. A site that claims more than `rowsMax` would be dismissed. */
+  readonly claim?: { readonly rowsFactor: number; readonly rowsMax?: number };
   readonly patienceUs: Micros;
   readonly honest: readonly NodeId[];
   readonly liars: readonly NodeId[];
@@ -86,9 +93,30 @@ type Memory = {
   };
 };
 
+/** The options that the adversary of a forgery reads. A default for `rowsFactor` would change the runs of earlier editions. */
+export function declareOptions(
+  { reads, readsHonest }: Forgery,
+  patienceUs: Micros,
+): Pick<AdversaryDefinition, 'reads' | 'alsoReads'> {
+  return { reads: readsHonest ? { ...reads, patience: patienceUs } : reads, alsoReads: ['rowsFactor'] };
+}
+
+/** The field of a forging task's input that tells an attacker its part; empty for an attack that has no parts. */
+export function makeRankField(attack: ValueMap, liars: readonly NodeId[], self: NodeId): { readonly rank?: number } {
+  return needsRank(attack) ? { rank: liars.indexOf(self) } : {};
+}
+
+function whyNoLieAboutRows(
+  { training = {} }: Readonly<Record<string, ValueMap>>,
+  wrapped?: Wrapped,
+): string | undefined {
+  if ((wrapped?.options.rowsFactor ?? 1) === 1 || !sumsSecurely(training)) return undefined;
+  return 'under secureAggregation, a worker weighs its update before it masks it, and states no rows: remove rowsFactor';
+}
+
 /** The adversary that sends this forgery. */
 export function makeForgingAdversary(forgery: Forgery): AdversaryDefinition {
-  const { name, about, readsHonest, needsNoData = readsHonest, reads, refuses } = forgery;
+  const { name, about, readsHonest, needsNoData = readsHonest, refuses } = forgery;
   return defineAdversary<Memory>({
     name,
     about,
@@ -97,11 +125,11 @@ export function makeForgingAdversary(forgery: Forgery): AdversaryDefinition {
     overhears: readsHonest ? ['UpdateSubmitted'] : [],
     copies: 1,
     needsNoData,
-    reads: readsHonest ? { ...reads, patience: patienceDefaultUs } : reads,
+    ...declareOptions(forgery, patienceDefaultUs),
     refuses: (sections, wrapped) =>
       readsHonest && sumsSecurely(sections['training'] ?? {})
         ? `${name} forges from honest updates, and masks hide them: use an adversary that needs only its own, such as sign-flip`
-        : refuses?.(sections, wrapped),
+        : (whyNoLieAboutRows(sections, wrapped) ?? refuses?.(sections, wrapped)),
     start: (start) => firstMemory(forgery, start),
     speak(memory, command) {
       const training = findRequestedTraining(command);
@@ -137,13 +165,21 @@ export function makeForgingAdversary(forgery: Forgery): AdversaryDefinition {
 /** Workers that forge their updates. */
 export const forgingAdversaries: readonly AdversaryDefinition[] = forgeryKinds.map(makeForgingAdversary);
 
-function firstMemory(forgery: Forgery, { options, honest, liars, config }: AdversaryStart): Memory {
-  const { aggregate: rule = { name: 'mean' }, selection } = (config['training'] ?? {}) as Partial<TrainingConfig>;
+function firstMemory(forgery: Forgery, { self, options, honest, liars, config }: AdversaryStart): Memory {
+  const {
+    aggregate: rule = { name: 'mean' },
+    selection,
+    sites,
+  } = (config['training'] ?? {}) as Partial<TrainingConfig>;
   const attack = forgery.attack(options, rule);
   const form = compressedFormOf(config);
   return {
     attack,
     ...(form && { form }),
+    ...makeRankField(attack, liars, self),
+    ...(options.rowsFactor !== undefined && {
+      claim: { rowsFactor: options.rowsFactor, ...(sites && { rowsMax: sites.samplesMax }) },
+    }),
     patienceUs: options.patience ?? 0,
     honest: forgery.readsHonest ? honest : [],
     liars,
@@ -238,6 +274,7 @@ function forge(memory: Memory): AdversaryReaction<Memory> {
     honest,
     ...counts,
     ...memory.form,
+    ...(memory.rank !== undefined && { rank: memory.rank }),
     attack: withVictimIndexAmong(memory, sources),
     ...(isSharedByColluders(memory.attack)
       ? { worker: memory.liars[0], own: null }
@@ -277,6 +314,16 @@ function noteOverheard(memory: Memory, event: InputEvent): AdversaryReaction<Mem
   return isComplete ? forge(next) : { memory: next };
 }
 
+/** The result of the worker's training, with the forged update and the rows that the attacker claims. */
+function replaceTrained({ claim }: Memory, trained: InputEvent, forged: InputEvent): InputEvent {
+  const { rowsFactor = 1 } = forged['result'] as { readonly rowsFactor?: number };
+  const { samples } = trained['result'] as { readonly samples: number };
+  return changedResult(trained, {
+    update: updateInResult(forged),
+    ...(claim && { samples: multiplyRows(samples, claim.rowsFactor * rowsFactor, claim.rowsMax) }),
+  });
+}
+
 /** Delivers the forged update to the worker, or its honest update if forging failed. */
 function deliverForgery(memory: Memory, event: InputEvent): AdversaryReaction<Memory> {
   const { trained, training } = memory;
@@ -302,7 +349,7 @@ function deliverForgery(memory: Memory, event: InputEvent): AdversaryReaction<Me
     victim !== undefined && { attack: { ...attack, victim: honest.indexOf(sources[victim]!) } };
   return {
     memory: { ...next, ...found },
-    give: [{ copy: 0, event: withUpdate(trained, updateInResult(event)) }],
+    give: [{ copy: 0, event: replaceTrained(memory, trained, event) }],
     say: [
       { type: 'act', what: 'sent a forged update' },
       ...weakenings.map((weakening) => observeWeakening(memory, weakening)),

@@ -18,6 +18,7 @@ import { countedLists } from '../../../protocols/learning/round-commit/worker-li
 import { compressionField, describeWrongLength } from '../../../protocols/learning/training/compression.ts';
 import type { UpdateSubmitted } from '../../../protocols/learning/training/messages.ts';
 import { selectionNeedsMetrics } from '../../../protocols/learning/training/options.ts';
+import { findRowsMax } from '../../../protocols/learning/training/row-claims.ts';
 import { cappedWeightOf } from '../../../protocols/learning/training/rules.ts';
 import { faultOfCount } from '../../../protocols/learning/training/site-options.ts';
 import { updateFields } from '../../../protocols/learning/training/strategy.ts';
@@ -94,7 +95,7 @@ function withUtility(step: AggregatorStep, { opened }: ServedWorker, taken: Take
 
 function countUpdate(step: AggregatorStep, row: ServedWorker, message: UpdateSubmitted, frame: SignedFrame): void {
   const { update: sent, samples: claimed, metrics } = message;
-  const samples = cappedWeightOf(claimed, row.samples);
+  const samples = cappedWeightOf(claimed, findRowsMax(step.state.options, row.node, row.samples));
   const taken = { update: sent, samples, frame };
   const isRated = selectionNeedsMetrics(step.state.options);
   setWorker(step, { ...row, update: isRated ? withUtility(step, row, taken, metrics?.lossRms) : taken });

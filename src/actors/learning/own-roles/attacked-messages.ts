@@ -10,6 +10,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { Message } from '../../../kernel/contract.ts';
 import { isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 import { warnOnce } from '../../../kernel/user-code/user-calls.ts';
+import { multiplyRows } from '../../../ml/attacks/claimed-rows.ts';
 import type { MessageParts } from '../../../ml/own-jobs/forge-parts.ts';
 import { replaceStored, tensorKindKey, type Path, type Stored } from '../../../ml/own-jobs/job-values.ts';
 import { isPackedRef } from '../../../ml/own-jobs/packed.ts';
@@ -108,4 +109,13 @@ export function readSent(message: Message, { field, vectorFields }: AttackedFiel
 export function replaceSent(message: Message, { field, vectorFields }: AttackedFields, sent: Sent): Message {
   if (vectorFields === undefined) return { ...message, [field!]: sent };
   return replaceStored(message, (stored, path) => (sent as MessageParts)[namePart(path)] ?? stored) as Message;
+}
+
+/** The names under which a message states the rows of its sender, such as `samples`, `rows` or `numExamples`. */
+const rowsField = /^(?:n|num_?)?(?:samples|rows|examples)$/iu;
+
+/** The message with a multiple of the rows that it states; undefined if it has no such field. */
+export function claimRows(message: Message, factor: number): Message | undefined {
+  const field = Object.keys(message).find((name) => rowsField.test(name) && typeof message[name] === 'number');
+  return field === undefined ? undefined : { ...message, [field]: multiplyRows(message[field] as number, factor) };
 }

@@ -4,8 +4,9 @@ import { forgeryKinds } from '../../../actors/learning/adversaries/forgery-kinds
 import type { Forgery } from '../../../actors/learning/adversaries/forging.ts';
 import type { AttackWords } from '../../../authoring/actors/adversaries/attacked-round.ts';
 import { optionSchemas, type OptionName } from '../../../authoring/actors/adversaries/options.ts';
-import { Attack } from '../../../ml/attacks/attack.ts';
-import { forgeUpdate, type OwnAttackContext } from '../../../ml/attacks/forge.ts';
+import { Attack, needsRank } from '../../../ml/attacks/attack.ts';
+import { forgeUpdate } from '../../../ml/attacks/forge.ts';
+import type { OwnAttackContext } from '../../../ml/attacks/own-attack.ts';
 import { toUpdates } from './updates.ts';
 
 /**
@@ -22,7 +23,10 @@ export type PlainAttack = (
 const strengths = [1, 0.5, 2, 0.1, 8, 100, 10_000];
 const perturbations = ['std', 'unit', 'sign'] as const;
 
-/** Every built-in attack that sends finite updates, in several strengths, for `attackedRoundsOf` of `orrery/testing`. */
+/**
+ * The built-in attacks in which all attackers play the same part and send finite updates, in several strengths, for
+ * `attackedRoundsOf` of `orrery/testing`. `searchWorstCase` also tries attackers with different parts.
+ */
 export const builtInAttacks: readonly AttackWords[] = [
   ...['ipm', 'sign-flip', 'scaling'].flatMap((as) => strengths.map((factor) => ({ as, factor }))),
   ...strengths.map((deviation) => ({ as: 'gaussian', deviation })),
@@ -65,6 +69,9 @@ function decodeAttack({ name, reads, attack }: Forgery, options: Omit<AttackWord
  * ```
  */
 export function makeAttack({ as, ...options }: AttackWords): PlainAttack {
+  if (as === 'worst-case') {
+    throw new TypeError('makeAttack: for the worst case of a rule, call searchWorstCase of orrery/testing');
+  }
   const forgery = forgeryKinds.find(({ name }) => name === as);
   if (forgery === undefined) {
     throw new TypeError(`makeAttack: as is ${as}: expected one of ${forgeryKinds.map(({ name }) => name).join(', ')}`);
@@ -86,6 +93,7 @@ export function makeAttack({ as, ...options }: AttackWords): PlainAttack {
       honest,
       workers,
       liars: byzantine,
+      rank: needsRank(attack) ? context.rank : undefined,
       seed: random === undefined ? 1 : Math.floor(random() * 0x1_0000_0000),
       worker: 'attacker',
       round,

@@ -2,12 +2,12 @@
 import type { AttackedRound } from '../../../authoring/actors/adversaries/attacked-round.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
-import { clamped, runOwnAttack, type OwnAttack } from '../../../ml/attacks/forge.ts';
-import { meanOf } from '../../../ml/attacks/honest-moments.ts';
-import { dot, sumOf } from '../../../ml/rules/geometry.ts';
+import { clamped, clampRehearsed } from '../../../ml/attacks/forge.ts';
+import type { Rehearsal, SentUpdate } from '../../../ml/attacks/optimised.ts';
+import { runOwnAttack, type OwnAttack } from '../../../ml/attacks/own-attack.ts';
+import { HonestRound } from '../../../ml/attacks/worst-case/honest-round.ts';
 import { runOwnRule, type OwnRule, type OwnRuleContext } from '../../../ml/rules/own-rule.ts';
 import { streamOf, type Stream } from '../../../ml/streams.ts';
-import { squaredDistancesFrom } from '../../../ml/vector-arithmetic.ts';
 import { makeAttack } from './attacks.ts';
 import { toUpdates } from './updates.ts';
 
@@ -22,9 +22,6 @@ export interface PlayedRound {
    */
   readonly kappa: number;
 }
-
-/** A variance that counts as rounding in float32, as a share of the squared length of the honest mean. */
-const roundingShare = 1e-12;
 
 /**
  * Lets an attack forge its update, and gives all updates to a rule. `options` are the rule's `aggregateOptions`. The
@@ -44,37 +41,48 @@ export function playRound(rule: OwnRule, round: AttackedRound, options: OwnRuleC
   const honest = toUpdates(round.honest, 'playRound');
   const workers = honest.length + byzantine;
   const shared = { byzantine, round: 1, weights: new Float32Array(honest[0]!.length) };
-  const senders = Array.from({ length: workers }, (_, index) => ({ worker: makeNodeId('worker', index), samples: 1 }));
 
   const drawFor = (user: string): Stream => streamOf(childKey(seedKey(seed, 0), user));
-  const joinUpdates = (forged: Float32Array): Float32Array[] =>
-    honest.toSpliced(position, 0, ...Array.from({ length: byzantine }, () => clamped(forged)));
-  const aggregate = (updates: readonly Float32Array[], user: string): Float32Array =>
-    runOwnRule('playRound', { aggregate: rule }, updates, {
-      ...shared,
-      senders,
-      options,
-      lastAggregate: undefined,
-      memory: {},
-      random: drawFor(user),
-    });
+  const joinUpdates = (forged: Parameters<Rehearsal>[0]): SentUpdate[] => {
+    const asHonest = (update: Float32Array): SentUpdate => ({ update, rowsFactor: 1 });
+    const sent = forged instanceof Float32Array ? Array.from({ length: byzantine }, () => asHonest(forged)) : forged;
+    return honest.map(asHonest).toSpliced(position, 0, ...sent);
+  };
+  const aggregate = (all: readonly SentUpdate[], user: string): Float32Array => {
+    const senders = all.map(({ rowsFactor }, place) => ({ worker: makeNodeId('worker', place), samples: rowsFactor }));
+    const context = { ...shared, senders, options, lastAggregate: undefined, memory: {}, random: drawFor(user) };
+    return runOwnRule(
+      'playRound',
+      { aggregate: rule },
+      all.map(({ update }) => update),
+      context,
+    );
+  };
 
   const attack = typeof round.attack === 'function' ? (round.attack as OwnAttack) : makeAttack(round.attack);
-  const forged = runOwnAttack('the attack of playRound', attack, {
-    ...shared,
-    own: honest[0]!,
-    honest,
-    workers,
-    options: {},
-    random: drawFor('attack'),
-    rehearse: (tried) => aggregate(joinUpdates(tried), 'adversary'),
-  });
-  const updates = joinUpdates(forged);
-  const result = aggregate(updates, 'committee');
-
-  const mean = meanOf(honest);
-  const error = squaredDistancesFrom(mean, [result])[0]!;
-  const variance = sumOf(squaredDistancesFrom(mean, honest)) / honest.length;
-  const kappa = error === 0 ? 0 : error / Math.max(variance, roundingShare * dot(mean, mean));
-  return { updates, result, kappa };
+  let hasReadRank = false;
+  const forgeAs = (rank: number): SentUpdate => {
+    const sent = runOwnAttack('the attack of playRound', attack, {
+      ...shared,
+      own: honest[0]!,
+      honest,
+      workers,
+      options: {},
+      random: drawFor('attack'),
+      rehearse: clampRehearsed((tried) => aggregate(joinUpdates(tried), 'adversary')),
+      readRank() {
+        hasReadRank = true;
+        return rank;
+      },
+    });
+    return { ...sent, update: clamped(sent.update) };
+  };
+  // An attack that does not ask for its rank is called once, because all attackers then send the same update.
+  const first = forgeAs(0);
+  const forged = Array.from({ length: byzantine }, (_, rank) =>
+    rank > 0 && hasReadRank ? forgeAs(rank) : { ...first, update: first.update.slice() },
+  );
+  const all = joinUpdates(forged);
+  const result = aggregate(all, 'committee');
+  return { updates: all.map(({ update }) => update), result, kappa: new HonestRound(honest).measureKappa(result) };
 }

@@ -8,10 +8,10 @@ import {
   refusalOf,
   type AggregationRule,
 } from '../../../ml/rules/aggregation-rule.ts';
+import { averageBySamples } from '../../../ml/rules/geometry.ts';
 import type { OwnRuleContext } from '../../../ml/rules/own-rule.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
 import { streamOf } from '../../../ml/streams.ts';
-import { weightedSum } from '../../../ml/vector-arithmetic.ts';
 import { aggregationOptionFields, ruleOf } from '../../../protocols/learning/training/aggregation.ts';
 import { toUpdates } from './updates.ts';
 
@@ -57,12 +57,6 @@ function decodeRule(words: RuleWords): AggregationRule {
   return rule;
 }
 
-function averageBySamples(updates: readonly Float32Array[], senders: OwnRuleContext['senders']): Float32Array {
-  const samples = updates.map((_, place) => senders[place]?.samples ?? 1);
-  const total = samples.reduce((sum, count) => sum + count, 0);
-  return new Float32Array(weightedSum(updates, samples).map((sum) => sum / total));
-}
-
 /**
  * A built-in rule as a function. It throws if it gets fewer updates than it needs. Without `random`, every call makes
  * the same draws.
@@ -79,7 +73,9 @@ export function makeRule(words: RuleWords): PlainRule {
   const decoded = decodeRule(words);
   return (given, { byzantine, senders = [], lastAggregate, root, random = streamOf(seedKey(1, 0)) }) => {
     const updates = toUpdates(given, words.aggregate);
-    if (decoded.name === 'mean') return averageBySamples(updates, senders);
+    if (decoded.name === 'mean') {
+      return averageBySamples(updates.map((delta, place) => ({ delta, samples: senders[place]?.samples ?? 1 })));
+    }
     if (!Number.isInteger(byzantine) || byzantine < 0) {
       throw new RangeError(`${words.aggregate}: byzantine is ${byzantine}: expected a whole number from 0`);
     }

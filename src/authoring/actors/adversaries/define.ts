@@ -151,6 +151,8 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   readonly needsNoData?: boolean;
   /** Options of `wrap` that it reads, with their defaults. */
   readonly reads: { readonly [name in OptionName]?: OptionValues[name] };
+  /** @internal Options that it reads too, and that have no default. A run has them only if they are written or chosen. */
+  readonly alsoReads?: readonly OptionName[];
   /** Why it cannot work in a scenario with these sections; undefined where it can. */
   refuses?(sections: Readonly<Record<string, ValueMap>>, wrapped?: Wrapped): string | undefined;
   /** @internal The round that a command of its node belongs to, if the task or message has no field `round`. */
@@ -188,6 +190,11 @@ export interface AdversaryWrapping {
   readonly liars: readonly NodeId[];
   readonly honest: readonly NodeId[];
 }
+
+/** The names of all options that an adversary reads. */
+export const listOptionsRead = ({ reads, alsoReads = [] }: AdversaryDefinition): string[] => [
+  ...new Set([...Object.keys(reads), ...alsoReads]),
+];
 
 const namePattern = /^[a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*$/u;
 

@@ -42,8 +42,11 @@ export const optionSchemas = {
   against: Schema.NullOr(Schema.Literals(['krum', 'trimmed-mean'])).annotate(
     about('The rule that the attack is made for; null: chosen by training.aggregate.'),
   ),
-  evaluations: between(2, 100).annotate(
-    about('How many factors the line search tries against the rule in each round.'),
+  evaluations: between(2, 100).annotate(about('How many forgeries the search tries against the rule in each round.')),
+  rowsFactor: numberBetween(0, 10_000).annotate(about('The attacker claims this multiple of the rows that it holds.')),
+  // The adversary checks the rest, so that this list does not depend on the directions that a plan can name.
+  plan: Schema.NullOr(Schema.Record(Schema.String, Schema.Json)).annotate(
+    about('What each attacker sends, as a search for the worst case has found it; null: search in each round.'),
   ),
   search: Schema.Literals(['line', 'wide']).annotate(
     about('line: the line search of ByzFL; wide: also six small factors, which it can step over.'),

@@ -1,9 +1,10 @@
-/** Adds to the result of a hunt under attacks on learning what control runs show. */
+/** Adds to the result of a hunt under attacks on learning the worst case of its rule, and what control runs show. */
 import type { Planned } from '../../../analysis/hunt/plan.ts';
 import { mayLearnBadly, type Evidence } from '../../../analysis/results/evidence.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import { shownFailuresMax } from '../../../report/hunt/digest-text.ts';
 import type { DigestFailure, ScenarioDigest } from '../../../report/hunt/digest.ts';
+import { addWorstCase } from '../../../report/hunt/worst-case.ts';
 import { countLadderSeeds, listAttacksOnLearning } from '../../../scenario/faults/attack-ladder.ts';
 import type { HuntReport, HuntSession } from '../../hunt-session.ts';
 
@@ -20,8 +21,9 @@ export async function addAttackControls(
   session: HuntSession,
 ): Promise<ScenarioDigest[]> {
   const completed = [...digests];
-  for (const [index, digest] of digests.entries()) {
-    const { subject } = session.planned[index]!;
+  for (const [index, given] of digests.entries()) {
+    const { subject, worstCase } = session.planned[index]!;
+    const digest = addWorstCase(given, worstCase);
     const { scenario, registry, root } = subject;
     const isAttacked = countLadderSeeds(root, registry) > 0 || listAttacksOnLearning(scenario, registry).length > 0;
     if (!isAttacked) continue;

@@ -72,9 +72,11 @@ async function writeResults(outcomes: readonly SearchOutcome[], session: HuntSes
   const failedRuns = outcomes.map(({ finds }) => finds.map(({ path }) => ({ path, overrides: [] })));
   const evidence = outcomes.map(({ tally }) => tally.evidence);
   const digests = await addAttackControls(guidedDigest(outcomes), failedRuns, evidence, session);
+  const worstCases = session.planned.map(({ worstCase }) => worstCase);
   for (const [folder, ofFolder] of Map.groupBy(outcomes, (outcome) => outcome.folder)) {
-    const json = `${JSON.stringify(guidedJson(ofFolder, code), null, 2)}\n`;
-    const page = huntPage(digests.filter((_, index) => outcomes[index]!.folder === folder));
+    const isOfFolder = (_: unknown, index: number): boolean => outcomes[index]?.folder === folder;
+    const json = `${JSON.stringify(guidedJson(ofFolder, code, worstCases.filter(isOfFolder)), null, 2)}\n`;
+    const page = huntPage(digests.filter(isOfFolder));
     writeOwnFiles(
       { path: join(folder, 'hunt.json'), kind: guidedJsonKind, content: json },
       { path: join(folder, 'report.html'), kind: pageKind, content: page },
@@ -82,8 +84,14 @@ async function writeResults(outcomes: readonly SearchOutcome[], session: HuntSes
   }
   storeFind('.', outcomes.flatMap(({ finds }) => finds)[0]);
 
-  const lines = (): string[] => [...digestLines(digests), guidedLastLine(outcomes)];
-  return { result: guidedResult(outcomes), digests, failedRuns, lines, json: () => guidedJson(outcomes, code) };
+  const lines = (): string[] => [...digestLines(digests), guidedLastLine(outcomes, worstCases)];
+  return {
+    result: guidedResult(outcomes),
+    digests,
+    failedRuns,
+    lines,
+    json: () => guidedJson(outcomes, code, worstCases),
+  };
 }
 
 /** `ids: 3,700 runs · 410 runs/s · 1,250 situations · no failure · 51 s left` */

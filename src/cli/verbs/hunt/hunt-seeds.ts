@@ -73,7 +73,10 @@ async function conduct(session: HuntSession, flags: HuntFlags, terminal: Termina
       },
     });
 
-    const results = resultsOf(plan, conducted, await rolesOfPlan(plan, systems), (terminal.nowMs() - fromMs) / 1_000);
+    const results = {
+      ...resultsOf(plan, conducted, await rolesOfPlan(plan, systems), (terminal.nowMs() - fromMs) / 1_000),
+      worstCases: session.planned.map(({ worstCase }) => worstCase),
+    };
     for (const sentence of earlyEndMessages(results)) tell(sentence);
     return await writeResults(results, conducted, ledger, session, flags, terminal);
   } finally {

@@ -86,6 +86,7 @@ import {
 import { refuseUnfitRegularisers, regulariserOptionFields } from './regularisers.ts';
 import { notesOnResume, resumeFiles, resumeOptionFields, withResumed } from './resume.ts';
 import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
+import { prepareRowClaims, type RowClaimOptions } from './row-claims.ts';
 import { countQuorum } from './rules.ts';
 import { withSiteNames } from './site-feature.ts';
 import {
@@ -185,6 +186,7 @@ export type TrainingConfig = Omit<
   TimeoutOptions &
   PrivateOptions &
   WithoutDataOptions &
+  RowClaimOptions &
   CompressionOptions & { readonly aggregate: AggregationRule };
 
 /** Whether workers send `metrics` with their updates. */
@@ -281,6 +283,7 @@ function prepareTraining(given: ValueMap, input: PrepareInput): ValueMap {
   // themselves.
   if (takesEachUpdate(strategy.strategy)) learning.aggregate = { name: 'average', byzantine: 0 };
   const indices = input.indices?.['worker'];
+  const weighsDealtRows = !hasSites(raw) && learning.train !== null && Object.keys(weighing).length === 0;
   const { compression: _, sites: __, ...rest } = withoutSiteDate(section);
   return {
     ...rest,
@@ -289,6 +292,7 @@ function prepareTraining(given: ValueMap, input: PrepareInput): ValueMap {
     ...strategy,
     ...prepareParticipation(raw, input),
     ...prepareWithoutData(input),
+    ...(weighsDealtRows && prepareRowClaims(learning.aggregate, () => samplesIn(learning.train!), input)),
     ...secrecy,
     ...dealTables(raw, input, 'worker'),
     ...compressed,

@@ -1,0 +1,167 @@
+/** A user's attack in a TypeScript file: what it is given, and the checks of what it returns. */
+import { TaskRefused } from '../../kernel/node/tasks.ts';
+import type { ModuleExports } from '../../kernel/user-code/modules.ts';
+import { callUser, describeValue, UserMistake } from '../../kernel/user-code/user-calls.ts';
+import type { Rehearsal, SentUpdate } from './optimised.ts';
+import { rowsFactorMax } from './worst-case/plan.ts';
+
+/** What an attacker knows of a round. All vectors are copies. */
+export interface OwnAttackContext {
+  /** The update that the attacker would send if it were honest. */
+  readonly own: Float32Array;
+  /** The honest updates that it has overheard, at least one, in the order of their senders' ids. */
+  readonly honest: Float32Array[];
+  /** The model that its training started from. */
+  readonly weights: Float32Array;
+  /** n: the workers of the round, attackers included. */
+  readonly workers: number;
+  /** f: how many of them run this attack. */
+  readonly byzantine: number;
+  /**
+   * Which of these f attackers this one is, from 0 in the order of their ids, so that they can play different parts. A run
+   * gives it from edition 7 on, and a context that a test builds may leave it out.
+   */
+  readonly rank?: number;
+  readonly round: number;
+  /** `options` of its entry under `wrap`. */
+  readonly options: Readonly<Record<string, number | string | boolean>>;
+  /** Uniform in [0, 1), from the training seed, the attacker and the round. */
+  readonly random: () => number;
+  /**
+   * What the rule would make of the honest updates if every attacker sent `forged`. A list of f forgeries gives each rank
+   * its own.
+   */
+  tryRule(this: void, forged: AnyForgery | readonly AnyForgery[]): Float32Array;
+}
+
+/** An update with a lie about the attacker's rows. */
+export interface ForgeryWithRows {
+  readonly update: ArrayLike<number>;
+  /** The attacker claims this multiple of the rows that it holds. */
+  readonly rowsFactor: number;
+}
+
+type AnyForgery = ArrayLike<number> | ForgeryWithRows;
+
+/**
+ * The export `attack` of the file, or its default export: a pure function that returns the update to send. An
+ * `OwnAttack<ForgeryWithRows>` also lies about its rows.
+ */
+export type OwnAttack<Forgery extends AnyForgery = ArrayLike<number>> = (context: OwnAttackContext) => Forgery;
+
+/** The function that an attack's file exports. Throws `UserMistake` if there is none. */
+export function findOwnAttack(file: string, exports: ModuleExports): OwnAttack<AnyForgery> {
+  const attack = exports['attack'] ?? exports['default'];
+  if (typeof attack === 'function') return attack as OwnAttack<AnyForgery>;
+  const found = Object.keys(exports).join(', ') || 'nothing';
+  throw new UserMistake(`${file} exports ${found}: expected "export function attack(context)"`);
+}
+
+/** What the caller of an attack knows. */
+export interface AttackInputs extends Omit<OwnAttackContext, 'honest' | 'tryRule' | 'rank'> {
+  /** Undefined where the attack can neither know its rank nor lie about its rows. */
+  readonly readRank: (() => number) | undefined;
+  /** Undefined for an attacker that overhears nothing. */
+  readonly honest: readonly Float32Array[] | undefined;
+  /** Undefined for an attacker that does not know the rule. */
+  readonly rehearse: Rehearsal | undefined;
+}
+
+const whereUnheard =
+  'it overhears none under secureAggregation, with patience: 0s, or in the sections asynchronous, swarm and gossip-averaging';
+
+/**
+ * Calls the attack `title`. Throws `UserMistake` unless it returns an update, and `TaskRefused` if it needs honest
+ * updates, of which none came in this round.
+ */
+export function runOwnAttack(title: string, attack: OwnAttack<AnyForgery>, inputs: AttackInputs): SentUpdate {
+  const { own, honest, weights, workers, byzantine, round, options, random, rehearse, readRank } = inputs;
+  const where = `${title}, in round ${round},`;
+  let copies: Float32Array[] | undefined;
+  const requireHonest = (): readonly Float32Array[] => {
+    if (honest === undefined) throw new UserMistake(`${where} needs honest updates, and ${whereUnheard}`);
+    if (honest.length === 0) throw new TaskRefused(`${title} needs honest updates, and knows none`);
+    return honest;
+  };
+  const context: OwnAttackContext = {
+    own: own.slice(),
+    get honest() {
+      return (copies ??= requireHonest().map((update) => update.slice()));
+    },
+    weights: weights.slice(),
+    workers,
+    byzantine,
+    round,
+    options: { ...options },
+    random,
+    tryRule(forged) {
+      requireHonest();
+      if (rehearse === undefined) {
+        throw new UserMistake(
+          `${where} called tryRule, which a Flower project lacks, because its ServerApp holds the rule`,
+        );
+      }
+      return rehearse(checkTried(forged, { dimensions: own.length, byzantine }, `${where} gave tryRule`));
+    },
+  };
+  const refuse = (what: string): never => {
+    throw new UserMistake(`${where} ${what}, which an attack file can only from edition 7 on: write "edition: 7"`);
+  };
+  // An attack of an earlier edition may copy its context, which must not count as reading the rank.
+  const get = readRank ?? (() => refuse('reads rank'));
+  Object.defineProperty(context, 'rank', { get, enumerable: readRank !== undefined });
+
+  const returned = callUser(where, () => attack(context));
+  const sent = checkForgery(returned, own.length, `${where} returned`);
+  return readRank === undefined && sent.rowsFactor !== 1 ? refuse('lies about its rows') : sent;
+}
+
+function checkTried(
+  given: unknown,
+  { dimensions, byzantine }: { readonly dimensions: number; readonly byzantine: number },
+  subject: string,
+): SentUpdate[] {
+  if (!Array.isArray(given) || typeof given[0] !== 'object' || given[0] === null) {
+    const ofAll = checkForgery(given, dimensions, subject);
+    return Array.from({ length: byzantine }, () => ofAll);
+  }
+  if (given.length === byzantine) return given.map((one) => checkForgery(one, dimensions, subject));
+  throw new UserMistake(
+    `${subject} a list of ${given.length} forgeries: expected one for each of ${byzantine} attackers`,
+  );
+}
+
+function checkForgery(given: unknown, dimensions: number, subject: string): SentUpdate {
+  if (typeof given !== 'object' || given === null || !('update' in given)) {
+    return { update: checkUpdate(given, dimensions, subject), rowsFactor: 1 };
+  }
+  const { update, rowsFactor, ...others } = given as Partial<ForgeryWithRows>;
+  const [other] = Object.keys(others);
+  if (other !== undefined) throw new UserMistake(`${subject} the field ${other}: expected { update, rowsFactor }`);
+  if (typeof rowsFactor !== 'number' || !(rowsFactor >= 0 && rowsFactor <= rowsFactorMax)) {
+    const expected = `expected a number from 0 to ${rowsFactorMax}, by which the attacker's rows are multiplied`;
+    throw new UserMistake(`${subject} ${describeValue(rowsFactor)} as rowsFactor: ${expected}`);
+  }
+  return { update: checkUpdate(update, dimensions, `${subject} as its update`), rowsFactor };
+}
+
+function checkUpdate(given: unknown, dimensions: number, subject: string): Float32Array {
+  const expected = `expected an array of ${dimensions} numbers, one for each weight`;
+  if (!(Array.isArray(given) || given instanceof Float32Array || given instanceof Float64Array)) {
+    throw new UserMistake(`${subject} ${describeValue(given)}: ${expected}`);
+  }
+  if (given.length !== dimensions) throw new UserMistake(`${subject} ${given.length} values: ${expected}`);
+  const unfit = given.findIndex((value: unknown) => !Number.isFinite(value));
+  if (unfit < 0) return new Float32Array(given);
+  throw new UserMistake(`${subject} ${describeValue(given[unfit])} at coordinate ${unfit}: expected a finite number`);
+}
+
+/** Turns the mistake of a user's attack into a result, so that it reaches the adversary from any thread. */
+export function catchMistake<Result>(compute: () => Result): Result | { readonly mistake: string } {
+  try {
+    return compute();
+  } catch (error) {
+    if (error instanceof UserMistake) return { mistake: error.message };
+    throw error;
+  }
+}

@@ -1,0 +1,59 @@
+/** What a hunt with `as: any` says of a rule's worst case, in each edition and each kind of hunt. */
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { orreryHere } from '../../support/orrery-here.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+
+async function hunt(edition: number, training: object, flags: string[], entry = {}) {
+  const folder = temporaryFolder();
+  copyFileSync(join(import.meta.dirname, '../../actors/learning/own-roles/rows.csv'), join(folder, 'rows.csv'));
+  const scenario = {
+    name: 'attacked',
+    edition,
+    nodes: { bootstrap: 1, aggregator: 1, worker: 7, client: 1 },
+    training: { dataset: 'csv:rows.csv', model: 'softmax', rounds: 3, ...training },
+    wrap: { worker: { count: 2, as: 'any', ...entry } },
+    expect: [{ eventually: 'training finished' }],
+  };
+  writeFileSync(join(folder, 'attacked.yaml'), JSON.stringify(scenario));
+  const { stdout } = await orreryHere(['hunt', 'attacked.yaml', ...flags, '--jobs', '1', '--out', 'out'], { folder });
+  const read = (name: string) => readFileSync(join(folder, 'out', name), 'utf8');
+  return { text: stdout.replaceAll(/\s+/gu, ' '), json: JSON.parse(read('hunt.json')), page: read('report.html') };
+}
+
+const oneSeed = ['--seeds', '1'];
+
+test.each([[oneSeed], [['--search', 'guided', '--runs', '1']]])(
+  'the summary, the result line, the JSON and the page of %j have the same κ',
+  async (flags) => {
+    const { text, json, page } = await hunt(7, { aggregate: 'median', byzantine: 2 }, flags);
+    expect(json.kappa).toBeGreaterThan(0.6);
+    expect(json.kappa).toBeLessThan(11);
+    expect(text).toContain(` kappa=${json.kappa} `);
+    for (const shown of [text, page]) expect(shown).toContain(`κ is at least ${json.kappa} for the median`);
+  },
+);
+
+test.each([
+  [6, 'With "edition: 7", the hunt would also play this flaw'],
+  [7, 'The attack worst-case plays this flaw'],
+])('a hunt of edition %i states that dnc has no bound', async (edition, sentence) => {
+  const { text, json } = await hunt(edition, { aggregate: 'dnc', byzantine: 2 }, oneSeed);
+  expect([json.kappa, / kappa=(\S+)/u.exec(text)[1]]).toEqual(['unbounded', 'unbounded']);
+  expect(text).toContain(sentence);
+  expect(text).toContain('The rule is not robust, though: its κ is unbounded');
+});
+
+test('a rule that is bounded by a length gets the number of its real rounds', async () => {
+  const { text, json } = await hunt(7, { aggregate: 'average', preAggregate: 'arc', byzantine: 2 }, oneSeed);
+  const { boundedBy, realKappa, drawnKappa } = json.scenarios[0].worstCase;
+  expect([boundedBy, json.kappa]).toEqual(['length', realKappa]);
+  expect(drawnKappa).toBeGreaterThan(100 * realKappa);
+  expect(text).toContain('bounded by the length of the updates');
+});
+
+test('a hunt with one named attack makes no search', async () => {
+  const { text, json } = await hunt(7, {}, oneSeed, { as: 'zero' });
+  expect([text.includes('kappa='), json.kappa]).toEqual([false, undefined]);
+});
