@@ -1,6 +1,7 @@
 /** Reads the policies of a run's sites into one data file, so that they enter its id and are stored with it. */
 import { join, relative } from 'node:path';
 import { printable } from '../../kernel/text/plain-words.ts';
+import { fileEndings } from '../../ml/data/own-options.ts';
 import type { PoliciesOfSites, SitePolicy } from '../../ml/data/sites/site-policy.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { isFolder, siteNamesIn } from '../../platform/site-folders.ts';
@@ -21,6 +22,11 @@ function describePolicies(files: ReadonlySet<string>, sites: PoliciesOfSites): s
   return `Site policies: ${listNames([...files])}.${ofOthers}`;
 }
 
+/** Files of JSON Lines are sites only in a training that reads this format. They come last, so no other site moves. */
+function listPossibleSites(folder: string): string[] {
+  return [...new Set([...siteNamesIn(folder), ...siteNamesIn(folder, (name) => fileEndings.jsonl.test(name))])];
+}
+
 /** Undefined if no site in the folder has a policy. A text says why one cannot be read. */
 export async function readPolicies(parent: string, path: string): Promise<FoundFile | string | undefined> {
   const folder = join(parent, path);
@@ -28,7 +34,7 @@ export async function readPolicies(parent: string, path: string): Promise<FoundF
   const sites: PoliciesOfSites[number][] = [];
   const files = new Set<string>();
   try {
-    for (const name of orRefuse('read', folder, () => siteNamesIn(folder))) {
+    for (const name of orRefuse('read', folder, () => listPossibleSites(folder))) {
       const read = await readSitePolicy({ site: join(folder, name) }, RawSitePolicy);
       if (read !== undefined) files.add(relative(parent, read.file));
       sites.push({ name, ...(read && { policy: read.policy as SitePolicy }) });

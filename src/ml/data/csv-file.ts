@@ -25,6 +25,7 @@
  *   the count is reported. It adds no category or class. Under `missing: fill` only a gap in the label loses a row.
  * - consent: a column that asks for consent, and is no feature, leaves out the persons without a yes. Under
  *   `appliesQuestions` such a column is never a feature.
+ * - free text: the columns of `training.text` are the only features, and stay as they are written (table/prose.ts).
  * - totals: a row that begins or ends with a word such as `Total` or `Subtotal`, and holds the sums of the rows above
  *   it, is left out and reported.
  */
@@ -35,16 +36,18 @@ import { areHardlyClasses, byteClassesMax, labelsOf, type LabelArray } from './l
 import { notesOnNegativeLabels } from './negative-labels.ts';
 import type { OwnOptions } from './own-options.ts';
 import { fewOf, type DataFile, type OwnSamples } from './own-samples.ts';
+import { textRowsOf } from './persons/column-search.ts';
 import { screenDataSet, type ScreenedDataSet } from './persons/data-set-rows.ts';
 import { notesOnRepeatedPersons } from './persons/repeated-persons.ts';
 import { otherText, type TableCells } from './table/cells.ts';
-import { columnsOf, gapsOf, withCategoriesIn, type Columns } from './table/columns.ts';
+import { columnsOf, gapsOf, proseColumnsOf, withCategoriesIn, type Columns } from './table/columns.ts';
 import { notesOnUnit } from './table/earlier-model.ts';
 import { countGaps, fillGaps, rowReader } from './table/feature-rows.ts';
-import type { Layout } from './table/layout.ts';
+import { columnNamed, type Layout } from './table/layout.ts';
 import type { TableOptions, TableReading } from './table/reading.ts';
 import { readTable, type ReadTable } from './table/table-files.ts';
 import { isMissing, isWeaklyMissing, quoted } from './table/values.ts';
+import { fitsTextLimit, textBytesMax } from './texts.ts';
 
 export interface CsvTable extends OwnSamples {
   readonly reading: TableReading;
@@ -69,7 +72,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   const askingConsent = features.filter((column) => screened.questions.includes(column));
   requireColumns(table, ofAllRows, files[0]!.name);
   if (hasTargets) requireNumbers(cells, outputs, 'training.predict is numbers');
-  if (options.features === 'tokens') {
+  if (options.features === 'tokens' && table.prose.length === 0) {
     requireNumbers(
       cells,
       ofAllRows.features.map(({ at }) => at),
@@ -77,9 +80,10 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     );
   }
   const kept = keptRows(table, ofAllRows, options, screened.leftOut);
-  const classes = hasTargets
-    ? { names: [], counts: [], labels: new Uint8Array(kept.rows.length) }
-    : classesOf(cells, layout, kept.rows);
+  const classes =
+    hasTargets || outputs.length === 0
+      ? { names: [], counts: [], labels: new Uint8Array(kept.rows.length) }
+      : classesOf(cells, layout, kept.rows);
   const columns = withCategoriesIn(kept.rows, ofAllRows, cells);
   const trained = kept.rows.filter((row) => row < trainingRows);
   const filled = options.missing === 'fill' ? countGaps(cells, columns, kept.rows) : undefined;
@@ -118,8 +122,9 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   return {
     name,
     kind: options.features === 'tokens' ? 'tokens' : 'columns',
+    ...(table.prose.length > 0 && { kind: 'text', readTexts: makeTextReader(table, kept.rows) }),
     shape: { channels: 1, height: 1, width: columns.width },
-    classes: hasTargets ? learned.length : classes.names.length,
+    classes: hasTargets ? learned.length : Math.max(1, classes.names.length),
     outputs: hasTargets ? learned : classes.names,
     labels: classes.labels,
     durations: units.map(({ column, ticksPerSecond }) => ({ column, ticksPerSecond })),
@@ -137,6 +142,18 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   };
 }
 
+/** Reads the free texts of the `kept` rows as they are written. Throws `DatasetRefused`. */
+function makeTextReader({ files, cells, prose }: ReadTable, kept: Uint32Array): (row: number) => readonly string[] {
+  const rows = files.flatMap((file) => {
+    const places = prose.map((at) => columnNamed(file.name, file.layout.columns, cells.columns[at]!));
+    return [...textRowsOf(file, places)];
+  });
+  const long = kept.find((row) => !rows[row]!.every(fitsTextLimit));
+  if (long === undefined) return (row) => rows[kept[row]!]!;
+  const remedy = 'split it into several rows';
+  throw new DatasetRefused(cells.placeOf(cells.lineOf(long)), `a text has more than ${textBytesMax} bytes: ${remedy}`);
+}
+
 /** Chooses the features, and finds the rows without a consent. Throws `DatasetRefused`. */
 function chooseFeatures(
   table: ReadTable,
@@ -146,8 +163,8 @@ function chooseFeatures(
   const { files, layout, outputs, client } = table;
   const { ignore = [], consentColumns: declarations } = options;
   const taken = client === undefined ? outputs : [...outputs, client];
-  if (options.appliesQuestions !== true) {
-    const ofAllRows = columnsOf(table, options, taken);
+  if (options.appliesQuestions !== true || table.prose.length > 0) {
+    const ofAllRows = table.prose.length > 0 ? proseColumnsOf(table, taken) : columnsOf(table, options, taken);
     const features = ofAllRows.features.map(({ column }) => column);
     return { ofAllRows, screened: screenDataSet(files, { learned, features, declarations }) };
   }
@@ -249,7 +266,7 @@ function keptRows(
   }
   if (rows.length < withGaps && missing === undefined) {
     const fix =
-      worst === cells.columns[label]
+      worst === cells.columns[label] || table.prose.length > 0
         ? ''
         : `training.ignore: [${quoted(worst)}] leaves the column out, training.missing: fill fills the gaps, `;
     const lost = `values are missing in ${withGaps} of ${cells.rows} rows, most in column ${quoted(worst)} (${count})`;
@@ -334,7 +351,7 @@ function notesOf(
   const notes: string[] = [];
   const lost = kept.withGaps;
   if (encoding === 'Windows-1252') notes.push('It is not UTF-8 text and was read as Windows-1252.');
-  const isObvious = outputs.length > 1 || /^(?:label|labels|class|target)$/iu.test(columns[label]!);
+  const isObvious = outputs.length !== 1 || /^(?:label|labels|class|target)$/iu.test(columns[label]!);
   if (!isObvious) notes.push(`The column ${quoted(columns[label]!)} is what is learned.`);
   if (lost > 0) {
     const where = Object.entries(kept.gaps)

@@ -10,12 +10,14 @@
  *
  * Flags extend the layouts. 1: f32 targets follow. 2: a u32 owner for each sample follows, after any targets.
  * 4: the values of version 2 are token ids, and the first four of its eight bytes are the u32 vocabulary size.
- * 8: 32 bytes of salt come last. Above 256 classes, a label is a u16.
+ * 8: 32 bytes of salt come last. 16: the values of version 2 are the lengths of texts, whose bytes follow any owners
+ * (texts.ts). Above 256 classes, a label is a u16.
  */
 import { assert } from '../../kernel/assert.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { bytesOfLabels, bytesPerLabel, labelsOfBytes, newLabels, type LabelArray } from './labels.ts';
+import { hasText, joinText, selectText, textBytesMax } from './texts.ts';
 
 interface LabelledSamples {
   readonly channels: number;
@@ -47,6 +49,8 @@ export interface NumberDataset extends LabelledSamples {
   readonly values: Float32Array;
   /** Where the values are token ids: they are not scaled, and are whole numbers from 0 to `vocabulary` − 1. */
   readonly vocabulary?: number;
+  /** Where the samples are texts: their bytes, of which the values are the lengths (texts.ts). */
+  readonly text?: Uint8Array;
 }
 
 export type Dataset = PixelDataset | NumberDataset;
@@ -101,7 +105,7 @@ export function fileOf({ files }: { readonly files: ReadonlyMap<string, Uint8Arr
 const magic = [0x4f, 0x52, 0x44, 0x53]; // "ORDS"
 const pixelLayout = 1;
 const numberLayout = 2;
-const flags = { targets: 1, owners: 2, tokens: 4, salt: 8 } as const;
+const flags = { targets: 1, owners: 2, tokens: 4, salt: 8, text: 16 } as const;
 /** The length of the salt that `withSalt` takes. */
 export const saltBytes = 32;
 export const datasetHeaderBytes = 32;
@@ -143,11 +147,14 @@ export function encodeDataset(dataset: Dataset): Uint8Array {
   );
   const targetsAt = valuesAt + values.byteLength;
   const ownersAt = targetsAt + (targets?.byteLength ?? 0);
-  const bytes = new Uint8Array(ownersAt + (owners?.byteLength ?? 0));
+  const text = hasText(dataset) ? dataset.text : undefined;
+  const textAt = ownersAt + (owners?.byteLength ?? 0);
+  const bytes = new Uint8Array(textAt + (text?.length ?? 0));
   const view = new DataView(bytes.buffer);
   bytes.set(magic);
   view.setUint8(4, 'values' in dataset ? numberLayout : pixelLayout);
-  view.setUint8(5, (targets ? flags.targets : 0) | (owners ? flags.owners : 0) | (vocabulary ? flags.tokens : 0));
+  const ofValues = (vocabulary ? flags.tokens : 0) | (text ? flags.text : 0);
+  view.setUint8(5, (targets ? flags.targets : 0) | (owners ? flags.owners : 0) | ofValues);
   view.setUint16(6, dataset.classes, true);
   view.setUint32(8, labels.length, true);
   view.setUint32(12, dataset.channels, true);
@@ -164,6 +171,7 @@ export function encodeDataset(dataset: Dataset): Uint8Array {
   }
   if (targets !== undefined) bytes.set(bytesOfFloats(targets), targetsAt);
   owners?.forEach((owner, sample) => view.setUint32(ownersAt + 4 * sample, owner, true));
+  if (text !== undefined) bytes.set(text, textAt);
   return bytes;
 }
 
@@ -190,11 +198,11 @@ function decodeHeader(bytes: Uint8Array, refuseIf: (condition: boolean, reason: 
   );
   const has = (flag: number): boolean => (view.getUint8(5) & flag) !== 0;
   refuseIf(
-    has(~(flags.targets | flags.owners | flags.salt | (version === numberLayout ? flags.tokens : 0))),
+    has(~(flags.targets | flags.owners | flags.salt | (version === numberLayout ? flags.tokens | flags.text : 0))),
     `the flags ${bytes[5]} are unknown`,
   );
   const classes = view.getUint16(6, true);
-  const least = has(flags.targets) ? 1 : 2;
+  const least = has(flags.targets | flags.text) ? 1 : 2;
   refuseIf(
     classes < least || classes > classesMax,
     `${classes} classes were declared; ${least} to ${classesMax} are possible`,
@@ -222,8 +230,13 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
   const valuesAt = datasetHeaderBytes + (version === pixelLayout ? labelBytes : paddedLabels(labelBytes));
   const targetsAt = valuesAt + samples * channels * height * width * (version === pixelLayout ? 1 : 4);
   const ownersAt = targetsAt + (has(flags.targets) ? 4 * samples * classes : 0);
-  const expectedBytes = ownersAt + (has(flags.owners) ? 4 * samples : 0) + (has(flags.salt) ? saltBytes : 0);
-  refuseIf(bytes.length !== expectedBytes, `the header promises ${expectedBytes} bytes, there are ${bytes.length}`);
+  const textAt = ownersAt + (has(flags.owners) ? 4 * samples : 0);
+  const expectedBytes = textAt + (has(flags.salt) ? saltBytes : 0);
+  const textBytes = has(flags.text) ? Math.max(0, bytes.length - expectedBytes) : 0;
+  refuseIf(
+    bytes.length !== expectedBytes + textBytes,
+    `the header promises ${expectedBytes} bytes, there are ${bytes.length}`,
+  );
   const labels = labelsOfBytes(classes, bytes.subarray(datasetHeaderBytes, datasetHeaderBytes + labelBytes));
   const wrong = labels.findIndex((label) => label >= classes);
   refuseIf(wrong >= 0, `sample ${wrong} has label ${labels[wrong]}, but there are ${classes} classes`);
@@ -248,6 +261,13 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
     'bytes that mean nothing are not 0',
   );
   const values = finiteFloats(bytes.subarray(valuesAt, targetsAt), 'value', name);
+  if (has(flags.text)) {
+    refuseIf(has(flags.tokens) || channels * height > 1, 'texts are neither token ids nor images');
+    const areLengths = values.every((length) => Number.isInteger(length) && length >= 0 && length <= textBytesMax);
+    const total = values.reduce((sum, length) => sum + length, 0);
+    refuseIf(!areLengths || total !== textBytes, `the lengths of the texts do not add up to their ${textBytes} bytes`);
+    return { ...shape, labels, values, text: bytes.subarray(textAt, textAt + textBytes) };
+  }
   if (!has(flags.tokens)) return { ...shape, labels, values };
   const vocabulary = view.getUint32(24, true);
   refuseIf(
@@ -297,6 +317,7 @@ export function selectSamples<Kind extends Dataset>(dataset: Kind, indices: Arra
     labels,
     ...(targets && { targets }),
     ...('values' in dataset ? { values } : { pixels: values }),
+    ...(hasText(dataset) && { text: selectText(dataset, indices) }),
   } as unknown as Kind;
 }
 
@@ -314,6 +335,7 @@ export function joinDatasets(parts: readonly Dataset[], name: string): Dataset {
     labels,
     ...(targets && { targets }),
     ...('values' in first ? { values: floatsOfBytes(values) } : { pixels: values }),
+    ...(parts.every(hasText) && { text: joinText(parts) }),
   };
 }
 

@@ -20,7 +20,7 @@ const Scaling = Schema.NullOr(
 );
 const Column = Schema.Struct({
   column: Schema.String,
-  kind: Schema.Literals(['number', 'two texts', 'texts']),
+  kind: Schema.Literals(['number', 'two texts', 'texts', 'text']),
   texts: Names,
   fill: Schema.optionalKey(Schema.Union([Schema.Finite, Schema.String])),
 });
@@ -30,12 +30,12 @@ const Duration = Schema.Struct({
 });
 
 const Encoding = Schema.Struct({
-  kind: Schema.Literals(['columns', 'planes', 'pixels', 'tokens']),
+  kind: Schema.Literals(['columns', 'planes', 'pixels', 'tokens', 'text']),
   shape: Schema.Tuple([Schema.Int, Schema.Int, Schema.Int]),
   /** Null where the data are no table. */
   columns: Schema.NullOr(Schema.Array(Column)),
   label: Schema.NullOr(Schema.String),
-  predicts: Schema.Literals(['classes', 'numbers']),
+  predicts: Schema.Literals(['classes', 'numbers', 'text']),
   outputs: Names,
   features: Scaling,
   targets: Scaling,
@@ -95,8 +95,8 @@ export function encodingOf(samples: OwnSamples, { scales, fills }: DatasetSplit,
     kind,
     shape: [channels, height, width],
     columns: reading?.features.map((column, at) => (fills ? { ...column, fill: fills[at]! } : column)) ?? null,
-    label: reading?.label ?? null,
-    predicts: readTargets === undefined ? 'classes' : 'numbers',
+    label: options.predict === 'text' ? null : (reading?.label ?? null),
+    predicts: options.predict === 'text' ? 'text' : readTargets === undefined ? 'classes' : 'numbers',
     outputs,
     features: options.features === 'raw' ? null : scalingOf(scales?.features, kind === 'planes' ? height * width : 1),
     targets: scalingOf(scales?.targets),
@@ -122,7 +122,7 @@ export function parseEncoding(text: string | undefined): Encoding | undefined {
   const inputs = inputsOf(value);
   const hasPairs = (scaling: Scaling, count: number): boolean =>
     scaling === null || (scaling.means.length === count && scaling.deviations.length === count);
-  const pairs = { columns: inputs, tokens: inputs, planes: channels, pixels: 1 }[kind];
+  const pairs = { columns: inputs, tokens: inputs, text: 0, planes: channels, pixels: 1 }[kind];
   const slots = columns?.reduce((sum, column) => sum + slotsOf(column), 0) ?? inputs;
   return slots === inputs && hasPairs(features, pairs) && hasPairs(targets, outputs.length) ? value : undefined;
 }

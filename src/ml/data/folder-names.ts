@@ -21,7 +21,7 @@ export function packedFolderName({ path, format, size, holds }: FolderRequest): 
 /** Parses a name made by `packedFolderName`; undefined for an ordinary file name. */
 export function folderRequestOf(name: string): FolderRequest | undefined {
   const match =
-    /^(.+)\.orrery-(csv|parquet|numpy|safetensors|images)(?:-([1-9]\d{0,3})x([1-9]\d{0,3}))?(?:-(sites?))?$/u.exec(
+    /^(.+)\.orrery-(csv|parquet|numpy|safetensors|images|jsonl)(?:-([1-9]\d{0,3})x([1-9]\d{0,3}))?(?:-(sites?))?$/u.exec(
       name,
     );
   if (match === null) return undefined;

@@ -121,6 +121,10 @@ function samplesIn(
   if (format === 'parquet') {
     return parseCsvFiles(path, files, { ...options, isDecoded: true }, input.gunzip);
   }
+  if (format === 'jsonl') {
+    const marked = files.map((file) => ({ ...file, isJsonLines: true }));
+    return parseCsvFiles(path, marked, options, input.gunzip);
+  }
   return format === 'csv'
     ? parseCsvFiles(path, files, { ...options, isDecoded: false }, input.gunzip)
     : arraySamples(path, format, files, options, input);

@@ -2,8 +2,14 @@
 import { packedFolderName } from './folder-names.ts';
 import type { TableOptions } from './table/reading.ts';
 
-export const ownFormats = ['csv', 'parquet', 'numpy', 'safetensors', 'images'] as const;
+export const ownFormats = ['csv', 'parquet', 'numpy', 'safetensors', 'images', 'jsonl'] as const;
 export type OwnFormat = (typeof ownFormats)[number];
+
+/** The formats whose files have rows and named columns. */
+export const tableFormats = ['csv', 'parquet', 'jsonl'] as const satisfies readonly OwnFormat[];
+
+/** Whether a format is one of `tableFormats`. */
+export const isTableFormat = (format: unknown): boolean => tableFormats.some((one) => one === format);
 
 /** The file extensions of each format, used to skip unrelated files in a folder. */
 export const fileEndings: Readonly<Record<OwnFormat, RegExp>> = {
@@ -12,6 +18,7 @@ export const fileEndings: Readonly<Record<OwnFormat, RegExp>> = {
   numpy: /\.np[yz]$/iu,
   safetensors: /\.safetensors$/iu,
   images: /\.(?:png|jpe?g|jfif)$/iu,
+  jsonl: /\.(?:jsonl|ndjson)(?:\.gz)?$/iu,
 };
 
 export interface ImageSize {

@@ -23,12 +23,17 @@ import { checkedSplit, scaledRows, statisticsOf, type LabelledTable } from './st
 import type { PartitionKeys } from './table/partition-keys.ts';
 import type { TableReading } from './table/reading.ts';
 import { quoted } from './table/values.ts';
+import { allTextBytesMax, packTexts, type TextDataset } from './texts.ts';
 
 /** One of the files of a data set. Those for training are first. */
 export interface DataFile extends NamedFile {
   readonly isTest: boolean;
   /** Why the file could not be read. */
   readonly problem?: string;
+  /** Set if the file is read as JSON Lines whatever its name. */
+  readonly isJsonLines?: boolean;
+  /** Set if a column holds free text, which changes how a CSV file is read (table/prose.ts). */
+  readonly hasProse?: boolean;
   readonly keys?: PartitionKeys;
   /** The client that its rows belong to under `partition: files`, if that is not the file's name. */
   readonly client?: string;
@@ -45,10 +50,12 @@ export interface RowOrigin {
 
 export interface OwnSamples extends LabelledTable {
   /** Columns are scaled individually and planes per channel; pixels are kept as bytes and share one scale. */
-  readonly kind: 'columns' | 'planes' | 'pixels' | 'tokens';
+  readonly kind: 'columns' | 'planes' | 'pixels' | 'tokens' | 'text';
+  /** For the kind `text`, in place of `readRow`: the text of a row in each of its columns. */
+  readonly readTexts?: (row: number) => readonly string[];
   /** The features and targets that were read from durations, and how many of their units make a second. */
   readonly durations?: readonly { readonly column: string; readonly ticksPerSecond: number }[];
-  /** The names of the classes or regression targets. */
+  /** The names of the classes or regression targets. Empty where the text itself is learned. */
   readonly outputs: readonly string[];
   /** Writes the regression targets of a row; undefined for classification. */
   readonly readTargets: LabelledTable['readRow'] | undefined;
@@ -98,7 +105,7 @@ export function splitOwnSamples(samples: OwnSamples, options: OwnOptions, seed: 
 function partsOf(samples: OwnSamples, split: Split, options: OwnOptions): DatasetSplit {
   const { shape, classes, labels, readTargets } = samples;
   refuseTooLarge(samples, Math.max(split.train.length, split.test.length));
-  const features = samples.kind === 'pixels' ? pixelsOf(samples, split, options) : numbersOf(samples, split, options);
+  const features = featuresOf(samples, split, options);
   const outputs: LabelledTable | undefined = readTargets && {
     ...samples,
     shape: { channels: 1, height: 1, width: classes },
@@ -187,6 +194,23 @@ export function refuseTooLarge(
 }
 
 type Features<Part> = Readonly<Record<keyof Split, Part>> & { readonly scale: Scale | undefined };
+
+function featuresOf(samples: OwnSamples, split: Split, options: OwnOptions) {
+  if (samples.kind === 'pixels') return pixelsOf(samples, split, options);
+  if (samples.kind !== 'text') return numbersOf(samples, split, options);
+  return { train: packRowTexts(samples, split.train), test: packRowTexts(samples, split.test), scale: undefined };
+}
+
+/** The texts of some rows, for samples of the kind `text`. Throws `DatasetRefused`. */
+export function packRowTexts(
+  { name, readTexts }: OwnSamples,
+  rows: readonly number[],
+): Pick<TextDataset, 'values' | 'text'> {
+  const packed = packTexts(rows.flatMap((row) => readTexts!(row)));
+  if (packed.text.length <= allTextBytesMax) return packed;
+  const size = `${packed.text.length} bytes of text are more than the ${allTextBytesMax} that fit`;
+  throw new DatasetRefused(name, `${size}: take fewer rows`);
+}
 
 function pixelsOf(
   { shape, readRow }: OwnSamples,

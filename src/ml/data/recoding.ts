@@ -2,6 +2,7 @@
 import { DatasetRefused, type Dataset, type DatasetSplit, type Scale } from './dataset.ts';
 import { inputsOf, isSame, placedColumns, type Encoding, type Scaling } from './encoding.ts';
 import { labelsOf } from './labels.ts';
+import { hasText, packTexts, unpackTexts, type TextDataset } from './texts.ts';
 
 /** Where a value comes from: that of `slot`, or one minus it. Null stands for a category that no row has. */
 type Source = { readonly slot: number; readonly isInverted?: boolean } | null;
@@ -70,15 +71,26 @@ function placesIn(list: readonly string[], names: readonly string[]): number[] {
   return names.map((name) => places.get(name) ?? -1);
 }
 
+/** The data with the columns of text that `to` has, in its order. */
+function reorderTexts(data: TextDataset, from: Encoding, to: Encoding): TextDataset {
+  const namesOf = ({ columns }: Encoding): string[] => columns!.map(({ column }) => column);
+  const places = placesIn(namesOf(from), namesOf(to));
+  const texts = unpackTexts(data);
+  const chosen = [...data.labels.keys()].flatMap((row) => places.map((place) => texts[row * data.width + place]!));
+  return { ...data, width: places.length, ...packTexts(chosen) };
+}
+
 /** Throws `DatasetRefused`. */
 export function recoded(data: Dataset, from: Encoding, to: Encoding): Dataset {
   if (isSame(from, to)) return data;
   const classOf = placesIn(to.outputs, from.outputs);
   const targetSources = placesIn(from.outputs, to.outputs).map((slot) => ({ slot }));
+  if (hasText(data) && to.predicts === 'text') return reorderTexts(data, from, to);
   const outputs =
     data.targets === undefined
       ? { classes: to.outputs.length, labels: labelsOf(to.outputs.length, data.labels, (label) => classOf[label]!) }
       : { targets: converted(data.targets, data.classes, targetSources, from.targets, to.targets) };
+  if (hasText(data)) return { ...reorderTexts(data, from, to), ...outputs };
   if ('pixels' in data) {
     const {
       means: [mean = 0],

@@ -136,6 +136,8 @@ export const ProcessModel = Schema.Struct({
   /** A text of the trainer's first reply, which every later request repeats. */
   plan: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(524_288))),
   base: Schema.optionalKey(Base),
+  /** Set if the samples are texts. `operations` are then those of a token. */
+  readsText: Schema.optionalKey(Schema.Boolean),
   ...listed,
 });
 export type ProcessModel = typeof ProcessModel.Type;

@@ -6,6 +6,7 @@ import { poisonRows } from '../attacks/backdoor.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
 import { decodeDataset, selectSamples, type Dataset } from '../data/dataset.ts';
 import { newLabels } from '../data/labels.ts';
+import { hasText, unpackTexts } from '../data/texts.ts';
 import { listInputIndices, selectColumns } from '../data/vertical-shares.ts';
 import { sizeOf } from '../models/layers.ts';
 import type { DataModel } from '../models/models.ts';
@@ -23,11 +24,13 @@ export interface JobRows<Tensor = PlainTensor> {
   readonly y: Tensor;
   /** The place of each row among all rows of the job, for values that an algorithm keeps for each row. */
   readonly indices: Tensor;
+  /** Where the data are text: for each row, its text in each column. `x` then has only their lengths in bytes. */
+  readonly texts?: readonly (readonly string[])[];
 }
 
 /** A data set of these inputs, in which every class and target is 0. */
 export function makeUnlabelledDataset(
-  { shape, classes, predict, vocabulary }: DataDescription,
+  { shape, classes, predict, vocabulary, isText }: DataDescription,
   values: Float32Array,
 ): Dataset {
   const [channels, height, width] = (shape.length === 1 ? [1, 1, ...shape] : shape) as [number, number, number];
@@ -41,6 +44,7 @@ export function makeUnlabelledDataset(
     labels: newLabels(classes, rows),
     ...(predict === 'numbers' && { targets: new Float32Array(rows * classes) }),
     ...(vocabulary !== undefined && { vocabulary }),
+    ...(isText === true && { values: new Float32Array(values.length), text: new Uint8Array() }),
   };
 }
 
@@ -96,7 +100,9 @@ export function listBatches(input: OwnJobInput, rows: number): Uint32Array[] {
 
 /** Copies of the `chosen` rows as tensors. By default they are all rows. */
 export function selectRows(data: Dataset, chosen: Uint32Array = Uint32Array.from(data.labels.keys())): JobRows {
-  const [x, y] = arraysOf(selectSamples(data, chosen)).map(({ shape, values }): PlainTensor =>
+  const selected = selectSamples(data, chosen);
+  const texts = hasText(selected) ? unpackTexts(selected) : undefined;
+  const [x, y] = arraysOf(selected).map(({ shape, values }): PlainTensor =>
     values instanceof Float32Array ? { shape, values } : { shape, values: Float32Array.from(values), isInteger: true },
   );
   const hasTokens = 'vocabulary' in data && data.vocabulary !== undefined;
@@ -104,5 +110,6 @@ export function selectRows(data: Dataset, chosen: Uint32Array = Uint32Array.from
     x: { ...x!, ...(hasTokens && { isInteger: true }) },
     y: y!,
     indices: { shape: [chosen.length], values: Float32Array.from(chosen), isInteger: true },
+    ...(texts && { texts: Array.from(chosen, (_, row) => texts.slice(row * data.width, (row + 1) * data.width)) }),
   };
 }

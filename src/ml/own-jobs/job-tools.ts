@@ -68,11 +68,11 @@ function makeJobStream(name: string, { seed, worker, round, tag }: OwnJobInput):
 }
 
 /** Rows whose labels throw `why` when they are read. */
-function hideLabels({ x, indices }: JobRows, why: string): JobRows {
+function hideLabels({ x, indices, texts }: JobRows, why: string): JobRows {
   const refuse = (): never => {
     throw new Error(why);
   };
-  return Object.defineProperty({ x, indices }, 'y', { get: refuse }) as JobRows;
+  return Object.defineProperty({ x, indices, ...(texts && { texts }) }, 'y', { get: refuse }) as JobRows;
 }
 
 /** What makes the tools of one call. */

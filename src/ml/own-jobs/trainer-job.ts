@@ -4,6 +4,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { TaskRefused } from '../../kernel/node/tasks.ts';
 import { askProgram, type ProgramRequest } from '../../kernel/user-code/programs.ts';
 import { isObject } from '../../kernel/user-code/user-calls.ts';
+import { hasText } from '../data/texts.ts';
 import { floatsOfBytes } from '../floats.ts';
 import { sizeOf } from '../models/layers.ts';
 import type { ProcessModel } from '../models/models.ts';
@@ -25,7 +26,7 @@ interface TrainerFunction {
 
 function makeRequest(called: TrainerFunction, model: ProcessModel, source: ToolSource): ProgramRequest {
   const { name, input, data, whyNoLabels, context } = source;
-  const arrays: Record<string, Float32Array | Int32Array> = {};
+  const arrays: Record<string, Float32Array | Int32Array | Uint8Array> = {};
   let count = 0;
   const attach = ({ shape, values, isInteger = false }: PlainTensor): ValueMap => {
     const arrayName = `tensor-${count}`;
@@ -43,6 +44,7 @@ function makeRequest(called: TrainerFunction, model: ProcessModel, source: ToolS
 
   const all = data && selectRows(data);
   const rows = all === undefined ? null : { x: attach(all.x), y: whyNoLabels === undefined ? attach(all.y) : null };
+  if (data !== undefined && hasText(data)) arrays['text'] = data.text;
   const batches = listBatches(input, data?.labels.length ?? 0);
   arrays['order'] = Int32Array.from(batches.flatMap((batch) => Array.from(batch)));
   arrays['batchSizes'] = Int32Array.from(batches, ({ length }) => length);

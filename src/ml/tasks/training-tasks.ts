@@ -22,12 +22,16 @@ import { readDataset, readVector } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
 
-/** Estimates a dataset's sample count from its encoded length; the quadratic model has a fixed count. */
+/** A token of a usual tokeniser has about so many bytes. */
+const tokenBytes = 4;
+
+/** Estimates a dataset's samples, or its tokens of text, from its encoded length; the quadratic model has a fixed count. */
 export function samplesOf(model: Model, ref: BlobRef | null): number {
   // A site has summed its columns when it read them.
   if (model.name === 'statistics') return model.of === 'auc' ? samplesOf(model.scored, ref) : 1;
   // The count of a trainer that reads its own data is known only afterwards.
   if (model.name === 'process' && ref === null) return quadraticSamplesPerWorker;
+  if (model.name === 'process' && model.readsText === true) return Math.ceil(ref!.bytes / tokenBytes);
   return model.name === 'bowl' ? quadraticSamplesPerWorker : samplesInBytes(ref?.bytes ?? 0, inputsOf(model));
 }
 

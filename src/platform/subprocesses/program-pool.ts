@@ -103,6 +103,8 @@ export class ProgramPool {
   readonly #options: PoolOptions;
   readonly #queue: (() => void)[] = [];
   readonly #calling = new Set<ProgramProcess>();
+  /** Processes that end after their call. */
+  readonly #dismissed = new WeakSet<ProgramProcess>();
   #busy = 0;
   /** Where the processes of a hunted trainer share their copy of the user's files, so that a restart finds them. */
   #copies: string | undefined;
@@ -162,6 +164,21 @@ export class ProgramPool {
     if (idle?.pool === this) void stopIdlePrograms();
   }
 
+  /**
+   * Ends the shared processes of a node's site, each after any call under way, because a node that has stopped gets
+   * processes of its own. A hunt keeps them for its next run.
+   */
+  stopSiteOf(node: string): void {
+    const site = this.#options.sites?.byNode.get(node);
+    if (site === undefined || this.#options.isHunt === true) return;
+    for (const child of this.#calling) if (child.site === site) this.#dismissed.add(child);
+    const processes = idle?.pool === this ? idle.processes : [];
+    for (const child of processes.filter((one) => one.site === site)) {
+      processes.splice(processes.indexOf(child), 1);
+      retire(child);
+    }
+  }
+
   /** Ends all of its processes, and lets them run no further code. */
   killAll(): void {
     for (const child of this.#calling) child.kill();
@@ -172,7 +189,8 @@ export class ProgramPool {
   }
 
   #keep(child: ProgramProcess): void {
-    if (child.isUsable && this.#idle().length < this.#options.processes + idleSitesMax) this.#idle().push(child);
+    const isWanted = child.isUsable && !this.#dismissed.has(child);
+    if (isWanted && this.#idle().length < this.#options.processes + idleSitesMax) this.#idle().push(child);
     else retire(child);
   }
 

@@ -4,7 +4,14 @@ import { between, listOf, numberBetween, SectionRefused } from '../../authoring/
 import { withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import { classesMax, sampleSideMax } from '../../ml/data/dataset.ts';
 import { datasets } from '../../ml/data/datasets.ts';
-import { ownFormats, ownName, type OwnFormat, type OwnOptions } from '../../ml/data/own-options.ts';
+import {
+  isTableFormat,
+  ownFormats,
+  ownName,
+  tableFormats,
+  type OwnFormat,
+  type OwnOptions,
+} from '../../ml/data/own-options.ts';
 import { alphaBounds } from '../../ml/data/partitions.ts';
 
 const about = (text: string) => ({ description: text });
@@ -12,7 +19,7 @@ const about = (text: string) => ({ description: text });
 /** A path below a folder: names of any script, with "/" between them, and no ".." that would lead out of it. */
 export const filePath = String.raw`(?!\/)(?!(?:.*\/)?\.\.(?:\/|$))[^\s\p{Cc}](?:[^\p{Cc}]*[^\s\p{Cc}])?`;
 const pathForm = 'a path under the folder of the scenario or of the data';
-const ownForm = `csv:FILE, parquet:FILE, numpy:FILE, safetensors:FILE or images:FOLDER with ${pathForm}`;
+const ownForm = `csv:FILE, parquet:FILE, jsonl:FILE, numpy:FILE, safetensors:FILE or images:FOLDER with ${pathForm}`;
 
 const matching = (pattern: string, form: string): Schema.String =>
   Schema.String.annotate({ expected: form, description: form }).check(
@@ -43,6 +50,14 @@ const ownWords = {
   label: Schema.optionalKey(Schema.Union([...Column.members, Columns])).annotateKey(
     about('What is learned: a column, an array or a .npy file; several where numbers are predicted.'),
   ),
+  text: Schema.optionalKey(
+    Schema.Union([
+      ...Column.members,
+      Schema.Array(Column).check(Schema.isMinLength(1), Schema.isMaxLength(sampleSideMax)),
+    ]),
+  ).annotateKey(
+    about('Of a table: the column of free text that a trainer gets, or several. No other column is then a feature.'),
+  ),
   ignore: Schema.optionalKey(Schema.Array(Column)).annotateKey(
     about('Columns that nothing is learned from. Refusals of consent in them still count.'),
   ),
@@ -59,8 +74,8 @@ const ownWords = {
   missing: Schema.optionalKey(Schema.Literals(['skip', 'refuse', 'fill'])).annotateKey(
     about('Whether incomplete samples and damaged images are left out or refused, or the gaps of a table are filled.'),
   ),
-  predict: Schema.optionalKey(Schema.Literals(['classes', 'numbers'])).annotateKey(
-    about('What the labels are; numbers is regression.'),
+  predict: Schema.optionalKey(Schema.Literals(['classes', 'numbers', 'text'])).annotateKey(
+    about('What the labels are; numbers is regression. With text there are none, and the text itself is learned.'),
   ),
   targets: Schema.optionalKey(Schema.Literals(['standardised', 'raw'])).annotateKey(
     about('Whether numbers to predict are brought to mean 0 and deviation 1.'),
@@ -100,10 +115,11 @@ export const wordsOfFormats: readonly {
   words: readonly (keyof typeof ownWords)[];
 }[] = [
   { what: 'a CSV file', formats: ['csv'], words: ['decimal', 'verbatim'] },
-  { what: 'a CSV or Parquet file', formats: ['csv', 'parquet'], words: ['categories', 'consentColumns'] },
+  { what: 'a CSV or Parquet file', formats: tableFormats, words: ['categories', 'consentColumns'] },
+  { what: 'a table', formats: tableFormats, words: ['text'] },
   {
     what: 'a table or arrays',
-    formats: ['csv', 'parquet', 'numpy', 'safetensors'],
+    formats: [...tableFormats, 'numpy', 'safetensors'],
     words: ['label', 'ignore', 'predict', 'targets', 'partitionBy'],
   },
   { what: 'arrays', formats: ['numpy', 'safetensors'], words: ['inputs', 'testLabel', 'channels'] },
@@ -171,6 +187,7 @@ export function ownOptionsOf(words: ReadingWords): OwnOptions {
     channels,
     colour,
     label: typeof label === 'object' ? label.map(String) : label?.toString(),
+    ...(words.text !== undefined && { text: [words.text].flat().map(String) }),
     ignore: words.ignore?.map(String),
     categories: words.categories?.map(String),
     verbatim: words.verbatim?.map(String),
@@ -182,17 +199,23 @@ export function ownOptionsOf(words: ReadingWords): OwnOptions {
   };
 }
 
+function requireUnlabelledText({ dataset, text, label, partition }: ReadingWords): void {
+  if (text === undefined || !isTableFormat(ownName(dataset)?.format)) {
+    throw new SectionRefused('name a table as the data set, and its column of text under training.text', ['predict']);
+  }
+  const byColumn = 'partition: column with partitionBy divides the texts by a column';
+  if (label !== undefined) {
+    throw new SectionRefused(`predict: text learns no label: leave one of them out; ${byColumn}`, ['label']);
+  }
+  if (partition === 'dirichlet' || partition === 'similarity' || partition === 'sorted') {
+    throw new SectionRefused(`"${partition}" divides by label, and predict: text has none; ${byColumn}`, ['partition']);
+  }
+}
+
 /** Throws `SectionRefused` for incompatible options. */
-export function requireFittingWords({
-  dataset,
-  partition,
-  partitionBy,
-  label,
-  predict,
-  missing,
-  features,
-  testData = '',
-}: ReadingWords): void {
+export function requireFittingWords(words: ReadingWords): void {
+  const { dataset, partition, partitionBy, label, predict, missing, features, text, testData = '' } = words;
+  if (predict === 'text') requireUnlabelledText(words);
   const format = ownName(dataset)?.format;
   if (format === undefined && (partition === 'column' || partition === 'files')) {
     throw new SectionRefused(`the partition "${partition}" needs data of your own, and ${dataset} names no clients`, [
@@ -209,7 +232,7 @@ export function requireFittingWords({
   if (typeof label === 'object' && label.length > 1 && predict !== 'numbers') {
     throw new SectionRefused('a sample has one class: name one label, or say training.predict: numbers', ['label']);
   }
-  if (missing === 'fill' && ((format !== 'csv' && format !== 'parquet') || features === 'tokens')) {
+  if (missing === 'fill' && (!isTableFormat(format) || features === 'tokens' || text !== undefined)) {
     throw new SectionRefused('only the numbers and categories of a table can be filled: write skip or refuse', [
       'missing',
     ]);

@@ -1626,6 +1626,7 @@ class _MarketModelResultResultEvaluation(TypedDict, total=False):
     accuracy: float
     accuracyMargin: float
     isRegression: bool
+    ofText: Literal["labels", "tokens"]
     metrics: Dict[str, float]
     trivial: MarketModelResultResultEvaluationTrivial
     classes: List[MarketModelResultResultEvaluationClassesItem]

@@ -4,7 +4,7 @@ import { readdir, realpath } from 'node:fs/promises';
 import { join } from 'node:path';
 import { compareText } from '../../../kernel/ids.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
-import { fileEndings, type OwnFormat } from '../../../ml/data/own-options.ts';
+import { fileEndings, isTableFormat, type OwnFormat } from '../../../ml/data/own-options.ts';
 import { isPartFile } from '../../../ml/data/table/partition-keys.ts';
 import { isJobMarker } from '../../../platform/site-folders.ts';
 import { readSparkLog } from './spark-log.ts';
@@ -69,7 +69,7 @@ export async function listFolder(
 ): Promise<Listing> {
   const files: ListedFile[] = [];
   const strays: string[] = [];
-  const hasTables = formats.includes('csv') || formats.includes('parquet');
+  const hasTables = formats.some(isTableFormat);
   const isIgnored = (own: string): boolean => litter.test(own) || (hasTables && isJobMarker(own));
   let seen = 0;
 

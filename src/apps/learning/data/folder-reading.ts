@@ -10,7 +10,7 @@ import { limits } from '../../../kernel/limits.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import type { FolderRequest } from '../../../ml/data/folder-names.ts';
 import { planesOf } from '../../../ml/data/images/pixel-planes.ts';
-import type { ImageSize } from '../../../ml/data/own-options.ts';
+import { isTableFormat, type ImageSize } from '../../../ml/data/own-options.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { packFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
 import { isPolicyFile } from '../../../platform/site-folders.ts';
@@ -25,6 +25,7 @@ const usualSize: ImageSize = { height: 32, width: 32 };
 const wanted = {
   csv: '.csv or .tsv file',
   parquet: '.parquet file',
+  jsonl: '.jsonl file',
   numpy: '.npy or .npz file',
   safetensors: '.safetensors file',
   images: 'PNG or JPEG image',
@@ -43,7 +44,7 @@ export async function readFolder(
     }
     if (!stats.isDirectory()) return `which is not a folder: ${root}`;
 
-    const isTable = format === 'csv' || format === 'parquet';
+    const isTable = isTableFormat(format);
     const listing = await (isTable
       ? listTable(root, [format])
       : listFolder(root, [format], ({ folders }) => (format === 'images' ? folders : [])));

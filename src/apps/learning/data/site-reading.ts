@@ -3,7 +3,7 @@ import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import type { FolderRequest } from '../../../ml/data/folder-names.ts';
-import { fileEndings } from '../../../ml/data/own-options.ts';
+import { fileEndings, isTableFormat } from '../../../ml/data/own-options.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { packFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
 import { siteNamesIn } from '../../../platform/site-folders.ts';
@@ -21,14 +21,15 @@ function unreadable(error: unknown): string {
 }
 
 /** One site may have its table as CSV, and another as Parquet, or in both formats. */
-const hasTables = ({ format }: FolderRequest): boolean => format === 'csv' || format === 'parquet';
+const hasTables = ({ format }: FolderRequest): boolean => isTableFormat(format);
 
 async function packSiteTables(parent: string, { path, format }: FolderRequest): Promise<FoundFile | string> {
   const { entries, notes, strays } = await readSiteTables(parent, path, { format });
+  const what = format === 'jsonl' ? `.jsonl, ${tableFileWords}` : tableFileWords;
   if (entries.length > 0) {
-    return { bytes: packFolder(entries), notes: [...notesOnStrays(path, tableFileWords, strays), ...notes] };
+    return { bytes: packFolder(entries), notes: [...notesOnStrays(path, what, strays), ...notes] };
   }
-  return `which has no ${tableFileWords}${strays.length === 0 ? '' : `, only ${fewOf(strays)}`}`;
+  return `which has no ${what}${strays.length === 0 ? '' : `, only ${fewOf(strays)}`}`;
 }
 
 async function readSite(parent: string, request: FolderRequest): Promise<FoundFile | string> {
@@ -52,7 +53,8 @@ export async function readSites(parent: string, request: FolderRequest): Promise
   const entries: FolderEntry[] = [];
   const notes: string[] = [];
   const isData = (name: string): boolean =>
-    hasTables(request) ? isTableName(name) : request.format !== 'images' && fileEndings[request.format].test(name);
+    (hasTables(request) && isTableName(name)) ||
+    (request.format !== 'images' && fileEndings[request.format].test(name));
   let totalBytes = 0;
   try {
     for (const name of request.holds === 'site' ? [request.path] : siteNamesIn(root, isData)) {

@@ -1,8 +1,8 @@
-/** Reads the CSV and Parquet files of one site, and marks those that seem not to belong to its table. */
+/** Reads the CSV, Parquet and JSON Lines files of one site, and marks those that seem not to belong to its table. */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
-import { fileEndings, type OwnFormat } from '../../../ml/data/own-options.ts';
+import { fileEndings, tableFormats, type OwnFormat } from '../../../ml/data/own-options.ts';
 import type { FolderEntry } from '../../../ml/data/packed-folder.ts';
 import { testFilesAmong } from '../../../ml/data/sites/file-roles.ts';
 import { hasWord } from '../../../ml/data/split-names.ts';
@@ -26,7 +26,10 @@ function topOf(name: string): string {
   return isPartFile(top) || (top !== name && isPartitionFolder(top)) ? '' : top;
 }
 
-const withoutEnding = (name: string): string => name.replace(fileEndings.csv, '').replace(fileEndings.parquet, '');
+const withoutEnding = (name: string): string =>
+  tableFormats.reduce((rest, format) => rest.replace(fileEndings[format], ''), name);
+
+const formatNames: Partial<Record<OwnFormat, string>> = { csv: 'CSV', parquet: 'Parquet', jsonl: 'JSON Lines' };
 
 /** Makes the test of whether one of these files may hold the site's rows for training. */
 function mainFilesAmong(names: readonly string[]): (name: string) => boolean {
@@ -123,26 +126,26 @@ function markOtherTables(files: readonly ReadFile[], main: ReadFile, choice: Tab
   };
   return files.map((file) => {
     const { entry } = file;
-    if (copies.has(file)) return { ...entry, aside: `a ${kept === 'csv' ? 'CSV' : 'Parquet'} file has the same name` };
+    if (copies.has(file)) return { ...entry, aside: `a ${formatNames[kept]} file has the same name` };
     return needsCheck(file) && isOther(file) ? { ...entry, aside: `its columns are not those of ${main.name}` } : entry;
   });
 }
 
 /** Reads the folders that are named or laid out like data, and all folders if that finds no rows for training. */
-async function listSite(root: string): Promise<Listing> {
+async function listSite(root: string, formats: readonly OwnFormat[]): Promise<Listing> {
   const foldersOfData = ({ files, folders }: Neighbours): readonly string[] => {
     const mainFiles = files.filter(mainFilesAmong(files));
-    const unusedEndings = [fileEndings.csv, fileEndings.parquet].filter(
-      (ending) => !mainFiles.some((name) => ending.test(name)),
-    );
+    const unusedEndings = formats
+      .map((format) => fileEndings[format])
+      .filter((ending) => !mainFiles.some((name) => ending.test(name)));
     const isOnlyTable = (name: string): boolean => unusedEndings.some((ending) => ending.test(name));
     return folders.filter(
       (name) => isPartitionFolder(name) || namesSplit(name) || isOnlyTable(name) || holdsParts(join(root, name)),
     );
   };
-  const near = await listTable(root, ['csv', 'parquet'], foldersOfData);
+  const near = await listTable(root, formats, foldersOfData);
   const names = near.files.map(({ name }) => name);
-  return names.some(mainFilesAmong(names)) ? near : listTable(root, ['csv', 'parquet'], ({ folders }) => folders);
+  return names.some(mainFilesAmong(names)) ? near : listTable(root, formats, ({ folders }) => folders);
 }
 
 /** The entries of a site, and the files in its folder that are no tables. */
@@ -161,7 +164,8 @@ export async function readSiteTables(parent: string, name: string, choice: Table
     return { ...(await readTableFiles([{ name, path: root, bytes: stats.size, format }])), strays: [], format };
   }
 
-  const { files, strays } = await listSite(root);
+  // Logs are often JSON Lines, so such files count only if the choice asks for that format.
+  const { files, strays } = await listSite(root, choice.format === 'jsonl' ? tableFormats : ['csv', 'parquet']);
   const { entries, notes } = await readTableFiles(files, topOf);
   const read = files.map((file, at) => ({ ...file, entry: entries[at]! }));
   const main = mainFileOf(read, choice);

@@ -6,7 +6,7 @@ import type { JobTools } from '../../../ml/own-jobs/job-tools.ts';
 import type { LossAndGradients } from '../../../ml/own-jobs/scenario-model.ts';
 import { mapNamed, type Named } from '../../../ml/own-jobs/tensors.ts';
 import { checkLoss, differentiate, listOpenSources, markUndifferentiable, requireGradient } from './job-gradients.ts';
-import { toPlain, toTensor, toTensors } from './job-tensors.ts';
+import { toPlain, toTensors } from './job-tensors.ts';
 import type { TfjsTools } from './job-types.ts';
 import { freeingTensors, limitMemory } from './memory.ts';
 
@@ -16,7 +16,7 @@ type Objective = Parameters<TfjsTools['minimize']>[1];
 function convertRows(rows: JobRows): JobRows<tf.Tensor> {
   const properties = mapNamed<PropertyDescriptor, PropertyDescriptor>(
     Object.getOwnPropertyDescriptors(rows),
-    (property) => ('value' in property ? { ...property, value: toTensor(property.value) } : property),
+    (property) => ('value' in property ? { ...property, value: toTensors(property.value) } : property),
   );
   return Object.defineProperties({}, properties) as JobRows<tf.Tensor>;
 }

@@ -56,6 +56,8 @@ export interface ProgramDefinition {
   readonly processes: number;
   /** Whether each simulated node has a process of its own from the start of each run. */
   readonly isOfEachNode?: boolean;
+  /** Whether a simulated node goes on with the shared processes after a kill, instead of getting a new one. */
+  readonly staysShared?: boolean;
   /**
    * Whether it is the code under test, and must give the same answers in every process. `--twice` and hunts then ask it
    * again, and so may the variants of a run that this user has made (scenario/subprocesses/own-runs.ts).

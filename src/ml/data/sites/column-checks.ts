@@ -3,6 +3,7 @@ import { counted } from '../../../kernel/text/plain-words.ts';
 import { fewOf } from '../own-samples.ts';
 import { compareWithScale, describeScale } from '../table/scale-check.ts';
 import { quoted } from '../table/values.ts';
+import { textBytesMax } from '../texts.ts';
 import type { DeclaredColumn } from './declared-columns.ts';
 import type { SiteTable } from './site-table.ts';
 
@@ -23,11 +24,13 @@ const countMisfits = ({ values }: DeclaredColumn): number =>
 
 /** A warning if the column has values that are no numbers, or not among its declared categories. */
 export function checkValues(column: DeclaredColumn, { rows, placeOf }: SiteTable): string[] {
-  const { name, categories, values, isLearned } = column;
+  const { name, categories, values, isLearned, prose } = column;
   const misfits = countMisfits(column);
   if (misfits === 0) return [];
-  const wanted = categories.length === 0 ? 'a number' : `one of ${fewOf(categories)}`;
-  const effect = isLearned ? 'Nothing is learned from these rows.' : 'These values are not used.';
+  const ofValue = categories.length === 0 ? 'a number' : `one of ${fewOf(categories)}`;
+  const wanted = prose === undefined ? ofValue : `a text of up to ${textBytesMax} bytes`;
+  const effect =
+    isLearned || prose !== undefined ? 'Nothing is learned from these rows.' : 'These values are not used.';
   const first = placeOf(values.indexOf(Infinity));
   return [
     `In ${misfits} of ${counted(rows, 'row')} its column ${quoted(name)} is not ${wanted}, first at ${first}. ${effect}`,

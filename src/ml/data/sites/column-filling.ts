@@ -40,7 +40,7 @@ export function dropRowsWithGaps(
 /** Changes the features of the split's rows until all fit. Gives the names of those that had rare values. */
 export function fillFeatures(columns: readonly DeclaredColumn[], split: Split, rules: FillRules): string[] {
   const withRareValues: string[] = [];
-  for (const column of columns.filter(({ isLearned }) => !isLearned)) {
+  for (const column of columns.filter(({ isLearned, prose }) => !isLearned && prose === undefined)) {
     if (rules.treatsRowsSingly === true) {
       fillAsDeclared(column);
       continue;

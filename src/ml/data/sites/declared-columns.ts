@@ -11,8 +11,10 @@ export interface DeclaredColumn {
   readonly name: string;
   /** Whether it holds the classes, or a number to predict. */
   readonly isLearned: boolean;
-  /** Empty for a column of numbers. */
+  /** Empty for a column of numbers or of free text. */
   readonly categories: readonly string[];
+  /** Set for a column of free text: the site's own texts, of which `values` are the places. */
+  readonly prose?: readonly string[];
   /** 0 and 1 for categories, and for numbers that stay as they are. */
   readonly scale: ColumnScale;
   /** What a gap becomes; undefined where the scenario fills none. */
@@ -21,7 +23,7 @@ export interface DeclaredColumn {
   readonly values: Float64Array;
 }
 
-type Declaration = Omit<DeclaredColumn, 'values'>;
+type Declaration = Omit<DeclaredColumn, 'values' | 'prose'> & { readonly isProse?: boolean };
 
 function scaleAt(scaling: Encoding['features'], slot: number): Declaration['scale'] {
   return { mean: scaling?.means[slot] ?? 0, deviation: scaling?.deviations[slot] ?? 1 };
@@ -31,12 +33,13 @@ function scaleAt(scaling: Encoding['features'], slot: number): Declaration['scal
 function declarationsOf(encoding: Encoding): Declaration[] {
   const { predicts, outputs, label, targets } = encoding;
   const learned =
-    predicts === 'numbers'
+    predicts !== 'classes'
       ? outputs.map((name, slot) => ({ name, categories: [], scale: scaleAt(targets, slot) }))
       : [{ name: label!, categories: outputs, scale: scaleAt(null, 0) }];
   const features = [...placedColumns(encoding.columns!).values()].map(({ column, kind, texts, slot }) => ({
     name: column,
     isLearned: false,
+    isProse: kind === 'text',
     categories: texts,
     scale: scaleAt(kind === 'number' ? encoding.features : null, slot),
     fill: fillOf(encoding, column),
@@ -51,16 +54,17 @@ function literalCategories(categories: readonly string[]): ReadonlySet<string> {
 }
 
 export const wantedColumns = (encoding: Encoding): WantedColumn[] =>
-  declarationsOf(encoding).map(({ name, categories }) => ({
+  declarationsOf(encoding).map(({ name, categories, isProse }) => ({
     name,
-    as: categories.length > 0 ? 'category' : 'number',
+    as: isProse === true ? 'text' : categories.length > 0 ? 'category' : 'number',
     known: literalCategories(categories),
   }));
 
 /** `table` begins with the `wantedColumns`. */
 export function declaredColumns(table: SiteTable, encoding: Encoding): DeclaredColumn[] {
-  return declarationsOf(encoding).map((declaration, at) => ({
+  return declarationsOf(encoding).map(({ isProse, ...declaration }, at) => ({
     ...declaration,
+    ...(isProse === true && { prose: table.columns[at]!.categories }),
     values: valuesAsDeclared(table.columns[at]!, declaration),
   }));
 }
@@ -84,13 +88,16 @@ export function samplesOfColumns(
   const placed = [...placedColumns(encoding.columns!).values()];
   const features = placed.map(({ kind, slot }, at) => ({ kind, slot, values: columns[learned.length + at]!.values }));
   const classOf = (value: number): number => (predicts === 'classes' && Number.isFinite(value) ? value : 0);
+  const readTexts = (row: number): string[] =>
+    columns.flatMap(({ prose, values }) => (prose === undefined ? [] : (prose[values[row]!] ?? '')));
   return {
     name,
     kind: 'columns',
+    ...(encoding.kind === 'text' && { kind: 'text', readTexts }),
     shape: { channels: 1, height: 1, width: inputsOf(encoding) },
-    classes: outputs.length,
+    classes: Math.max(1, outputs.length),
     outputs,
-    labels: labelsOf(outputs.length, learned[0]!.values.subarray(0, rows), classOf),
+    labels: labelsOf(outputs.length, learned[0]?.values.subarray(0, rows) ?? new Float64Array(rows), classOf),
     readRow(row, into) {
       into.fill(0);
       for (const { kind, slot, values } of features) {

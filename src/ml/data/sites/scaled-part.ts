@@ -2,7 +2,7 @@
 import type { Dataset, NumberDataset, PixelDataset, Scale } from '../dataset.ts';
 import { inputsOf, type Encoding } from '../encoding.ts';
 import { labelsOf } from '../labels.ts';
-import { refuseTooLarge, type OwnSamples } from '../own-samples.ts';
+import { packRowTexts, refuseTooLarge, type OwnSamples } from '../own-samples.ts';
 import { scalesOf } from '../recoding.ts';
 
 /** `vocabulary` is set for token ids. Throws `DatasetRefused`. */
@@ -17,7 +17,9 @@ export function scaledPart(
     ...shape,
     classes,
     labels: labelsOf(classes, rows, (row) => labels[row]!),
-    ...(pixelsOf(samples, rows, encoding) ?? numbersOf(samples, rows, encoding, vocabulary)),
+    ...(samples.kind === 'text'
+      ? packRowTexts(samples, rows)
+      : (pixelsOf(samples, rows, encoding) ?? numbersOf(samples, rows, encoding, vocabulary))),
     ...(readTargets && { targets: scaleRows(readTargets, classes, rows, scalesOf(encoding).targets) }),
   };
 }

@@ -6,11 +6,12 @@ import type { Gunzip } from '../datasets.ts';
 import type { Encoding } from '../encoding.ts';
 import { imageSamples } from '../images/image-samples.ts';
 import { labelsOf } from '../labels.ts';
-import type { OwnFormat, OwnOptions } from '../own-options.ts';
+import { isTableFormat, type OwnFormat, type OwnOptions } from '../own-options.ts';
 import { fewOf, type DataFile, type OwnSamples } from '../own-samples.ts';
 import { unpackFolder, type FolderEntry } from '../packed-folder.ts';
 import type { Split } from '../splits.ts';
 import { categoryFinder } from '../table/category-names.ts';
+import { namesJson } from '../table/table-file.ts';
 import { isTypedTable } from '../table/typed-table.ts';
 import { quoted } from '../table/values.ts';
 import { checkScale, checkValues } from './column-checks.ts';
@@ -69,11 +70,9 @@ export interface OpenedSite {
   readonly warnings: readonly string[];
 }
 
-const isTable = (format: OwnFormat): boolean => format === 'csv' || format === 'parquet';
-
 /** `site` holds the site's files as a packed folder. Throws `SiteRefused` or `DatasetRefused`. */
 export const openSite = (site: FolderEntry, reading: SiteReading): OpenedSite =>
-  isTable(reading.format) ? openSiteTable(site, reading) : openArraysOrImages(site, reading);
+  isTableFormat(reading.format) ? openSiteTable(site, reading) : openArraysOrImages(site, reading);
 
 function allowedEntries(site: FolderEntry, policy: SitePolicy): { entries: FolderEntry[]; notes: string[] } {
   const all = unpackFolder(site);
@@ -127,14 +126,19 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
   const assigned = assignPersons(whole, whole.columns[wanted.length], policy, reading);
   const { table, persons } = assigned;
   if (reading.treatsRowsSingly !== true) {
-    const rules = { persons, groupMin: policy.groupMin, isTyped: files.every(({ bytes }) => isTypedTable(bytes)) };
+    const rules = {
+      persons,
+      groupMin: policy.groupMin,
+      isTyped: files.every(({ name, bytes }) => isTypedTable(bytes) || namesJson(name)),
+    };
     for (const [at, { known }] of wanted.entries()) mergeRareSpellings(table.columns[at]!, [...(known ?? [])], rules);
   }
   const columns = declaredColumns(table, encoding);
   const samples = samplesOfColumns(files[0]!.name, table, columns, encoding);
   const split = splitSite(samples, persons, table.hashRows, reading);
 
-  const learned = columns.filter(({ isLearned }) => isLearned);
+  // No usual value can stand in for a text, so a row needs its texts as it needs its class.
+  const learned = columns.filter(({ isLearned, prose }) => isLearned || prose !== undefined);
   return {
     table,
     samples,

@@ -111,14 +111,16 @@ function requireColumns(file: string, columns: readonly string[], names: readonl
 
 /**
  * Throws `SiteRefused` for a missing column and `DatasetRefused` for a file that is no table. No single cell, and no
- * choice of columns or options, makes it refuse or leaves out a row. A column may be asked for twice.
+ * choice of columns or options, makes it refuse or leaves out a row. Only a line of totals or a comment may be a row
+ * beside free text (table/prose.ts). A column may be asked for twice.
  */
 export function readSiteTable(
-  files: readonly DataFile[],
+  given: readonly DataFile[],
   wanted: readonly WantedColumn[],
   options: TableOptions,
   gunzip: Gunzip,
 ): SiteTable {
+  const files = wanted.some(({ as }) => as === 'text') ? given.map((file) => ({ ...file, hasProse: true })) : given;
   const names = wanted.map(({ name }) => name);
   const first = openTableFile(files[0]!, null, gunzip);
   const places = requireColumns(first.name, first.layout.columns, names);
@@ -155,7 +157,9 @@ export function readSiteTable(
     }
   }
 
-  const columns = read.columns.map((column, at) => withOneSpelling(column, wanted[at]?.known));
+  const columns = read.columns.map((column, at) =>
+    wanted[at]?.as === 'text' ? column : withOneSpelling(column, wanted[at]?.known),
+  );
   for (const { column, start, end } of absences) columns[column]!.values.fill(Infinity, start, end);
   return {
     rows: read.rows,
@@ -164,7 +168,7 @@ export function readSiteTable(
     likelyPersonColumns: suspects.filter((_, at) => hasRepeats(columns[wanted.length + at]!)),
     consentColumns: ofConsent.map((head, at) => ({
       ...head,
-      isLabel: columnNamed(first.name, first.layout.columns, head.name) === places[0],
+      isLabel: wanted[0]?.as !== 'text' && columnNamed(first.name, first.layout.columns, head.name) === places[0],
       ...columns[firstOfConsent + at]!,
     })),
     ...(ofIds[0] !== undefined && { likelyIds: { name: ofIds[0], ...columns[firstOfConsent - 1]! } }),

@@ -58,6 +58,19 @@ export function gapsOf(texts: ColumnTexts | undefined, isNumeric: boolean): Read
   return gaps;
 }
 
+/** The features of a table with free text, which are its columns of text alone. */
+export function proseColumnsOf(
+  { cells, prose }: { cells: TableCells; prose: readonly number[] },
+  taken: readonly number[],
+): Columns {
+  const features = prose.map((at, slot): Feature => {
+    const column = cells.columns[at]!;
+    return { column, kind: 'text', texts: [], at, slot, width: 1, gaps: new Set([missing]), places: new Map() };
+  });
+  const others = cells.columns.filter((_, at) => !prose.includes(at) && !taken.includes(at));
+  return { features, width: prose.length, leftOut: others.map((column) => ({ column, why: 'as asked' })) };
+}
+
 /** Classifies every column except those that are `taken` for labels and clients. Throws `DatasetRefused`. */
 export function columnsOf(
   { cells, unused, keys }: { cells: TableCells; unused: ReadonlyMap<number, string>; keys: ReadonlySet<number> },
@@ -95,7 +108,8 @@ export function columnsOf(
 function withSomeFeature(columns: Columns, { name }: TableCells): Columns {
   if (columns.width > 0) return columns;
   const why = columns.leftOut.map((one) => `${quoted(one.column)} (${one.why})`).join(', ');
-  throw new DatasetRefused(name, `no column is left to learn from: ${why}`);
+  const hint = /different text/u.test(why) ? '; training.text (--text) gives a column of free text to a trainer' : '';
+  throw new DatasetRefused(name, `no column is left to learn from: ${why}${hint}`);
 }
 
 /**
@@ -167,9 +181,9 @@ export function withCategoriesIn(rows: Uint32Array, columns: Columns, cells: Tab
   let width = 0;
   for (const feature of columns.features) {
     const { at, kind, column, gaps } = feature;
-    const codes = kind === 'number' ? undefined : codesIn(rows, cells.texts[at]!, gaps);
+    const codes = kind === 'number' || kind === 'text' ? undefined : codesIn(rows, cells.texts[at]!, gaps);
     const kept = codes === undefined ? feature : categoriesOf(cells, at, codes, gaps);
-    if (kind !== 'number' && kept.texts.length < 2) {
+    if (codes !== undefined && kept.texts.length < 2) {
       const [only] = kept.texts;
       leftOut.push({ column, why: only === undefined ? 'it is empty' : `it says ${quoted(only)} in every row` });
       continue;

@@ -46,14 +46,14 @@ const filledCells = ({ fields }: Row): readonly string[] => fields.filter(isFill
 /** The label column that the scenario names. Null finds the layout from the file alone, and looks for no label. */
 export type AskedLabel = string | undefined | null;
 
-/** Finds the layout. Throws `DatasetRefused`. */
-export function layoutOf(name: string, pieces: () => Iterable<string>, asked: AskedLabel): Layout {
+/** Finds the layout. `hasProse` says that a column holds free text. Throws `DatasetRefused`. */
+export function layoutOf(name: string, pieces: () => Iterable<string>, asked: AskedLabel, hasProse = false): Layout {
   let problem: DatasetRefused | undefined;
   const read = (separator: Separator): Row[] => firstRows(name, pieces, separator, (error) => (problem ??= error));
   const told = /^\uFEFF?"?sep=(.)/iu.exec(read('comma')[0]?.fields.join(',') ?? '')?.[1];
   const names = typeof asked !== 'string' ? ['label'] : /^\d+$/u.test(asked) ? [] : [folded(asked)];
   const readings = (Object.keys(separators) as Separator[])
-    .filter((separator) => told === undefined || separators[separator] === told)
+    .filter((separator) => (told === undefined ? !hasProse || separator !== 'spaces' : separators[separator] === told))
     .map((separator) => ({
       separator,
       rows: read(separator).filter(({ fields }) => told === undefined || !/^sep=/iu.test(fields[0]!)),
@@ -71,7 +71,15 @@ export function layoutOf(name: string, pieces: () => Iterable<string>, asked: As
   const lines = readings.find(({ separator }) => separator === 'tab')?.rows ?? [];
   if (asked === null && isSingleColumn(lines)) return withColumns(name, 'tab', lines, lines[0], 1, asked);
 
-  const naming = readings.find(({ rows }) => rows.some(({ fields }) => fields.length > 1 && namesAny(fields, names)));
+  const single = hasProse ? findSingleColumnOfProse(readings) : undefined;
+  if (single !== undefined) {
+    const layout = withColumns(name, single.separator, single.rows, single.rows[0], 1, null);
+    return asked === null ? layout : { ...layout, label: labelIn(name, layout.columns, [], asked) };
+  }
+
+  // A text may hold the name of a column between its commas, so such a row is no header unless its table is regular.
+  const candidates = hasProse ? [mostRegular(readings)] : readings;
+  const naming = candidates.find(({ rows }) => rows.some(({ fields }) => fields.length > 1 && namesAny(fields, names)));
   const { separator, rows } = naming ?? mostRegular(readings);
   const width = usualWidth(rows);
   if (width < 2 && naming === undefined) {
@@ -99,9 +107,10 @@ export function knownLayoutOf(
   marked: ReadonlySet<number>,
   body: readonly (readonly string[])[],
   asked: AskedLabel,
+  hasProse = false,
 ): Layout {
   const columns = named(names.map(visibleText));
-  refuseWidth(name, columns, asked);
+  refuseWidth(name, columns, hasProse ? null : asked);
 
   // An index is stored after the other columns, and is the label only by its name.
   const others = [...columns.keys()].filter((at) => !marked.has(at));
@@ -158,16 +167,31 @@ function usualWidth(rows: readonly Row[]): number {
 
 type Reading = { readonly separator: Separator; readonly rows: readonly Row[] };
 
+/** The share of the rows that have the usual number of fields; 0 if that number is 1. */
+function regularity({ rows }: Reading): number {
+  const width = usualWidth(rows);
+  return width < 2 ? 0 : rows.filter(({ fields }) => fields.length === width).length / rows.length;
+}
+
+/** Below a title, at least this share of the rows has the same number of fields. The commas of texts are less regular. */
+const titledRegularityMin = 0.75;
+
+/** The reading of a file that has only a name in its first line, and a text in each further row. */
+function findSingleColumnOfProse(readings: readonly Reading[]): Reading | undefined {
+  if (readings.some((one) => one.rows[0]?.fields.length !== 1 || regularity(one) >= titledRegularityMin)) {
+    return undefined;
+  }
+  // Tabs come first, because a file of one column need not put its commas in quotes.
+  const isSingle = ({ rows }: Reading): boolean => rows.every(({ fields }) => fields.length === 1);
+  return readings.find((one) => one.separator === 'tab' && isSingle(one)) ?? readings.find(isSingle);
+}
+
 /**
  * The separator that gives most rows the same number of fields. On a tie the comma has low priority, since it may mark
  * decimals.
  */
 function mostRegular(readings: readonly Reading[]): Reading {
   const rank = ['semicolon', 'tab', 'bar', 'comma', 'spaces'];
-  const regularity = ({ rows }: Reading): number => {
-    const width = usualWidth(rows);
-    return width < 2 ? 0 : rows.filter(({ fields }) => fields.length === width).length / rows.length;
-  };
   return readings.toSorted(
     (a, b) => regularity(b) - regularity(a) || rank.indexOf(a.separator) - rank.indexOf(b.separator),
   )[0]!;
@@ -371,7 +395,7 @@ function labelIn(
 }
 
 /** A few names of columns. */
-function listed(columns: readonly string[]): string {
+export function listed(columns: readonly string[]): string {
   const shown =
     columns.length > 12 ? [...columns.slice(0, 10).map(quoted), '…', quoted(columns.at(-1)!)] : columns.map(quoted);
   return shown.join(', ');

@@ -3,10 +3,12 @@
  * the rows are the same whichever columns are read.
  */
 import { DatasetRefused, samplesMax } from '../dataset.ts';
+import { fitsTextLimit } from '../texts.ts';
 import { cellsMax, placeIn } from './cells.ts';
 import type { Layout } from './layout.ts';
 import { isText, type TableFile, type TextFile, type TypedFile } from './table-file.ts';
 import { categoryReader, numberReader } from './typed-cells.ts';
+import { textOfCell } from './typed-table.ts';
 import {
   decimalShownBy,
   isMissing,
@@ -21,7 +23,8 @@ import {
 /** A column by its name, and how its cells are read. */
 export interface WantedColumn {
   readonly name: string;
-  readonly as: 'number' | 'category';
+  /** A `text` is a category that stays as it is written, and only a blank one is a gap. */
+  readonly as: 'number' | 'category' | 'text';
   /** Categories that are no gaps in a text file either, such as "NA". */
   readonly known?: ReadonlySet<string>;
 }
@@ -120,6 +123,12 @@ function categoryIn(cell: string, decimal: Decimal | undefined, builder: ColumnB
   return builder.placeOf(hasDecimalComma ? text.replace(',', '.') : text);
 }
 
+/** A text beyond the limit does not fit, as a word does not among numbers. */
+function placeText(text: string, builder: ColumnBuilder): number {
+  if (visibleText(text) === '') return Number.NaN;
+  return fitsTextLimit(text) ? builder.placeOf(text) : Infinity;
+}
+
 /** Collects the wanted columns of one file after another. */
 export class NamedColumns {
   readonly #wanted: readonly WantedColumn[];
@@ -178,7 +187,8 @@ export class NamedColumns {
       for (const [at, builder] of this.#builders.entries()) {
         const cell = fields[order[at]!] ?? '';
         const mark = isKey[at] ? 'point' : decimal;
-        if (!areNumbers[at]) builder.push(categoryIn(cell, mark, builder));
+        if (this.#wanted[at]!.as === 'text') builder.push(placeText(cell, builder));
+        else if (!areNumbers[at]) builder.push(categoryIn(cell, mark, builder));
         else if (mark === undefined && isUnclear(cell, file.layout)) builder.push(this.#markUnclear(cell));
         else builder.push(numberIn(cell, mark));
       }
@@ -195,6 +205,12 @@ export class NamedColumns {
 
     for (const [at, builder] of this.#builders.entries()) {
       const column = file.columns[order[at]!];
+      if (this.#wanted[at]!.as === 'text') {
+        for (let row = 0; row < file.rows; row += 1) {
+          builder.push(placeText(column ? textOfCell(column.cellAt(row) ?? '', column) : '', builder));
+        }
+        continue;
+      }
       const isNumber = this.#wanted[at]!.as === 'number';
       const read = column && (isNumber ? numberReader(column) : categoryReader(column, undefined, builder.known));
       for (let row = 0; row < file.rows; row += 1) {

@@ -8,9 +8,9 @@ import type { Decimal } from './values.ts';
 /** How a column is encoded as features. */
 export interface FeatureReading {
   readonly column: string;
-  /** A number; 0 or 1 for two texts; or a feature of 0 or 1 for each text (one-hot). */
-  readonly kind: 'number' | 'two texts' | 'texts';
-  /** The texts in their order; empty for numbers. */
+  /** A number; 0 or 1 for two texts; a feature of 0 or 1 for each text (one-hot); or free text, for a trainer. */
+  readonly kind: 'number' | 'two texts' | 'texts' | 'text';
+  /** The texts in their order; empty for numbers and for free text. */
   readonly texts: readonly string[];
   /** What a gap becomes: a number in the units of the file, or one of `texts`. Absent where gaps are not filled. */
   readonly fill?: number | string;
@@ -42,7 +42,9 @@ export interface TableReading {
 export interface TableOptions {
   /** The column that holds the classes, or those that hold the numbers to predict. */
   readonly label?: string | readonly string[] | undefined;
-  readonly predict?: 'classes' | 'numbers' | undefined;
+  /** The columns of free text. If there are any, no other column is a feature. */
+  readonly text?: readonly string[] | undefined;
+  readonly predict?: 'classes' | 'numbers' | 'text' | undefined;
   readonly features?: 'standardised' | 'raw' | 'tokens' | undefined;
   /** The column that names the client of each row; nothing is learned from it. */
   readonly partitionBy?: string | undefined;

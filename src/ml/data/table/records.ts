@@ -4,6 +4,7 @@
  */
 import { DatasetRefused } from '../dataset.ts';
 import { isNumber, type Layout } from './layout.ts';
+import { repeatsHeader } from './prose.ts';
 import { isBlank, rowsOf, type Row } from './rows.ts';
 import type { TableText } from './text.ts';
 import { Totals } from './totals.ts';
@@ -29,16 +30,35 @@ export function* recordsOf(name: string, text: TableText, layout: Layout, omitte
   }
 }
 
+/**
+ * The same for a file with free text, whose spaces are kept. Any row that has all fields is a row of data, unless it
+ * repeats the header. Throws `DatasetRefused`.
+ */
+export function* recordsOfProse(
+  name: string,
+  text: TableText,
+  layout: Layout,
+  omitted: OmittedLines = {},
+): Generator<Row> {
+  // Misplaced quotes are slow to refuse if spaces are kept, so this pass refuses them first.
+  for (const _ of rowsOf(name, text.pieces(), layout.separator));
+  for (const row of filledRowsOf(name, text, layout, omitted, true)) {
+    if (repeatsHeader(row.fields, layout)) omitted.onRemark?.(row.line);
+    else yield row;
+  }
+}
+
 /** The rows below the header that have a field for each column. */
 function* filledRowsOf(
   name: string,
   text: TableText,
   layout: Layout,
   { onRemark, onEmptyRow }: OmittedLines,
+  hasProse = false,
 ): Generator<Row> {
   const width = layout.columns.length;
   let beginsWithNumbers = false;
-  for (const row of rowsOf(name, text.pieces(), layout.separator)) {
+  for (const row of rowsOf(name, text.pieces(), layout.separator, { keepsSpaces: hasProse })) {
     const { line, fields } = row;
     const first = fields[0]!;
     if (line < layout.firstLine) continue;
@@ -55,7 +75,7 @@ function* filledRowsOf(
     }
 
     if (!fits) throw misfit(name, row, layout);
-    beginsWithNumbers ||= line <= layout.firstLine + inspectedLines && isNumber(first);
+    beginsWithNumbers ||= !hasProse && line <= layout.firstLine + inspectedLines && isNumber(first);
     yield row;
   }
 }

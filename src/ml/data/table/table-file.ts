@@ -3,6 +3,7 @@ import { DatasetRefused } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
 import { fileEndings } from '../own-options.ts';
 import type { DataFile } from '../own-samples.ts';
+import { readJsonLines } from './json-lines.ts';
 import {
   columnNamed,
   knownLayoutOf,
@@ -12,7 +13,8 @@ import {
   type AskedLabel,
   type Layout,
 } from './layout.ts';
-import { recordsOf, type OmittedLines } from './records.ts';
+import { withQuoting } from './prose.ts';
+import { recordsOf, recordsOfProse, type OmittedLines } from './records.ts';
 import type { Row } from './rows.ts';
 import { openText, type TableText } from './text.ts';
 import { isTypedTable, textOfCell, unpackTable, type TypedColumn, type TypedTable } from './typed-table.ts';
@@ -45,7 +47,7 @@ export const isText = (file: TableFile): file is TextFile => 'text' in file;
 /** So many rows are enough to find the one column of texts, which is the label where none is named. */
 const sampledRows = 200;
 
-function typedLayoutOf(name: string, { rows, columns }: TypedTable, asked: AskedLabel): Layout {
+function typedLayoutOf(name: string, { rows, columns }: TypedTable, asked: AskedLabel, hasProse: boolean): Layout {
   const fieldsAt = (row: number): string[] => columns.map((column) => textOfCell(column.cellAt(row) ?? '', column));
   const body = Array.from({ length: asked === undefined ? Math.min(rows, sampledRows) : 0 }, (_, row) => fieldsAt(row));
   const index = [...columns.keys()].filter((at) => columns[at]!.isIndex === true);
@@ -55,6 +57,7 @@ function typedLayoutOf(name: string, { rows, columns }: TypedTable, asked: Asked
     new Set(index),
     body,
     asked,
+    hasProse,
   );
 }
 
@@ -90,9 +93,8 @@ function layoutWithKeys(
   return { file, added: added.map(([, value]) => value) };
 }
 
-function openTyped(source: DataFile, asked: AskedLabel): TypedFile {
-  const table = unpackTable(source);
-  const { file, added } = layoutWithKeys(source, (label) => typedLayoutOf(source.name, table, label), asked);
+function openTyped(source: DataFile, table: TypedTable, asked: AskedLabel, hasProse: boolean): TypedFile {
+  const { file, added } = layoutWithKeys(source, (label) => typedLayoutOf(source.name, table, label, hasProse), asked);
   const keys = added.map((value, at): TypedColumn => ({
     name: file.layout.columns[file.ownColumns + at]!,
     type: 'category',
@@ -100,6 +102,9 @@ function openTyped(source: DataFile, asked: AskedLabel): TypedFile {
   }));
   return { ...file, rows: table.rows, columns: [...table.columns, ...keys] };
 }
+
+/** Whether a file is named as one of JSON Lines. In a folder, `.json` is not enough, because it mostly describes data. */
+export const namesJson = (name: string): boolean => fileEndings.jsonl.test(name) || /\.json(?:\.gz)?$/iu.test(name);
 
 /** `isDecoded` says that a text was once a Parquet file, as in the runs that earlier versions stored. */
 export function openTableFile(
@@ -110,14 +115,19 @@ export function openTableFile(
 ): TableFile {
   const { name, problem } = source;
   if (problem !== undefined) throw new DatasetRefused(name, problem);
-  if (isTypedTable(source.bytes)) return openTyped(source, asked);
+  const { hasProse = false } = source;
+  if (isTypedTable(source.bytes)) return openTyped(source, unpackTable(source), asked, hasProse);
 
-  const text = openText(source, gunzip);
+  const written = openText(source, gunzip);
+  if (source.isJsonLines === true || namesJson(name)) {
+    return openTyped(source, readJsonLines(name, written), asked, hasProse);
+  }
+  const text = hasProse ? withQuoting(written) : written;
   const findLayout = isDecoded ? plainLayoutOf : layoutOf;
-  const { file, added } = layoutWithKeys(source, (label) => findLayout(name, text.pieces, label), asked);
+  const { file, added } = layoutWithKeys(source, (label) => findLayout(name, text.pieces, label, hasProse), asked);
   const own = { ...file.layout, columns: file.layout.columns.slice(0, file.ownColumns) };
   const records: TextFile['records'] = (omitted) => {
-    const rows = recordsOf(name, text, own, omitted);
+    const rows = (hasProse ? recordsOfProse : recordsOf)(name, text, own, omitted);
     return added.length === 0 ? rows : withKeys(rows, file.ownColumns, added);
   };
   return { ...file, text, decimal: isDecoded ? 'point' : undefined, records };

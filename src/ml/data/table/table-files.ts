@@ -8,7 +8,7 @@ import type { DataFile } from '../own-samples.ts';
 import { TableCells, type Spelling } from './cells.ts';
 import { columnsNamed } from './columns.ts';
 import { hasVerbatimCategories, spellingFor, type DurationUnit } from './earlier-model.ts';
-import { columnNamed, type Layout } from './layout.ts';
+import { columnNamed, labelNames, listed, type Layout } from './layout.ts';
 import { isPartFile } from './partition-keys.ts';
 import type { TableOptions } from './reading.ts';
 import { rowsOf } from './rows.ts';
@@ -16,7 +16,7 @@ import { isText, openTableFile, type TableFile, type TextFile } from './table-fi
 import type { Encoding, TableText } from './text.ts';
 import { categoryReader, durationUnitOf, numberReader, type CellReader } from './typed-cells.ts';
 import type { TypedColumn } from './typed-table.ts';
-import { decimalShownBy, quoted, type Decimal } from './values.ts';
+import { decimalShownBy, quoted, visibleText, type Decimal } from './values.ts';
 
 export interface ReadTable {
   readonly cells: TableCells;
@@ -28,6 +28,8 @@ export interface ReadTable {
   /** The columns that are learned, and the one that names clients. */
   readonly outputs: readonly number[];
   readonly client: number | undefined;
+  /** The columns of free text. `cells` tells only whether each of their cells is blank. */
+  readonly prose: readonly number[];
   /** The number of rows from training files, which come first. */
   readonly trainingRows: number;
   /** Columns of the first file that another one lacks, each with such a file. Test data need no clients. */
@@ -42,18 +44,33 @@ export interface ReadTable {
   readonly units: readonly (DurationUnit | undefined)[];
 }
 
-interface ColumnUses extends Pick<ReadTable, 'outputs' | 'client'> {
+interface ColumnUses extends Pick<ReadTable, 'outputs' | 'client' | 'prose'> {
   readonly ignored: readonly number[];
   /** The columns whose cells stay text even where they look like numbers. */
   readonly texts: readonly number[];
   readonly spellings: readonly (Spelling | undefined)[];
 }
 
+/** All free texts count as one category, so that `TableCells` finds their gaps and does not keep them. */
+const markProse: Spelling = (text) => (text === '' ? null : 'text');
+
+function findProseColumns(fileName: string, { columns }: Layout, options: TableOptions, outputs: readonly number[]) {
+  const prose = (options.text ?? []).map((name) => {
+    const at = columnNamed(fileName, columns, name);
+    if (at >= 0) return at;
+    throw new DatasetRefused(fileName, `there is no column ${quoted(name)} for the text; there are ${listed(columns)}`);
+  });
+  const learned = prose.find((at) => outputs.includes(at));
+  if (learned === undefined) return [...new Set(prose)];
+  const remedy = 'name the classes with training.label, or write training.predict: text to learn the text itself';
+  throw new DatasetRefused(fileName, `the column ${quoted(columns[learned]!)} is both text and label: ${remedy}`);
+}
+
 /** Finds the columns that the options name. */
 function columnUsesOf(fileName: string, layout: Layout, options: TableOptions): ColumnUses {
   const furtherLabels = [options.label ?? []].flat().slice(1);
   const named = (names: readonly string[] | undefined): number[] => [...columnsNamed(fileName, layout.columns, names)];
-  const outputs = [...new Set([layout.label, ...named(furtherLabels)])];
+  const outputs = options.predict === 'text' ? [] : [...new Set([layout.label, ...named(furtherLabels)])];
   const clients = named([options.partitionBy ?? []].flat());
   const [client] = clients;
   if (options.predict === 'numbers' && outputs.some((column) => column === client)) {
@@ -62,17 +79,20 @@ function columnUsesOf(fileName: string, layout: Layout, options: TableOptions): 
       'training.partitionBy names a column of the numbers to predict: name that of the clients',
     );
   }
-  const ignored = named(options.ignore).filter((column) => !outputs.includes(column) && column !== client);
+  const prose = findProseColumns(fileName, layout, options, outputs);
+  const unused = prose.length === 0 ? named(options.ignore) : [...layout.columns.keys()];
+  const ignored = unused.filter((column) => ![...outputs, ...prose, client].includes(column));
   const verbatim = named(options.verbatim);
   const known = new Map(options.modelColumns);
   const spellings = layout.columns.map((column, at): Spelling | undefined => {
+    if (prose.includes(at) && at !== client) return markProse;
     if (verbatim.includes(at)) return (text) => (text === '' ? null : text);
     const model = known.get(column);
     return model !== undefined && hasVerbatimCategories(model) ? spellingFor(model) : undefined;
   });
   const spelled = [...spellings.keys()].filter((at) => spellings[at] !== undefined);
   const texts = [...(options.predict === 'numbers' ? [] : outputs), ...clients, ...named(options.categories)];
-  return { outputs, client, ignored, texts: [...texts, ...spelled], spellings };
+  return { outputs, client, prose, ignored, texts: [...texts, ...spelled], spellings };
 }
 
 /** A file with the place in it of each column of the first; −1 where it lacks one. */
@@ -120,6 +140,9 @@ function typedUseOf(
   const skipped = (unused: string): TypedUse => ({ readerOf: () => noCell, unused });
 
   if (uses.ignored.includes(at)) return skipped('as asked');
+  if (uses.spellings[at] === markProse) {
+    return { readerOf: (column) => (row) => markProse(visibleText(String(column.cellAt(row) ?? ''))) };
+  }
   if (uses.texts.includes(at)) return asCategories;
   if (uses.outputs.includes(at)) return asNumbers;
   if (model !== undefined && !hasNames) return asNumbers;
@@ -166,17 +189,35 @@ function decimalIn(file: TextFile, withoutNumbers: readonly number[], options: T
   return file.decimal ?? options.decimal ?? decimalOf(file.name, file.text, file.layout, new Set(withoutNumbers));
 }
 
+/** Where the text itself is learned, its column takes the place of the label in the layout. Throws `DatasetRefused`. */
+function openFirstFile(file: DataFile, { label, text, predict, isDecoded }: TableOptions, gunzip: Gunzip): TableFile {
+  const asked = [label ?? []].flat()[0];
+  if (text === undefined || asked !== undefined) return openTableFile(file, asked, gunzip, isDecoded);
+
+  const { layout } = openTableFile(file, null, gunzip, isDecoded);
+  const [first] = findProseColumns(file.name, layout, { text }, []);
+  if (predict === 'text') return openTableFile(file, layout.columns[first!], gunzip, isDecoded);
+  const usual = labelNames.find((name) => columnNamed(file.name, layout.columns, name) >= 0);
+  if (usual !== undefined) return openTableFile(file, usual, gunzip, isDecoded);
+  throw new DatasetRefused(
+    file.name,
+    `no column is called "label": name the one to learn with training.label, which may be ${listed(layout.columns)}, ` +
+      'or write training.predict: text to learn the text itself',
+  );
+}
+
 /** Throws `DatasetRefused`. */
-export function readTable(name: string, files: readonly DataFile[], options: TableOptions, gunzip: Gunzip): ReadTable {
+export function readTable(name: string, given: readonly DataFile[], options: TableOptions, gunzip: Gunzip): ReadTable {
   const { isDecoded } = options;
-  const first = openTableFile(files[0]!, [options.label ?? []].flat()[0], gunzip, isDecoded);
+  const files = options.text === undefined ? given : given.map((file) => ({ ...file, hasProse: true }));
+  const first = openFirstFile(files[0]!, options, gunzip);
   const { layout } = first;
   const open = (source: DataFile, at: number): MatchedFile =>
     matchFile(source, at === 0 ? first : openTableFile(source, layout.columns[layout.label], gunzip, isDecoded), first);
   const matched = files.map(open);
 
   const uses = columnUsesOf(first.name, layout, options);
-  const { outputs, client, ignored, texts, spellings } = uses;
+  const { outputs, client, prose, ignored, texts, spellings } = uses;
   const typed = isText(first)
     ? []
     : layout.columns.map((column, at) => typedUseOf(at, column, partsAt(at, matched), uses, options));
@@ -202,7 +243,8 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
     addRows(cells, file, order, typed);
 
     const mayBeEmpty = files.length > 1 && (isPartFile(file.name) || !isText(file));
-    const needed = files.length === 1 && options.predict !== 'numbers' ? '; at least 2 classes are needed' : '';
+    const needed =
+      files.length === 1 && (options.predict ?? 'classes') === 'classes' ? '; at least 2 classes are needed' : '';
     if (cells.rows === before && !mayBeEmpty) throw new DatasetRefused(file.name, `there are no rows${needed}`);
     if (!source.isTest) trainingRows = cells.rows;
   }
@@ -216,6 +258,7 @@ export function readTable(name: string, files: readonly DataFile[], options: Tab
     decimal: firstDecimal!,
     outputs,
     client,
+    prose,
     trainingRows,
     unused: unusedColumns(first, typed),
     keys: new Set([...layout.columns.keys()].filter(isKey)),

@@ -1,5 +1,5 @@
 /** Stores the rows of each node of a user's own roles, as dealt-rows.ts and dealt-columns.ts have dealt them. */
-import type { PrepareInput } from '../../../authoring/protocols/define.ts';
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { TaskContext } from '../../../kernel/node/tasks.ts';
@@ -45,7 +45,8 @@ function writeShare(data: Dataset, { train, heldOut }: SharePlaces, blobs: TaskC
 }
 
 function listParties({ raw, options, input }: ShareSource, labelsAt: NodeId, { width }: Dataset): [NodeId, Party][] {
-  const features = parseEncoding(options.modelProvenance?.encoding)?.columns ?? null;
+  const { kind, columns: features = null } = parseEncoding(options.modelProvenance?.encoding) ?? {};
+  if (kind === 'text') throw new SectionRefused('text is dealt by rows: take another partition', ['partition']);
   const nodes = { learners: learnersOf(options), labelsAt, indices: input.indices };
   return [...dealColumns(raw.columns ?? {}, nodes, { width, features })];
 }

@@ -4,7 +4,7 @@
  * Columns, categories, classes and scaling all come from that public data set, so no person's rows change how another's
  * are encoded.
  */
-import type { PrepareInput } from '../../../authoring/protocols/define.ts';
+import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import {
   DatasetRefused,
@@ -62,6 +62,10 @@ export function rowFormOf(
   input: Pick<PrepareInput, 'files' | 'gunzip' | 'edition'>,
 ): RowForm {
   const { train, scales, encoding } = loadTrainAndTest(words, input);
+  if (encoding?.kind === 'text') {
+    const remedy = "keep it in a site's table (dataset: sites), where a column of consent and erasures apply";
+    throw new SectionRefused(`text cannot be enrolled person by person: ${remedy}`, ['text']);
+  }
   const definition = present(
     findDataset(words.dataset, readingOptionsOf(words, input.files, input.edition)),
     `dataset ${words.dataset}`,

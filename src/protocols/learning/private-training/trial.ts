@@ -8,6 +8,7 @@ import type { TaskContext, TaskDefinition } from '../../../kernel/node/tasks.ts'
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { decodeDataset, encodeDataset, featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
 import { labelsOf } from '../../../ml/data/labels.ts';
+import { hasText, makeUpTexts } from '../../../ml/data/texts.ts';
 import { streamOf } from '../../../ml/streams.ts';
 import type { TrainInput } from '../../../ml/tasks/task-inputs.ts';
 import { trainTask } from '../../../ml/tasks/training-tasks.ts';
@@ -40,6 +41,7 @@ function makeUpRows(like: Dataset, batch: number): Dataset {
     values: drawBits(features),
     ...(like.targets && { targets: drawBits(classes) }),
     ...('vocabulary' in like && like.vocabulary !== undefined && { vocabulary: like.vocabulary }),
+    ...(hasText(like) && makeUpTexts(rows.length * features)),
   };
 }
 

@@ -4,6 +4,7 @@
  * they appear.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { isTableFormat } from '../../../ml/data/own-options.ts';
 import { isFlower } from '../training/flower.ts';
 import type { EarlierFigures } from '../training/site-figures.ts';
 import type { ResultFigures, TrainingResult } from './training-result.ts';
@@ -74,7 +75,7 @@ function wouldScaffoldHelp(section: ValueMap): boolean {
   const { format } = (sites ?? {}) as ValueMap;
   const { personal = [] } = (strategy ?? {}) as { readonly personal?: readonly string[] };
   const asksAll = selection === undefined || (selection as ValueMap)['fraction'] === 1;
-  if (format !== 'csv' && format !== 'parquet') return false;
+  if (!isTableFormat(format)) return false;
   return nameOf(aggregate) === 'mean' && asksAll && personal.length === 0 && !isFlower(trainer as string | undefined);
 }
 

@@ -16,17 +16,29 @@ export const isTrainingResult = (document: unknown): document is TrainingResult 
 /** One sentence; none if the model has no figures. */
 function describeFigures(figures: ResultFigures | undefined): string[] {
   if (figures === undefined) return [];
-  const { sites, samples, accuracy, accuracyMargin, loss, trivial, isRegression, unit = 'row' } = figures;
-  const name = isRegression === true ? 'R²' : 'accuracy';
+  const { sites, samples, accuracy, accuracyMargin, loss, trivial, isRegression, ofText } = figures;
+  const { unit = ofText === undefined ? 'row' : 'text' } = figures;
+  const name = isRegression === true ? 'R²' : ofText === 'tokens' ? 'next-token accuracy' : 'accuracy';
   const ofTrivialLoss = trivial?.loss === undefined ? '' : ` (always the classes' shares: ${trivial.loss.toFixed(3)})`;
   const parts = [
     ...(accuracy === undefined
       ? []
       : [`${name} ${formatWithMargin(accuracy, accuracyMargin)}${describeTrivial(figures)}`]),
     ...(loss === undefined ? [] : [`loss ${loss.toFixed(3)}${ofTrivialLoss}`]),
+    ...(ofText === undefined ? [] : listTextFigures(figures)),
   ];
   const holders = sites === 0 ? '' : ` of ${counted(sites, 'site')}`;
   return parts.length === 0 ? [] : [`On ${counted(samples, `held-out ${unit}`)}${holders}: ${parts.join(', ')}.`];
+}
+
+/** These have a sentence of their own, or are of the training rows. */
+const isStatedElsewhere = (name: string): boolean =>
+  /^(?:train\..*|auc|aucMargin|meanSiteAuc|brier|calibrationError)$/u.test(name);
+
+/** A model of text is judged by figures such as its perplexity, or by those that only its trainer can compute. */
+function listTextFigures({ metrics = {} }: ResultFigures): string[] {
+  const own = Object.entries(metrics).filter(([name]) => !isStatedElsewhere(name));
+  return own.map(([name, figure]) => `${name} ${figure.toFixed(3)}`);
 }
 
 function describeTrivial({ trivial, samples }: ResultFigures): string {

@@ -128,7 +128,8 @@ export class SiteResultsWatch {
   #suggestSiteFeature(): string[] {
     const hasLoser = [...this.#comparisons.values()].some((one) => 'joining' in one && one.joining === 'did not pay');
     const encoding = parseEncoding(asTrainedSection(this.#section).modelProvenance?.encoding);
-    const isPossible = Boolean(encoding?.columns) && this.#section['secureAggregation'] === undefined;
+    const isPossible =
+      Boolean(encoding?.columns) && encoding?.kind !== 'text' && this.#section['secureAggregation'] === undefined;
     if (!hasLoser || !isPossible || encoding?.siteColumn !== undefined) return [];
     return [
       'Where joining did not pay, the sites may differ in a way that no column shows: try sites.asFeature: true. ' +

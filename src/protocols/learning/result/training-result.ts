@@ -3,6 +3,7 @@
  * It serves every *way* of training: federated rounds, swarms, FedBuff and gossip (training/site-options.ts).
  */
 import * as Schema from 'effect/Schema';
+import { exp } from '../../../kernel/arithmetic.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, makeNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -40,6 +41,8 @@ const ResultFigures = Schema.Struct({
   /** Of a noised score: the noise stays within this in 19 of 20 trainings. */
   accuracyMargin: optional(Finite),
   isRegression: optional(Schema.Boolean),
+  /** Set for a model of text: whether it learns a label of each text, or each next token, as a language model does. */
+  ofText: optional(Schema.Literals(['labels', 'tokens'])),
   /** The figures that a scenario names `metrics.NAME`. A trainer's own are means over the sites. */
   metrics: optional(Schema.Record(Schema.String, Finite)),
   /** The score of always predicting the most common `class`, or the mean. */
@@ -169,7 +172,8 @@ export function makeResult(
   observed: Partial<LossHistory> = {},
 ): TrainingResult {
   const { round, bestRound, stopped, lineage } = received;
-  const evaluation = makeFigures(received, section, way);
+  const figures = makeFigures(received, section, way);
+  const evaluation = figures && addTextFigures(figures, section);
   const sites = listSites(received, section, evaluation);
   const resumedRounds = sites && (section['resumed'] as { readonly round: number } | undefined)?.round;
   const note = writeNote(received, section, way, evaluation);
@@ -241,6 +245,17 @@ function makeFigures(received: Received, section: ValueMap, way: ResultWay): Res
   const model = section['model'] as ScoredModel;
   const ofSums = readSums(sums, { model, names: listOutputs(section), samples: figures.samples });
   return addMarginToMetrics({ ...figures, ...ofSums });
+}
+
+/** The perplexity follows from the loss on all rows, because a mean of the sites' own perplexities would be too high. */
+function addTextFigures(figures: ResultFigures, section: ValueMap): ResultFigures {
+  const { kind, predicts } = parseEncoding(asTrainedSection(section).modelProvenance?.encoding) ?? {};
+  if (kind !== 'text') return figures;
+  if (predicts !== 'text') return { ...figures, ofText: 'labels' };
+
+  const perplexity = figures.loss === undefined ? Infinity : exp(figures.loss);
+  const metrics = { ...(Number.isFinite(perplexity) && { perplexity }), ...figures.metrics };
+  return { ...figures, ofText: 'tokens', metrics };
 }
 
 type ScoredModel = { readonly name: string; readonly loss?: unknown };
@@ -390,7 +405,7 @@ function noteOnFigures(section: ValueMap, way: ResultWay, figures: ResultFigures
 
   const ofMean = `${siteMeanNames.accuracy} is a mean of the sites' own scores, not this model's score on all rows.`;
   if (listMisnamed(section, way).length > 0) return `${ofMean} For that, write ${key}.result: full.`;
-  if (!hasFullResult(section)) return undefined;
+  if (!hasFullResult(section) || figures.ofText === 'tokens') return undefined;
   if ((section['sites'] as ValueMap)['format'] === null && figures.isRegression !== true) {
     const mean = "The accuracy is the mean of the sites' own, by their rows. For an R², that is not the R² of all rows";
     return figures.accuracy === undefined ? undefined : `${mean}: let evaluate return score_regression(y, predicted).`;

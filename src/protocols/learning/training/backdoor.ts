@@ -41,6 +41,7 @@ export function fitBackdoor({ target = null, trigger = null }: RawBackdoorOption
   if (encoding.predicts === 'numbers') {
     throw new SectionRefused('backdoor needs a target class, and a regression has none: use label-flip', ['as']);
   }
+  if (encoding.kind === 'text') throw new SectionRefused('backdoor has no trigger for text: use label-flip', ['as']);
   if (encoding.kind === 'tokens') {
     throw new SectionRefused('backdoor has no trigger for token ids: use label-flip', ['as']);
   }

@@ -37,6 +37,11 @@ export const idleReadingKeys: readonly IdleKeys[] = [
     ),
   ),
   onlyWith('predict', ['numbers'], ['targets']),
+  idleIf(
+    ['ignore', 'features'],
+    ({ at }) => at('text') !== undefined && at('dataset') !== 'sites',
+    'the columns of text are the only features, and stay as they are',
+  ),
 ];
 
 /** Rules for data, model, local optimiser and compression. */
@@ -131,7 +136,7 @@ export const idleSiteKeys: readonly IdleKeys[] = [
   ),
   idleIf(['partition', 'partitionBy', 'alpha', 'gamma', 'testData'], isAtSites, 'each site has its own data'),
   idleIf(
-    ['categories', 'verbatim', 'predict', 'targets', 'features', 'imageSize', 'colour'],
+    ['text', 'categories', 'verbatim', 'predict', 'targets', 'features', 'imageSize', 'colour'],
     isAtSites,
     'the key sites gives the shape of the data',
   ),

@@ -7,6 +7,7 @@ import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/
 import { sha256Pure } from '../../../crypto/digest.ts';
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
+import { hasText } from '../../../ml/data/texts.ts';
 import { unfitForConvolution } from '../../../ml/models/convolution-shape.ts';
 import { ModelRefused } from '../../../ml/models/model-refused.ts';
 import { fittedTo, LayersModel, type DataModel } from '../../../ml/models/models.ts';
@@ -55,6 +56,10 @@ export function modelModules({ model }: Pick<RawModelOptions, 'model'>): readonl
 
 /** The model of a section, with the inputs and outputs of the data. Throws `SectionRefused`. */
 export function modelFor(raw: RawModelOptions, data: Dataset, input: ModelInput): DataModel {
+  if (hasText(data)) {
+    const remedy = 'write training.trainer, as `orrery init --template lora` does (docs/learning/text.md)';
+    throw new SectionRefused(`only a trainer can learn from text: ${remedy}`, ['dataset']);
+  }
   try {
     return fittedModel(raw, data, input);
   } catch (error) {

@@ -6,12 +6,13 @@ import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { classesMax, sampleSideMax, vocabularyMax, type Dataset } from '../../../ml/data/dataset.ts';
 import { inputsOf, slotsOf, type Encoding, type Scaling } from '../../../ml/data/encoding.ts';
 import { labelsOf } from '../../../ml/data/labels.ts';
-import { ownFormats, type OwnFormat } from '../../../ml/data/own-options.ts';
+import { isTableFormat, ownFormats, type OwnFormat } from '../../../ml/data/own-options.ts';
 import { categoryFinder, exactKey } from '../../../ml/data/table/category-names.ts';
 import { textsMax } from '../../../ml/data/table/cells.ts';
 import { columnNamed } from '../../../ml/data/table/layout.ts';
 import type { FeatureReading } from '../../../ml/data/table/reading.ts';
 import { quoted } from '../../../ml/data/table/values.ts';
+import { makeUpTexts } from '../../../ml/data/texts.ts';
 import { streamOf } from '../../../ml/streams.ts';
 import { datasetWord, FilePath, imageSideMax, type ReadingWords } from '../../data-sets/words.ts';
 
@@ -30,7 +31,7 @@ const Categories = names(textsMax);
 const numberFill = 'What a gap becomes under missing: fill; by default the mean.';
 const categoryFill = 'What a gap becomes under missing: fill; by default the first category.';
 const Column = Schema.Union([
-  Schema.Literal('number'),
+  Schema.Literals(['number', 'text']),
   Schema.Struct({ ...Scale.fields, fill: optional(Schema.Finite, numberFill) }),
   Categories,
   Schema.Struct({
@@ -43,11 +44,11 @@ type Column = typeof Column.Type;
 export const SiteDataShape = Schema.Struct({
   format: optional(
     Schema.Literals(ownFormats),
-    "The format of the sites' files; csv beside columns. Without one, the trainer reads the data.",
+    "The format of the sites' files; csv beside columns, and jsonl, which includes CSV and Parquet, beside text. Without one, the trainer reads the data.",
   ),
   columns: optional(
     Schema.Record(Schema.String, Column),
-    'Of tables, the features in their order: number, { mean, deviation }, a list of categories, or { categories, fill }.',
+    'Of tables, the features in their order: number, { mean, deviation }, a list of categories, or { categories, fill }; or only text, for a trainer.',
   ),
   shape: optional(
     Schema.Array(between(1, sampleSideMax)).check(Schema.isMinLength(1), Schema.isMaxLength(3)),
@@ -99,11 +100,21 @@ export const hasSites = ({ dataset, model }: Pick<RawSiteOptions, 'dataset' | 'm
 
 /** At sites, the declared shape says what is predicted. */
 export const withPrediction = <Raw extends RawSiteOptions>(raw: Raw): Raw =>
-  hasSites(raw) ? { ...raw, predict: raw.sites?.targets ? 'numbers' : 'classes' } : raw;
+  hasSites(raw) ? { ...raw, predict: predictionOf(raw.sites) } : raw;
+
+/** Whether the sites' tables have free text. */
+export const declaresText = ({ columns = {} }: SiteDataShape = {}): boolean => Object.values(columns).includes('text');
+
+function predictionOf(sites: SiteDataShape = {}): Encoding['predicts'] {
+  if (sites.targets !== undefined) return 'numbers';
+  return sites.classes === undefined && declaresText(sites) ? 'text' : 'classes';
+}
 
 /** Null where the trainer reads the data. */
-export const formatOf = ({ format, columns }: SiteDataShape = {}): OwnFormat | null =>
-  format ?? (columns ? 'csv' : null);
+export function formatOf(sites: SiteDataShape = {}): OwnFormat | null {
+  if (sites.format !== undefined || sites.columns === undefined) return sites.format ?? null;
+  return declaresText(sites) ? 'jsonl' : 'csv';
+}
 
 /** The categories of the column that `asFeature` adds; none without it. Defaults have replaced `true` by a list. */
 export const siteNamesOf = ({ asFeature }: SiteDataShape = {}): string[] =>
@@ -134,8 +145,8 @@ export function declaredEncoding(raw: RawSiteOptions): Encoding | undefined {
     return undefined;
   }
   const { predicts, outputs, targets } = outputsOf(raw);
-  const isTable = !['numpy', 'safetensors', 'images'].includes(format);
-  if ((!isTable || sites.vocabulary !== undefined) && raw.missing === 'fill') {
+  const isTable = isTableFormat(format);
+  if ((!isTable || sites.vocabulary !== undefined || declaresText(sites)) && raw.missing === 'fill') {
     throw new SectionRefused('only the numbers and categories of a table can be filled: write skip or refuse', [
       'missing',
     ]);
@@ -172,8 +183,9 @@ function distinctNames(
   return written.map(String);
 }
 
-function outputsOf({ sites = {} }: RawSiteOptions): Pick<Encoding, 'predicts' | 'outputs' | 'targets'> {
+function outputsOf({ sites = {}, label }: RawSiteOptions): Pick<Encoding, 'predicts' | 'outputs' | 'targets'> {
   const { classes, targets = {} } = sites;
+  if (predictionOf(sites) === 'text' && label === undefined) return { predicts: 'text', outputs: [], targets: null };
   if (classes === undefined) {
     const outputs = Object.keys(targets);
     if (outputs.length === 0) refuse('say what is learned, as in classes: [well, ill] or targets: { days: number }');
@@ -197,6 +209,7 @@ const hasCategories = (values: Column): values is Extract<Column, { readonly cat
 function featureOf(column: string, values: Column, sites: SiteDataShape, fills: boolean): FeatureReading {
   const written = hasScale(values) || hasCategories(values) ? values.fill : undefined;
   if (written !== undefined && !fills) refuse('gaps are filled only with missing: fill', 'columns', column, 'fill');
+  if (values === 'text') return { column, kind: 'text', texts: [] };
   if (values === 'number') {
     if (fills) refuse('missing: fill needs a value for its gaps: write { mean, deviation }', 'columns', column);
     return { column, kind: 'number', texts: [] };
@@ -219,12 +232,19 @@ function siteFeatureOf(sites: SiteDataShape, declared: readonly string[]): Featu
   return { column: column ?? refuse('rename the column training_site', 'asFeature'), kind: 'texts', texts };
 }
 
+function refuseBesideText(sites: SiteDataShape): void {
+  refuseKeys(sites, ['vocabulary', 'asFeature'], 'a trainer gets the text alone: remove this key');
+  const [other] = Object.entries(sites.columns!).find(([, values]) => values !== 'text') ?? [];
+  if (other !== undefined) refuse('a trainer gets the text alone: remove this column, or write text', 'columns', other);
+}
+
 function tableInputs({ sites = {}, label = [], missing }: RawSiteOptions): Inputs {
   refuseKeys(sites, ['shape', 'scaling'], 'a table has its shape and scaling under columns: remove this key');
   const written = Object.entries(sites.columns ?? {});
   if (written.length === 0) refuse('a table needs its columns: `orrery data show FILE --sites` writes them');
   const learned = sites.targets === undefined ? [label].flat().map(String) : Object.keys(sites.targets);
-  if (sites.targets === undefined && learned.length !== 1) {
+  if (declaresText(sites)) refuseBesideText(sites);
+  if (predictionOf(sites) === 'classes' && learned.length !== 1) {
     throw new SectionRefused('name the one column that holds the classes', ['label']);
   }
   const columns = written.map(([column, values]): FeatureReading => {
@@ -241,10 +261,10 @@ function tableInputs({ sites = {}, label = [], missing }: RawSiteOptions): Input
   }
   if (slots.length > sampleSideMax) refuse(`${slots.length} features are more than ${sampleSideMax}`, 'columns');
   return {
-    kind: 'columns',
+    kind: declaresText(sites) ? 'text' : 'columns',
     shape: [1, 1, slots.length],
     columns,
-    label: learned.join(', '),
+    label: learned.length === 0 ? null : learned.join(', '),
     features: scalingOf(slots),
     ...(ofSite && { siteColumn: ofSite.column }),
   };
@@ -278,7 +298,7 @@ function arrayInputs(sites: SiteDataShape, areImages: boolean): Inputs {
 /** A few random samples of the declared shape, on which a model is fitted and checked. Nothing trains on them. */
 export function probeOf(encoding: Encoding, vocabulary: number | undefined): Dataset {
   const [channels, height, width] = encoding.shape;
-  const classes = encoding.outputs.length;
+  const classes = Math.max(1, encoding.outputs.length);
   const rows = [...Array(8).keys()];
   const random = streamOf(childKey(seedKey(0, 0), 'probe of a shape'));
   const drawn = (each: number, draw = (): number => 2 * random() - 1): Float32Array =>
@@ -294,5 +314,6 @@ export function probeOf(encoding: Encoding, vocabulary: number | undefined): Dat
     ...(vocabulary === undefined
       ? { values: drawn(inputsOf(encoding)) }
       : { values: drawn(inputsOf(encoding), () => Math.floor(random() * vocabulary)), vocabulary }),
+    ...(encoding.kind === 'text' && makeUpTexts(rows.length * width)),
   };
 }

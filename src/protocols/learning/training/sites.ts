@@ -13,6 +13,7 @@ import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
 import { fitTo, parseEncoding, placedColumns, type Encoding, type Fit } from '../../../ml/data/encoding.ts';
 import { packedFolderName } from '../../../ml/data/folder-names.ts';
+import { isTableFormat } from '../../../ml/data/own-options.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { unpackFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
 import { countUnits, readSite, type SiteParts } from '../../../ml/data/sites/site-data.ts';
@@ -451,7 +452,7 @@ function notesOnRules(raw: RawOptions, input: Files): string[] {
 function notesOnDate({ consent, sites }: RawOptions): string[] {
   if (consent?.date === undefined) return [];
   const format = formatOf(sites);
-  if (format !== 'csv' && format !== 'parquet') {
+  if (!isTableFormat(format)) {
     return ['warning: consent.date has no effect, because Orrery reads no table of a site.'];
   }
   return [`Simulated sites judge a column such as consent_until by ${consent.date}. A live site reads its clock.`];

@@ -182,6 +182,7 @@ export function refuseUnsummable(raw: RawOptions, sites: number): void {
   const encoding = declaredEncoding(raw)!;
   if (raw.statistics === 'auc') return refuseUnscorable(raw, encoding);
   if (encoding.columns === null) refuse('only tables have columns, and the sites have arrays or images');
+  if (encoding.kind === 'text') refuse('free text cannot be summed: declare numbers or categories under sites.columns');
 
   const unbounded = columnsOf(raw).find(({ categories, scale }) => (categories ?? scale) === undefined);
   if (raw.privacy === undefined || unbounded === undefined) return;

@@ -21,6 +21,7 @@ import {
   type ProgramReply,
   type ProgramRequest,
 } from '../../../kernel/user-code/programs.ts';
+import { isTableFormat, ownName } from '../../../ml/data/own-options.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { sizeOf } from '../../../ml/models/layers.ts';
 import { ProcessModel, TrainerConfig } from '../../../ml/models/models.ts';
@@ -37,7 +38,7 @@ import { parseCheckpointFile } from './checkpoint-file.ts';
 import { loadTrainAndTest } from './data.ts';
 import { commandOfTrainer, flowerOpening, flowerStrategyName, isFlower, type RawFlowerOptions } from './flower.ts';
 import { resumeFiles } from './resume.ts';
-import { formatOf, hasSites, type RawSiteOptions } from './site-shape.ts';
+import { declaresText, formatOf, hasSites, type RawSiteOptions } from './site-shape.ts';
 import { dataForTrainer } from './sites.ts';
 import { trainerTimeoutOf } from './timeouts.ts';
 
@@ -169,6 +170,9 @@ function refuseWithoutNoise(reply: ProgramReply, privacy: RawTrainerOptions['pri
   throw new SectionRefused(`${why}: use serve_torch with Opacus, or dp-fedavg`, ['privacy', 'mechanism']);
 }
 
+const readsText = (raw: RawTrainerOptions): boolean =>
+  hasSites(raw) ? declaresText(raw.sites) : raw.text !== undefined && isTableFormat(ownName(raw.dataset)?.format);
+
 /** The trainer as a program. The quadratic surrogate model replaces it, as it does any model. */
 export function trainerProgram(raw: RawTrainerOptions, role: string = 'worker'): ProgramDefinition | undefined {
   const { trainer: command, trainerProcesses: processes = 1, model, seed } = raw;
@@ -183,6 +187,8 @@ export function trainerProgram(raw: RawTrainerOptions, role: string = 'worker'):
         ? []
         : [{ key: 'strategy', name: strategy }],
     ...(processes === 'each' ? { processes: 1, isOfEachNode: true } : { processes }),
+    // Each further process would load a pretrained model again.
+    ...(readsText(raw) && { staysShared: true }),
     keeps: raw.trainerAnswers,
     timeoutMs: trainerTimeout / 1_000,
     advise: (head) => [
@@ -200,6 +206,11 @@ export function trainerProgram(raw: RawTrainerOptions, role: string = 'worker'):
       }
       if (trainerTimeout < 1_000 || trainerTimeout > timeoutUsMax) {
         throw new SectionRefused('expected 1ms to 24h', ['trainerTimeout']);
+      }
+      if (isFlower(command) && readsText(raw)) {
+        throw new SectionRefused('Flower code gets no text from Orrery: let it read its own, or use serve_torch', [
+          'trainer',
+        ]);
       }
       if (isFlower(command)) return flowerRequest(raw, input, prepared);
       const data = hasSites(raw) ? dataForTrainer(raw, input.files, prepared) : loadTrainAndTest(raw, input).train;

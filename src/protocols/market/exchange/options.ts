@@ -36,8 +36,15 @@ import { jobFrom } from './tasks.ts';
 const option = <S extends Schema.Top>(schema: S, usual: S['Encoded'], about: string) =>
   described(withDefault(schema, usual), about);
 
-/** A job's rows are drawn at random, so the words of partitions do not apply. */
-const { partition: _partition, partitionBy: _partitionBy, alpha: _alpha, gamma: _gamma, ...readingWords } = dataWords;
+/** A job's rows are drawn at random, so the words of partitions do not apply. No job learns from text. */
+const {
+  partition: _partition,
+  partitionBy: _partitionBy,
+  alpha: _alpha,
+  gamma: _gamma,
+  text: _text,
+  ...readingWords
+} = dataWords;
 
 const Words = Schema.Struct({
   ...readingWords,

@@ -3,6 +3,7 @@
  * the owner declares it, and nothing in it is computed from the rows.
  */
 import * as Schema from 'effect/Schema';
+import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import { truncated } from '../../../kernel/text/plain-words.ts';
 import { selectSamples } from '../../../ml/data/dataset.ts';
@@ -10,7 +11,7 @@ import type { Encoding } from '../../../ml/data/encoding.ts';
 import { scalesOf } from '../../../ml/data/recoding.ts';
 import { dataWords } from '../../data-sets/words.ts';
 import type { RowForm } from '../../learning/private-training/personal-rows.ts';
-import { declaredEncoding, probeOf, SiteDataShape } from '../../learning/training/site-shape.ts';
+import { declaredEncoding, declaresText, probeOf, SiteDataShape } from '../../learning/training/site-shape.ts';
 
 const { columns, shape, scaling, vocabulary, classes, targets } = SiteDataShape.fields;
 
@@ -33,6 +34,7 @@ export type ProductShape = typeof ProductShape.Type;
 export function readingOf(declared: ProductShape): { readonly encoding: Encoding; readonly form: RowForm } {
   const { label = 'label', decimal, missing, ...rest } = declared;
   const sites = { ...rest, format: rest.shape === undefined ? 'csv' : 'numpy' } as const;
+  if (declaresText(sites)) throw new SectionRefused('a data product cannot hold free text', ['columns']);
   const encoding = present(
     declaredEncoding({ dataset: 'sites', model: null, label, sites, ...(missing && { missing }) }),
     'a declared encoding',

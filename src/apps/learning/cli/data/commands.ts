@@ -76,6 +76,7 @@ function addShow(data: Command, surroundings: Surroundings, end: (exitCode: numb
       collect,
       [],
     )
+    .option('--text <column>', 'tables: a column of free text for a trainer; may be repeated', collect)
     .option('--categories <column>', 'tables: a categorical column; may be repeated', collect, [])
     .option('--verbatim <column>', 'CSV: a column of codes, such as NA or 250.10; may be repeated', collect, [])
     .addOption(new Option('--decimal <mark>', 'CSV: the decimal separator').choices(['point', 'comma']))
@@ -86,7 +87,13 @@ function addShow(data: Command, surroundings: Surroundings, end: (exitCode: numb
         'fill',
       ]),
     )
-    .addOption(new Option('--predict <what>', 'classification or regression').choices(['classes', 'numbers']))
+    .addOption(
+      new Option('--predict <what>', 'classification, regression, or the text itself').choices([
+        'classes',
+        'numbers',
+        'text',
+      ]),
+    )
     .addOption(new Option('--targets <way>', 'how regression targets are scaled').choices(['standardised', 'raw']))
     .addOption(new Option('--features <way>', 'how features are scaled').choices(['standardised', 'raw', 'tokens']))
     .option('--partition-by <column>', 'the column, array or .npy file that names the client of each sample')

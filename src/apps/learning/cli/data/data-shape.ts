@@ -65,10 +65,11 @@ function distinct(texts: readonly string[]): string[] {
 }
 
 function columnWords(
-  { texts, slot, fill }: FeatureReading & { slot: number },
+  { kind, texts, slot, fill }: FeatureReading & { slot: number },
   features: Scaling,
   filledShare: number,
 ): unknown {
+  if (kind === 'text') return 'text';
   if (texts.length > 0) return filledShare > 0 ? { categories: distinct(texts), fill } : distinct(texts);
   // Gaps that were filled with the mean have narrowed the deviation.
   const scale = roundedScale(features, slot, 1 / Math.sqrt(1 - filledShare));
@@ -91,7 +92,9 @@ function inputWords(
     ]);
     const needsParquet =
       ownName(dataset)?.format === 'parquet' && [...outputs, ...columns.flatMap(({ texts }) => texts)].some(isMissing);
-    return { format: needsParquet ? 'parquet' : undefined, columns: Object.fromEntries(entries) };
+    const needsJson = ownName(dataset)?.format === 'jsonl' && kind !== 'text';
+    const format = needsJson ? 'jsonl' : needsParquet && kind !== 'text' ? 'parquet' : undefined;
+    return { format, columns: Object.fromEntries(entries) };
   }
   const format = ownName(dataset)?.format;
   const scaling = format === 'images' && kind === 'planes' ? inByteLevels(features) : features;
@@ -105,6 +108,7 @@ function inputWords(
 }
 
 function outputWords({ predicts, outputs, targets }: Encoding): object {
+  if (predicts === 'text') return {};
   if (predicts === 'numbers') {
     return { targets: Object.fromEntries(outputs.map((name, at) => [name, roundedScale(targets, at)])) };
   }

@@ -10,12 +10,20 @@ import { toHex } from '../../../../kernel/encoding/bytes.ts';
 import { makeNodeId } from '../../../../kernel/ids.ts';
 import { limits } from '../../../../kernel/limits.ts';
 import { counted, printable, printableJson } from '../../../../kernel/text/plain-words.ts';
-import { DatasetRefused, encodeDataset, type DatasetSplit, type Scale } from '../../../../ml/data/dataset.ts';
+import {
+  DatasetRefused,
+  encodeDataset,
+  selectSamples,
+  type DatasetSplit,
+  type Scale,
+} from '../../../../ml/data/dataset.ts';
 import { encodingOf, type Encoding } from '../../../../ml/data/encoding.ts';
 import type { OwnOptions } from '../../../../ml/data/own-options.ts';
 import { inNaturalOrder } from '../../../../ml/data/own-samples.ts';
 import { alphaBounds, samplesOfShares, type Partition } from '../../../../ml/data/partitions.ts';
 import type { FeatureReading, TableReading } from '../../../../ml/data/table/reading.ts';
+import { quoted } from '../../../../ml/data/table/values.ts';
+import { hasText, predictsText, unpackTexts, type TextDataset } from '../../../../ml/data/texts.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import { isFolder } from '../../../../platform/site-folders.ts';
@@ -55,8 +63,8 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
   const { words, folder } = dataWordsOf(given, flags);
   const name = words.dataset;
   const places = { named: folder, folders: dataFoldersOf(terminal.environment), beside: folder };
-  if (flags.sites === true && /^(?:csv|parquet):/u.test(name)) {
-    const isSiteFolder = isFolder(given) && words.testData === undefined;
+  if (flags.sites === true && /^(?:csv|parquet|jsonl):/u.test(name)) {
+    const isSiteFolder = isFolder(given) && !name.startsWith('jsonl:') && words.testData === undefined;
     const site = isSiteFolder ? await packSiteFolder(given) : undefined;
     const dataset = site === undefined ? name : name.replace(/^\w+/u, site.format);
     const draft = await loadDraft({ ...words, dataset }, (tried) => load(tried, { seed, places, site }));
@@ -73,7 +81,8 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
   const ofTraining = countsOf(train.labels, classes);
   const ofTesting = countsOf(test.labels, classes);
   const targets = train.targets && classNames;
-  const named = Array.from({ length: targets === undefined ? classes : 0 }, (_, label) => ({
+  const hasClasses = targets === undefined && !predictsText(train);
+  const named = Array.from({ length: hasClasses ? classes : 0 }, (_, label) => ({
     name: classNames?.[label] ?? String(label),
     training: ofTraining[label]!,
     testing: ofTesting[label]!,
@@ -96,14 +105,17 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
     return exitCodes.pass;
   }
   const samples = `${train.labels.length} samples for training and ${test.labels.length} for testing`;
-  const outputs = targets === undefined ? `${classes} classes` : `${counted(classes, 'number')} to predict`;
+  const ofOthers = targets === undefined ? 'no labels' : `${counted(classes, 'number')} to predict`;
+  const outputs = hasClasses ? `${classes} classes` : ofOthers;
+  const each = hasText(train) ? counted(width, 'text') : `${channels} × ${height} × ${width}`;
   const counts = named.map((one) => `${one.name} ${one.training} + ${one.testing}`).join(', ');
   const lines = [
-    `${name}: ${samples}, each ${channels} × ${height} × ${width}, ${outputs}`,
-    ...(reading === undefined ? [] : wordsOf(reading, name.startsWith('parquet:'))),
+    `${name}: ${samples}, each ${each}, ${outputs}`,
+    ...(reading === undefined ? [] : wordsOf(reading, name)),
+    ...(hasText(train) ? describeTexts(train) : []),
     ...(vocabulary === undefined ? [] : [`Token ids from 0 to ${vocabulary - 1}`]),
     ...notes,
-    ...(targets === undefined ? [`Classes (training + testing): ${counts}`] : []),
+    ...(hasClasses ? [`Classes (training + testing): ${counts}`] : []),
   ];
   for (const line of lines) terminal.words(printable(line));
   const heads =
@@ -151,7 +163,7 @@ function sharesOf(
     worker,
     samples: share.length,
     classes:
-      targets === undefined
+      targets === undefined && !predictsText(train)
         ? countsOf(
             share.map((sample) => labels[sample]!),
             classes,
@@ -172,10 +184,20 @@ const separatorWords = { comma: 'commas', semicolon: 'semicolons', tab: 'tabs', 
 /** Maximum number of columns of one kind that are listed by name; the rest is counted. */
 const namesMax = 8;
 
+const typedFormats: Readonly<Record<string, string>> = { parquet: 'Parquet', jsonl: 'JSON Lines' };
+
+/** The lengths of the training texts, and the beginning of the first, which shows a wrong column or encoding. */
+function describeTexts(train: TextDataset): string[] {
+  const lengths = train.values.toSorted();
+  const [first = ''] = unpackTexts(selectSamples(train, [0]));
+  const range = `${lengths[0]} to ${lengths.at(-1)} bytes, with a median of ${lengths[lengths.length >> 1]}`;
+  return [`The training texts have ${range}. The first is ${quoted(first)}.`];
+}
+
 /** The properties that were detected in a table, one line each. */
 function wordsOf(
   { encoding, separator, decimal, headerLine, label, features }: TableReading,
-  isParquet: boolean,
+  dataset: string,
 ): readonly string[] {
   const header = headerLine === null ? 'columns without names' : `column names in line ${headerLine}`;
   const ofKind = (kind: FeatureReading['kind']): readonly FeatureReading[] =>
@@ -186,11 +208,12 @@ function wordsOf(
   const numbers = ofKind('number');
   const pairs = ofKind('two texts');
   const texts = ofKind('texts');
+  const prose = ofKind('text');
+  const ofText = `${encoding} with ${separatorWords[separator]} between fields, a ${decimal} before decimals, ${header}`;
   return [
-    isParquet
-      ? 'Read as Parquet'
-      : `Read as ${encoding} with ${separatorWords[separator]} between fields, a ${decimal} before decimals, ${header}`,
-    `Label: ${label}`,
+    `Read as ${typedFormats[dataset.split(':')[0]!] ?? ofText}`,
+    ...(label === '' ? [] : [`Label: ${label}`]),
+    ...(prose.length === 0 ? [] : [`Text: ${listed(prose, ({ column }) => column)}`]),
     ...(numbers.length === 0 ? [] : [`Numbers: ${listed(numbers, ({ column }) => column)}`]),
     ...(pairs.length === 0
       ? []

@@ -6,6 +6,7 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { datasets } from '../../../../ml/data/datasets.ts';
 import { fileEndings, isArrayFile, ownFormats, ownName, type OwnFormat } from '../../../../ml/data/own-options.ts';
+import { namesJson } from '../../../../ml/data/table/table-file.ts';
 import { imageSideMax, type ReadingWords } from '../../../../protocols/data-sets/words.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { beginsAsParquet } from '../../data/folder-listing.ts';
@@ -74,7 +75,8 @@ function firstFormatIn(folder: string): OwnFormat | undefined {
   const inner = entries.find((entry) => entry.isDirectory());
   if (inner !== undefined) return firstFormatIn(join(folder, inner.name));
   if (formats.has('csv')) return 'csv';
-  return files.some(({ name }) => beginsAsParquet(join(folder, name))) ? 'parquet' : 'images';
+  if (files.some(({ name }) => beginsAsParquet(join(folder, name)))) return 'parquet';
+  return formats.has('jsonl') ? 'jsonl' : 'images';
 }
 
 /**
@@ -85,6 +87,7 @@ function formatOf(path: string): OwnFormat {
   if (!statSync(path).isDirectory()) {
     return (
       formatOfName(path) ??
+      (namesJson(path) ? 'jsonl' : undefined) ??
       (beginsAsParquet(path) ? 'parquet' : undefined) ??
       (/\.(?:pth?|pkl)$/iu.test(path) ? 'safetensors' : 'csv')
     );
@@ -95,7 +98,10 @@ function formatOf(path: string): OwnFormat {
       entry.isDirectory() ? firstFormatIn(join(path, entry.name)) : formatOfName(entry.name),
     );
     const count = (format: OwnFormat): number => formats.filter((one) => one === format).length;
-    return ownFormats.reduce<OwnFormat>((best, format) => (count(format) > count(best) ? format : best), 'images');
+    // Logs are often JSON Lines, so such files decide only where there are no others.
+    const others = ownFormats.filter((format) => format !== 'jsonl');
+    const most = others.reduce<OwnFormat>((best, format) => (count(format) > count(best) ? format : best), 'images');
+    return count(most) === 0 && count('jsonl') > 0 ? 'jsonl' : most;
   } catch (error) {
     throw new CommandRefused(`${path} cannot be read (${(error as NodeJS.ErrnoException).code})`);
   }

@@ -15,7 +15,8 @@ export interface DataShowFlags extends DeclarationFlags {
   readonly gamma: string;
   readonly seed: string;
   readonly label?: readonly string[];
-  readonly predict?: 'classes' | 'numbers';
+  readonly text?: readonly string[];
+  readonly predict?: 'classes' | 'numbers' | 'text';
   readonly targets?: 'standardised' | 'raw';
   readonly features?: 'standardised' | 'raw' | 'tokens';
   readonly testData?: string;

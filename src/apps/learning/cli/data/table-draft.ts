@@ -46,7 +46,7 @@ export async function loadDraft<Read extends Loaded>(
   given: ReadingWords,
   load: (words: ReadingWords) => Promise<Read>,
 ): Promise<{ readonly words: ReadingWords; readonly read: Read }> {
-  const mayFill = given.missing === undefined && given.features !== 'tokens';
+  const mayFill = given.missing === undefined && given.features !== 'tokens' && given.text === undefined;
   const filling: ReadingWords = mayFill ? { ...given, missing: 'fill' } : given;
   const whole = await load(filling);
 

@@ -35,6 +35,11 @@ export function readTableModel(path: string): TableModel {
   }
 
   const encoding = encodingIn(file.metadata);
+  if (encoding?.kind === 'text') {
+    throw new CommandRefused(
+      `${path} is a model of text: load it with TrainedModel of the Python SDK (docs/learning/text.md)`,
+    );
+  }
   if (encoding !== undefined && (encoding.columns?.[0] !== undefined || takesImages(encoding))) {
     return { ...file, path, bytes, encoding };
   }
