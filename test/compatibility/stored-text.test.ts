@@ -14,5 +14,5 @@ test('the model file is known as one of text', async () => {
 
 test('the result counts texts', () => {
   const document = JSON.parse(readFileSync(join(folder, 'metrics.json'), 'utf8'));
-  expect(describeDocument(document).join(' ')).toContain('On 12 held-out texts: accuracy 1.000');
+  expect(describeDocument(document)?.sentences[0]).toContain('On 12 held-out texts: accuracy 1.000');
 });

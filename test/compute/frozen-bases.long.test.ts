@@ -88,11 +88,12 @@ test('a site with another base is refused by name, and the others go on', async 
   expect((await project.events('HeartbeatSent')).join()).toMatch(/worker-01 in round 1 has another base/u);
 });
 
-const withPeft = `from orrery_trainer import base_digest
+const withPeft = `import json
+from orrery_trainer import base_digest
 from peft import PeftModel
 from model import *
 print(base_digest(make_model()))
-tokens = tokenizer(open("sites/east/notes.txt").readlines()[4].strip(), return_tensors="pt").input_ids
+tokens = tokenizer(json.loads(open("sites/east/notes.jsonl").readlines()[4])["text"], return_tensors="pt").input_ids
 base = AutoModelForCausalLM.from_pretrained(BASE)
 print(base(tokens, labels=tokens).loss.item())
 print(PeftModel.from_pretrained(base, "adapter")(tokens, labels=tokens).loss.item())`;
@@ -104,6 +105,9 @@ test('the template lora tunes distilgpt2, and peft loads the result (needs Huggi
   project.write('small.yaml', project.read('lora.yaml'));
   const run = await project.run('--set', `training.trainer=${python} train.py`);
   expect(run, run.stderr).toMatchObject({ verdict: 'pass', rounds: 3 });
+  expect(run.stderr).toMatch(
+    /On 15 held-out texts of 3 sites: next-token accuracy 0\.\d+, loss \d\.\d+, perplexity \d/u,
+  );
   // Six layers have matrices of 8 × 768 and 2,304 × 8.
   expect(await sentBytes(project)).toEqual([4 * 6 * 8 * (768 + 2_304)]);
   const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };

@@ -1,5 +1,5 @@
 /** A kill clears a trainer's variables, in the simulator as at a live node. */
-import { readFileSync, rmSync } from 'node:fs';
+import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert, expect, onTestFinished, test } from 'vitest';
 import { stopIdlePrograms } from '../../src/platform/subprocesses/program-pool.ts';
@@ -67,6 +67,44 @@ test.for([
   rmSync(log);
   expect(await project.run('--world', 'memory')).toMatchObject({ verdict: 'pass' });
   expect(counts()).toEqual([1, 2, 1, 2, 3]);
+});
+
+test.for([
+  ['a node that stays dead', {}, 1],
+  ['a site that its trainer reads', { dataset: 'sites', sites: { folder: 'sites' } }, 0],
+] as const)('simulated kills leave no process behind: %s', async ([, training, shared]) => {
+  const nodes = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
+  const words = {
+    nodes,
+    faults: [
+      { ...killAfter(1), at: 'round 2' },
+      { id: 'for-good', at: 'round 4', kill: { id: 'worker-00' } },
+    ],
+  };
+  const { project, log } = projectOf(
+    `exec ${inJavaScript}`,
+    { rounds: 6, quorum: '50%', suspectAt: undefined, ...training },
+    words,
+  );
+  for (const site of ['a', 'b']) mkdirSync(join(project.folder, 'sites', site), { recursive: true });
+  // In the last round, the trainer waits until each process that has trained for the dead worker has ended.
+  const watch = `if (round === 6) {
+    const ofDead = readFileSync(process.argv[2], 'utf8').split('\\n').filter((line) => line.startsWith('worker-00'));
+    const isAlive = (pid) => { try { return process.kill(pid, 0); } catch { return false; } };
+    const pids = [...new Set(ofDead.map((line) => Number(line.split(' ')[3])))];
+    const pause = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 20);
+    for (let tries = 0; tries < 2000 && pids.some((pid) => pid !== process.pid && isAlive(pid)); tries += 1) pause();
+    writeFileSync(process.argv[2] + '.alive', JSON.stringify([pids.length, pids.filter(isAlive).length]));
+  }`;
+  const trainer = rememberingTrainers['remembering.mjs']
+    .replace('existsSync,', 'existsSync, readFileSync,')
+    .replace('bytes = 0,', 'bytes = 0, round,')
+    .replace('loss: weight,', 'loss: weight, samples: 36,')
+    .replace('    while (existsSync', () => `${watch}\n    while (existsSync`);
+  project.write('remembering.mjs', trainer);
+  const run = await project.run();
+  expect(run.verdict, run.stderr).toBe('pass');
+  expect(JSON.parse(readFileSync(`${log}.alive`, 'utf8'))).toEqual([2, shared]);
 });
 
 const kills = [[2], [2, 4], [], [3], [1], [1, 2]];

@@ -103,6 +103,7 @@ export const otherGuides: Readonly<Record<string, string>> = {
   'start/attack-and-test': 'docs/path.long.test.ts',
   'start/deploy-your-actors': 'docs/path.long.test.ts',
   'start/from-flower': 'end-to-end/journeys/flower.long.test.ts',
+  'learning/text': 'end-to-end/journeys/text.long.test.ts',
   'start/getting-started': 'install/getting-started.long.test.ts',
   'guides/services': 'support/programs/starters.ts',
 };

@@ -15,8 +15,8 @@ given = parser.parse_args()
 if given.adapter and os.path.exists(given.adapter):
     parser.error(f"{given.adapter} exists: name a new folder")
 
-model = TrainedModel(given.file).load_into(make_model())  # This warns if model.py has another base than the training.
-if given.adapter:
-    model.save_pretrained(given.adapter)
+# Both calls check that model.py has the base of the training.
+trained = TrainedModel(given.file)
+model = trained.save_adapter(make_model, given.adapter) if given.adapter else trained.load_into(make_model())
 tokens = model.generate(**tokenizer(given.text, return_tensors="pt"), max_new_tokens=16, pad_token_id=tokenizer.eos_token_id)
 print(tokenizer.decode(tokens[0], skip_special_tokens=True))

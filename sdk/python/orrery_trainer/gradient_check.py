@@ -32,6 +32,10 @@ def _make_up(arrays, job):
     count, random = min(ROWS_MAX, max(ROWS_MIN, classes + 1)), np.random.default_rng(0)
     made_up = []
     for array in arrays:
+        if job.is_text and isinstance(array, list) and isinstance(array[0], (str, tuple)):
+            texts = [f"This is the made-up text number {number}." for number in range(count)]
+            made_up.append(texts if isinstance(array[0], str) else [(text,) * len(array[0]) for text in texts])
+            continue
         empty = torch.as_tensor(array[:0])
         shape = (count, *empty.shape[1:])
         if empty.is_floating_point():

@@ -32,12 +32,21 @@ def rows_of(arrays, chosen):
     return rows if len(rows) > 1 else rows[0]
 
 
+def read_texts(lengths, text):
+    """The text of each sample, or a tuple where a sample has several. `text` has their UTF-8 bytes one after another."""
+    data, ends = text.tobytes(), np.cumsum(np.asarray(lengths.tolist(), np.int64)).tolist()
+    texts = [data[begin:end].decode(errors="replace") for begin, end in zip([0, *ends], ends)]
+    width = lengths.shape[1]
+    return texts if width == 1 else [tuple(texts[first:first + width]) for first in range(0, len(texts), width)]
+
+
 class Job:
     """The data and settings of one call.
 
     Always: `config`, `seed`, `random`.
     Where Orrery reads the data: `shape` of a sample, its size `inputs`, `classes` (the outputs), `predict`, `vocabulary`.
     In training and evaluation: `x` and `y`, or the path `site` of the trainer's own data; at a worker, `worker` and `round`.
+    Where `is_text` holds, `x` is a list of strings, or of tuples for several columns. If `predict` is "text", `y` is None.
     In training: `epochs`, `batch`, `rate`, `momentum`, `optimizer`, `weight_decay`, `proximal`, `correction`.
     Where a trainer reads its own data outside of federated rounds, `local_steps` replaces `epochs`; otherwise it is None.
     """
@@ -56,7 +65,10 @@ class Job:
         key = json.dumps([head.get("seed"), self.worker, self.round, *([head["tag"]] if head.get("tag") else [])]).encode()
         self.seed = int.from_bytes(hashlib.sha256(key).digest()[:4], "little")
         self.random = np.random.default_rng(self.seed)
-        self.x, self.y = arrays.get("x"), arrays.get("y")
+        self.is_text = data.get("isText", False)
+        self.x, self.y = arrays.get("x"), None if self.predict == "text" else arrays.get("y")
+        if self.x is not None and self.is_text:
+            self.x = read_texts(self.x, arrays["text"])
         if self.x is not None and self.vocabulary is not None:
             self.x = self.x.astype(np.int64)
         if self.y is not None and self.predict == "classes":
@@ -84,7 +96,10 @@ class Job:
         return self._correction
 
     def batches(self, *arrays):
-        """Yields the batches of all epochs, shuffled by seed, worker and round: (x, y), or the rows of your own arrays."""
+        """Yields the batches of all epochs, shuffled by seed, worker and round: (x, y), or the rows of your own arrays.
+
+        Texts without labels come as x alone.
+        """
         arrays = self._samples(arrays)
         choose = self._batches_of_epochs if self.local_steps is None else self._full_batches
         for chosen in choose(count_of(arrays)):
@@ -107,6 +122,8 @@ class Job:
             order = order[size:]
 
     def _samples(self, arrays):
+        if not arrays and self.x is not None and self.predict == "text":
+            return (self.x,)
         if not arrays and self.y is None:
             raise ValueError("job.batches() has no samples: read your own from job.site, and call job.batches(x, y)")
         return arrays or (self.x, self.y)

@@ -166,6 +166,17 @@ class _Round:
         return {"loss": None, "samples": self.count}
 
 
+def _copy_rows(array):
+    is_text = isinstance(array, list) and isinstance(array[0], (str, tuple))
+    return list(array) if is_text else torch.as_tensor(array).cpu().float().clone()
+
+
+def _are_same_rows(first, second):
+    if isinstance(first, list) or isinstance(second, list):
+        return type(first) is type(second) and first == second
+    return torch.equal(first.flatten(), second.flatten())
+
+
 class _OwnLoop:
     """A user's optimizer finds no gradient until the last example of a sample, and then the noisy mean."""
 
@@ -173,13 +184,13 @@ class _OwnLoop:
         self._steps, self._job, self._weights = steps, job, weights
         self._is_awaited, self._is_counted, self._is_last, self._settings = False, False, False, None
         self._row_shares = None
-        self._grouped = None if steps.rows_of_persons is None else [array.cpu().float().clone() for array in (job.x, job.y)]
+        self._grouped = None if steps.rows_of_persons is None else [_copy_rows(array) for array in job._samples(())]
 
     def _refuse_other_rows(self, arrays: tuple) -> None:
         """Persons are known by the places of their rows, which the loop's own arrays may have changed."""
         for array in arrays:
-            values = torch.as_tensor(array).cpu().float().flatten()
-            if not any(len(array) == len(given) and torch.equal(values, given.flatten()) for given in self._grouped):
+            values = _copy_rows(array)
+            if not any(len(array) == len(given) and _are_same_rows(values, given) for given in self._grouped):
                 remedy = "call job.batches() on the unchanged job.x and job.y, and convert each batch inside the loop"
                 raise ValueError(f"dp-sgd cannot tell to which persons the rows of your own arrays belong: {remedy}")
 

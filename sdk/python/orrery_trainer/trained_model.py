@@ -2,13 +2,16 @@
 import json
 import math
 import os
+import warnings
 from collections.abc import Mapping
 
 import numpy as np
 
+from .adapters import copy_frozen_tensors, refuse_unfit, write_adapter
 from .base import restore_array
-from .base_check import BaseCheck
+from .base_check import BaseCheck, BaseMismatchWarning
 from .drawn import strip_bytes_suffix
+from .job import Job
 from .predictor import refuse_predictor, split_predictor
 from .table_command import command_inputs, image_inputs
 from .tables import table_inputs
@@ -76,7 +79,7 @@ class TrainedModel:
         tensors, self._encoding, metadata = _read(path)
         self.weights, self.predictor = split_predictor(tensors, metadata)
         self._has_base, self._version = "orrery.base" in metadata, metadata.get("orrery.version")
-        self._base_check = BaseCheck(path, metadata)
+        self._base_check, self._metadata = BaseCheck(path, metadata), metadata
         encoding = self._encoding or {}
         self.columns = [column["column"] for column in encoding.get("columns") or []]
         self.classes = encoding.get("outputs", [])
@@ -92,6 +95,8 @@ class TrainedModel:
         encoding = self._encoding
         if encoding is None:
             raise ValueError("the file does not describe its data: use load_into, and prepare inputs as in training")
+        if encoding["kind"] == "text":
+            raise ValueError("this is a model of text: use load_into or save_adapter, and tokenise the texts as in training")
         if self.columns:
             values = self._table(rows)
         else:
@@ -148,6 +153,46 @@ class TrainedModel:
         self._require_complete(unset)
         self._base_check.check_module(module, saved)
         return load_weights(module, weights).eval()
+
+    def save_adapter(self, model, folder):
+        """Writes a new folder that `PeftModel.from_pretrained` opens, and returns the tuned model.
+
+            TrainedModel("runs/latest/model.safetensors").save_adapter(make_model, "adapter")
+
+        `model` is the function that `serve_torch` got, or a new model of peft that was made in the same way. If its base
+        is not that of the training, `BaseMismatchWarning` is raised as an error, and nothing is written.
+        """
+        if os.path.lexists(folder):
+            raise FileExistsError(f"{folder} exists: name a new folder")
+        if not hasattr(model, "state_dict"):
+            model = model(Job({"data": self._describe_data()}, {}))
+        refuse_unfit(model)
+        # Without a base, the file has all frozen tensors too, and an adapter needs only those that differ from the model's.
+        loadable = {} if self._has_base else copy_frozen_tensors(model)
+        with warnings.catch_warnings():
+            warnings.simplefilter("error", BaseMismatchWarning)
+            self.load_into(model)
+        encoding = self._encoding or {}
+        description = {
+            "base": self._metadata.get("orrery.base"),
+            "baseSha256": self._metadata.get("orrery.base.sha256"),
+            "columns": self.columns,
+            **{key: encoding.get(key) for key in ("predicts", "outputs", "targets")},
+        }
+        write_adapter(model, _own_names(self.weights, {*model.state_dict(), *held_tensors(model)}), loadable, description, folder)
+        return model
+
+    def _describe_data(self):
+        """The key `data` of the training's requests, as far as the file tells it."""
+        if self._encoding is None:
+            return {}
+        channels, height, width = self._encoding["shape"]
+        return {
+            "shape": [width] if channels * height == 1 else [channels, height, width],
+            "classes": max(1, len(self.classes)),
+            "predict": self._encoding["predicts"],
+            "isText": self._encoding["kind"] == "text",
+        }
 
     def _load_into_arrays(self, arrays):
         saved = _own_names(self.weights, arrays)

@@ -24,6 +24,8 @@ type CommandLine = string | readonly string[];
 /** The end of the test stops whatever still runs. */
 export class User {
   readonly folder: string = temporaryFolder();
+  /** Further variables of the environment for later commands. */
+  readonly variables: NodeJS.ProcessEnv = {};
 
   constructor(installation: string) {
     symlinkSync(join(installation, 'node_modules'), join(this.folder, 'node_modules'));
@@ -34,7 +36,7 @@ export class User {
     const words = typeof line === 'string' ? line.split(' ') : line;
     const child = spawn(process.execPath, ['node_modules/orrery/bin/orrery.mjs', ...words], {
       cwd: this.folder,
-      env: { PATH: process.env['PATH'], HOME: this.folder, TMPDIR: tmpdir() },
+      env: { PATH: process.env['PATH'], HOME: this.folder, TMPDIR: tmpdir(), ...this.variables },
     });
     let [output, hasEnded] = ['', false];
     const end = ended(child).finally(() => (hasEnded = true));
