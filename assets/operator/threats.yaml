@@ -17,6 +17,14 @@ boundaries:
         tests:
           test/live/node/transport/connection-gater.test.ts: [is shut for keys that are not in the roster]
           test/live/node/transport/liars.test.ts: [believes nobody about where others are]
+      - id: link-stolen-signer
+        category: spoofing
+        threat: A thief votes with a validator's key, or signs rosters and trainings with the registrar's key.
+        control: The wallet that owns the stake replaces a vote key. A recovery key, kept off the network, replaces the registrar's key, and overrides all that the old key has signed.
+        remaining: Both must be prepared. The old key counts until the next election, or until a node has the new roster, and its thief can cost a share of the stake.
+        tests:
+          test/protocols/chain/ledger/vote-keys.test.ts: ['each key answers for its own epochs alone, and a key that never had a seat for none']
+          test/live/service/membership/registrar-key.long.test.ts: ['a thief that runs the registrar loses the network, and what it has signed can be taken back']
       - id: link-open-identity
         category: spoofing
         threat: In an open network, a stranger poses as another node, or sends what only validators may.

@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input c14e46cd409c55e60079f623f79b63cd3181d20d9173ce7c6fd8fa2682e3bad3.
+// Written by `npm run freeze` from the input 278cf85b3ceb1dceff681c9d9db4599ebc57da97334772827e457cd053659127.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -4046,6 +4046,11 @@ type RosterListJSONBody = map[string]any
 // RosterList200JSONResponseBodyResultNodesStanding defines model for RosterList200JSONResponseBody.Result.Nodes.Standing.
 type RosterList200JSONResponseBodyResultNodesStanding string
 
+// RosterPrepareKeysJSONBody defines body for RosterPrepareKeys for application/json ContentType.
+type RosterPrepareKeysJSONBody struct {
+	Keys []string `json:"keys"`
+}
+
 // RosterRemoveJSONBody defines body for RosterRemove for application/json ContentType.
 type RosterRemoveJSONBody struct {
 	Node string `json:"node"`
@@ -4223,6 +4228,9 @@ type RosterInviteJSONRequestBody RosterInviteJSONBody
 
 // RosterListJSONRequestBody defines body for RosterList for application/json ContentType.
 type RosterListJSONRequestBody = RosterListJSONBody
+
+// RosterPrepareKeysJSONRequestBody defines body for RosterPrepareKeys for application/json ContentType.
+type RosterPrepareKeysJSONRequestBody RosterPrepareKeysJSONBody
 
 // RosterRemoveJSONRequestBody defines body for RosterRemove for application/json ContentType.
 type RosterRemoveJSONRequestBody RosterRemoveJSONBody
@@ -8626,6 +8634,20 @@ type ClientInterface interface {
 	// Corresponds with POST /v1/operations/roster.list (the `RosterList` operationId).
 	RosterList(ctx context.Context, body RosterListJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// RosterPrepareKeysWithBody Has the registrar list the public keys that may replace its own, in their order. A roster takes one such list.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /v1/operations/roster.prepareKeys (the `RosterPrepareKeys` operationId).
+	RosterPrepareKeysWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RosterPrepareKeys Has the registrar list the public keys that may replace its own, in their order. A roster takes one such list.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /v1/operations/roster.prepareKeys (the `RosterPrepareKeys` operationId).
+	RosterPrepareKeys(ctx context.Context, body RosterPrepareKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// RosterRemoveWithBody Has the registrar remove a node for good, or withdraw its invitation.
 	//
 	// Takes any type of body and a specified content type.
@@ -10140,6 +10162,40 @@ func (c *Client) RosterListWithBody(ctx context.Context, contentType string, bod
 // Corresponds with POST /v1/operations/roster.list (the `RosterList` operationId).
 func (c *Client) RosterList(ctx context.Context, body RosterListJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRosterListRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RosterPrepareKeysWithBody Has the registrar list the public keys that may replace its own, in their order. A roster takes one such list.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /v1/operations/roster.prepareKeys (the `RosterPrepareKeys` operationId).
+func (c *Client) RosterPrepareKeysWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRosterPrepareKeysRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RosterPrepareKeys Has the registrar list the public keys that may replace its own, in their order. A roster takes one such list.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /v1/operations/roster.prepareKeys (the `RosterPrepareKeys` operationId).
+func (c *Client) RosterPrepareKeys(ctx context.Context, body RosterPrepareKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRosterPrepareKeysRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -12165,6 +12221,46 @@ func NewRosterListRequestWithBody(server string, contentType string, body io.Rea
 	return req, nil
 }
 
+// NewRosterPrepareKeysRequest calls the generic RosterPrepareKeys builder with application/json body
+func NewRosterPrepareKeysRequest(server string, body RosterPrepareKeysJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := runtime.JSONMarshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRosterPrepareKeysRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewRosterPrepareKeysRequestWithBody constructs an http.Request for the RosterPrepareKeys method, with any body, and a specified content type
+func NewRosterPrepareKeysRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := "/v1/operations/roster.prepareKeys"
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
 // NewRosterRemoveRequest calls the generic RosterRemove builder with application/json body
 func NewRosterRemoveRequest(server string, body RosterRemoveJSONRequestBody) (*http.Request, error) {
 	var bodyReader io.Reader
@@ -13237,6 +13333,20 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /v1/operations/roster.list (the `RosterList` operationId).
 	RosterListWithResponse(ctx context.Context, body RosterListJSONRequestBody, reqEditors ...RequestEditorFn) (*RosterListResponse, error)
+
+	// RosterPrepareKeysWithBodyWithResponse Has the registrar list the public keys that may replace its own, in their order. A roster takes one such list.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/roster.prepareKeys (the `RosterPrepareKeys` operationId).
+	RosterPrepareKeysWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RosterPrepareKeysResponse, error)
+
+	// RosterPrepareKeysWithResponse Has the registrar list the public keys that may replace its own, in their order. A roster takes one such list.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /v1/operations/roster.prepareKeys (the `RosterPrepareKeys` operationId).
+	RosterPrepareKeysWithResponse(ctx context.Context, body RosterPrepareKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*RosterPrepareKeysResponse, error)
 
 	// RosterRemoveWithBodyWithResponse Has the registrar remove a node for good, or withdraw its invitation.
 	//
@@ -16236,8 +16346,9 @@ type RosterListResponse struct {
 				PublicKey *string                                          `json:"publicKey"`
 				Standing  RosterList200JSONResponseBodyResultNodesStanding `json:"standing"`
 			} `json:"nodes"`
-			Registrar string `json:"registrar"`
-			Version   int64  `json:"version"`
+			Registrar     string    `json:"registrar"`
+			RegistrarKeys *[]string `json:"registrarKeys,omitempty"`
+			Version       int64     `json:"version"`
 		} `json:"result"`
 	}
 }
@@ -16252,8 +16363,9 @@ func (r RosterListResponse) GetJSON200() *struct {
 			PublicKey *string                                          `json:"publicKey"`
 			Standing  RosterList200JSONResponseBodyResultNodesStanding `json:"standing"`
 		} `json:"nodes"`
-		Registrar string `json:"registrar"`
-		Version   int64  `json:"version"`
+		Registrar     string    `json:"registrar"`
+		RegistrarKeys *[]string `json:"registrarKeys,omitempty"`
+		Version       int64     `json:"version"`
 	} `json:"result"`
 } {
 	return r.JSON200
@@ -16282,6 +16394,55 @@ func (r RosterListResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r RosterListResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type RosterPrepareKeysResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *struct {
+		Result struct {
+			Version int64 `json:"version"`
+		} `json:"result"`
+	}
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RosterPrepareKeysResponse) GetJSON200() *struct {
+	Result struct {
+		Version int64 `json:"version"`
+	} `json:"result"`
+} {
+	return r.JSON200
+}
+
+// GetBody returns the raw response body bytes
+func (r RosterPrepareKeysResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RosterPrepareKeysResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RosterPrepareKeysResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RosterPrepareKeysResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -17949,6 +18110,32 @@ func (c *ClientWithResponses) RosterListWithResponse(ctx context.Context, body R
 		return nil, err
 	}
 	return ParseRosterListResponse(rsp)
+}
+
+// RosterPrepareKeysWithBodyWithResponse Has the registrar list the public keys that may replace its own, in their order. A roster takes one such list.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/roster.prepareKeys (the `RosterPrepareKeys` operationId).
+func (c *ClientWithResponses) RosterPrepareKeysWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RosterPrepareKeysResponse, error) {
+	rsp, err := c.RosterPrepareKeysWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRosterPrepareKeysResponse(rsp)
+}
+
+// RosterPrepareKeysWithResponse Has the registrar list the public keys that may replace its own, in their order. A roster takes one such list.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /v1/operations/roster.prepareKeys (the `RosterPrepareKeys` operationId).
+func (c *ClientWithResponses) RosterPrepareKeysWithResponse(ctx context.Context, body RosterPrepareKeysJSONRequestBody, reqEditors ...RequestEditorFn) (*RosterPrepareKeysResponse, error) {
+	rsp, err := c.RosterPrepareKeys(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRosterPrepareKeysResponse(rsp)
 }
 
 // RosterRemoveWithBodyWithResponse Has the registrar remove a node for good, or withdraw its invitation.
@@ -19891,8 +20078,39 @@ func ParseRosterListResponse(rsp *http.Response) (*RosterListResponse, error) {
 					PublicKey *string                                          `json:"publicKey"`
 					Standing  RosterList200JSONResponseBodyResultNodesStanding `json:"standing"`
 				} `json:"nodes"`
-				Registrar string `json:"registrar"`
-				Version   int64  `json:"version"`
+				Registrar     string    `json:"registrar"`
+				RegistrarKeys *[]string `json:"registrarKeys,omitempty"`
+				Version       int64     `json:"version"`
+			} `json:"result"`
+		}
+		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseRosterPrepareKeysResponse parses an HTTP response from a RosterPrepareKeysWithResponse call
+func ParseRosterPrepareKeysResponse(rsp *http.Response) (*RosterPrepareKeysResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RosterPrepareKeysResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest struct {
+			Result struct {
+				Version int64 `json:"version"`
 			} `json:"result"`
 		}
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {

@@ -1,7 +1,7 @@
 /** Declares the verb `node` and its subcommands about the roster. Their implementations are imported on demand. */
 import type { Command } from 'commander';
 import { examples } from '../terminal/examples.ts';
-import { addNodeOptions, asksRegistrar } from '../terminal/node-options.ts';
+import { addNodeOptions, asksRegistrar, refusesNodeOptions } from '../terminal/node-options.ts';
 import type { NodeVerbFlags, Surroundings } from '../terminal/surroundings.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
@@ -29,6 +29,7 @@ export function addNode(program: Command, surroundings: Surroundings, end: End):
     });
   addJoin(verb, surroundings.terminal, end);
   addRequests(verb, surroundings.terminal, end);
+  addKey(verb, surroundings.terminal, end);
 }
 
 function addJoin(node: Command, terminal: Terminal, end: End): void {
@@ -102,5 +103,48 @@ function addRequests(node: Command, terminal: Terminal, end: End): void {
     .action(async (_flags: object, command: Command) => {
       const { showRoster } = await import('./verbs/node/node-roster.ts');
       end(await showRoster(command.optsWithGlobals(), terminal));
+    });
+}
+
+function addKey(node: Command, terminal: Terminal, end: End): void {
+  const preparing = ['write a recovery key', 'orrery node key prepare recovery.pem --config deployment'] as const;
+  const replacing = ['use the next spare key', 'orrery node key replace recovery.pem --config deployment'] as const;
+  const key = node
+    .command('key')
+    .description("prepare for the loss or theft of the registrar's key, and replace that key")
+    .helpCommand(false)
+    .addHelpText('after', examples(preparing, replacing));
+  asksRegistrar(key.command('prepare'))
+    .description('write a recovery key, and have the running registrar list the spare keys that follow from it')
+    .argument('<file>', 'the recovery key to write, or to use if the file exists')
+    .addHelpText(
+      'after',
+      examples(preparing, [
+        'ask the registrar at its address',
+        'orrery node key prepare recovery.pem --control 127.0.0.1:4010 --token-file control.token',
+      ]),
+    )
+    .action(async (file: string, _flags: object, command: Command) => {
+      const { prepareKeys } = await import('./verbs/node/node-key.ts');
+      end(await prepareKeys(file, command.optsWithGlobals(), terminal));
+    });
+  refusesNodeOptions(key.command('replace'))
+    .description('give the stopped registrar its next spare key, and sign the roster with that key')
+    .argument('<file>', 'the recovery key')
+    .option('--config <path>', "the deployment's folder, or the node.yaml of its registrar")
+    .option(
+      '--from <path>',
+      "a node's folder or roster.json whose members you trust (default: the deployment's newest)",
+    )
+    .addHelpText(
+      'after',
+      examples(replacing, [
+        "take the members from a copy of a site's folder",
+        'orrery node key replace recovery.pem --config deployment --from worker-00',
+      ]),
+    )
+    .action(async (file: string, _flags: object, command: Command) => {
+      const { replaceKey } = await import('./verbs/node/node-key.ts');
+      end(await replaceKey(file, command.optsWithGlobals(), terminal));
     });
 }

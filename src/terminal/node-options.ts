@@ -34,16 +34,20 @@ export function addNodeOptions(verb: Command): Command {
  * their values, so read them with `optsWithGlobals`.
  */
 export function asksRegistrar(command: Command): Command {
-  return command
+  return refusesNodeOptions(command)
     .option('--config <path>', "the deployment's folder, or the node.yaml of its registrar")
     .option('--control <address>', "the address of the registrar's control server, in place of --config")
-    .option('--token-file <path>', 'the file with its token')
-    .hook('preAction', () => {
-      const own = new Set(command.options.map((option) => option.attributeName()));
-      const given = command.optsWithGlobals();
-      const idle = nodeKeyNames.find((name) => given[name] !== undefined && !own.has(name));
-      if (idle !== undefined) {
-        throw new CommandRefused(`--${flagOf(idle)} does not apply to ${command.name()}: leave it out`);
-      }
-    });
+    .option('--token-file <path>', 'the file with its token');
+}
+
+/** Makes a subcommand of `orrery node` refuse the flags of that verb which it does not declare itself. */
+export function refusesNodeOptions(command: Command): Command {
+  return command.hook('preAction', () => {
+    const own = new Set(command.options.map((option) => option.attributeName()));
+    const given = command.optsWithGlobals();
+    const idle = nodeKeyNames.find((name) => given[name] !== undefined && !own.has(name));
+    if (idle !== undefined) {
+      throw new CommandRefused(`--${flagOf(idle)} does not apply to ${command.name()}: leave it out`);
+    }
+  });
 }

@@ -28,7 +28,8 @@ export const refusalOfProblems = (problems: readonly Problem[]): Error =>
 
 const unsignedWords = 'has no signed roster: orrery deploy --invite ROLE makes one';
 
-async function configurationAt(file: string, environment: Environment): Promise<NodeConfiguration> {
+/** Reads a node's configuration file. Throws `CommandRefused`. */
+export async function configurationAt(file: string, environment: Environment): Promise<NodeConfiguration> {
   const read = await readNodeConfiguration({ file, flags: {}, environment, hostname: hostname() });
   if (read.kind === 'refused') throw refusalOfProblems(read.problems);
   return read.configuration;
@@ -79,7 +80,7 @@ function urlOf(address: string): string {
 }
 
 /** Whether `orrery deploy` has written a network of containers into a folder. */
-const hasContainers = (place: string): boolean =>
+export const hasContainers = (place: string): boolean =>
   ['Dockerfile.dockerignore', 'roster.json'].every((name) => existsSync(join(place, name)));
 
 /** Compose publishes the registrar's control port. In Kubernetes the user forwards it, and names it as `control`. */

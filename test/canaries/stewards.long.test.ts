@@ -8,6 +8,7 @@ import { repositoryRoot } from '../tidy/sources.ts';
 test.each([
   ['unsaved-roster', 'a roster never rolls back'],
   ['invitation-race', 'an invitation admits one key'],
+  ['unsaved-key', 'a replaced key of the registrar is refused'],
   ['begun-again', 'a training runs once'],
   ['assumed-approval', 'no site trains without approval'],
 ])('%s breaks "%s", but only under faults', async (name, property) => {

@@ -50,6 +50,12 @@ test('stored blocks with a pause end an unbonding as many blocks later as the pa
   expect(replayed('pause.cbor', 'lock-ended', 'returned')).toEqual([100]);
 });
 
+test("stored blocks adopt the ledger's rules 2, replace a vote key, and slash that key once it has left the set", () => {
+  expect(replayed('replaced-key.cbor', 'vote-key-replaced', 'epoch')).toEqual([1]);
+  expect(replayed('replaced-key.cbor', 'validator-slashed', 'amount')).toEqual([500]);
+  expect(replayed('replaced-key.cbor', 'validators-changed', 'left')).toEqual([[], []]);
+});
+
 test('stored blocks whose turns follow work pay the same proposers', () => {
   expect(replayed('turns.cbor', 'turns-shared', 'turns')).toEqual([[2_222, 3_333, 2_222, 2_222]]);
 });

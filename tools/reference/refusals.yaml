@@ -72,6 +72,8 @@ Invitations and trainings:
   invitationSpent: the invitation was used before
   needsCarrier: the node cannot be invited with this network's carrier; the message says why
   needsForce: the training stops only with `--force`
+  hasSpareKeys keyUsed: the roster has other [spare keys](topics/replacing-keys.md#the-registrars-key) already, or one of those given is not new
+  noSpareKeys otherRecoveryKey: the roster has no spare key left, or its spare keys belong to another recovery key
   nodeNeeded: the network cannot go on without the node that was to be removed
   noInvitation: the node has no invitation of this network
   noSuchFile noSuchTraining: there is no such result, or no such training
@@ -148,7 +150,7 @@ Inference:
 Transactions:
   alreadyContributed tooManyContributions: the account has an open contribution to this job, or to too many
   alreadyProposing tooManyProposals: the account has an active proposal, or too many are open
-  alreadyRegistered keyTaken: the account, or the vote key, has registered before
+  alreadyRegistered keyTaken: the account (under rules 1 of the ledger), or the vote key, has registered before
   alreadySlashed tombstoned: the validator was slashed for a double vote, and is barred for good
   alreadyVoted votingClosed: the account has voted, or the vote has ended
   belowThreshold noVotingStake: the account had too little stake to propose, or none to vote

@@ -15,6 +15,7 @@ const nodeFiles: NodeFiles = {
   ofNetwork: ['models', 'trained-models', ...resultNames],
   ofMember: ['trainings.json', 'trainings', 'approval-request.json', 'approval.json'],
   kept: ['releases.jsonl', 'last-policy.json', 'last-site.json', 'erased-persons.json', 'site-salt'],
+  signed: ['trainings.json'],
   backedUp: ['trainings.json', 'releases.jsonl', 'last-policy.json', 'erased-persons.json'],
   ownPathsUnder(name, list) {
     if (resultNames.includes(name)) return [];

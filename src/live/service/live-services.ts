@@ -72,6 +72,8 @@ export interface NodeFiles {
   readonly kept: readonly string[];
   /** Files that a backup takes as they are. Each is replaced as a whole when it changes, or only grows. */
   readonly backedUp: readonly string[];
+  /** Documents that the registrar signs, of which members keep a copy under the same name. */
+  readonly signed?: readonly string[];
   /** In a folder that the user shares, the paths under a name that are surely the node's; undefined for all. */
   readonly ownPathsUnder: (name: string, list: (path: string) => readonly string[]) => string[] | undefined;
 }

@@ -14,13 +14,24 @@ import { checkInvitations, listStewards } from './check.ts';
 import { foundingOf } from './first-roster.ts';
 import type { JobQueue, OpenedSource, Stewardship } from './stewardship.ts';
 
-/** A scenario names an invitation by its node, and the world hands the secret over. */
+/** A scenario names an invitation by its node, and the world hands the secret over. It also keeps the recovery key. */
 const operationsOfRoster: OperationDefinitions = {
   ...rosterOperations,
   'roster.join': {
     ...joiningOperations['roster.join'],
     input: Schema.Struct({ invitation: Schema.optionalKey(Id) }),
     privateFields: [],
+  },
+  'roster.prepareKeys': {
+    ...rosterOperations['roster.prepareKeys'],
+    about: 'Has the registrar list the spare keys that may replace its own, as `orrery node key prepare` does.',
+    input: Schema.Struct({}),
+  },
+  'roster.replaceKey': {
+    about: 'Gives the registrar its next spare key, as `orrery node key replace` does, and restarts its machine.',
+    changes: true,
+    input: Schema.Struct({}),
+    result: Schema.Struct({ version: Schema.Int }),
   },
 };
 

@@ -15,15 +15,20 @@ import {
   derivePublicKey,
   secretOfMate,
 } from '../../authoring/protocols/roster/invitation.ts';
+import { OperationDeclined } from '../../authoring/protocols/roster/operation-declined.ts';
 import { membershipStatusOf } from '../../authoring/protocols/roster/roster-changes.ts';
 import {
   findRosterEntry,
+  keyNumberOf,
+  memberIdsOf,
   networkKeyOf,
+  registrarKeyOf,
   roleOf,
   signRoster,
   type RosterEntry,
   type SignedRoster,
 } from '../../authoring/protocols/roster/signed-roster.ts';
+import { deriveSpareKeys, replaceRegistrarKey, spareSecretOf } from '../../authoring/protocols/roster/spare-keys.ts';
 import { openOperation } from '../../authoring/protocols/roster/supervision.ts';
 import { secretBytes } from '../../crypto/identity.ts';
 import type { OwnerOperation, OperationOutcome } from '../../host/operations.ts';
@@ -59,6 +64,8 @@ type State = {
 
 const join = 'roster.join';
 const invite = 'roster.invite';
+const prepareKeys = 'roster.prepareKeys';
+const replaceKey = 'roster.replaceKey';
 
 /** An operation that is declined for one of these reasons has changed nothing, and may succeed when it is repeated. */
 const transientDeclines = new Set(['nodeStopped', 'diskFailed', 'notStored', 'alreadyJoining']);
@@ -86,7 +93,20 @@ export class Owners {
     return seededBytes(this.#supervisor.parts.chance.standing(name), secretBytes);
   }
 
+  get #recoveryKey(): Uint8Array {
+    return this.#drawSecret('recovery key');
+  }
+
+  /** How often the coordinator has replaced the registrar's key. */
+  get keyNumber(): number {
+    const file = this.#state.rosterFiles[this.#supervisor.network.registrar];
+    return file === undefined ? 0 : keyNumberOf(file);
+  }
+
   #secretOf(id: NodeId): Uint8Array {
+    if (id === this.#supervisor.network.registrar && this.keyNumber > 0) {
+      return spareSecretOf(this.#recoveryKey, networkKeyOf(this.roster), this.keyNumber);
+    }
     const site = this.#supervisor.network.sites.find(({ mates }) => mates.includes(id));
     return site === undefined ? this.#drawSecret(`${id} key`) : secretOfMate(this.#secretOf(site.node), id);
   }
@@ -103,7 +123,8 @@ export class Owners {
   /** What `orrery node roster` has last shown at the registrar. */
   get roster(): SignedRoster {
     const { registrar } = this.#supervisor.network;
-    return this.#supervisor.stateOf(registrar).roster ?? this.#state.rosterFiles[registrar]!;
+    const { roster } = this.#supervisor.stateOf(registrar);
+    return roster !== null && keyNumberOf(roster) >= this.keyNumber ? roster : this.#state.rosterFiles[registrar]!;
   }
 
   #membershipOf(id: NodeId): ReturnType<typeof membershipStatusOf> | undefined {
@@ -157,7 +178,7 @@ export class Owners {
   open(id: NodeId): void {
     const input = {
       secret: this.#secretOf(id),
-      networkKey: networkKeyOf(this.roster),
+      networkKey: registrarKeyOf(this.roster),
       roster: this.#state.rosterFiles[id] ?? null,
       isNew: this.#supervisor.stewardOf(id).hosted.incarnation === 0,
     };
@@ -225,7 +246,51 @@ export class Owners {
       if (isCall && parts.later().calls!.driver.nodeOf(id) === undefined) this.#replace(command);
       else if (!ids.includes(node)) this.#end(command, { declined: 'unknownOperation' });
       else if (this.#supervisor.stateOf(node).end === 'removed') this.#end(command, { declined: 'nodeDown' });
-      else if (this.#state.open.includes(node)) this.#attempt(command);
+      else if (command.name !== replaceKey && this.#state.open.includes(node)) this.#attempt(command);
+    }
+  }
+
+  /**
+   * Does what `orrery node key replace` does, if a call asks for that, also while the registrar is down. Gives the
+   * nodes that must start again: the registrar, and those that can learn its new key only from their file of the roster.
+   */
+  replaceKeyIfAsked(): NodeId[] {
+    const { network, parts, ids } = this.#supervisor;
+    const { registrar, founders } = network;
+    const { errands, rosterFiles, open } = this.#state;
+    const command = errands.find(({ name }) => name === replaceKey || name === prepareKeys);
+    if (command?.name !== replaceKey) return [];
+
+    const kept = [this.roster, ...founders.flatMap((id) => this.#supervisor.stateOf(id).roster ?? [])];
+    const newest = kept.reduce((best, one) => (one.version > best.version ? one : best));
+    try {
+      if (command.node !== registrar) throw new OperationDeclined('notRegistrar', `name ${registrar}`);
+      const spare = { recovery: this.#recoveryKey, number: this.keyNumber + 1 };
+      const { roster, expired } = replaceRegistrarKey(newest, spare, vaultSignatureScheme(parts));
+      // The command writes the roster of the whole deployment. The coordinator also sends it to each site whose join was
+      // cut off after the registrar had signed the site in.
+      const cutOff = memberIdsOf(roster).filter((id) => !(id in rosterFiles));
+      const written = Object.fromEntries([...founders, ...cutOff].map((id) => [id, roster]));
+      this.#set({ rosterFiles: { ...rosterFiles, ...written } });
+      this.#end(command, { result: { version: roster.version } });
+
+      // The coordinator sends the sites that have yet to join new invitations, which name the new key.
+      for (const role of expired) {
+        this.#add({
+          id: `invite:${role}:${roster.version}`,
+          isCall: false,
+          node: registrar,
+          name: invite,
+          input: { role },
+        });
+      }
+      for (const id of ids) if (open.includes(id) && !(id in this.#state.rosterFiles)) this.open(id);
+      const unprepared = founders.filter((id) => this.#supervisor.stateOf(id).roster?.registrarKeys === undefined);
+      return [registrar, ...unprepared, ...cutOff];
+    } catch (error) {
+      if (!(error instanceof OperationDeclined)) throw error;
+      this.#end(command, { declined: `${error.declined}: ${error.message}` });
+      return [];
     }
   }
 
@@ -248,6 +313,10 @@ export class Owners {
       const { needsAddress } = this.#supervisor.network.roles[roleOf({ id: node })]!;
       const hasCarrier = this.#supervisor.network.sites.some((site) => site.node === node && site.mates.length > 0);
       return invitation === undefined ? undefined : { invitation, ...(needsAddress && !hasCarrier && addressOf(node)) };
+    }
+    if (name === prepareKeys) {
+      const scheme = vaultSignatureScheme(this.#supervisor.parts);
+      return { keys: deriveSpareKeys(this.#recoveryKey, networkKeyOf(this.roster), scheme) };
     }
     if (name !== invite || attempts === 0) return input;
 

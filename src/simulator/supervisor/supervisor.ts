@@ -10,7 +10,12 @@
  * controls, each time with an *assignment*: the job that the node is to run.
  */
 import { stewardOf } from '../../authoring/protocols/roster/messages.ts';
-import { memberIdsOf, rosterStateOf, type SignedRoster } from '../../authoring/protocols/roster/signed-roster.ts';
+import {
+  keyNumberOf,
+  memberIdsOf,
+  rosterStateOf,
+  type SignedRoster,
+} from '../../authoring/protocols/roster/signed-roster.ts';
 import type { Fault, Selection } from '../../faults/faults.ts';
 import type { Frame } from '../../host/frames.ts';
 import { beginOperation, type OwnerOperation, type OperationOutcome } from '../../host/operations.ts';
@@ -363,8 +368,16 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
   #check(): void {
     this.#checks += 1;
     this.owners.advance();
+    for (const id of this.owners.replaceKeyIfAsked()) this.#restartMachineOf(id);
     this.#watch.check();
     this.#scheduleCheck();
+  }
+
+  /** A machine that a fault keeps down finds its new key or roster at its next start. */
+  #restartMachineOf(node: NodeId): void {
+    const { killNode } = this.faultPorts();
+    this.#watch.noteChange();
+    for (const id of this.parts.ways!.machineOf(node)) if (this.nodeOf(id).up) killNode(id, 'kill', 1);
   }
 
   #scheduleCheck(): void {
@@ -379,7 +392,18 @@ export class SimSupervisor extends Lifecycle implements WorldExtension {
     return this.#supervised.has(id) && !this.network.relays.has(id);
   }
 
+  /** After a replacement, a node needs the registrar's new key in its roster. A steward also admits it as a spare key. */
+  #knowsKeyOf(id: NodeId, peer: NodeId): boolean {
+    const { keyNumber } = this.owners;
+    if (keyNumber === 0 || (this.#nodeOfSteward.get(peer) ?? peer) !== this.network.registrar) return true;
+
+    const roster = this.#supervised.get(this.#nodeOfSteward.get(id) ?? id)?.roster ?? null;
+    if (roster === null || this.network.relays.has(id)) return true;
+    return this.isSteward(id) ? roster.registrarKeys !== undefined : keyNumberOf(roster) === keyNumber;
+  }
+
   #admits(id: NodeId, peer: NodeId): boolean {
+    if (!this.#knowsKeyOf(id, peer)) return false;
     return !this.#isGuarded(id) || !this.#isGuarded(peer) || this.stateOf(id).members.includes(peer);
   }
 

@@ -5,7 +5,10 @@ import type { Commands } from '../../end-to-end/accidents/of-systems.ts';
 export const commands: Commands = {
   readers: [
     ...below('chain', 'status, block, account, validators, parameters, model, transfer, stake, unstake, register'),
-    ...below('chain', 'unjail, propose, vote, proposal, trust, verify, key show, council show, council send'),
+    ...below(
+      'chain',
+      'unjail, propose, vote, proposal, trust, verify, key show, key replace, council show, council send',
+    ),
   ],
   delegates: {
     'chain start': 'node',

@@ -24,8 +24,9 @@ import { writeSoak } from './soak-folder.ts';
 import { isListed, writtenInFolder } from './written.ts';
 
 const patiently = { timeout: patienceMs, interval: 1_000 };
-/** complaints.long.test.ts has the other commands, which need a market. */
-const runbook = commandsOf('runbook', allBut('Complaints'));
+/** The other commands need a market or a signed roster, or restart validators. Tests of their own run them. */
+const elsewhere = ['Complaints', 'A lost or stolen validator key', 'A lost or stolen key of the registrar'];
+const runbook = commandsOf('runbook', (page) => elsewhere.reduce((rest, heading) => allBut(heading)(rest), page));
 
 /**
  * Sixteen ports in a row. Servers of the test hold them until `release`, so that no request reaches another program.
@@ -101,11 +102,10 @@ test('the steps of the manual lead a chain from no-go to go', async () => {
     expect(await expectListed(join(folder, 'chain'))).toEqual(
       expect.arrayContaining(['run.lock', 'chain', 'chain/signer']),
     );
-    // The runbook's check of a healthy chain, and its steps for a stolen validator key.
-    for (const [, ...words] of runbook.filter(([, verb]) => verb === 'ready' || verb === 'chain')) {
+    // The runbook's check of a healthy chain.
+    for (const [, ...words] of runbook.filter(([, verb]) => verb === 'ready')) {
       const here = words.map((word) => (word === 'net' ? 'chain' : word));
-      // The nonce makes a repetition the same transaction.
-      await untilItPasses(words[1] === 'unstake' ? [...here, '--nonce', '0'] : here, folder);
+      await untilItPasses(here, folder);
     }
   } finally {
     running.kill('SIGTERM');
@@ -147,7 +147,7 @@ test('the commands of the runbook work on a deployed training', async () => {
 
   const [oldKey, oldRoster] = [project.read('net/keys/worker-00.pem'), project.read('net/127.0.0.1/roster.json')];
   const [printed, stored]: [string[], string[]] = [[], []];
-  for (const [program, ...words] of runbook.filter(([, verb]) => verb !== 'chain')) {
+  for (const [program, ...words] of runbook) {
     if (program === 'rm') {
       await Promise.all(nodes.map((node) => node.signal('SIGTERM')));
       stored.push(...(await expectListed(project.path('net'))));

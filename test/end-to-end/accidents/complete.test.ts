@@ -12,7 +12,7 @@ const ofFramework: Commands = {
   delegates: { ui: 'run' },
 };
 /** They need a running network, and meet their accidents in test/live/service. */
-const triedWithNetwork = ['node join', 'node invite', 'node training'];
+const triedWithNetwork = ['node join', 'node invite', 'node key', 'node training'];
 const lists = [ofFramework, ...commandsOfSystems];
 const readers = lists.flatMap((list) => list.readers ?? []);
 const delegates = Object.fromEntries(lists.flatMap((list) => Object.entries(list.delegates ?? {})));

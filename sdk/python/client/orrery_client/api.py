@@ -1011,7 +1011,11 @@ class RosterListResultNodesItem(TypedDict):
     expires: Optional[str]
 
 
-class RosterListResult(TypedDict):
+class _RosterListResult(TypedDict, total=False):
+    registrarKeys: List[str]
+
+
+class RosterListResult(_RosterListResult):
     version: int
     registrar: str
     nodes: List[RosterListResultNodesItem]
@@ -1030,6 +1034,10 @@ class _RosterRemoveResult(TypedDict, total=False):
 class RosterRemoveResult(_RosterRemoveResult):
     version: int
     wasInCommittee: bool
+
+
+class RosterPrepareKeysResult(TypedDict):
+    version: int
 
 
 class TrainingFile(TypedDict):
@@ -1946,6 +1954,11 @@ class NodeClient(Connection):
     def roster_remove(self, *, node: str) -> RosterRemoveResult:
         """Has the registrar remove a node for good, or withdraw its invitation."""
         result: RosterRemoveResult = self._operate(RosterRemoveResult, "roster.remove", {"node": node})
+        return result
+
+    def roster_prepare_keys(self, *, keys: List[str]) -> RosterPrepareKeysResult:
+        """Has the registrar list the public keys that may replace its own, in their order. A roster takes one such list."""
+        result: RosterPrepareKeysResult = self._operate(RosterPrepareKeysResult, "roster.prepareKeys", {"keys": keys})
         return result
 
     def training_list(self) -> TrainingListResult:

@@ -4,12 +4,20 @@
  */
 import type { Callback } from '../../../authoring/actors/roster/step.ts';
 import type { DeclinedProposal } from '../../../authoring/protocols/roster/acts.ts';
+import {
+  keyNumberAt,
+  keyNumberOf,
+  maySignVersion,
+  registrarKeyOf,
+  versionsPerKey,
+} from '../../../authoring/protocols/roster/signed-roster.ts';
 import { assert } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { signList, verifyList } from '../../../protocols/learning/queue/acts.ts';
 import {
   emptyList,
+  findReopened,
   findRolledBack,
   freeName,
   mayHaveRun,
@@ -26,7 +34,8 @@ import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
 
 /**
  * A proposed change of the list. An `offer` is another node's list, and is the only kind that a follower gets. An `update`
- * has no effect unless the training still has the state and the number of `from`.
+ * has no effect unless the training still has the state and the number of `from`. `renew` signs the same list with
+ * the registrar's new key.
  */
 export type ListProposal =
   | { readonly kind: 'offer'; readonly peer: NodeId; readonly offered: Value }
@@ -37,6 +46,7 @@ export type ListProposal =
       readonly takenNames: readonly string[];
     }
   | { readonly kind: 'update'; readonly from: TrainingEntry; readonly changes: Partial<TrainingEntry> }
+  | { readonly kind: 'renew' }
   | { readonly kind: 'stop'; readonly id: string; readonly isForced: boolean };
 
 export type ListChange = {
@@ -56,13 +66,15 @@ function endChange(step: QueueStep, declined: DeclinedProposal | null): void {
 }
 
 function advance(step: QueueStep): void {
-  const { list, listChanges, networkKey } = step.state;
+  const { list, listChanges, roster } = step.state;
   const proposal = listChanges[0]?.proposal;
   const isUnderWay = ['listVerified', 'saveList', 'listSaved'].some((name) => step.awaits(name));
   if (proposal === undefined || isUnderWay) return;
   if (proposal.kind === 'offer') {
+    const networkKey = registrarKeyOf(roster!);
     return step.act(verifyList.call({ offered: proposal.offered, networkKey }), ['listVerified', proposal.peer]);
   }
+  if (proposal.kind === 'renew') return sign(step, list.version + 1, list.trainings);
 
   const training = entryAfter(proposal, list);
   if (training !== undefined && training.number <= trainingsMax) {
@@ -77,7 +89,7 @@ function advance(step: QueueStep): void {
 
 /** The added or changed training; undefined if the proposal changes nothing. */
 function entryAfter(
-  proposal: Exclude<ListProposal, { kind: 'offer' }>,
+  proposal: Exclude<ListProposal, { kind: 'offer' | 'renew' }>,
   { trainings }: SignedList,
 ): TrainingEntry | undefined {
   const { id } = proposal.kind === 'update' ? proposal.from : proposal;
@@ -101,9 +113,20 @@ function entryAfter(
   return isAtOnce ? { ...training, state: 'stopped', decliners: [] } : { ...training, state: 'stopping' };
 }
 
-function sign(step: QueueStep, version: number, trainings: readonly TrainingEntry[]): void {
+/** Whether the steward's list bears the signature of a key that the registrar has replaced since. */
+export const hasFormerSigner = ({ state: { list, roster } }: QueueStep): boolean =>
+  keyNumberAt(list.version) < keyNumberOf(roster!);
+
+function sign(step: QueueStep, leastVersion: number, trainings: readonly TrainingEntry[]): void {
   assert(step.isRegistrar, 'only the registrar signs the list of trainings');
-  step.act(signList.call({ version, trainings }), ['saveList']);
+  const roster = step.state.roster!;
+  const version = Math.max(leastVersion, keyNumberOf(roster) * versionsPerKey + 1);
+  if (maySignVersion(roster, version)) return step.act(signList.call({ version, trainings }), ['saveList']);
+
+  const message = "the registrar's key has signed its last list of trainings: run orrery node key replace";
+  step.warnOnce(message);
+  endChange(step, { reason: 'tooMany', message });
+  step.isDueElseWake(step.mono + 1);
 }
 
 function takeVerifiedList(step: QueueStep, checked: CheckedList, peer: NodeId): void {
@@ -115,6 +138,19 @@ function takeVerifiedList(step: QueueStep, checked: CheckedList, peer: NodeId): 
 
   const offered = checked.list;
   const own = step.state.list;
+  if (!maySignVersion(step.state.roster!, offered.version)) {
+    return refuse('badList', `has version ${offered.version}, which its key may not sign`);
+  }
+  if (hasFormerSigner(step)) {
+    // The node's own list may be the work of a thief, so the new one need not continue it.
+    const reopened = findReopened(offered.trainings, own.trainings);
+    if (reopened === undefined) return saveList(step, offered);
+    if (!step.isRegistrar) {
+      const advice = `the coordinator ends it with orrery node training stop ${reopened.number} --force`;
+      return refuse('badList', `would run training ${reopened.number} (${reopened.name}) again: ${advice}`);
+    }
+  }
+
   const lost = findRolledBack(offered.trainings, own.trainings);
   if (offered.version > own.version && lost === undefined) return saveList(step, offered);
 

@@ -17,7 +17,7 @@ import {
 import { isAggregator, isAmongPeers, learnersIn, whyCannotBegin } from '../../../protocols/learning/queue/rules.ts';
 import type { PlayResult, QueueOrders } from '../../../protocols/learning/queue/supervision.ts';
 import { declinesOf, silentAt } from './attendance.ts';
-import { proposeToList } from './changes.ts';
+import { hasFormerSigner, proposeToList } from './changes.ts';
 import { awaitPeers } from './peer-results.ts';
 import { followsTrainings, type QueuePart, type QueueStep } from './step.ts';
 import { declineTurn, isIndispensable, updateTurn, withinTurn, type TrainingTurn } from './turn.ts';
@@ -39,6 +39,7 @@ function advance(step: QueueStep): void {
     if (!step.awaits('addDeployed')) step.order('queue/store-deployed', null, ['addDeployed']);
     return;
   }
+  if (hasFormerSigner(step)) return proposeToList(step, { kind: 'renew' }, ['decisionEnded']);
 
   const training = currentTrainingOf(list);
   if (training !== undefined && turn?.id === training.id) decide(step, training, turn);

@@ -1,9 +1,12 @@
 /** The verbs that send one transaction. Each checks its arguments before it asks a node. */
+import { chainKey, validatorKey } from '../../../protocols/chain/ledger/entries.ts';
 import { choices, type Action } from '../../../protocols/chain/ledger/transactions.ts';
+import { replacingRules } from '../../../protocols/chain/ledger/vote-keys.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { amountOf, idOf, motionOf, type Call } from './flags.ts';
 import { furthestOf, validatorsOf } from './nodes.ts';
-import type { Shown } from './outcomes.ts';
+import { ChainFailed, type Shown } from './outcomes.ts';
+import type { Reader } from './reader.ts';
 import { sendTransaction } from './sending.ts';
 import { accountOf } from './wallets.ts';
 
@@ -20,13 +23,41 @@ export const unstake = (call: Call, amount: string): Promise<Shown> =>
 
 export const unjail = (call: Call): Promise<Shown> => sendAction(call, { type: 'unjail' });
 
-export function register(call: Call, name: string): Promise<Shown> {
+type RegistrationCheck = (reader: Reader, registeredKey: string | undefined, key: string) => void | Promise<void>;
+
+/** The ledger has one action for a first key and for its replacement, so `check` refuses the one that is not meant. */
+function sendRegistration(call: Call, name: string, check: RegistrationCheck): Promise<Shown> {
   const candidates = validatorsOf(call, name);
-  return sendTransaction(call, async (account, { chain }) => {
-    const { validator } = await furthestOf(candidates, chain);
+  return sendTransaction(call, async (account, reader) => {
+    const { validator } = await furthestOf(candidates, reader.chain);
     const { node, key, proof } = await validator.ask('chain.possession', { account });
+    await check(reader, (await reader.entry(validatorKey(account)))?.key, key);
     return { type: 'register', node, key, possession: proof };
   });
+}
+
+export const register = (call: Call, name: string): Promise<Shown> =>
+  sendRegistration(call, name, (_, registeredKey, key) => {
+    // A repeated command finds its own key.
+    if (registeredKey === undefined || registeredKey === key) return;
+    const advice = 'To give it the key of this node instead, use `orrery chain key replace`';
+    throw new ChainFailed('declined', 'alreadyRegistered', `the account has registered another key. ${advice}`);
+  });
+
+/** `orrery chain key replace`: the sender's stake votes with the key that a node has now. */
+export async function replaceKey(call: Call, name: string): Promise<Shown> {
+  const shown = await sendRegistration(call, name, async (reader, registeredKey) => {
+    if (registeredKey === undefined) {
+      const advice = "name the wallet that owns the validator's stake, or use `orrery chain register`";
+      throw new ChainFailed('declined', 'notRegistered', `the account has no vote key to replace: ${advice}`);
+    }
+    const { rules = 1 } = (await reader.need(chainKey)).entry;
+    if (rules >= replacingRules) return;
+    const advice = `upgrade every validator, and pass the proposal ledgerRules=${replacingRules}`;
+    throw new ChainFailed('declined', 'alreadyRegistered', `rules ${rules} of this chain replace no key: ${advice}`);
+  });
+  const next = 'The old key votes until the next election. `orrery chain validators` shows whether that has come.';
+  return { ...shown, lines: [...shown.lines, next] };
 }
 
 export const propose = (call: Call, title: string, changes: readonly string[]): Promise<Shown> =>

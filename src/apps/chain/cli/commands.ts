@@ -173,6 +173,13 @@ const proofVerbs = (): readonly Verb[] => [
 const keyVerbs = (): readonly Verb[] => [
   ['new <wallet>', 'make a wallet, and print its account', 'carol', local, of(wallets, 'newKey')],
   ['show <wallet>', 'print the account of a wallet', 'carol', local, of(wallets, 'showKey')],
+  [
+    'replace <node>',
+    "replace the sender's lost or stolen vote key by the key that this node has now",
+    'validator-01 --from validator-01',
+    sending,
+    of(actions, 'replaceKey'),
+  ],
 ];
 
 const councilVerbs = (): readonly Verb[] => [
@@ -270,7 +277,7 @@ function addChain(program: Command, surroundings: Surroundings, end: End, inFull
     end,
   );
   const groups = [
-    ['key', 'make and show wallets', keyVerbs()],
+    ['key', 'make and show wallets, and replace a vote key', keyVerbs()],
     ['council', 'write, sign and send orders of the council', councilVerbs()],
   ] as const;
   for (const [name, about, listed] of groups) {

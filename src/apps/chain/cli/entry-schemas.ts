@@ -69,6 +69,7 @@ const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
   parameters: struct(
     Object.fromEntries(parameterNames.map((name) => [name, parameterRules[name].max === null ? Amount : Count])),
   ),
+  chain: struct({ rules: Schema.optionalKey(Count) }),
   supply: struct({ minted: Amount, treasury: Amount, burned: Amount }),
   council: struct({ members: Digests, threshold: Count, nonce: Count }),
   pause: struct({ rules: Schema.Literal(1), isPaused: Schema.Boolean }),

@@ -71,6 +71,7 @@ async function loadUsualMarket(request: Parameters<typeof loadScenario>[0]): Pro
 async function load(
   { flags, terminal, engine }: Call,
   given: string | undefined,
+  changes: readonly string[] = [],
 ): Promise<{ loaded: LoadedScenario; file: string }> {
   if (given !== undefined && flags.market === true) {
     throw new CommandRefused(`--market stands for a scenario: leave out ${given}, or give that \`ledger.market\``);
@@ -82,6 +83,7 @@ async function load(
     ...(count === undefined ? [] : [`nodes.validator=${count}`]),
     ...(flags.account ?? []).map(balanceOverride),
     ...(flags.set ?? []),
+    ...changes,
   ];
   const text = given === undefined ? { text: yamlText(usualChain) } : {};
   const request = { file, overrides, orExpects: 'a transfer was finalized', systems: (await engine()).systems };
@@ -122,7 +124,7 @@ function derivedKey(keysFolder: string, node: string, use: KeyUse, scheme: Schem
  * Other nodes sign their own transactions, but a validator's stake belongs to a wallet, which need not be on its
  * machine. A wallet is made only for a name whose account the scenario does not give.
  */
-function keysOf(plan: GenesisPlan, call: Call): NamedKeys {
+function keysOf(plan: GenesisPlan, call: Call, isFounded: boolean): NamedKeys {
   const keysFolder = join(folderOf(call), 'keys');
   return Object.fromEntries(
     namesIn(plan).map((name) => {
@@ -133,10 +135,10 @@ function keysOf(plan: GenesisPlan, call: Call): NamedKeys {
       }
       const given = Object.hasOwn(plan.keys, name) ? plan.keys[name]!.account : undefined;
       const account = given ?? (existsSync(wallet) ? readWallet(wallet).account : makeWallet(wallet));
-      return [
-        name,
-        role === undefined ? { account } : { account, vote: derivedKey(keysFolder, name, 'vote', plan.signatures) },
-      ];
+      if (role === undefined) return [name, { account }];
+      // The genesis keeps a vote key that the validator has replaced since.
+      const first = isFounded && given !== undefined ? plan.keys[name]!.vote : undefined;
+      return [name, { account, vote: first ?? derivedKey(keysFolder, name, 'vote', plan.signatures) }];
     }),
   );
 }
@@ -168,6 +170,9 @@ const earlierRulesNotes: Readonly<Record<number, string>> = {
   3: 'This market has rules 3, under which an owner of data is paid for a round that it withholds. With `ledger.market.rules: 5` it loses stake.',
   4: 'This market has rules 4, under which a model has at most about 120,000 weights. With `ledger.market.rules: 5` it may have 500,000.',
 };
+
+const fixedKeysNote =
+  'This chain has rules 1, under which a lost or stolen vote key cannot be replaced. With `ledger.rules: 2` it can.';
 
 const heading = '# Written by orrery chain init. `ledger` is the genesis: any change of it makes another chain.\n';
 
@@ -206,18 +211,27 @@ export function firstCheckpointOf(plan: GenesisPlan): Omit<Files['checkpoint'], 
   return { chain: digest, height: 0, digest, signatures, unbondingBlocks: parameters.unbondingBlocks, set };
 }
 
+function chainUnderRules1(plan: GenesisPlan): string {
+  const earlier = { ...plan };
+  delete earlier.rules;
+  return firstCheckpointOf(earlier).chain;
+}
+
 export async function init(call: Call, given: string | undefined): Promise<Shown> {
   const folder = folderOf(call);
   const scenarioPath = join(folder, 'chain.yaml');
   const genesisPath = join(folder, 'genesis.json');
   if (!existsSync(join(folder, 'wallets'))) orRefuse('read', folder, () => refuseForeignFolder(folder));
-  const { loaded, file } = await load(call, given);
-  const unkeyed = planIn(loaded);
+  const asked = await load(call, given);
+  const unkeyed = planIn(asked.loaded);
   const before = existsSync(genesisPath) ? await readFile('checkpoint', genesisPath) : undefined;
   orRefuse('write', folder, () => keepSecretsOutOfGit(folder));
-  const identities = makeKeyFiles(join(folder, 'keys'), nodeIdsOf(loaded.scenario.nodes));
+  const identities = makeKeyFiles(join(folder, 'keys'), nodeIdsOf(asked.loaded.scenario.nodes));
   if (identities.kind === 'refused') throw new CommandRefused(problemText(identities.problems[0]!));
-  const keys = keysOf(unkeyed, call);
+  const keys = keysOf(unkeyed, call, before !== undefined);
+  // Up to 0.4.0 the same command founded a chain with rules 1.
+  const hasRules1 = given === undefined && before?.chain === chainUnderRules1(planIn(asked.loaded, keys));
+  const { loaded, file } = hasRules1 ? await load(call, given, ['ledger.rules=1']) : asked;
   const plan = planIn(loaded, keys);
   const first = firstCheckpointOf(plan);
   const { chain } = first;
@@ -234,6 +248,7 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
     const market = loaded.scenario.sections['ledger']?.['market'] as ValueMap | undefined;
     const rulesNote = market && earlierRulesNotes[Number(market['rules'] ?? 1)];
     if (rulesNote !== undefined) call.terminal.words(rulesNote);
+    if (plan.rules === undefined) call.terminal.words(fixedKeysNote);
   }
   const ledger = ledgerWords(loaded, plan);
   const { sections } = loaded.scenario;

@@ -216,15 +216,17 @@ export async function validators(call: Call): Promise<Shown> {
     const power = members[seat]?.power ?? 0;
     const bonded = decimal((await reader.entry(stakeKey(id)))?.bonded ?? 0);
     const standing = sanctionOf(entry) ?? (power === 0 ? 'candidate' : candidates.includes(id) ? 'member' : 'leaving');
+    const { node, key } = members[seat] ?? entry;
     listed.push({
-      node: entry.node,
+      node,
       standing,
       power,
       ...(turns && { turnsBps: turns[seat] ?? 0 }),
       bonded,
       missed: entry.turns.replaceAll('.', '').length,
       account: id,
-      key: entry.key,
+      key,
+      ...(key !== entry.key && { next: { node: entry.node, key: entry.key } }),
     });
   }
   const rows = listed.map((one) => [
@@ -242,6 +244,9 @@ export async function validators(call: Call): Promise<Shown> {
       ['node', 'standing', 'power', ...(turns ? ['turns'] : []), 'bonded', 'missed turns', 'account'],
       ...rows,
     ]),
+    ...listed.flatMap(({ node, next }) =>
+      next ? [`The old key of ${node} votes until the next election, and then the new key of ${next.node}.`] : [],
+    ),
   ]);
 }
 
@@ -249,9 +254,10 @@ export async function parameters(call: Call): Promise<Shown> {
   const reader = await readerOf(call);
   const { entry } = await reader.need(parametersKey);
   const rows: [name: string, value: string, about: string][] = [];
-  for (const [name, { key, field, about }] of governedFields) {
+  for (const [name, { key, field, unset, about }] of governedFields) {
     const values: Readonly<Record<string, Unsigned>> | null = key === parametersKey ? entry : await reader.entry(key);
-    if (values?.[field] !== undefined) rows.push([name, decimal(values[field]), about]);
+    const value = values?.[field] ?? unset;
+    if (value !== undefined) rows.push([name, decimal(value), about]);
   }
   return reader.shown({ parameters: Object.fromEntries(rows.map(([name, value]) => [name, value])) }, tableLines(rows));
 }

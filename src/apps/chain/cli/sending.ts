@@ -46,7 +46,7 @@ const advice: Readonly<Record<string, string>> = {
   nonceTooFar: "the nonce is too far ahead of the account's next one",
   insufficientStake: 'the account has less bonded stake, as `orrery chain account` shows',
   stakeTooSmall: 'first bond minimumStake with `orrery chain stake`',
-  keyTaken: 'an account has registered the key of this node already',
+  keyTaken: 'an account has registered the key of this node already. Name another node, or give this one a new key',
   stillJailed: '`orrery chain account` shows the block at which it may return',
   belowThreshold: 'a proposer needs the bonded stake that `orrery chain parameters` shows as proposalThreshold',
   noVotingStake: 'the account had no bonded stake when the proposal was made',

@@ -9,7 +9,7 @@ export const usualChain = {
   nodes: { validator: 4 },
   simplex: { delta: '1s', emptyBlockAfter: '500ms' },
   chain: { keepBlocks: 2_048 },
-  ledger: { unbondingBlocks: 300_000 },
+  ledger: { rules: 2, unbondingBlocks: 300_000 },
   expect: [{ sometimes: 'a transfer was finalized' }],
 } satisfies ValueMap;
 
@@ -32,6 +32,7 @@ export const usualMarket = {
   nodes: { validator: 4, requester: 1, provider: 1, auditor: 3 },
   simplex: { ...usualChain.simplex, steadyBlocks: true },
   ledger: {
+    rules: 2,
     open: true,
     unbondingBlocks: 10_000_000,
     balance: 10_000_000,

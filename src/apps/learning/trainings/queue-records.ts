@@ -32,12 +32,14 @@ function readJson(path: string): unknown {
   return parseJson(text) ?? null;
 }
 
-/** Throws `NodeRefused`. */
-export function readList(folder: string, networkKey: string): SignedList {
+/** The list that one of the registrar's keys has signed. Throws `NodeRefused`. */
+export function readList(folder: string, ...keys: readonly string[]): SignedList {
   const path = listPathIn(folder);
   if (!existsSync(path)) return emptyList;
 
-  const checked = checkList(readJson(path), networkKey, ed25519Node.verify);
+  const stored = readJson(path);
+  let checked = checkList(stored, keys[0]!, ed25519Node.verify);
+  for (const key of keys.slice(1)) if ('problem' in checked) checked = checkList(stored, key, ed25519Node.verify);
   if ('list' in checked) return checked.list;
   throw new NodeRefused(`${path} ${checked.problem}. If you move it away, the node gets the list from its peers`);
 }

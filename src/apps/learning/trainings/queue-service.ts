@@ -2,7 +2,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import * as Schema from 'effect/Schema';
 import { trainingQueue } from '../../../actors/learning/queue/queue.ts';
-import { workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
+import { registrarKeysOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { ComputeCommand } from '../../../kernel/contract.ts';
@@ -73,7 +73,7 @@ export class QueueService implements StewardService {
     const { membership, work } = participant;
     this.#member = member;
     this.#participant = participant;
-    this.#list = readList(folder, membership.networkKey);
+    this.#list = readList(folder, ...registrarKeysOf(membership.roster));
     this.records = {
       [listRecord]: { value: this.#list, save: (list: SignedList) => this.#saveList(list) },
       [declinesRecord]: { value: readDeclines(folder), save: (declines: Decline[]) => saveDeclines(folder, declines) },

@@ -9,8 +9,11 @@ import { decideProposal, type RosterDecision, type RosterProposal } from '../../
 import type { RosterData } from '../../protocols/roster/observations.ts';
 import {
   findRosterEntry,
+  forgottenBy,
   isMember,
+  keyNumberOf,
   listedIdsOf,
+  registrarKeyOf,
   rosterStateOf,
   type RosterEntry,
   type SignedRoster,
@@ -111,8 +114,21 @@ function rosterSaved(step: StewardStep, failure: string | null): void {
   const before = new Set((step.state.roster ?? roster).nodes.map(describeEntry));
   const news = roster.nodes.map(describeEntry).filter((line) => !before.has(line));
   step.log('info', [`has version ${roster.version} of the roster`, ...news].join('; '));
+  reportNewKey(step, roster);
   adoptRoster(step, roster, failure === null);
   update(step, { phase: 'done' });
+}
+
+/** Logs a replacement of the registrar's key, with the entries of the node's own roster that it takes back. */
+function reportNewKey(step: StewardStep, roster: SignedRoster): void {
+  const own = step.state.roster;
+  if (own === null || keyNumberOf(roster) === keyNumberOf(own)) return;
+
+  const undone = forgottenBy(roster, own)
+    .filter(({ id }) => id !== own.registrar)
+    .map(describeEntry);
+  const line = `the registrar has replaced its key by ${registrarKeyOf(roster)}`;
+  step.log('warn', undone.length === 0 ? line : `${line}, and has taken back: ${undone.join('; ')}`);
 }
 
 function describeEntry(entry: RosterEntry): string {
@@ -123,6 +139,7 @@ function describeEntry(entry: RosterEntry): string {
 /** Makes a roster the steward's own, and tells the supervisor. */
 export function adoptRoster(step: StewardStep, roster: SignedRoster, isSaved: boolean): void {
   const { node } = step.state.config;
+  const hadJoined = step.hasJoined;
   step.set({ roster, saveRosterAt: isSaved ? null : step.mono + diskRetryUs });
 
   const { version, removed } = rosterStateOf(roster);
@@ -131,7 +148,8 @@ export function adoptRoster(step: StewardStep, roster: SignedRoster, isSaved: bo
   const adopted: RosterData['roster-adopted'] = { node, version, keys, invited, removed, isSaved };
   step.observe('roster-adopted', adopted);
 
-  if (findRosterEntry(roster, node)?.removed !== undefined) leaveNetwork(step);
+  // A new key of the registrar can drop a member without the signature of a removal.
+  if (findRosterEntry(roster, node)?.removed !== undefined || (hadJoined && !step.hasJoined)) leaveNetwork(step);
   else if (step.hasJoined) step.order('roster/admit', { roster });
 }
 

@@ -9,7 +9,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { verifyRemoval, type RosterDecision } from '../../protocols/roster/acts.ts';
 import { hasRoster, hasSignature, isRemoval, isSummary, wholeRosterOf } from '../../protocols/roster/messages.ts';
-import { isMember } from '../../protocols/roster/signed-roster.ts';
+import { isMember, registrarKeyOf, spareKeysOf, type RegistrarKeys } from '../../protocols/roster/signed-roster.ts';
 import { leaveNetwork, proposeRosterChange } from './changes.ts';
 import { answerGuest } from './registrar.ts';
 import type { Asker, StewardReply, StewardPart, StewardStep } from './step.ts';
@@ -103,11 +103,15 @@ function retryComparison(step: StewardStep, peer: NodeId): void {
   if (others.length > 0) updateContact(step, others[failures % others.length]!, {});
 }
 
+function checkRemoval(step: StewardStep, signature: string, offeredKeys: RegistrarKeys | undefined): void {
+  const { roster, config } = step.state;
+  const networkKey = roster === null ? step.state.networkKey : registrarKeyOf(roster);
+  const later = roster?.registrarKeys ? { spareKeys: spareKeysOf(roster) } : offeredKeys && { offeredKeys };
+  step.act(verifyRemoval.call({ networkKey, node: config.node, signature, ...later }), ['removalVerified']);
+}
+
 function summaryAnswered(step: StewardStep, { peer, body, failure }: StewardReply): void {
-  const { networkKey, config } = step.state;
-  if (isRemoval(body)) {
-    step.act(verifyRemoval.call({ networkKey, node: config.node, signature: body.removed }), ['removalVerified']);
-  }
+  if (isRemoval(body)) checkRemoval(step, body.removed, body.registrarKeys);
   if (failure !== null || !hasSignature(body)) return retryComparison(step, peer);
 
   const theirs = { peer, signature: body.signature };

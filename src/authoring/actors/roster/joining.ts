@@ -11,7 +11,7 @@ import { openInvitation, type RosterDecision, type OpenedInvitation } from '../.
 import { hasBuild, hasRoster, isStewardRefusal, isRemoval } from '../../protocols/roster/messages.ts';
 import type { RosterData } from '../../protocols/roster/observations.ts';
 import type { JoinApplication } from '../../protocols/roster/roster-changes.ts';
-import { findRosterEntry } from '../../protocols/roster/signed-roster.ts';
+import { findRosterEntry, registrarKeysOf } from '../../protocols/roster/signed-roster.ts';
 import { proposeRosterChange } from './changes.ts';
 import type { StewardReply, StewardPart, StewardStep } from './step.ts';
 
@@ -55,7 +55,11 @@ function beginJoining(
   request: Pick<Joining, 'call' | 'site'>,
 ): void {
   if (step.state.joining !== null) return step.decline(request.call, 'alreadyJoining');
-  if (invitation?.registrar.publicKey !== step.state.networkKey) return step.decline(request.call, 'noInvitation');
+  const { roster, networkKey } = step.state;
+  const keys = [networkKey, ...(roster === null ? [] : registrarKeysOf(roster))];
+  if (invitation === null || !keys.includes(invitation.registrar.publicKey)) {
+    return step.decline(request.call, 'noInvitation');
+  }
   step.set({ joining: { ...request, invitation, dueAt: 0, attempts: 0, refusals: 0, mayHaveArrived: false } });
 }
 

@@ -20,7 +20,7 @@ export function referToRegistrar(step: StewardStep, call: string, subject: strin
 }
 
 function list(step: StewardStep, _: Input<'roster.list'>, call: string): void {
-  const { version, registrar, nodes } = step.state.roster!;
+  const { version, registrar, registrarKeys, nodes } = step.state.roster!;
   const rows = nodes.map((entry) => ({
     id: entry.id,
     standing: membershipStatusOf(entry, step.wallMs),
@@ -28,7 +28,7 @@ function list(step: StewardStep, _: Input<'roster.list'>, call: string): void {
     addresses: entry.addresses ?? [],
     expires: entry.publicKey === undefined ? entry.invitation!.expires : null,
   }));
-  step.answer(call, { version, registrar, nodes: rows });
+  step.answer(call, { version, registrar, ...(registrarKeys && { registrarKeys: registrarKeys.keys }), nodes: rows });
 }
 
 function invite(step: StewardStep, input: Input<'roster.invite'>, call: string): void {
@@ -66,6 +66,16 @@ function answerRemove(
   step.answer(call, { version: roster.version, wasInCommittee, ...(mates.length > 0 && { mates }) });
 }
 
+function prepareKeys(step: StewardStep, { keys }: Input<'roster.prepareKeys'>, call: string): void {
+  if (step.isRegistrar) proposeRosterChange(step, { kind: 'spare', keys }, ['answerPrepareKeys', call]);
+  else referToRegistrar(step, call, 'the roster');
+}
+
+function answerPrepareKeys(step: StewardStep, { declined }: RosterDecision, call: string): void {
+  if (declined === undefined) step.answer(call, { version: step.state.roster!.version });
+  else step.declineWith(call, declined);
+}
+
 const isApplication = Schema.is(JoinApplication);
 
 /** A guest is a removed node, or the holder of an open invitation. It gets no roster unless it redeems that. */
@@ -74,7 +84,9 @@ export function answerGuest(step: StewardStep, body: Value, asker: Asker): void 
   const { removed } = findRosterEntry(step.state.roster!, peer)!;
   if (removed !== undefined) {
     step.warnOnce(`refuses ${peer}, which was removed from the roster`);
-    return step.reply(asker, { removed });
+    // A node that has missed the spare keys needs them to verify a removal that one of them has signed.
+    const { registrarKeys } = step.state.roster!;
+    return step.reply(asker, { removed, ...(registrarKeys && { registrarKeys }) });
   }
 
   if (!isApplication(body)) return step.reply(asker, { refused: `the application of ${peer} is malformed` });
@@ -99,6 +111,11 @@ function answerApplication(step: StewardStep, { declined }: RosterDecision, aske
 }
 
 export const registrarPart: StewardPart = {
-  operations: { 'roster.list': list, 'roster.invite': invite, 'roster.remove': remove },
-  callbacks: { answerInvite, answerRemove, answerApplication },
+  operations: {
+    'roster.list': list,
+    'roster.invite': invite,
+    'roster.remove': remove,
+    'roster.prepareKeys': prepareKeys,
+  },
+  callbacks: { answerInvite, answerRemove, answerPrepareKeys, answerApplication },
 };

@@ -19,6 +19,7 @@ import {
 import { joiningOperations, rosterOperations } from '../../protocols/roster/operations.ts';
 import { rosterProtocol } from '../../protocols/roster/protocol.ts';
 import { membershipStatusOf } from '../../protocols/roster/roster-changes.ts';
+import { spareKeysOf } from '../../protocols/roster/signed-roster.ts';
 import { openOperation, type OpenInput, type StewardConfig } from '../../protocols/roster/supervision.ts';
 import { defineRole, roleSetup, type OperationDefinitions, type RoleDefinition } from '../define.ts';
 import { stepActions, type EventOf } from '../step-actions.ts';
@@ -111,7 +112,10 @@ function takeOperation(step: StewardStep, { id, name, input }: EventOf<'operatio
 function takeQuestion(step: StewardStep, { from, message }: Received<StewardQuestion>): void {
   const { kind, serial, key, body } = message;
   const topic = topicOf(kind);
-  const entry = step.state.roster?.nodes.find((one) => {
+  const { roster } = step.state;
+  const entry = roster?.nodes.find((one) => {
+    // A registrar with a later key brings the roster that has this key.
+    if (one.id === roster.registrar && topic === 'roster' && spareKeysOf(roster).includes(key)) return true;
     if (one.invitation?.key !== key) return one.publicKey === key;
     return step.isRegistrar && membershipStatusOf(one, step.wallMs) === 'invited';
   });

@@ -25,15 +25,21 @@ import {
 import type { CarrierRoute } from './route.ts';
 import {
   applicationOf,
+  documentOfKeys,
   findRosterEntry,
   forgottenBy,
   isSignatureOf,
+  keyNumberOf,
   networkKeyOf,
   parseSignedRoster,
+  registrarKeyOf,
+  registrarKeysOf,
   removalOf,
   signDocument,
+  type RegistrarKeys,
   type SignedRoster,
 } from './signed-roster.ts';
+import { addSpareKeys, findObjection } from './spare-keys.ts';
 
 const keyHandle = 'steward/key';
 
@@ -57,12 +63,25 @@ export const takeKey = defineAct('roster/take-key', ({ secret }: { readonly secr
   return toHex(signerOf(vault).publicKey);
 });
 
-/** Whether the registrar has signed the removal of a node. */
-export const verifyRemoval = defineAct(
-  'roster/verify-removal',
-  (input: { readonly networkKey: string; readonly node: NodeId; readonly signature: string }, vault): boolean =>
-    isSignatureOf(input.networkKey, removalOf(input.node), input.signature, vaultSignatureScheme(vault).verify),
-);
+type Removal = {
+  /** The registrar's key in the node's roster. */
+  readonly networkKey: string;
+  readonly node: NodeId;
+  readonly signature: string;
+  /** The spare keys of the node's roster. */
+  readonly spareKeys?: readonly string[];
+  /** What a peer says that they are, if the node's roster has none. */
+  readonly offeredKeys?: RegistrarKeys;
+};
+
+/** Whether the registrar has signed the removal of a node, with the key that the node knows or a later one. */
+export const verifyRemoval = defineAct('roster/verify-removal', (input: Removal, vault): boolean => {
+  const { networkKey, node, signature, spareKeys = [], offeredKeys: offered } = input;
+  const { verify } = vaultSignatureScheme(vault);
+  const isListed = offered && isSignatureOf(networkKey, documentOfKeys(offered.keys), offered.signature, verify);
+  const keys = [networkKey, ...(isListed === true ? offered!.keys : spareKeys)];
+  return keys.some((key) => isSignatureOf(key, removalOf(node), signature, verify));
+});
 
 /** An invitation without its secret, and what the site proves to redeem it. */
 export type OpenedInvitation = Pick<RosterInvitation, 'node' | 'expires' | 'registrar'> & {
@@ -102,7 +121,8 @@ export type RosterProposal =
       readonly route: CarrierRoute | null;
     }
   | { readonly kind: 'redeem'; readonly key: string; readonly application: JoinApplication }
-  | { readonly kind: 'remove'; readonly node: NodeId };
+  | { readonly kind: 'remove'; readonly node: NodeId }
+  | { readonly kind: 'spare'; readonly keys: readonly string[] };
 
 export type DeclinedProposal = { readonly reason: string; readonly message: string };
 
@@ -137,8 +157,11 @@ function decide(input: Deciding, vault: ActContext): RosterDecision {
 
   const roster = input.roster!;
   const signer = signerOf(vault);
-  if (proposal.kind === 'remove') {
-    const next = removeMember(roster, proposal.node, signer);
+  if (proposal.kind === 'remove' || proposal.kind === 'spare') {
+    const next =
+      proposal.kind === 'remove'
+        ? removeMember(roster, proposal.node, signer)
+        : addSpareKeys(roster, proposal.keys, signer);
     return next === roster ? {} : { roster: next };
   }
 
@@ -168,16 +191,31 @@ function decideOffer(text: string, { roster: own, networkKey }: Deciding, vault:
   const refusal = (message: string): RosterDecision => ({ declined: { reason: 'badRoster', message } });
   const offered = parseSignedRoster(text, vaultSignatureScheme(vault).verify);
   if (typeof offered === 'string') return refusal(offered);
-  if (networkKeyOf(offered) !== networkKey) return refusal('is that of another network');
+  // A site that joins knows only the key in its invitation, which need not be the registrar's first.
+  const isOfNetwork =
+    own === null
+      ? registrarKeysOf(offered)
+          .slice(0, keyNumberOf(offered) + 1)
+          .includes(networkKey)
+      : networkKeyOf(offered) === networkKeyOf(own);
+  if (!isOfNetwork) return refusal('is that of another network');
   if (own === null) return { roster: offered };
 
   if (offered.signature === own.signature) return {};
-  if (offered.version > own.version && forgottenBy(offered, own).length === 0) return { roster: offered };
-  if (offered.version < own.version && forgottenBy(own, offered).length === 0) {
+  const objection = findObjection(own, offered);
+  if (objection !== undefined) return refusal(objection);
+
+  const keepsSpareKeys = own.registrarKeys === undefined || offered.registrarKeys !== undefined;
+  const continues = keepsSpareKeys && forgottenBy(offered, own).length === 0;
+  // What an earlier key has signed may be the work of its thief, so a later key need not continue it.
+  const hasLaterKey = keyNumberOf(offered) > keyNumberOf(own);
+  if (offered.version > own.version && (continues || hasLaterKey)) return { roster: offered };
+  const hasNewKeys = own.registrarKeys === undefined && offered.registrarKeys !== undefined;
+  if (offered.version < own.version && forgottenBy(own, offered).length === 0 && !hasNewKeys) {
     return refusal(`would be rolled back from version ${own.version} to ${offered.version}`);
   }
 
   const signer = signerOf(vault);
-  if (toHex(signer.publicKey) === networkKey) return { roster: reconcileRosters(own, offered, signer) };
+  if (toHex(signer.publicKey) === registrarKeyOf(offered)) return { roster: reconcileRosters(own, offered, signer) };
   return refusal(`contradicts version ${own.version}: the registrar was rolled back, and will join the two`);
 }

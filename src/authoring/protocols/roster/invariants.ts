@@ -19,6 +19,7 @@ import {
 } from '../../../kernel/properties.ts';
 import { registrarSteward } from './messages.ts';
 import type { RosterData } from './observations.ts';
+import { keyNumberAt } from './signed-roster.ts';
 
 const { property, isKind } = observing<RosterData>();
 
@@ -35,6 +36,8 @@ type Adoption = { readonly roster: Adopted; readonly fact: PlainFact };
 /** What `later` takes back of `earlier`; undefined if nothing. */
 function findLoss(later: Adopted, earlier: Adopted): string | undefined {
   if (later.version < earlier.version) return `version ${earlier.version}`;
+  // A new key of the registrar overrides what the old one has signed.
+  if (keyNumberAt(later.version) > keyNumberAt(earlier.version)) return undefined;
 
   const revived = earlier.removed.find((id) => !later.removed.includes(id));
   if (revived !== undefined) return `the removal of ${revived}`;
@@ -101,6 +104,7 @@ const oneKeyPerInvitation: Property<Admissions & { signed: string[] }> = propert
 
     if (state.isRestored) Object.assign(state, { keys: {}, isRestored: false });
     for (const id of Object.keys(data.keys).sort()) {
+      if (id === data.node) continue;
       const key = data.keys[id]!;
       const fact = factOf(observation, `version ${data.version} gives ${id} the key ${key.slice(0, 8)}`);
       const first = (state.keys[id] ??= { key, fact });
@@ -172,6 +176,53 @@ const nothingForRemoved: Property<Secrecy> = property({
   },
 });
 
+type Signers = {
+  registrar: NodeId;
+  /** The registrar's keys, in the order in which a steward has first adopted them. */
+  keys: string[];
+  /** By steward: the index of the latest of them that it has adopted, now and on its disk. */
+  held: Record<NodeId, { index: number; fact: PlainFact }>;
+  saved: Signers['held'];
+};
+
+/**
+ * A steward that has adopted the registrar's new key takes nothing under an earlier one. One that has lost its records
+ * may, until it has caught up again.
+ */
+const replacedKeyIsRefused: Property<Signers> = property({
+  name: 'a replaced key of the registrar is refused',
+  kind: 'always',
+  watches: ['roster-adopted', 'document-adopted', 'world-restored'],
+  start: () => ({ registrar: '', keys: [], held: {}, saved: {} }),
+  observe(state, observation) {
+    const { keys, held, saved } = state;
+    const { node: steward, kind, data } = observation;
+    if (kind === 'world-restored') {
+      delete held[steward];
+      if (hasLostRecords(observation)) delete saved[steward];
+      return irrelevant;
+    }
+
+    const known = held[steward] ?? saved[steward];
+    const what = `version ${data.version} of the ${kind === 'roster-adopted' ? 'roster' : data.name}`;
+    const fact = factOf(observation, `${data.node} adopted ${what}`);
+    let index = keyNumberAt(data.version);
+    if (kind === 'roster-adopted') {
+      if (steward === registrarSteward) state.registrar = data.node;
+      const key = data.keys[state.registrar];
+      if (key === undefined) return irrelevant;
+      if (!keys.includes(key)) keys.push(key);
+      index = keys.indexOf(key);
+      held[steward] = { index, fact };
+      if (data.isSaved) saved[steward] = held[steward];
+    }
+    if (known === undefined || known.index <= 0) return irrelevant;
+    return index >= known.index
+      ? satisfied
+      : violated(`${data.node} took ${what} under a replaced key`, known.fact, fact);
+  },
+});
+
 /** The simulator checks this after each change. A fault that lasts, or a machine that stays down, excuses a lag. */
 const catchesUp: Property<null> = property({
   name: 'the network recovers after faults',
@@ -187,6 +238,7 @@ const catchesUp: Property<null> = property({
 });
 
 export const rosterInvariants: readonly Property[] = [
+  replacedKeyIsRefused,
   neverRollsBack,
   oneKeyPerInvitation,
   nothingForRemoved,

@@ -12,7 +12,16 @@ import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isoTextOf } from '../../../kernel/time.ts';
 import { CarrierRoute } from './route.ts';
-import { Addresses, decodeJsonText, Id, KeyHex, IsoTime, type RosterEntry } from './signed-roster.ts';
+import {
+  Addresses,
+  decodeJsonText,
+  Id,
+  KeyHex,
+  IsoTime,
+  registrarKeysOf,
+  type RosterEntry,
+  type SignedRoster,
+} from './signed-roster.ts';
 
 export const invitationSecondsDefault = 7 * 24 * 3_600;
 
@@ -30,6 +39,10 @@ const RosterInvitation = Schema.Struct({
 export type RosterInvitation = typeof RosterInvitation.Type;
 
 export const invitationFileOf = (node: NodeId): string => `${node}.invitation`;
+
+/** Whether an invitation names one of the keys of this roster's registrar. */
+export const isInvitationTo = (roster: SignedRoster, { registrar }: RosterInvitation): boolean =>
+  registrarKeysOf(roster).includes(registrar.publicKey);
 
 export interface InvitationTerms extends Pick<RosterInvitation, 'node' | 'mates'> {
   readonly route?: CarrierRoute | null;

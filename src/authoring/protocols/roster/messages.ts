@@ -9,7 +9,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { capitalized } from '../../../kernel/text/plain-words.ts';
 import { AnyValueSchema, CountSchema, defineMessage, type MessageDefinition } from '../define.ts';
-import { KeyHex, signedRosterText, type SignedRoster } from './signed-roster.ts';
+import { KeyHex, RegistrarKeys, signedRosterText, type SignedRoster } from './signed-roster.ts';
 
 /**
  * Why a question got no answer.
@@ -73,7 +73,9 @@ export const isSummary = Schema.is(Schema.Struct({ version: Schema.Int, signatur
 export const hasSignature = Schema.is(Schema.Struct({ signature: Schema.String }));
 export const hasRoster = Schema.is(Schema.Struct({ roster: Schema.String }));
 export const hasBuild = Schema.is(Schema.Struct({ build: Schema.String }));
-export const isRemoval = Schema.is(Schema.Struct({ removed: Schema.String }));
+export const isRemoval = Schema.is(
+  Schema.Struct({ removed: Schema.String, registrarKeys: Schema.optionalKey(RegistrarKeys) }),
+);
 export const isStewardRefusal = Schema.is(
   Schema.Struct({ refused: Schema.String, isFinal: Schema.optionalKey(Schema.Boolean) }),
 );

@@ -1,6 +1,6 @@
 /** The operations of a node whose network has a signed roster. */
 import * as Schema from 'effect/Schema';
-import { Addresses } from './signed-roster.ts';
+import { Addresses, KeyHex, spareKeysMax } from './signed-roster.ts';
 
 export const invitationSecondsMax = 90 * 24 * 3_600;
 
@@ -14,6 +14,8 @@ export const rosterOperations = {
     result: Schema.Struct({
       version: Schema.Int,
       registrar: Schema.String,
+      /** The registrar's first key, and then its spare keys. Absent until it has spare keys. */
+      registrarKeys: Schema.optionalKey(Schema.Array(Schema.String)),
       nodes: Schema.Array(
         Schema.Struct({
           id: Schema.String,
@@ -47,6 +49,13 @@ export const rosterOperations = {
       wasInCommittee: Schema.Boolean,
       mates: Schema.optionalKey(Schema.Array(Schema.String)),
     }),
+  },
+  'roster.prepareKeys': {
+    about:
+      'Has the registrar list the public keys that may replace its own, in their order. A roster takes one such list.',
+    changes: true,
+    input: Schema.Struct({ keys: Schema.Array(KeyHex).check(Schema.isMinLength(1), Schema.isMaxLength(spareKeysMax)) }),
+    result: Schema.Struct({ version: Schema.Int }),
   },
 } as const;
 

@@ -16,7 +16,9 @@ import {
   KeyHex,
   matesOf,
   rosterMembersMax,
-  networkKeyOf,
+  keyNumberAt,
+  registrarKeyOf,
+  registrarKeysOf,
   removalOf,
   roleOf,
   SignatureHex,
@@ -49,6 +51,13 @@ export function membershipStatusOf(
 
 /** The next version, in which these entries are added or replaced. */
 export function withEntries(roster: SignedRoster, entries: readonly RosterEntry[], signer: Signer): SignedRoster {
+  const keys = roster.registrarKeys?.keys;
+  if (keys !== undefined && keys[keyNumberAt(roster.version + 1)] !== registrarKeyOf(roster)) {
+    throw new OperationDeclined(
+      'rosterFull',
+      "the registrar's key has signed its last version: run orrery node key replace",
+    );
+  }
   const byId = new Map([...roster.nodes, ...entries].map((entry) => [entry.id, entry]));
   return signRoster(signer, { ...roster, version: roster.version + 1, nodes: [...byId.values()] });
 }
@@ -134,7 +143,7 @@ export function redeemInvitation(
   if (standing === 'expired') {
     throw refusal(`expired at ${entry.invitation!.expires}: ask for a new one, from orrery node invite ${id}`);
   }
-  if (!isSignatureOf(publicKey, applicationOf(networkKeyOf(roster), id), proof, verify)) {
+  if (!isSignatureOf(publicKey, applicationOf(registrarKeyOf(roster), id), proof, verify)) {
     throw refusal('came with a key that the site has not proved');
   }
 
@@ -154,6 +163,7 @@ export function redeemInvitation(
   if (owner !== undefined) {
     throw refusal(`came with the key of ${owner.id}: join where that node's node.yaml and roster.json are`);
   }
+  if (registrarKeysOf(roster).some((key) => keys.has(key))) throw refusal('came with a key of the registrar');
   if (roster.roles[roleOf(entry)]!.needsAddress && addresses.length === 0 && !usesRelay && mates.length === 0) {
     throw refusal('is for a node that others dial: add --listen /ip4/ADDRESS/tcp/PORT, and --announce behind NAT');
   }
@@ -224,5 +234,7 @@ export function reconcileRosters(own: SignedRoster, other: SignedRoster, signer:
   const entries = [...own.nodes, ...forgottenBy(own, other)].map((entry) =>
     contested.has(entry.id) ? asRemoved(entry, signer) : entry,
   );
-  return withEntries({ ...own, version: Math.max(own.version, other.version) }, entries, signer);
+  const registrarKeys = own.registrarKeys ?? other.registrarKeys;
+  const version = Math.max(own.version, other.version);
+  return withEntries({ ...own, ...(registrarKeys && { registrarKeys }), version }, entries, signer);
 }

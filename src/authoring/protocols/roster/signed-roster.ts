@@ -1,8 +1,9 @@
 /**
  * The roster of format 2, which has a version and the signature of one node, the registrar.
  *
- * The registrar's public key names the network. An entry is invited, then a member, then removed, and never goes back.
- * Entries stay for ever, so no id and no key is used twice.
+ * The registrar's first public key names the network. An entry is invited, then a member, then removed, and never goes
+ * back. Entries stay for ever, so no id and no key is used twice. Only the replacement of the registrar's key
+ * (spare-keys.ts) overrides these rules.
  */
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
@@ -22,6 +23,13 @@ export const signedRosterFormat = 2;
 export const rosterMembersMax = 400;
 /** The most entries, with the removed ones. */
 export const entriesMax = 800;
+/** How often the registrar's key can be replaced. */
+export const spareKeysMax = 16;
+/**
+ * Each of the registrar's keys signs only in its own range of so many versions. Whatever a replaced key signs is
+ * therefore older than all that its successor signs, and everything that compares versions prefers the successor.
+ */
+export const versionsPerKey = 1_000_000;
 
 const hexOf = (digits: number) =>
   Schema.String.check(
@@ -76,11 +84,19 @@ const RoleTerms = Schema.Struct({
 });
 export type RoleTerms = typeof RoleTerms.Type;
 
+/** The registrar's first key, then its spare keys in their order, and the first key's signature of that list. */
+export const RegistrarKeys = Schema.Struct({
+  keys: Schema.Array(KeyHex).check(Schema.isMaxLength(1 + spareKeysMax)),
+  signature: SignatureHex,
+});
+export type RegistrarKeys = typeof RegistrarKeys.Type;
+
 const SignedRoster = Schema.Struct({
   format: Schema.Literal(signedRosterFormat),
   version: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)),
   registrar: Id,
   roles: Schema.Record(Schema.String, RoleTerms),
+  registrarKeys: Schema.optionalKey(RegistrarKeys),
   nodes: Schema.Array(RosterEntry).check(Schema.isMaxLength(entriesMax)),
   signature: SignatureHex,
 });
@@ -110,16 +126,25 @@ export const applicationOf = (networkKey: string, id: NodeId): Document => ({
   body: [networkKey, id],
 });
 
-type UnsignedRoster = Omit<SignedRoster, 'format' | 'signature'>;
-
-const documentOf = ({ version, registrar, roles, nodes }: UnsignedRoster): Document => ({
-  kind: 'roster',
-  version,
-  body: { registrar, roles, nodes },
+/** The first key signs its spare keys apart from the roster, so that a node which missed that version can follow them. */
+export const documentOfKeys = (keys: readonly string[]): Document => ({
+  kind: 'registrar-keys',
+  version: 1,
+  body: keys,
 });
 
-export function signRoster(signer: Signer, { version, registrar, roles, nodes }: UnsignedRoster): SignedRoster {
-  const roster = { version, registrar, roles, nodes: nodes.toSorted((a, b) => compareNodeIds(a.id, b.id)) };
+type UnsignedRoster = Omit<SignedRoster, 'format' | 'signature'>;
+
+const documentOf = ({ version, registrar, roles, registrarKeys, nodes }: UnsignedRoster): Document => ({
+  kind: 'roster',
+  version,
+  body: { registrar, roles, nodes, ...(registrarKeys && { registrarKeys }) },
+});
+
+export function signRoster(signer: Signer, unsigned: UnsignedRoster): SignedRoster {
+  const { version, registrar, roles, registrarKeys } = unsigned;
+  const nodes = unsigned.nodes.toSorted((a, b) => compareNodeIds(a.id, b.id));
+  const roster = { version, registrar, roles, ...(registrarKeys && { registrarKeys }), nodes };
   return { format: signedRosterFormat, ...roster, signature: signDocument(signer, documentOf(roster)) };
 }
 
@@ -141,8 +166,15 @@ export function parseSignedRoster(text: string, verify: VerifySignature): Signed
   const roster = decodeJsonText(SignedRoster, text);
   if (typeof roster === 'string') return roster;
   const key = findRosterEntry(roster, roster.registrar)?.publicKey;
-  if (key !== undefined && isSignatureOf(key, documentOf(roster), roster.signature, verify)) return roster;
-  return `was edited or forged: its signature is not that of the registrar ${roster.registrar}`;
+  if (key === undefined || !isSignatureOf(key, documentOf(roster), roster.signature, verify)) {
+    return `was edited or forged: its signature is not that of the registrar ${roster.registrar}`;
+  }
+  if (roster.registrarKeys === undefined) return roster;
+
+  const { keys, signature } = roster.registrarKeys;
+  const isEntitled =
+    keys[keyNumberOf(roster)] === key && isSignatureOf(keys[0]!, documentOfKeys(keys), signature, verify);
+  return isEntitled ? roster : `was forged: its key may not sign version ${roster.version}`;
 }
 
 /** Whether a text claims to be a signed roster. */
@@ -158,10 +190,16 @@ function withSortedKeys(_: string, value: unknown): unknown {
 }
 
 /** One line for each node. Equal rosters give equal texts. */
-export function signedRosterText({ format, version, registrar, roles, signature, nodes }: SignedRoster): string {
-  const head = Object.entries({ format, version, registrar, roles, signature }).map(
-    ([key, value]) => `  "${key}": ${JSON.stringify(value, withSortedKeys)},\n`,
-  );
+export function signedRosterText(roster: SignedRoster): string {
+  const { format, version, registrar, roles, registrarKeys, signature, nodes } = roster;
+  const head = Object.entries({
+    format,
+    version,
+    registrar,
+    roles,
+    ...(registrarKeys && { registrarKeys }),
+    signature,
+  }).map(([key, value]) => `  "${key}": ${JSON.stringify(value, withSortedKeys)},\n`);
   const lines = nodes.map(({ id, publicKey, addresses, invitation: terms, beside, removed }) => {
     const invitation = terms && { key: terms.key, expires: terms.expires };
     return `    ${JSON.stringify({ id, publicKey, addresses, invitation, beside, removed })}`;
@@ -172,7 +210,30 @@ export function signedRosterText({ format, version, registrar, roles, signature,
 export const findRosterEntry = ({ nodes }: SignedRoster, id: NodeId): RosterEntry | undefined =>
   nodes.find((entry) => entry.id === id);
 
-export const networkKeyOf = (roster: SignedRoster): string => findRosterEntry(roster, roster.registrar)!.publicKey!;
+/** The key that has signed this version. */
+export const registrarKeyOf = (roster: SignedRoster): string => findRosterEntry(roster, roster.registrar)!.publicKey!;
+
+/** All keys that the registrar has had or can get, in their order. */
+export const registrarKeysOf = (roster: SignedRoster): readonly string[] =>
+  roster.registrarKeys?.keys ?? [registrarKeyOf(roster)];
+
+/** The registrar's first key, which names the network in every version. */
+export const networkKeyOf = (roster: SignedRoster): string => registrarKeysOf(roster)[0]!;
+
+/** The index of the key that may sign a version of the roster, or of another document of the registrar. */
+export const keyNumberAt = (version: number): number => Math.floor(version / versionsPerKey);
+
+/** How often the registrar's key has been replaced. */
+export const keyNumberOf = ({ version, registrarKeys }: SignedRoster): number =>
+  registrarKeys === undefined ? 0 : keyNumberAt(version);
+
+/** Whether the roster's present key may sign this version of a document. */
+export const maySignVersion = (roster: SignedRoster, version: number): boolean =>
+  roster.registrarKeys === undefined || keyNumberAt(version) === keyNumberOf(roster);
+
+/** The spare keys that are left. */
+export const spareKeysOf = (roster: SignedRoster): readonly string[] =>
+  registrarKeysOf(roster).slice(keyNumberOf(roster) + 1);
 
 export const roleOf = ({ id }: Pick<RosterEntry, 'id'>): string => parseNodeId(id)!.role;
 
@@ -209,9 +270,11 @@ export function rosterStateOf(roster: SignedRoster): RosterState {
   return { version: roster.version, nodes: memberIdsOf(roster), removed };
 }
 
-/** The members of version 1, which are the same in every version. */
-export const listFoundingPeers = ({ nodes }: SignedRoster): Peer[] =>
-  nodes.filter(({ invitation }) => invitation === undefined).map(peerOfEntry);
+/** The members of version 1 with the keys that they had then, which are the same in every version. */
+export const listFoundingPeers = (roster: SignedRoster): Peer[] =>
+  roster.nodes
+    .filter(({ invitation }) => invitation === undefined)
+    .map((entry) => peerOfEntry(entry.id === roster.registrar ? { ...entry, publicKey: networkKeyOf(roster) } : entry));
 
 /** The entries of `earlier` whose invitation, key or removal `later` lacks. */
 export function forgottenBy(later: SignedRoster, earlier: SignedRoster): RosterEntry[] {

@@ -189,6 +189,7 @@ function first(request: Request, listed: readonly RosterEntry[]): SignedDeployme
       `${folder} has ${counted(invited.length, 'invitation')}: secret, for one site each, valid for 7 days.`,
       ...(workingRoleOf(plan) === roleOf({ id: registrar }) ? wordsForFounder(registrar) : []),
       ...nearOnly,
+      `Once ${registrar} runs, use orrery node key prepare. Without that, its key cannot be replaced if it is lost or stolen.`,
     ],
     rosterText(publicKeys, placeOf, innerPlaceOf) {
       const members = [...publicKeys].map(([id, key]): RosterEntry => {

@@ -7,13 +7,13 @@
  */
 import { existsSync, mkdirSync, readdirSync, realpathSync, rmSync, statSync } from 'node:fs';
 import { dirname, isAbsolute, join, relative, resolve } from 'node:path';
-import { parseRosterInvitation, type RosterInvitation } from '../../../authoring/protocols/roster/invitation.ts';
-import { parseRoute, routeFileOf, routeText } from '../../../authoring/protocols/roster/route.ts';
 import {
-  networkKeyOf,
-  signedRosterText,
-  type SignedRoster,
-} from '../../../authoring/protocols/roster/signed-roster.ts';
+  isInvitationTo,
+  parseRosterInvitation,
+  type RosterInvitation,
+} from '../../../authoring/protocols/roster/invitation.ts';
+import { parseRoute, routeFileOf, routeText } from '../../../authoring/protocols/roster/route.ts';
+import { signedRosterText, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { withSettings } from '../../../deploy/kept-settings.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -33,6 +33,7 @@ import {
   findEarlierMembership,
   findRosterWith,
   Rejoining,
+  withPresentKey,
   type EarlierMembership,
 } from '../../../live/service/membership/rejoin.ts';
 import { parseRosterText } from '../../../live/service/membership/roster-store.ts';
@@ -183,7 +184,8 @@ async function joinFirst(joining: Joining): Promise<Uint8Array> {
   let isKeyUnused = false;
   try {
     const secret = openIdentity(data, {}, false);
-    saveRoster(file, await redeem(invitation, { ...applicant, secret }), earlierVersion);
+    const redeemed = withPresentKey(secret, configuration, invitation);
+    saveRoster(file, await redeem(redeemed, { ...applicant, secret }), earlierVersion);
     joining.saveSettings();
     return secret;
   } catch (error) {
@@ -373,12 +375,12 @@ function saveRoster(file: string, roster: SignedRoster, earlierVersion: number):
 }
 
 /** 0 where there is no file. Any file but a roster of this network is refused. */
-function versionAt(file: string, { registrar }: RosterInvitation): number {
+function versionAt(file: string, invitation: RosterInvitation): number {
   const content = contentOf(file);
   if (content === undefined) return 0;
 
   const roster = parseRosterText(String(content));
-  if (typeof roster !== 'string' && networkKeyOf(roster) === registrar.publicKey) return roster.version;
+  if (typeof roster !== 'string' && isInvitationTo(roster, invitation)) return roster.version;
   const advice = 'name another file with --roster, and the folder of a site that has joined before with --data';
   throw new CommandRefused(`${file} is no roster of this network, and stays as it is: ${advice}`);
 }

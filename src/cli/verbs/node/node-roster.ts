@@ -2,8 +2,9 @@
 import { existsSync } from 'node:fs';
 import { invitationFileOf } from '../../../authoring/protocols/roster/invitation.ts';
 import { invitationSecondsMax, rosterOperations } from '../../../authoring/protocols/roster/operations.ts';
+import { keyNumberAt } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
-import { printable, printableJson } from '../../../kernel/text/plain-words.ts';
+import { counted, printable, printableJson } from '../../../kernel/text/plain-words.ts';
 import { dimensions, readQuantity } from '../../../kernel/text/units.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
 import { keepFileOutOfGit } from '../../../platform/git-ignore.ts';
@@ -75,6 +76,10 @@ export async function showRoster(
     return exitCodes.pass;
   }
   terminal.result(printable(`version ${roster.version}, signed by ${roster.registrar}`));
+  if (roster.registrarKeys !== undefined) {
+    const left = roster.registrarKeys.length - 1 - keyNumberAt(roster.version);
+    terminal.result(`The registrar has ${counted(left, 'spare key')} left.`);
+  }
   for (const { id, standing, publicKey, addresses, expires } of roster.nodes) {
     const cells = [id.padEnd(14), standing.padEnd(7), publicKey ?? `until ${expires}`, ...addresses];
     terminal.result(printable(cells.join('  ')));

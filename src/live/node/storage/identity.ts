@@ -114,10 +114,15 @@ function readPrivately(path: string): string {
   }
 }
 
+/** The text of a key file. */
+export function pemOfSecret(secret: Uint8Array): string {
+  const key = createPrivateKey({ key: Buffer.from(concatBytes(secretHead, secret)), format: 'der', type: 'pkcs8' });
+  return key.export({ format: 'pem', type: 'pkcs8' }).toString();
+}
+
 /** The key file is never incomplete and never overwritten. */
 function writeKey(folder: string, path: string, secret: Uint8Array): void {
-  const key = createPrivateKey({ key: Buffer.from(concatBytes(secretHead, secret)), format: 'der', type: 'pkcs8' });
   rmSync(`${path}.unfinished`, { force: true }); // The draft of an earlier version that was killed.
-  createFile(path, key.export({ format: 'pem', type: 'pkcs8' }), { mode: 0o600, flush: true });
+  createFile(path, pemOfSecret(secret), { mode: 0o600, flush: true });
   syncFolder(folder);
 }

@@ -2,9 +2,11 @@
  * The transport's part in a roster that changes: it admits the members, keeps the connections that news needs,
  * and lets guests in for a moment.
  *
- * A guest has the key of an open invitation or of a removed node. It gets no link, so no frame, blob or address.
+ * A guest has the key of an open invitation or of a removed node, or a spare key of the registrar. It gets no link, so no
+ * frame, blob or address. A registrar with a spare key offers its roster on each new connection, and so becomes a member.
  */
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
+import { multiaddr } from '@multiformats/multiaddr';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId, KeyedNode } from '../../../kernel/ids.ts';
 import type { Link } from './link.ts';
@@ -15,6 +17,8 @@ import type { Peer } from './transport.ts';
 
 export interface ChangingRoster {
   readonly registrar: NodeId;
+  /** Whether this node is the registrar, and has replaced its first key. */
+  readonly hasNewKey?: boolean;
   /** No version has more nodes. */
   readonly peersMax: number;
   peers(): readonly Peer[];
@@ -34,6 +38,8 @@ const guestConnectionsMax = 4;
 const guestStreamsMax = 32;
 const guestBytesMax = 4_096;
 
+const endVisit = (visit: Connection): void => visit.abort(new Error('the visit is over'));
+
 export interface RosterLinksParts {
   readonly self: NodeId;
   readonly changing: ChangingRoster;
@@ -48,6 +54,9 @@ export interface RosterLinksParts {
 export class RosterLinks {
   readonly #parts: RosterLinksParts;
   readonly #guestStreams = new WeakMap<Connection, number>();
+  /** The connections that a spare key of the registrar has made as a guest. */
+  readonly #visitsOfSuccessor = new WeakSet<Connection>();
+  #isSeekingSuccessor = false;
   #timer: NodeJS.Timeout | undefined;
   #unsubscribe: (() => void) | undefined;
 
@@ -63,7 +72,8 @@ export class RosterLinks {
       async (stream, { remotePeer }) => {
         const link = links.get(roster.nodeOf(remotePeer) ?? '');
         await link?.pace();
-        const bytesMax = link === undefined ? guestBytesMax : longQuestions.bytesMax;
+        const isSuccessor = roster.guestOf(remotePeer)?.isSuccessor === true;
+        const bytesMax = link === undefined && !isSuccessor ? guestBytesMax : longQuestions.bytesMax;
         await answerQuestions(
           stream,
           longQuestions.timeoutMs,
@@ -92,7 +102,9 @@ export class RosterLinks {
     const peer = this.#parts.roster.nodeOf(connection.remotePeer);
     if (peer !== undefined) return this.#parts.changing.linked(peer);
 
-    const endVisit = (visit: Connection): void => visit.abort(new Error('the visit is over'));
+    if (this.#parts.roster.guestOf(connection.remotePeer)?.isSuccessor === true) {
+      this.#visitsOfSuccessor.add(connection);
+    }
     setTimeout(() => endVisit(connection), visitMsMax).unref();
     this.#parts.node.getConnections(connection.remotePeer).slice(0, -guestConnectionsMax).forEach(endVisit);
   }
@@ -113,19 +125,43 @@ export class RosterLinks {
   }
 
   #follow(): void {
-    const { roster, changing, relink } = this.#parts;
+    const { node, roster, changing, relink } = this.#parts;
     roster.replace(changing.peers(), changing.guests());
+    // A connection keeps the limits of a guest, so the registrar needs a new one once its key is in the roster.
+    for (const connection of node.getConnections()) {
+      if (this.#visitsOfSuccessor.has(connection) && roster.knows(connection.remotePeer)) endVisit(connection);
+    }
     relink();
     if (this.#timer !== undefined) this.#tend();
   }
 
-  /** Every node stays connected to the registrar. One without an address stays connected to all that have one. */
+  /**
+   * Every node stays connected to the registrar. One without an address stays connected to all that have one. So does a
+   * registrar with a new key, because the thief of its old key may be keeping their links to the registrar up.
+   */
   #tend(): void {
     const { self, changing, links } = this.#parts;
     const peers = changing.peers();
     const isDialed = peers.some(({ id, addresses }) => id === self && addresses.length > 0);
     for (const { id, addresses } of peers) {
-      if (id === changing.registrar || (!isDialed && addresses.length > 0)) void links.get(id)?.connect();
+      if (id === changing.registrar) void this.#reachRegistrar(addresses);
+      else if ((!isDialed || changing.hasNewKey === true) && addresses.length > 0) void links.get(id)?.connect();
     }
+  }
+
+  /** If the registrar's known key does not answer, this dials its addresses without a key. The gater admits a spare one. */
+  async #reachRegistrar(addresses: readonly string[]): Promise<void> {
+    const { node, changing, links, limits } = this.#parts;
+    const link = links.get(changing.registrar);
+    await link?.connect();
+    const isVisited = node.getConnections().some((connection) => this.#visitsOfSuccessor.has(connection));
+    if (link === undefined || link.isUp || isVisited || this.#isSeekingSuccessor || this.#timer === undefined) return;
+    if (addresses.length === 0 || !changing.guests().some(({ isSuccessor }) => isSuccessor)) return;
+
+    this.#isSeekingSuccessor = true;
+    const places = addresses.map((address) => multiaddr(address.replace(/\/p2p\/[^/]+$/u, '')));
+    // A failure means that the registrar is down, and the next period tries again.
+    await node.dial(places, { signal: AbortSignal.timeout(limits.dialTimeoutMs) }).catch(() => {});
+    this.#isSeekingSuccessor = false;
   }
 }

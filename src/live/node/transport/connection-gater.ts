@@ -55,7 +55,8 @@ export function connectionGaterOf(parts: GaterParts): Gater {
     denyOutboundEncryptedConnection: (peerId, connection) => {
       stillness.watch(connection);
       const node = roster.nodeOf(peerId);
-      if (node === undefined && admits?.(peerId, connection.remoteAddr.toString()) === true) {
+      const isSuccessor = roster.guestOf(peerId)?.isSuccessor === true;
+      if (node === undefined && (isSuccessor || admits?.(peerId, connection.remoteAddr.toString()) === true)) {
         claim(dialed, peerId, connection);
         return false;
       }

@@ -21,6 +21,8 @@ export interface KnownPeer extends Peer {
 export interface Guest extends KeyedNode {
   /** When it expires, in ms since 1970. */
   readonly untilMs?: number;
+  /** Whether it is a spare key of the registrar, which may also be dialled, and may bring a whole roster. */
+  readonly isSuccessor?: boolean;
 }
 
 const peerIdOfKey = ({ publicKey }: KeyedNode): PeerId => peerIdFromPublicKey(publicKeyFromRaw(publicKey));
@@ -58,7 +60,7 @@ export class Roster {
   }
 
   /** A key that may connect only to ask about its place in the roster (changing-roster.ts). */
-  guestOf(peerId: PeerId): KeyedNode | undefined {
+  guestOf(peerId: PeerId): Guest | undefined {
     const guest = this.#guests.get(peerId.toString());
     return Date.now() < (guest?.untilMs ?? Infinity) ? guest : undefined;
   }

@@ -5,10 +5,11 @@ import { liveServices, type NodeFiles } from '../live-services.ts';
 const declared = liveServices.flatMap(({ nodeFiles }) => nodeFiles ?? []);
 
 /** Those of all systems together. */
-export const systemFiles: NodeFiles = {
+export const systemFiles: Required<NodeFiles> = {
   ofNetwork: declared.flatMap((files) => files.ofNetwork),
   ofMember: declared.flatMap((files) => files.ofMember),
   kept: declared.flatMap((files) => files.kept),
+  signed: declared.flatMap((files) => files.signed ?? []),
   backedUp: declared.flatMap((files) => files.backedUp),
   ownPathsUnder: (name, list) => declared.map((files) => files.ownPathsUnder(name, list)).find(Boolean),
 };

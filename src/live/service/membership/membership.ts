@@ -6,7 +6,9 @@ import {
   listFoundingPeers,
   matesOf,
   listMemberPeers,
+  keyNumberOf,
   networkKeyOf,
+  spareKeysOf,
   type RosterEntry,
   type SignedRoster,
 } from '../../../authoring/protocols/roster/signed-roster.ts';
@@ -79,7 +81,7 @@ export class Membership {
     return this.#place.id === this.registrar;
   }
 
-  /** The registrar's public key, in hexadecimal. */
+  /** The registrar's first public key, in hexadecimal. */
   get networkKey(): string {
     return networkKeyOf(this.roster);
   }
@@ -109,13 +111,20 @@ export class Membership {
     this.keyOf(node) ??
     this.matesOfGuests.find(({ id, untilMs = Infinity }) => id === node && Date.now() < untilMs)?.publicKey;
 
+  /** The registrar under each of its spare keys. */
+  get #successors(): Guest[] {
+    const keys = this.isRegistrar ? [] : spareKeysOf(this.roster);
+    return keys.map((key) => ({ id: this.registrar, publicKey: fromHex(key), isSuccessor: true }));
+  }
+
   get forTransport(): ChangingRoster {
     return {
       ...present(this.steward, `the steward of ${this.#place.id}`),
       registrar: this.registrar,
       peersMax: entriesMax,
       peers: () => this.peers,
-      guests: () => this.roster.nodes.flatMap((entry) => guestsOf(entry, this.isRegistrar)),
+      guests: () => [...this.roster.nodes.flatMap((entry) => guestsOf(entry, this.isRegistrar)), ...this.#successors],
+      hasNewKey: this.isRegistrar && keyNumberOf(this.roster) > 0,
       onChange: (listener) => this.onChange(listener),
     };
   }

@@ -6,8 +6,12 @@
  */
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { derivePublicKey, type RosterInvitation } from '../../../authoring/protocols/roster/invitation.ts';
-import { matesOf, networkKeyOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
+import {
+  derivePublicKey,
+  isInvitationTo,
+  type RosterInvitation,
+} from '../../../authoring/protocols/roster/invitation.ts';
+import { matesOf, registrarKeyOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { RecoveryRule } from '../../../kernel/storage/recovery.ts';
@@ -109,15 +113,22 @@ function idOfKey(secret: Uint8Array, roster: SignedRoster): NodeId | undefined {
   return roster.nodes.find((entry) => entry.publicKey === publicKey)?.id;
 }
 
-/** A stored roster which shows that this key has redeemed the invitation. Throws `FolderRefused`. */
+/** The newest stored roster which shows that this key has redeemed the invitation. Throws `FolderRefused`. */
 export function findRosterWith(
   secret: Uint8Array,
   places: Places,
   invitation: RosterInvitation,
 ): SignedRoster | undefined {
-  return signedRostersAt(places).find(
-    (roster) => networkKeyOf(roster) === invitation.registrar.publicKey && idOfKey(secret, roster) === invitation.node,
-  );
+  return signedRostersAt(places)
+    .sort((a, b) => b.version - a.version)
+    .find((roster) => isInvitationTo(roster, invitation) && idOfKey(secret, roster) === invitation.node);
+}
+
+/** The invitation of a site that joins once more, with the key that the registrar has in that site's roster. */
+export function withPresentKey(secret: Uint8Array, places: Places, invitation: RosterInvitation): RosterInvitation {
+  const roster = findRosterWith(secret, places, invitation);
+  if (roster === undefined) return invitation;
+  return { ...invitation, registrar: { ...invitation.registrar, publicKey: registrarKeyOf(roster) } };
 }
 
 /**
@@ -131,7 +142,7 @@ export function findEarlierMembership(
 ): EarlierMembership | undefined {
   const { data } = places;
   const rosters = signedRostersAt(places);
-  const isOfOtherNetwork = (roster: SignedRoster): boolean => networkKeyOf(roster) !== invitation.registrar.publicKey;
+  const isOfOtherNetwork = (roster: SignedRoster): boolean => !isInvitationTo(roster, invitation);
   const keyFile = join(data, identityFileName);
   if (!existsSync(keyFile)) {
     const wasMember = [earlierMembershipsName, versionsName].some((name) => existsSync(join(data, name)));

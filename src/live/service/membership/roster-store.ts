@@ -12,6 +12,7 @@ import {
   isSignedFormat,
   networkKeyOf,
   parseSignedRoster,
+  registrarKeysOf,
   signedRosterText,
   type SignedRoster,
 } from '../../../authoring/protocols/roster/signed-roster.ts';
@@ -84,6 +85,14 @@ export async function readStoredRoster({
   const own = kept.content ?? configured;
   if (networkKeyOf(own) !== networkKeyOf(configured)) {
     return refusalAt(file, `is the roster of another network than ${keptFile}: give each network its own folders`);
+  }
+  if (
+    own.registrarKeys &&
+    configured.registrarKeys &&
+    registrarKeysOf(own).join() !== registrarKeysOf(configured).join()
+  ) {
+    const advice = `one of them may be a thief's. If the coordinator has sent this file, delete the other, and ${versionsName}`;
+    return refusalAt(file, `has other spare keys of the registrar than ${keptFile}: ${advice}`);
   }
   const versions = await readIfThere(join(data, versionsName), (text) => decodeJsonText(Versions, text), 'delete it');
   if (versions.kind === 'refused') return versions;

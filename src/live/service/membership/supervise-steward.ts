@@ -1,17 +1,27 @@
 /** Runs the steward of a deployed node beside it, and carries out its orders about the roster. */
+import { existsSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
+import { derivePublicKey } from '../../../authoring/protocols/roster/invitation.ts';
 import { rosterOperations } from '../../../authoring/protocols/roster/operations.ts';
 import { upstreamOf } from '../../../authoring/protocols/roster/placing.ts';
 import { withContacts } from '../../../authoring/protocols/roster/route.ts';
-import { findRosterEntry, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
+import {
+  findRosterEntry,
+  keyNumberOf,
+  registrarKeysOf,
+  type SignedRoster,
+} from '../../../authoring/protocols/roster/signed-roster.ts';
 import { rosterRecord } from '../../../authoring/protocols/roster/supervision.ts';
 import type { Value } from '../../../kernel/codec.ts';
-import { FolderRefused } from '../../../platform/refused.ts';
+import { ed25519Node } from '../../../platform/ed25519.ts';
+import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { buildName } from '../../../scenario/identity.ts';
 import { readRoute } from '../../../scenario/machines/route-scenario.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { isTcpAddress } from '../../node/address-form.ts';
 import type { ServedOperations } from '../../node/control/operation-requests.ts';
+import { identityFileName, readKey } from '../../node/storage/identity.ts';
 import { openNodeFolder } from '../../node/storage/open-node-folder.ts';
 import { rosterQuestion } from '../../node/transport/changing-roster.ts';
 import type { NodeEnd } from '../node-end.ts';
@@ -56,10 +66,19 @@ export async function superviseSteward(
 
 const membershipOf = ({ loaded }: MemberHandle): Membership => loaded.network.membership!;
 
+/** On a machine in a container, the registrar's folder has a copy of the mounted key. That copy may be of a replaced key. */
+function removeReplacedKey(folder: string, roster: SignedRoster): void {
+  const file = join(folder, identityFileName);
+  const replaced = registrarKeysOf(roster).slice(0, keyNumberOf(roster));
+  if (replaced.length === 0 || !existsSync(file)) return;
+  if (replaced.includes(derivePublicKey(readKey(file), ed25519Node))) orRefuse('write', file, () => rmSync(file));
+}
+
 /** Refuses another node's folder and one that is in use, and binds the folder to this network and version. */
 function claimFolder(member: MemberHandle): StewardParts['opening'] {
   const { configuration, loaded, log } = member;
   const { roster, networkKey, store } = membershipOf(member);
+  if (loaded.secret !== undefined) removeReplacedKey(configuration.data, roster);
   const folder = openNodeFolder(configuration.data, {
     publicKey: loaded.self.publicKey,
     ...(loaded.secret && { secret: loaded.secret }),

@@ -63,13 +63,16 @@ export function castOf({ scenario, registry, sections, peers }: Casting): Readon
 const byRole = (ids: readonly NodeId[]): Record<string, NodeId[]> =>
   Object.fromEntries(Map.groupBy(ids, (id) => parseNodeId(id)!.role));
 
-/** One node. Its configuration is the same under every version of a signed roster, so that its journals fold. */
+/**
+ * One node. Its configuration is the same under every version of a signed roster, so that its journals fold.
+ * Only a replaced key of the registrar changes it, because no role may go on trusting that key.
+ */
 export function specificationOf(network: Casting & Pick<LiveNetwork, 'membership'>, id: NodeId): NodeSpecification {
   const { scenario, registry, sections, membership } = network;
   if (membership === undefined && !isStrangerId(id)) return castOf(network).get(id)!;
   const founders = new Map((membership?.founders ?? network.peers).map((peer) => [peer.id, peer.publicKey]));
   return specificationsOf(scenario, registry, sections, {
-    publicKeyOf: (node) => present(founders.get(node) ?? membership?.keyOf(node), `the key of ${node}`),
+    publicKeyOf: (node) => present(membership?.keyOf(node) ?? founders.get(node), `the key of ${node}`),
     only: byRole([id]),
     withKeys: byRole([...founders.keys()]),
   })[0]!;

@@ -19,6 +19,7 @@ import type { Parameters } from './parameters.ts';
 import { beginUnbonding, stakeOf } from './stakes.ts';
 import type { ActionOf } from './transactions.ts';
 import { noWork, turnsOf, type UsefulWork } from './turns.ts';
+import { mayReplaceKeys, replaceVoteKey } from './vote-keys.ts';
 
 export const candidatesMax = 256;
 export const termsMax = 32;
@@ -68,12 +69,19 @@ export function reviewCandidate(draft: Draft, account: string): boolean {
   return isEligible;
 }
 
+const registrationKinds: ReadonlySet<string> = new Set(['validator-registered', 'vote-key-replaced']);
+
+/** Makes an account a candidate. An account that has registered before replaces its key, if the rules allow that. */
 export function register(draft: Draft, account: string, { node, key }: ActionOf<'register'>): Refusal {
   if (key.length !== voteKeyLengths[draft.need(chainKey).signatures]) return 'wrongKeyLength';
-  if (draft.get(validatorKey(account)) !== undefined) return 'alreadyRegistered';
+  const registered = draft.get(validatorKey(account));
+  if (registered !== undefined && !mayReplaceKeys(draft)) return 'alreadyRegistered';
+  if (registered?.isTombstoned === true) return 'tombstoned';
   if (draft.get(ownerKey(key)) !== undefined) return 'keyTaken';
   if (!hasPower(draft, account)) return 'stakeTooSmall';
-  if (draft.events.filter(({ kind }) => kind === 'validator-registered').length >= registrationsMax) return 'blockFull';
+  if (draft.events.filter(({ kind }) => registrationKinds.has(kind)).length >= registrationsMax) return 'blockFull';
+  if (registered !== undefined) return void replaceVoteKey(draft, account, node, key);
+
   draft.set(validatorKey(account), { node, key, jailedUntil: null, isTombstoned: false, turns: '', terms: [] });
   draft.set(ownerKey(key), account);
   draft.emit('validator-registered', { account, node, key });
@@ -138,7 +146,8 @@ export function elect(draft: Draft, takeWork: (draft: Draft) => UsefulWork = () 
   );
   const rules = draft.get(turnsKey);
   const turns = rules && turnsOf(members, takeWork(draft), rules);
-  if (changed.length === 0 && turns?.join() === old.turns?.join()) return undefined;
+  const hasNewKey = members.some(({ key }) => old.members.every((member) => member.key !== key));
+  if (changed.length === 0 && !hasNewKey && turns?.join() === old.turns?.join()) return undefined;
   const set: ValidatorSet = { epoch: old.epoch + 1, members, leaders: [], ...(turns && { turns }) };
   for (const account of changed) changeTerm(draft, account, set.epoch, after.get(account) ?? 0);
   draft.set(epochEndKey(old.epoch), height);

@@ -48,6 +48,8 @@ export type Term = { readonly from: number; readonly to: number | null; readonly
 export type ValidatorEntry = {
   readonly node: NodeId;
   readonly key: string;
+  /** The first epoch in which `key` may vote. It is absent unless that key has replaced another. */
+  readonly keySince?: number;
   /** The height from which it may unjail; null unless it is jailed. */
   readonly jailedUntil: number | null;
   /** It voted twice, and is never elected or slashed again. */
@@ -55,6 +57,14 @@ export type ValidatorEntry = {
   /** Its turns as leader since the oldest miss in the window: `x` is missed and `.` is taken. */
   readonly turns: string;
   readonly terms: readonly Term[];
+};
+
+/** A vote key that its account has replaced. It answers only for votes in the epochs `from` to `to`. */
+export type ReplacedKeyEntry = {
+  readonly node: NodeId;
+  readonly from: number;
+  readonly to: number;
+  readonly isSlashed: boolean;
 };
 
 /** The score at height `at`. `decayed` of reputation.ts gives that of a later height. */
@@ -68,8 +78,11 @@ export type SupplyEntry = {
   readonly burned: Unsigned;
 };
 
-/** `oldestEpoch` is the first epoch whose offences are still slashed. */
-export type ChainEntry = { readonly signatures: SchemeName; readonly oldestEpoch: number };
+/**
+ * `oldestEpoch` is the first epoch whose offences are still slashed. `rules` is the version of the ledger's rules, and
+ * is absent under version 1, so that stored chains keep their state roots.
+ */
+export type ChainEntry = { readonly signatures: SchemeName; readonly oldestEpoch: number; readonly rules?: number };
 
 export type CouncilEntry = { readonly members: readonly string[]; readonly threshold: number; readonly nonce: number };
 
@@ -162,6 +175,7 @@ export const reputationKey: (account: string) => Key<ReputationEntry> = makePref
 export const contributionsKey = (account: string): Key<readonly Contribution[]> => `contributions/${account}`;
 /** The account that registered a vote key. */
 export const ownerKey = (voteKey: string): Key<string> => `owner/${voteKey}`;
+export const replacedKey = (voteKey: string): Key<ReplacedKeyEntry> => `replaced/${voteKey}`;
 export const jobKey: (job: Digest) => Key<JobEntry> = makePrefixer('job/');
 export const roundKey = (job: Digest, round: number): Key<RoundEntry> => `round/${job}/${round}`;
 export const tabKey = (payer: string, payee: string): Key<TabEntry> => `tab/${payer}/${payee}`;
@@ -196,6 +210,7 @@ export const keyKinds: readonly string[] = [
   reputationKey(''),
   contributionsKey(''),
   ownerKey(''),
+  replacedKey(''),
   jobKey(''),
   roundKey('', 0),
   proposalKey(''),

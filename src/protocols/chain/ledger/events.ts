@@ -58,6 +58,8 @@ const eventFields = {
   /** `spent` was slashed, paid or forfeited. */
   'lock-ended': { ...lock, returned: Amount, spent: Amount },
   'validator-registered': { ...who, key: VoteKeySchema },
+  /** `epoch` is the first in which the new key may vote. */
+  'vote-key-replaced': { ...who, key: VoteKeySchema, formerNode: Node, formerKey: VoteKeySchema, epoch: Count },
   /** `stake` voted in the epoch of the offence. `bonded` and `unbonding` are what the account held before the slash. */
   'validator-slashed': {
     ...who,
@@ -145,6 +147,7 @@ export const eventWords: Readonly<Record<keyof Events, string>> = {
     'tokens were locked as unbonding stake, the escrow of a job, or the deposit of a proposal or a dispute',
   'lock-ended': 'a lock ended: what its owner got back, and what was slashed, paid or forfeited',
   'validator-registered': 'an account registered a node and a vote key',
+  'vote-key-replaced': 'an account replaced its vote key, and perhaps its node, from the next epoch on',
   'validator-slashed': 'a validator lost stake for a double vote or for downtime',
   'validator-jailed': 'a validator missed too many turns as leader, and stands for no election',
   'validator-unjailed': 'a jailed validator returned',

@@ -82,7 +82,7 @@ export function genesisOf(plan: GenesisPlan, keysOf: GenesisKeys): Ledger {
   }
   const minted = present(fromBigInt(supplyOf(plan)), 'a supply of 256 bits');
   put(supplyKey, { minted, staked: sumOf([...stakes.values()]), treasury: 0, burned: 0 });
-  put(chainKey, { signatures: plan.signatures, oldestEpoch: 0 });
+  put(chainKey, { signatures: plan.signatures, oldestEpoch: 0, ...(plan.rules && { rules: plan.rules }) });
   put(parametersKey, plan.parameters);
   put(councilKey, {
     members: plan.council.members.map((name) => keysOf.account(name)),

@@ -41,8 +41,8 @@ function changesRefusal(draft: Draft, changes: readonly ParameterChange[]): Refu
   if (refusal !== undefined) return refusal;
 
   const places = changes.map(({ parameter }) => governedFields.get(parameter)!);
-  const isFixed = places.some(({ key, field, max }) => {
-    const value = draft.get(key)?.[field];
+  const isFixed = places.some(({ key, field, unset, max }) => {
+    const value = draft.get(key)?.[field] ?? unset;
     return value === undefined || (max !== null && isLess(max, value));
   });
   return isFixed ? 'fixedParameter' : undefined;
@@ -171,10 +171,10 @@ function closePoll(draft: Draft, id: Digest, proposal: ProposalEntry, poll: Poll
 function execute(draft: Draft, id: Digest, proposal: ProposalEntry): void {
   move(draft, id, { ...proposal, status: 'executed' });
   for (const { parameter, value } of proposal.changes) {
-    const { key, field } = governedFields.get(parameter)!;
+    const { key, field, unset } = governedFields.get(parameter)!;
     const entry = draft.need(key);
     draft.set(key, { ...entry, [field]: value });
-    draft.emit('parameter-changed', { proposal: id, parameter, before: entry[field]!, value });
+    draft.emit('parameter-changed', { proposal: id, parameter, before: entry[field] ?? unset!, value });
   }
 }
 

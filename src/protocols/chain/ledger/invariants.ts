@@ -171,11 +171,21 @@ export const locksEndOnce = always('every lock ends exactly once', {
     unless(overdue === 0, `at height ${height}, locks that were due have not ended: ${overdue}`),
 });
 
+/** The first epoch of the key with which an account voted in `epoch`. */
+function keySince(account: string, epoch: number, { reports }: Memory): number {
+  let since = epoch;
+  while (since > 0 && reports[`${account}/key/${since}`] === undefined) since -= 1;
+  return since;
+}
+
 export const slashedOnce = always('an offence is slashed at most once, unbonding stake included', {
+  // An account may replace its key twice in one epoch, so a second place is no violation.
+  'vote-key-replaced': ({ account, epoch }, memory) => void memory.once(`${account}/key/${epoch}`, ''),
   'validator-slashed'({ account, node, offence, epoch, view, stake, rateBps, bonded, unbonding, amount }, memory) {
     const due = (big(stake) * BigInt(rateBps)) / 10_000n;
     const held = big(bonded) + big(unbonding);
-    const identity = offence === 'doubleVote' ? account : `${account}/${epoch}/${view}`;
+    const identity =
+      offence === 'doubleVote' ? `${account}/${keySince(account, epoch, memory)}` : `${account}/${epoch}/${view}`;
     return (
       memory.once(
         identity,

@@ -20,6 +20,7 @@ import { parameterRules } from './parameters.ts';
 import { checkGenesis, fundedLightClientsMax, namesIn, planOf, type Cast, type LedgerOptions } from './plan.ts';
 import { councilMax } from './transactions.ts';
 import { checkTurns, turnAdvice, TurnsSchema } from './turn-options.ts';
+import { replacingRules } from './vote-keys.ts';
 
 const text = (pattern: RegExp, expected: string) => Schema.String.check(Schema.isPattern(pattern, { expected }));
 
@@ -47,6 +48,10 @@ const parameterFields = Object.fromEntries(
 const moduleOptions = ledgerModules.flatMap(({ options }) => options ?? []);
 
 const LedgerSchema = Schema.Struct({
+  rules: described(
+    Schema.optionalKey(between(1, replacingRules)),
+    "The version of the ledger's rules, by default 1. Under 2, an account can replace its vote key. A running chain adopts 2 by a proposal of `ledgerRules`.",
+  ),
   signatures: option(
     Schema.Literals(schemeNames),
     'ed25519',

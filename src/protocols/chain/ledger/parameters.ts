@@ -4,6 +4,7 @@ import { declarations } from '../../ledger-modules/declarations.ts';
 import { validatorsMax } from '../simplex/votes.ts';
 import { isLess, wholeBps } from './amounts.ts';
 import { parametersKey, type Key } from './entries.ts';
+import { replacingRules } from './vote-keys.ts';
 
 /** `max` is null for an amount of tokens. A `fixed` parameter keeps its genesis value. */
 type Rule = {
@@ -67,15 +68,27 @@ export type ParameterChange = { readonly parameter: string; readonly value: Unsi
 
 export const parameterNames = Object.keys(parameterRules) as readonly ParameterName[];
 
-/** A parameter and its place in the state. It is fixed on a chain that lacks the field, or has it above `max`. */
+/** A parameter and its place in the state. It is fixed on a chain where it has no value, or one above `max`. */
 export type GovernedField = Omit<Rule, 'usual'> & {
   readonly key: Key<{ readonly [field: string]: Unsigned }>;
   readonly field: string;
+  /** Its value on a chain that lacks the field. */
+  readonly unset?: number;
+};
+
+const ledgerRules: GovernedField = {
+  key: 'chain',
+  field: 'rules',
+  unset: 1,
+  min: replacingRules,
+  max: replacingRules,
+  about: "The version of the ledger's rules.",
 };
 
 /** What a proposal may name: the ledger's own parameters, and those that its modules declare. */
 export const governedFields: ReadonlyMap<string, GovernedField> = new Map<string, GovernedField>([
   ...parameterNames.map((field) => [field, { ...parameterRules[field], key: parametersKey, field }] as const),
+  ['ledgerRules', ledgerRules],
   ...declarations.flatMap(({ governed = {} }) => Object.entries(governed)),
 ]);
 

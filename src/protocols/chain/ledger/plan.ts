@@ -22,6 +22,7 @@ type Council = { readonly members: readonly string[]; readonly threshold: number
 export type LedgerOptions = {
   readonly [Name in ParameterName]: Parameters[Name] extends number ? number : WrittenAmount;
 } & {
+  readonly rules?: number;
   readonly signatures: SchemeName;
   readonly validators: 'all' | number | readonly NodeId[];
   readonly stake: WrittenAmount;
@@ -37,6 +38,8 @@ export type LedgerOptions = {
 
 /** A validator's account has the name of its node. Its stake comes on top of its balance. */
 export type GenesisPlan = {
+  /** Absent under version 1 of the ledger's rules. */
+  readonly rules?: number;
   readonly signatures: SchemeName;
   readonly validators: readonly { readonly node: NodeId; readonly stake: Unsigned }[];
   readonly leaders: readonly NodeId[];
@@ -61,7 +64,7 @@ const amountAt = (path: readonly string[], written: WrittenAmount): Unsigned =>
   fromBigInt(BigInt(written)) ?? refuse(path, 'is more than 2^256 − 1, the largest amount: write a smaller one');
 
 export function planOf(options: LedgerOptions, cast: Cast): GenesisPlan {
-  const { signatures, validators: chosen, stakes, leaders, turns, council, keys } = options;
+  const { rules = 1, signatures, validators: chosen, stakes, leaders, turns, council, keys } = options;
   const idsOf = (role: string): NodeId[] => inIdOrder(cast[role] ?? []);
   const count = typeof chosen === 'number' ? chosen : options.setSizeMax;
   const nodes = typeof chosen === 'object' ? inIdOrder(chosen) : idsOf('validator').slice(0, count);
@@ -93,6 +96,7 @@ export function planOf(options: LedgerOptions, cast: Cast): GenesisPlan {
   const ofModules: PlanOfModules = {};
   for (const module of ledgerModules) Object.assign(ofModules, module.options?.plan(options));
   return {
+    ...(rules > 1 && { rules }),
     signatures,
     validators,
     leaders,

@@ -18,6 +18,7 @@ const sometimes = sometimesObserved as <Kind extends keyof Events>(
 const phrases = [
   sometimes('a transfer was finalized', 'transaction-finalized', ({ type }) => type === 'transfer'),
   sometimes('a validator registered', 'validator-registered'),
+  sometimes('a vote key was replaced', 'vote-key-replaced'),
   sometimes('a validator was slashed', 'validator-slashed'),
   sometimes('a double vote was slashed', 'validator-slashed', ({ offence }) => offence === 'doubleVote'),
   sometimes(

@@ -3,10 +3,11 @@ import { areConflicting, isWellFormed, leaderOf, type Evidence, type Member } fr
 import { least, minus, plus, shareOf, sumOf } from './amounts.ts';
 import type { Draft, Refusal } from './draft.ts';
 import { ranking, reviewCandidate } from './elections.ts';
-import { chainKey, ownerKey, stakeKey, validatorKey } from './entries.ts';
+import { chainKey, ownerKey, replacedKey, stakeKey, validatorKey } from './entries.ts';
 import type { Offence } from './events.ts';
 import { moveReputation } from './reputation.ts';
 import { setBonded, stakeOf } from './stakes.ts';
+import { holderOfKey } from './vote-keys.ts';
 
 /**
  * Takes a share of the stake that voted with `power`: from bonded stake first, then from unbonding stake, newest first.
@@ -44,19 +45,29 @@ function slash(draft: Draft, { account, node, power }: Member, offence: Offence,
   reviewCandidate(draft, account);
 }
 
+/**
+ * Slashes a double vote, and bars the account for ever. A key that has been replaced and has left the set costs its
+ * account the stake, once, but does not bar it: otherwise the thief of that key could undo the replacement.
+ */
 export function punishDoubleVote(draft: Draft, { key, first, second }: Evidence): Refusal {
   if (!isWellFormed(first.ballot) || !isWellFormed(second.ballot)) return 'malformedBallot';
   if (!areConflicting(first.ballot, second.ballot)) return 'noConflict';
   const account = draft.get(ownerKey(key));
   if (account === undefined) return 'unknownKey';
   const validator = draft.need(validatorKey(account));
-  if (validator.isTombstoned) return 'alreadySlashed';
+  const replaced = draft.get(replacedKey(key));
+  if (validator.isTombstoned || replaced?.isSlashed === true) return 'alreadySlashed';
   const { epoch, view } = first.ballot;
   if (epoch < draft.need(chainKey).oldestEpoch) return 'evidenceExpired';
   const term = validator.terms.find(({ from, to }) => from <= epoch && epoch <= (to ?? draft.parent.set.epoch));
-  if (term === undefined) return 'notInEpoch';
-  draft.set(validatorKey(account), { ...validator, isTombstoned: true });
-  slash(draft, { account, node: validator.node, key, power: term.power }, 'doubleVote', epoch, view);
+  const node = holderOfKey(draft, validator, key, epoch);
+  if (term === undefined || node === undefined) return 'notInEpoch';
+  if (replaced !== undefined && draft.parent.set.members.every((member) => member.key !== key)) {
+    draft.set(replacedKey(key), { ...replaced, isSlashed: true });
+  } else {
+    draft.set(validatorKey(account), { ...validator, isTombstoned: true });
+  }
+  slash(draft, { account, node, key, power: term.power }, 'doubleVote', epoch, view);
   return undefined;
 }
 

@@ -57,7 +57,10 @@ const actionWords = {
   ),
   stake: optional(CountSchema, 'Bonds so many tokens.'),
   unstake: optional(CountSchema, 'Unbonds so many tokens.'),
-  register: optional(NodeIdSchema, 'Stands for election with this validator node and its vote key.'),
+  register: optional(
+    NodeIdSchema,
+    'Stands for election with this validator node and its vote key. Under `ledger.rules: 2`, these replace those that the account has.',
+  ),
   unjail: optional(Schema.Literal(true), 'Returns from jail.'),
   propose: optional(Motion, 'Opens a vote on changes.'),
   vote: optional(

@@ -97,6 +97,12 @@ export function findRolledBack(later: Trainings, earlier: Trainings): TrainingEn
   });
 }
 
+/** The first training of `later` that is open although it has ended in `earlier`. */
+export const findReopened = (later: Trainings, earlier: Trainings): TrainingEntry | undefined =>
+  later.find(
+    (one) => !hasTrainingEnded(one) && earlier.some((other) => other.id === one.id && hasTrainingEnded(other)),
+  );
+
 /** `name`, with `number` added until no other training has it. */
 export function freeName(name: string, number: number, taken: readonly string[]): string {
   return taken.includes(name) ? freeName(`${name}-${number}`, number, taken) : name;

@@ -46,6 +46,19 @@ it('makes private secrets once, shows none, and never replaces a chain', async (
   expect((await chain('init', file('chain.yaml'), '--validators', '3')).json['chain']).toBe(made.json['chain']);
 });
 
+it('founds a chain whose vote keys can be replaced, and leaves one of 0.4.0 under its rules', async () => {
+  const rulesIn = ({ file }: ReturnType<typeof network>): unknown =>
+    (parse(readFileSync(file('chain.yaml'), 'utf8')) as { ledger: { rules: number } }).ledger.rules;
+  const [fresh, earlier] = [network(), network()];
+  expect((await fresh.chain('init', '--validators', '1')).words).not.toContain('cannot be replaced');
+  expect(rulesIn(fresh)).toBe(2);
+
+  const made = await earlier.chain('init', '--validators', '1', '--set', 'ledger.rules=1');
+  expect(made.words).toContain('cannot be replaced');
+  expect((await earlier.chain('init', '--validators', '1')).json).toEqual(made.json);
+  expect(rulesIn(earlier)).toBe(1);
+});
+
 it('writes every default into the files of a new market, which has the newest rules', async () => {
   const { chain, file } = network();
   const made = await chain('init', '--market', '--validators', '1');

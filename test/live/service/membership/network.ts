@@ -16,12 +16,12 @@ nodes: { hub: 2, site: 2 }
 expect: [{ sometimes: greeted }]
 `;
 
-export async function project(scenario: string = hubsAndSites) {
+export async function project(scenario: string = hubsAndSites, roles: string = 'roles.ts') {
   const folder = temporaryFolder();
   const at = (name: string): string => join(folder, name);
   writeFileSync(at('package.json'), '{ "type": "module" }');
   writeFileSync(at('net.yaml'), scenario);
-  writeFileSync(at('roles.ts'), `export * from ${JSON.stringify(join(import.meta.dirname, 'roles.ts'))};`);
+  writeFileSync(at('roles.ts'), `export * from ${JSON.stringify(join(import.meta.dirname, roles))};`);
   const port = await freeRange(12);
   const ending = (code: number) => async (line: string) => {
     const { exitCode, stdout, stderr } = await orreryHere(line.split(' '), { folder });

@@ -2,7 +2,11 @@
 import { Count, protocol, role, Schema } from 'orrery';
 import { asItWas } from '../../../../src/kernel/storage/recovery.ts';
 
-const greetings = protocol('greetings', { messages: { Hello: {} }, signed: ['Hello'], observations: { greeted: {} } });
+export const greetings = protocol('greetings', {
+  messages: { Hello: {} },
+  signed: ['Hello'],
+  observations: { greeted: {} },
+});
 const Ids = Schema.Array(Schema.String);
 
 export const hub = role('hub', {

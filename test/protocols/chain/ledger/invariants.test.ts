@@ -23,6 +23,7 @@ import {
   cheque,
   digest,
   doubleVote,
+  keysOf,
   register,
   stake,
   TestChain,
@@ -40,6 +41,7 @@ import {
 function story(): TestChain {
   const chain = new TestChain(
     {
+      rules: 2,
       validators: 4,
       setSizeMin: 1,
       epochBlocks: 4,
@@ -76,6 +78,7 @@ function story(): TestChain {
   chain.until(20);
   chain.send(v2, { type: 'unjail' });
   chain.send(v1, cheque(v0, 1, 100));
+  chain.send(v1, register(v1, keysOf.vote('second')));
   const orders = [chain.council({ type: 'pause' }), chain.council({ type: 'resume' }, 'abc', 3)];
   chain.block(orders.map((action, ahead) => chain.transaction(v0, action, ahead)));
   return chain;
