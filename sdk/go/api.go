@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 278cf85b3ceb1dceff681c9d9db4599ebc57da97334772827e457cd053659127.
+// Written by `npm run freeze` from the input b1a9eb33e2a7a0ee50e9e96d7358230abb849ef2989d810b38a0516d76caa60f.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -1991,6 +1991,24 @@ func (e InferenceRead200JSONResponseBodyResultEnd) Valid() bool {
 	}
 }
 
+// Defines values for MarketModel200JSONResponseBodyResultResultEvaluationOfText.
+const (
+	MarketModel200JSONResponseBodyResultResultEvaluationOfTextLabels MarketModel200JSONResponseBodyResultResultEvaluationOfText = "labels"
+	MarketModel200JSONResponseBodyResultResultEvaluationOfTextTokens MarketModel200JSONResponseBodyResultResultEvaluationOfText = "tokens"
+)
+
+// Valid indicates whether the value is a known member of the MarketModel200JSONResponseBodyResultResultEvaluationOfText enum.
+func (e MarketModel200JSONResponseBodyResultResultEvaluationOfText) Valid() bool {
+	switch e {
+	case MarketModel200JSONResponseBodyResultResultEvaluationOfTextLabels:
+		return true
+	case MarketModel200JSONResponseBodyResultResultEvaluationOfTextTokens:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for MarketModel200JSONResponseBodyResultResultEvaluationUnit.
 const (
 	MarketModel200JSONResponseBodyResultResultEvaluationUnitPerson MarketModel200JSONResponseBodyResultResultEvaluationUnit = "person"
@@ -3898,6 +3916,9 @@ type MarketModelJSONBody struct {
 	Job   string  `json:"job"`
 	Piece *string `json:"piece,omitempty"`
 }
+
+// MarketModel200JSONResponseBodyResultResultEvaluationOfText defines model for MarketModel200JSONResponseBody.Result.Result.Evaluation.OfText.
+type MarketModel200JSONResponseBodyResultResultEvaluationOfText string
 
 // MarketModel200JSONResponseBodyResultResultEvaluationUnit defines model for MarketModel200JSONResponseBody.Result.Result.Evaluation.Unit.
 type MarketModel200JSONResponseBodyResultResultEvaluationUnit string
@@ -15522,9 +15543,10 @@ type MarketModelResponse struct {
 						} `json:"roc,omitempty"`
 						Samples float64 `json:"samples"`
 					} `json:"curves,omitempty"`
-					IsRegression *bool               `json:"isRegression,omitempty"`
-					Loss         *float64            `json:"loss,omitempty"`
-					Metrics      *map[string]float64 `json:"metrics,omitempty"`
+					IsRegression *bool                                                       `json:"isRegression,omitempty"`
+					Loss         *float64                                                    `json:"loss,omitempty"`
+					Metrics      *map[string]float64                                         `json:"metrics,omitempty"`
+					OfText       *MarketModel200JSONResponseBodyResultResultEvaluationOfText `json:"ofText,omitempty"`
 					RareClass    *struct {
 						Class     string   `json:"class"`
 						Precision *float64 `json:"precision,omitempty"`
@@ -15633,9 +15655,10 @@ func (r MarketModelResponse) GetJSON200() *struct {
 					} `json:"roc,omitempty"`
 					Samples float64 `json:"samples"`
 				} `json:"curves,omitempty"`
-				IsRegression *bool               `json:"isRegression,omitempty"`
-				Loss         *float64            `json:"loss,omitempty"`
-				Metrics      *map[string]float64 `json:"metrics,omitempty"`
+				IsRegression *bool                                                       `json:"isRegression,omitempty"`
+				Loss         *float64                                                    `json:"loss,omitempty"`
+				Metrics      *map[string]float64                                         `json:"metrics,omitempty"`
+				OfText       *MarketModel200JSONResponseBodyResultResultEvaluationOfText `json:"ofText,omitempty"`
 				RareClass    *struct {
 					Class     string   `json:"class"`
 					Precision *float64 `json:"precision,omitempty"`
@@ -19624,9 +19647,10 @@ func ParseMarketModelResponse(rsp *http.Response) (*MarketModelResponse, error) 
 							} `json:"roc,omitempty"`
 							Samples float64 `json:"samples"`
 						} `json:"curves,omitempty"`
-						IsRegression *bool               `json:"isRegression,omitempty"`
-						Loss         *float64            `json:"loss,omitempty"`
-						Metrics      *map[string]float64 `json:"metrics,omitempty"`
+						IsRegression *bool                                                       `json:"isRegression,omitempty"`
+						Loss         *float64                                                    `json:"loss,omitempty"`
+						Metrics      *map[string]float64                                         `json:"metrics,omitempty"`
+						OfText       *MarketModel200JSONResponseBodyResultResultEvaluationOfText `json:"ofText,omitempty"`
 						RareClass    *struct {
 							Class     string   `json:"class"`
 							Precision *float64 `json:"precision,omitempty"`
