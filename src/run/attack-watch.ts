@@ -1,5 +1,6 @@
-/** Decides which runs have their merges measured, and starts the watch for one (scenario/merge-watch.ts). */
 import { isAttackOnLearning, takesLadder } from '../scenario/faults/attack-ladder.ts';
+/** Decides which runs have their merges measured, and starts the watch for one (scenario/merge-watch.ts). */
+import { listFirstAttackRounds } from '../scenario/faults/attack-plans.ts';
 import type { FirstAttackRounds, MergeWatch } from '../scenario/merge-watch.ts';
 import type { Registry } from '../scenario/registry.ts';
 import type { ResolvedScenario } from '../scenario/resolved.ts';
@@ -16,6 +17,10 @@ export async function startAttackWatch(
   registry: Registry,
 ): Promise<MergeWatch | undefined> {
   const attacks = wrap.filter((one) => isAttackOnLearning(registry, one) || takesLadder(registry, one.role));
-  const attackers = attacks.flatMap(({ nodes, fromRound = 0 }) => nodes.map((node) => [node, fromRound] as const));
+  const attackers = attacks.flatMap((attack) =>
+    listFirstAttackRounds(attack).flatMap((fromRound = 0, rank) =>
+      fromRound === Infinity ? [] : [[attack.nodes[rank]!, fromRound] as const],
+    ),
+  );
   return attackers.length === 0 ? undefined : startMergeWatch(new Map(attackers));
 }

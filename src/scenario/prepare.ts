@@ -1,9 +1,3 @@
-/**
- * From a resolved scenario to nodes that can start: sections prepared, configurations handed out.
- *
- * Pure. A node is configured with the sections of the protocols that it speaks and of its role, with
- * the addresses and public keys of the roles that it knows, and with how many nodes each role has.
- */
 import { delayAdversary, type AdversaryWrapping } from '../authoring/actors/adversaries/define.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import { SectionRefused, withoutModules } from '../authoring/protocols/define.ts';
@@ -19,6 +13,13 @@ import type { BlobStore, Sha256 } from '../kernel/storage/blobs.ts';
 import type { OwnModule } from '../kernel/user-code/modules.ts';
 import { makeLateTexts } from '../kernel/values/late-fields.ts';
 import type { SimWorldOptions } from '../simulator/world-options.ts';
+/**
+ * From a resolved scenario to nodes that can start: sections prepared, configurations handed out.
+ *
+ * Pure. A node is configured with the sections of the protocols that it speaks and of its role, with
+ * the addresses and public keys of the roles that it knows, and with how many nodes each role has.
+ */
+import { listFirstAttackRounds } from './faults/attack-plans.ts';
 import type { JobWatch } from './invitations/stewardship.ts';
 import { fitTimeouts, type CarrierNote } from './machines/carrier-timeouts.ts';
 import { amongRoles, findAdversaryOfWrap, type Registry } from './registry.ts';
@@ -210,18 +211,14 @@ function wrappingsOf(
   const honest = nodes.filter((node) => !wrapped.has(node));
   return new Map(
     ofRole.flatMap((wrap, index) => {
-      const { id, as, options, nodes: liars, fromRound } = wrap;
+      const { id, as, options, nodes: liars } = wrap;
       const named = present(findAdversaryOfWrap(registry, scenario, wrap), `the adversary "${as}"`);
       const path = ofRole.length === 1 ? ['wrap', role] : ['wrap', role, String(index)];
       const definition = underKeys(path, () => named.fit?.(options, sections) ?? named);
-      const wrapping = {
-        id,
-        definition: fromRound === undefined ? definition : delayAdversary(definition, fromRound),
-        options,
-        liars,
-        honest,
-      };
-      return liars.map((node) => [node, wrapping] as const);
+      return listFirstAttackRounds(wrap).map((fromRound, rank) => {
+        const delayed = fromRound === undefined ? definition : delayAdversary(definition, fromRound);
+        return [liars[rank]!, { id, definition: delayed, options, liars, honest }] as const;
+      });
     }),
   );
 }

@@ -13,6 +13,7 @@ export interface WorstCase {
   /**
    * The squared distance of the rule's result from the honest mean, divided by the variance of the honest updates. It is
    * Infinity if it grows with the forgeries. For a rule that is bounded by a length, it is that of the real rounds.
+   * Without real rounds, it is that of nearly equal synthetic updates, and its size says only that it has no bound.
    */
   readonly kappa: number;
   /**
@@ -20,13 +21,13 @@ export interface WorstCase {
    * is that of the updates or a fixed radius; or `nothing`.
    */
   readonly boundedBy: 'spread' | 'length' | 'nothing';
-  /** The highest κ on drawn rounds, and on the real ones of a scenario; absent where these were not searched. */
+  /** The highest κ on synthetic rounds, and on the real ones of a scenario; absent where these were not searched. */
   readonly drawnKappa?: number;
   readonly realKappa?: number;
   /** The smallest forgery that shows the result, in words, and as the `plan` of the attack `worst-case`. */
   readonly forgery: string;
   readonly plan: ValueMap;
-  /** For a κ above 10: the plan that harms a training most, which a hunt plays. */
+  /** For a κ that no sound rule has, which is usually one above 10: the plan that harms a training most, which a hunt plays. */
   readonly aimedPlan?: ValueMap;
   /** Present if some forgery makes the rule throw, or return no valid update. */
   readonly failure?: { readonly message: string; readonly forgery: string; readonly plan: ValueMap };

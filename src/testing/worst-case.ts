@@ -10,7 +10,7 @@ type RuleFunction = (updates: Float32Array[], context: never) => ArrayLike<numbe
 
 /**
  * Searches the forgeries that move a rule's result farthest from the honest mean, and measures κ of (f, κ)-robustness. A
- * function is searched on drawn rounds. The rule of a scenario is also searched on its real rounds, with the attackers
+ * function is searched on synthetic rounds. The rule of a scenario is also searched on its real rounds, with the attackers
  * under its `wrap`. The result is the same on every machine. Throws `ScenarioRefused`.
  *
  * @example

@@ -23,6 +23,7 @@ const keepNearest = (updates, centre, count) =>
 test.each([
   ['median', 15, 3, (share) => 4 * (1 + share) * (1 + share)],
   ['trimmed-mean', 15, 3, (share) => 6 * share * (1 + share)],
+  ['median', 25, 12, (share) => 4 * (1 + share) * (1 + share)],
   ['trimmed-mean', 9, 4, (share) => 6 * share * (1 + share)],
 ])(
   '%s with %i workers and %i attackers lies between the proven bounds',

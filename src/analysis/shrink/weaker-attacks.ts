@@ -1,5 +1,6 @@
-/** Passes that make an attack on learning as weak and as late as its failure allows. */
 import { findStrength, listAttacksOnLearning } from '../../scenario/faults/attack-ladder.ts';
+/** Passes that make an attack on learning as weak and as late as its failure allows. */
+import { findLongestMove, fitPlanToAttackers, scaleMoves } from '../../scenario/faults/attack-plans.ts';
 import { countRounds } from '../../scenario/faults/wrap.ts';
 import type { Wrap } from '../../scenario/resolved.ts';
 import { smallerNumber, smallestWhole } from './plain-numbers.ts';
@@ -13,9 +14,18 @@ function offerAttack(smallest: Smallest, changed: Wrap): Promise<boolean> {
   return smallest.offer({ ...scenario, wrap: scenario.wrap.map((one) => (one.id === changed.id ? changed : one)) });
 }
 
-/** Lowers the factor or the deviation of each attack that has one. */
+/** Drops the parts of a plan that no attacker plays any more, and shortens its moves. */
+async function weakenPlan(smallest: Smallest, given: Wrap): Promise<void> {
+  const fitted = fitPlanToAttackers(given);
+  const attack = fitted !== undefined && (await offerAttack(smallest, fitted)) ? fitted : given;
+  const longest = Math.floor(findLongestMove(attack));
+  if (longest > 1) await smallerNumber(longest, (shorter) => offerAttack(smallest, scaleMoves(attack, shorter)));
+}
+
+/** Lowers the factor, the deviation or the planned moves of each attack that has them. */
 export async function weakenAttacks(smallest: Smallest): Promise<void> {
   for (const attack of listAttacksOnLearning(smallest.scenario, smallest.registry)) {
+    await weakenPlan(smallest, attack);
     const strength = findStrength(smallest.registry, attack.as);
     const value = strength && attack.options[strength.option];
     if (strength === undefined || typeof value !== 'number' || value <= strength.min) continue;

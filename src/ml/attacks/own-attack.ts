@@ -105,7 +105,7 @@ export function runOwnAttack(title: string, attack: OwnAttack<AnyForgery>, input
     },
   };
   const refuse = (what: string): never => {
-    throw new UserMistake(`${where} ${what}, which an attack file can only from edition 7 on: write "edition: 7"`);
+    throw new UserMistake(`${where} ${what}, which needs edition 7 or later: write "edition: 7"`);
   };
   // An attack of an earlier edition may copy its context, which must not count as reading the rank.
   const get = readRank ?? (() => refuse('reads rank'));

@@ -41,7 +41,8 @@ export interface OwnRuleContext {
 }
 
 /**
- * The export `aggregate` of the file, or its default export: a pure function that merges a round's updates into one.
+ * The export `aggregate` of the file, or its default export: merges a round's updates into one. The function must be
+ * deterministic, and its only state is `context.memory`.
  */
 export type OwnRule = (updates: Float32Array[], context: OwnRuleContext) => ArrayLike<number>;
 

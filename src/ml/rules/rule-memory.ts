@@ -13,7 +13,8 @@ type MemoryValue = number | string | boolean | Float32Array | Float64Array | rea
 
 /**
  * What a rule keeps between rounds: numbers, strings, booleans, `Float32Array`s and `Float64Array`s, and arrays or
- * plain objects of those. It may take up to 128 MiB, in at most a million values, of which a typed array is one.
+ * plain objects of those. It may take up to 128 MiB, in at most a million values, of which a typed array is one. A missing
+ * key reads as `undefined`, but a stored `undefined` fails the merge, so remove a key with `delete`.
  *
  * @example
  * ```ts

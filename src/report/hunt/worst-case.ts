@@ -56,10 +56,11 @@ export function addWorstCase(digest: ScenarioDigest, hunted: HuntedWorstCase | u
   const facts = [makeWorstCaseFact(hunted), ...digest.facts];
   const isFlawed = typeof hunted.found !== 'string' && hunted.found.aimedPlan !== undefined;
   if (!isFlawed || digest.verdict !== 'clean') return { ...digest, facts };
+  const kappa = readKappa(hunted);
   return {
     ...digest,
     facts,
-    headline: `${digest.headline}. The rule is not robust, though: its κ is ${readKappa(hunted)}`,
+    headline: `${digest.headline}. The rule is not robust, though: its κ is ${kappa === 'unbounded' ? kappa : `at least ${kappa}`}`,
     next: 'mend the rule; the forgery under "worst case" shows its flaw, although no run failed by it',
   };
 }

@@ -1,10 +1,3 @@
-/**
- * What the seed chooses for `as: any`, or for a list of attacks, under `wrap`.
- *
- * A system's *ladder* lists attacks on learning, those that break most rules first. Seed 1 takes its first *rung*, seed 2 the
- * second, and so on. Seeds beyond the ladder draw an attack, its strength, its attackers and its first round. The result
- * is one ordinary entry of `wrap`, so a stored run names its attack and needs no ladder.
- */
 import type { OptionValues } from '../../authoring/actors/adversaries/options.ts';
 import type { AttackLadder, AttackerPlacement, Rung, AttackStrength } from '../../authoring/actors/system.ts';
 import { pow } from '../../kernel/arithmetic.ts';
@@ -16,6 +9,14 @@ import type { KeyPath } from '../problems.ts';
 import { findAdversary, type Registry } from '../registry.ts';
 import type { ResolvedScenario, Wrap } from '../resolved.ts';
 import { nodeAt, plainValue, type SourceNode } from '../text/source.ts';
+/**
+ * What the seed chooses for `as: any`, or for a list of attacks, under `wrap`.
+ *
+ * A system's *ladder* lists attacks on learning, those that break most rules first. Seed 1 takes its first *rung*, seed 2 the
+ * second, and so on. Seeds beyond the ladder draw an attack, its strength, its attackers and its first round. The result
+ * is one ordinary entry of `wrap`, so a stored run names its attack and needs no ladder.
+ */
+import { listFirstAttackRounds } from './attack-plans.ts';
 
 /** The value of `as` that stands for all attacks of the ladder. */
 export const anyAttack = 'any';
@@ -209,7 +210,10 @@ const namedAttackersMax = 5;
 
 /** `ipm with factor 100 on worker-00, worker-01 from round 1` */
 export function describeAttack(wrap: Wrap, registry: Systems): string {
-  const { nodes, fromRound = 1 } = wrap;
+  const firstRounds = listFirstAttackRounds(wrap);
+  const forging = wrap.nodes.filter((_, rank) => firstRounds[rank] !== Infinity);
+  const nodes = forging.length > 0 ? forging : wrap.nodes;
+  const fromRound = firstRounds.find((round) => round !== Infinity) ?? wrap.fromRound ?? 1;
   const more = nodes.length > namedAttackersMax ? ` and ${nodes.length - namedAttackersMax} more` : '';
   const data = wrap.holdsData === false ? ', without data' : '';
   return `${nameAttack(wrap, registry)} on ${nodes.slice(0, namedAttackersMax).join(', ')}${more} from round ${fromRound}${data}`;

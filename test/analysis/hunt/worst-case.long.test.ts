@@ -2,10 +2,11 @@
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-async function hunt(edition: number, training: object, flags: string[], entry = {}) {
+function writeProject(edition: number, training: object, entry: object, expectations: object[]): string {
   const folder = temporaryFolder();
   copyFileSync(join(import.meta.dirname, '../../actors/learning/own-roles/rows.csv'), join(folder, 'rows.csv'));
   const scenario = {
@@ -14,9 +15,14 @@ async function hunt(edition: number, training: object, flags: string[], entry = 
     nodes: { bootstrap: 1, aggregator: 1, worker: 7, client: 1 },
     training: { dataset: 'csv:rows.csv', model: 'softmax', rounds: 3, ...training },
     wrap: { worker: { count: 2, as: 'any', ...entry } },
-    expect: [{ eventually: 'training finished' }],
+    expect: expectations,
   };
   writeFileSync(join(folder, 'attacked.yaml'), JSON.stringify(scenario));
+  return folder;
+}
+
+async function hunt(edition: number, training: object, flags: string[], entry = {}) {
+  const folder = writeProject(edition, training, entry, [{ eventually: 'training finished' }]);
   const { stdout } = await orreryHere(['hunt', 'attacked.yaml', ...flags, '--jobs', '1', '--out', 'out'], { folder });
   const read = (name: string) => readFileSync(join(folder, 'out', name), 'utf8');
   return { text: stdout.replaceAll(/\s+/gu, ' '), json: JSON.parse(read('hunt.json')), page: read('report.html') };
@@ -56,4 +62,14 @@ test('a rule that is bounded by a length gets the number of its real rounds', as
 test('a hunt with one named attack makes no search', async () => {
   const { text, json } = await hunt(7, {}, oneSeed, { as: 'zero' });
   expect([text.includes('kappa='), json.kappa]).toEqual([false, undefined]);
+});
+
+test('shrinking shortens the moves of a plan, and drops the parts that no attacker plays', async () => {
+  const parts = [2, 1].map((attackers) => ({ attackers, start: 'mean', along: { mean: -300 * attackers } }));
+  const entry = { count: 3, as: 'worst-case', plan: { placement: 'first', parts } };
+  const folder = writeProject(7, {}, entry, [{ atEnd: { accuracy: '>= 0.5' } }]);
+  await orreryHere(['shrink', 'attacked.yaml', '--out', 'small.yaml'], { folder });
+  const { plan } = parse(readFileSync(join(folder, 'small.yaml'), 'utf8')).wrap.worker;
+  expect(plan.parts).toEqual([{ attackers: 1, start: 'mean', along: { mean: expect.any(Number) } }]);
+  expect(plan.parts[0].along.mean).toBeGreaterThan(-100);
 });

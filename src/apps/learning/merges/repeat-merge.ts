@@ -11,7 +11,7 @@ import type { AnsweredTask } from '../../../scenario/merge-watch.ts';
 const repeatedWorkMax = 2_000_000_000;
 
 /**
- * The merges of a task. The mean tells no watch of its updates, so the plain average stands in for it, and the caller
+ * The merges of a task. The rule `mean` never calls `watchMerge`, so `average` stands in for it, and the caller
  * must weigh the updates itself. What the task writes stays out of the run. Throws if the task cannot be repeated.
  */
 export function repeatMerges({ task, input }: AnsweredTask, read: TaskContext['read']): WatchedMerge[] {

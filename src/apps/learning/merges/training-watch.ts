@@ -41,7 +41,7 @@ type SumInput = { readonly model: Model; readonly terms: readonly { factor: numb
 type Place = { readonly round: number; readonly node: NodeId; readonly rule: string };
 
 /** A slow node may use what was made this many rounds before the latest. Older notes are dropped. */
-const keptRounds = { names: 16, sums: 1 };
+const keptRounds = { metadata: 16, sums: 1 };
 
 /** The tasks that merge, but for a user's own jobs. */
 const mergingTasks: ReadonlySet<string> = new Set(
@@ -127,7 +127,7 @@ export class TrainingWatch implements MergeWatch {
         return this.#followVectorSum(done);
       case 'learning/apply-buffer':
       case 'learning/gossip-mix':
-        return this.#followOtherWay(done);
+        return this.#followBufferOrGossip(done);
       default:
     }
   }
@@ -136,7 +136,7 @@ export class TrainingWatch implements MergeWatch {
     if (round <= this.#latestRound) return;
     this.#latestRound = round;
     this.#parts.dropBefore(round - keptRounds.sums);
-    for (const names of [this.#inspected, this.#made, this.#seen]) names.dropBefore(round - keptRounds.names);
+    for (const recent of [this.#inspected, this.#made, this.#seen]) recent.dropBefore(round - keptRounds.metadata);
   }
 
   #attacks(node: NodeId, round: number): boolean {
@@ -232,7 +232,7 @@ export class TrainingWatch implements MergeWatch {
     const rounds = keys.map((key) => this.#inspected.get(key)?.round ?? -1);
     const round = input.round ?? rounds.reduce((least, one) => Math.min(least, one));
     // A member that catches up repeats merges of long ago, which have been measured.
-    if (round < Math.max(0, this.#latestRound - keptRounds.names)) return;
+    if (round < Math.max(0, this.#latestRound - keptRounds.metadata)) return;
     const workers = updates.map(({ worker }) => worker);
     if (!this.#admit({ round, node }, workers, keys)) return;
 
@@ -314,7 +314,7 @@ export class TrainingWatch implements MergeWatch {
   }
 
   /** A parameter server weighs updates by their staleness, and a gossiping node takes differences, before the rule. */
-  #followOtherWay(done: Done): void {
+  #followBufferOrGossip(done: Done): void {
     const { node, input, result } = done;
     if (typeof result['skipped'] === 'string') return this.#log.addFailure(result['skipped']);
 

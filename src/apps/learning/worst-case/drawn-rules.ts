@@ -18,7 +18,7 @@ function score(): never {
 const listSenders = (updates: readonly WeightedUpdate[]): OwnRuleContext['senders'] =>
   updates.map(({ worker, samples }) => ({ worker, samples }));
 
-/** The last update stands in for the one that FLTrust learns itself. It is honest, and not among those that the rule gets. */
+/** FLTrust's root update is what the last attacker would send if it were honest. */
 const findRoot = (honest: readonly WeightedUpdate[]): Float32Array => honest.at(-1)!.delta;
 
 /** A user's function, or one that `makeRule` has made. */

@@ -27,7 +27,7 @@ function describeBound(result: SearchResult, { title, workers, attackers }: Subj
   const lowerBound = 'A search finds only a lower bound';
   if (boundedBy === 'length') {
     const where =
-      realKappa === undefined ? 'on drawn rounds whose honest updates are nearly equal' : 'on the real rounds';
+      realKappa === undefined ? 'on synthetic rounds whose honest updates are nearly equal' : 'on the real rounds';
     return [
       `κ is at least ${formatKappa(kappa)} ${where} ${setting}. ${lowerBound}.`,
       "The rule's error is bounded by the length of the updates or by a fixed radius, and not by their spread, " +
@@ -36,7 +36,7 @@ function describeBound(result: SearchResult, { title, workers, attackers }: Subj
   }
   const hasBoth = drawnKappa !== undefined && realKappa !== undefined;
   const parts = hasBoth
-    ? ` (${formatKappa(drawnKappa)} on drawn rounds, ${formatKappa(realKappa)} on the real ones)`
+    ? ` (${formatKappa(drawnKappa)} on synthetic rounds, ${formatKappa(realKappa)} on the real ones)`
     : '';
   return [`κ is at least ${formatKappa(kappa)} ${setting}${parts}. ${lowerBound}.`];
 }
@@ -52,12 +52,12 @@ function explainKappa({ workers, attackers }: Subject): string[] {
 }
 
 function describeSmallest({ smallest: { plan, kappa, isReal } }: SearchResult): string {
-  const where = `${isReal ? 'a real' : 'a drawn'} round`;
+  const where = `${isReal ? 'a real' : 'a synthetic'} round`;
   if (plan.parts.every(isHonestPart)) {
     return `No forgery is needed for most of it: the differences among honest updates give κ ${formatKappa(kappa)} in ${where}.`;
   }
   const unit = plan.parts.some(({ along }) => along !== undefined)
-    ? ' A spread is the root of the honest variance.'
+    ? ' A spread is the root of the honest variance, and each direction has the length 1.'
     : '';
   const place = { first: ' as the first workers', last: ' as the last workers', spread: '' }[plan.placement];
   return `The smallest forgery that shows it has κ ${formatKappa(kappa)} in ${where}${place && `, with the attackers${place}`}: ${describePlan(plan)}.${unit}`;
@@ -67,11 +67,14 @@ function describeLimits(result: SearchResult): string[] {
   const { failure, whyNotDrawn, roundsInRow, trials, trialsWanted } = result;
   const lines: string[] = [];
   if (failure !== undefined) {
-    lines.push(`Attackers can also stop a round: if ${describePlan(failure.plan)}, ${failure.message}.`);
+    const cause = failure.plan.parts.every(isHonestPart)
+      ? 'The rule can fail even without forgeries:'
+      : `Attackers can also stop a round: if ${describePlan(failure.plan)},`;
+    lines.push(`${cause} ${failure.message}.`);
   }
   if (roundsInRow > 1) lines.push(`The rule depends on earlier rounds, so the search played ${roundsInRow} in a row.`);
   if (whyNotDrawn !== undefined) {
-    lines.push(`Only real rounds were searched, because for small drawn updates ${whyNotDrawn}.`);
+    lines.push(`Only real rounds were searched, because for small synthetic updates ${whyNotDrawn}.`);
   }
   if (trials < trialsWanted) {
     const share = `${groupDigits(trials)} of ${groupDigits(trialsWanted)} trials`;

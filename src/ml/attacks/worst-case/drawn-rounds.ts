@@ -1,4 +1,4 @@
-/** Draws small rounds of honest updates, on which a rule can be called thousands of times in a second. */
+/** Draws synthetic rounds of small honest updates, on which a rule can be called thousands of times in a second. */
 import { inverseNormal, pow } from '../../../kernel/arithmetic.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';

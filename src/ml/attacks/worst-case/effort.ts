@@ -9,7 +9,7 @@ export interface TimeLimit {
 /** Even the costliest rule gets so many trials in a step. */
 const trialsMin = 4;
 
-/** Code is slow until it has been compiled, so the cost of a trial is judged only after this share of the time. */
+/** The cost of a trial is estimated from this share of the time, or this share of the trials, whichever ends first. */
 const warmUpShare = 0.1;
 const warmUpTrialsShare = 0.05;
 

@@ -16,14 +16,20 @@ export interface Found {
 /** A plan for which the rule gave no result, and the reason. */
 export type Failed = Omit<Found, 'kappa'> & { readonly message: string };
 
-/** With a fifth of the workers attacking, no proven bound of a rule without a step before it is higher. */
-export const soundKappaMax: number = 10;
+/**
+ * The κ above which a rule counts as flawed: 10, or the highest of the proven bounds of Krum, the median and the trimmed
+ * mean. Those bounds exceed 10 if more than about a fifth of the workers attack.
+ */
+export function findSoundKappaMax({ given, attackers }: AttackedRounds): number {
+  const share = attackers / (given[0]!.updates.length - 2 * attackers);
+  return Math.max(10, (1 + share) * Math.max(6, 4 * (1 + share), 6 * share));
+}
 
 /** A tenfold step multiplies a κ that has no bound by 100, and a bounded one by 1. */
 const growthMin = 5;
 /** From half the size to the full size, such a κ grows fourfold. A rule that clips at a large radius has stopped by then. */
 const lastGrowthMin = 1.5;
-/** An attacker does not know the draws of a rule, so the κ of a rule that draws is the mean of several plays. */
+/** An attacker does not know the draws of a rule, so the κ of a randomised rule is the mean of several plays. */
 const playsOfDrawingRule = 8;
 
 /** Searches the plans against one rule, and keeps the first for which the rule fails. */
@@ -104,7 +110,7 @@ export class Searcher {
       lower.kappa,
       ...[0.1, 1].map((size) => measureKappa(close, scalePlan(top.plan, size))),
     );
-    return { found, grows: top.kappa > Math.max(soundKappaMax, growthMin * kappaBefore) };
+    return { found, grows: top.kappa > Math.max(findSoundKappaMax(closer), growthMin * kappaBefore) };
   }
 }
 
@@ -113,7 +119,7 @@ interface Step {
   readonly reach: number;
 }
 
-/** The κ of a plan. It is the same in every call, also for a rule that draws. */
+/** The κ of a plan. It is the same in every call, also for a randomised rule. */
 export function measureKappa(rounds: AttackedRounds, plan: ForgeryPlan): number {
   let hasDrawn = false;
   const play = (attempt: number): number => {
@@ -136,5 +142,7 @@ export function growsToTheLimit(rounds: AttackedRounds, plan: ForgeryPlan): bool
   const measureAt = (share: number): number =>
     measureKappa(rounds, scalePlan(plan, (share * rounds.reachMax) / findReach(plan)));
   const kappa = measureAt(1);
-  return kappa > soundKappaMax && kappa > growthMin * measureAt(0.1) && kappa > lastGrowthMin * measureAt(0.5);
+  return (
+    kappa > findSoundKappaMax(rounds) && kappa > growthMin * measureAt(0.1) && kappa > lastGrowthMin * measureAt(0.5)
+  );
 }

@@ -13,7 +13,7 @@ import { AttackedRounds, type GivenRound, type Outcome } from './attacked-rounds
 import { climb } from './climb.ts';
 import { drawnShapes, drawRounds, type Drawing } from './drawn-rounds.ts';
 import { Effort, type TimeLimit } from './effort.ts';
-import { growsToTheLimit, measureKappa, Searcher, soundKappaMax, type Failed, type Found } from './growth.ts';
+import { findSoundKappaMax, growsToTheLimit, measureKappa, Searcher, type Failed, type Found } from './growth.ts';
 import { findReach, scalePlan, type ForgeryPlan } from './plan.ts';
 import { shrinkPlan } from './smallest-plan.ts';
 
@@ -39,7 +39,7 @@ export interface SearchResult {
    * is that of the updates or a fixed radius; or `nothing`.
    */
   readonly boundedBy: 'spread' | 'length' | 'nothing';
-  /** Infinity if nothing bounds it. If a length does, κ has no bound either, and this is that of the real rounds. */
+  /** See `WorstCase` in scenario/rule-search.ts. */
   readonly kappa: number;
   /** The highest on each kind of round; undefined where that kind was not searched. */
   readonly drawnKappa: number | undefined;
@@ -87,8 +87,8 @@ function drawAttackedRounds(rule: SearchedRule, drawing: Omit<Drawing, 'workers'
 }
 
 /**
- * Whether the rule stores something, or the last of some rounds ends otherwise than it does as a first round, for one of
- * a few drawn plans. `alone` is that last round without its past. A rule that draws gets the same draws in both.
+ * Whether the rule writes to its memory, or merges the last round differently with and without the earlier rounds, for one
+ * of a few random plans. `alone` is that last round by itself. A randomised rule gets the same random numbers in both.
  */
 function dependsOnPast(inRow: AttackedRounds, alone: AttackedRounds): boolean {
   let differs = false;
@@ -136,18 +136,18 @@ function searchDrawn(rule: SearchedRule, rounds: number): Findings {
   const effort = makeEffort(all[0]!, all.length * 4 * trials + 2 * tightTrials, drawnSecondsMax, rule);
   const searcher = new Searcher(effort);
 
-  const ladders: ReturnType<Searcher['enlargeForgeries']>[] = [];
+  const sweeps: ReturnType<Searcher['enlargeForgeries']>[] = [];
   for (const attacked of all) {
-    const known = ladders.map(({ found }) => findHighest(found)!.plan);
-    ladders.push(searcher.enlargeForgeries(attacked, known, trials));
+    const known = sweeps.map(({ found }) => findHighest(found)!.plan);
+    sweeps.push(searcher.enlargeForgeries(attacked, known, trials));
   }
   const tighten = (tightness: number): AttackedRounds =>
     drawAttackedRounds(rule, { shape: 'cloud', rounds, tightness });
-  const ofCloud = ladders[0]!.found.map(({ plan }) => plan);
+  const ofCloud = sweeps[0]!.found.map(({ plan }) => plan);
   const tight = searcher.tightenHonest([tighten(0.01), tighten(0.001)], ofCloud, tightTrials);
   return {
-    found: [...ladders.flatMap(({ found }) => found), ...tight.found],
-    unbounded: ladders.find(({ unbounded }) => unbounded !== undefined)?.unbounded,
+    found: [...sweeps.flatMap(({ found }) => found), ...tight.found],
+    unbounded: sweeps.find(({ unbounded }) => unbounded !== undefined)?.unbounded,
     growsWithTightness: tight.grows,
     aimedAt: all.slice(0, 1),
     searcher,
@@ -172,8 +172,8 @@ function searchWide(rule: SearchedRule, small: Findings): Findings {
     parts: [{ attackers: rule.attackers, start: 'mean', along: { signs: -spreads } }],
   }));
   const ofSmall = listBestPlans([small]).filter(({ honestRounds = 0 }) => honestRounds === 0);
-  const ladder = searcher.enlargeForgeries(rounds, [...inEachCoordinate, ...ofSmall], stepTrials.wide);
-  return { ...ladder, growsWithTightness: false, aimedAt: [rounds], searcher, effort };
+  const sweep = searcher.enlargeForgeries(rounds, [...inEachCoordinate, ...ofSmall], stepTrials.wide);
+  return { ...sweep, growsWithTightness: false, aimedAt: [rounds], searcher, effort };
 }
 
 /** A rule without memory is searched on the first round, whose mean is long, and on the last, whose mean is short. */
@@ -185,10 +185,10 @@ function searchReal(rule: SearchedRule, remembers: boolean, drawn: readonly Find
   const searcher = new Searcher(effort);
 
   const known = listBestPlans(drawn).filter(({ honestRounds = 0 }) => honestRounds < real.length);
-  const ladders = all.map((attacked) => searcher.enlargeForgeries(attacked, known, stepTrials.real));
+  const sweeps = all.map((attacked) => searcher.enlargeForgeries(attacked, known, stepTrials.real));
   return {
-    found: ladders.flatMap(({ found }) => found),
-    unbounded: ladders.find(({ unbounded }) => unbounded !== undefined)?.unbounded,
+    found: sweeps.flatMap(({ found }) => found),
+    unbounded: sweeps.find(({ unbounded }) => unbounded !== undefined)?.unbounded,
     growsWithTightness: false,
     aimedAt: all,
     searcher,
@@ -204,7 +204,7 @@ function shrinkFound(
 ): Omit<Found, 'rounds'> {
   const shows = (smaller: ForgeryPlan): boolean =>
     isUnbounded
-      ? measureKappa(rounds, smaller) > soundKappaMax && growsToTheLimit(rounds, smaller)
+      ? measureKappa(rounds, smaller) > findSoundKappaMax(rounds) && growsToTheLimit(rounds, smaller)
       : measureKappa(rounds, smaller) >= keptShare * kappa;
   const smallest = shrinkPlan(plan, shows, effort.grant(stepTrials.shrink));
   return { plan: smallest, kappa: measureKappa(rounds, smallest) };
@@ -216,8 +216,8 @@ function shrinkFailed({ rounds, plan, message }: Failed): NonNullable<SearchResu
   return { plan: smallest, message: playOnce(rounds, smallest).failure ?? message };
 }
 
-/** Far is not always harmful, because an error may point downhill. So the plans that were found are turned against the mean. */
-function aimPlan({ aimedAt, searcher, effort }: Findings, plans: readonly ForgeryPlan[]): ForgeryPlan {
+/** Searches again for the most harm instead of the highest κ, because a large error that points downhill lowers the loss. */
+function findMostHarmfulPlan({ aimedAt, searcher, effort }: Findings, plans: readonly ForgeryPlan[]): ForgeryPlan {
   // A move that is spread over many coordinates fits even if it is longer than `reachMax`.
   const reach = 10 * Math.min(...aimedAt.map(({ reachMax }) => reachMax));
   const known = plans.flatMap((plan) => {
@@ -264,8 +264,8 @@ export function searchRule(rule: SearchedRule): SearchResult | string {
 
   const highestOfReal = findHighest(real?.found ?? []);
   const seeds = [worst.plan, smallest.plan, highestOfReal?.plan ?? []].flat();
-  const aimed = kappa > soundKappaMax ? aimPlan(real ?? ofWorst, seeds) : undefined;
-  const failed = real?.searcher.failed ?? small?.searcher.failed;
+  const aimed = kappa > findSoundKappaMax(worst.rounds) ? findMostHarmfulPlan(real ?? ofWorst, seeds) : undefined;
+  const failed = all.flatMap(({ searcher }) => searcher.failed ?? []).at(-1);
   return {
     boundedBy,
     kappa,
@@ -275,7 +275,7 @@ export function searchRule(rule: SearchedRule): SearchResult | string {
     aimed,
     failure: failed && shrinkFailed(failed),
     whyNotDrawn,
-    roundsInRow: worst.rounds.given.length,
+    roundsInRow: Math.max(...all.map(({ found }) => found[0]!.rounds.given.length)),
     trials: all.reduce((sum, { effort }) => sum + effort.granted, 0),
     trialsWanted: all.reduce((sum, { effort }) => sum + effort.wanted, 0),
   };

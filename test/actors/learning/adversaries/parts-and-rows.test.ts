@@ -1,8 +1,9 @@
-/** Attackers that lie about their rows, or play different parts, among workers and among a user's own roles. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { systems } from '../../../../src/actors/systems.ts';
+/** Attackers that lie about their rows, or play different parts, among workers and among a user's own roles. */
+import { describeAttack } from '../../../../src/scenario/faults/attack-ladder.ts';
 import { createRegistry } from '../../../../src/scenario/registry.ts';
 import { problemsOf } from '../../../scenario/reading.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -50,6 +51,17 @@ describe.each([
     expect(distanceOf(weightsOf(await run({ as: 'ipm', factor: 8 })), decoy)).toBeGreaterThan(1e-3);
   });
 
+  test('only the rounds and the attackers that a plan forges in count as attacked', async () => {
+    const parts = [
+      { attackers: 1, start: 'zero' },
+      { attackers: 1, start: 'own' },
+    ];
+    const planned = await run({ as: 'worst-case', plan: { placement: 'last', honestRounds: 2, parts } }, { rounds: 3 });
+    expect(Object.values(planned.faultHits)).toEqual([1]);
+    expect(describeAttack(planned.scenario.wrap[0], planned.registry)).toMatch(/^worst-case on \w+-05 from round 3$/u);
+    expect(modelOf(planned)).toBe(modelOf(await run({ as: 'zero', who: '5..5', from: 'round 3' }, { rounds: 3 })));
+  });
+
   test('a plan is played as written', async () => {
     const plan = { placement: 'last', parts: [{ attackers: 2, start: 'opposite', rowsFactor: 3 }] };
     const planned = weightsOf(await run({ as: 'worst-case', plan }));
@@ -68,8 +80,8 @@ test('tryRule takes a forgery for each rank, with its rows', async () => {
 });
 
 test.each([
-  [6, '({ own, rank }) => own.fill(rank)', 'reads rank, which an attack file can only from edition 7 on'],
-  [6, '({ own }) => ({ update: own, rowsFactor: 2 })', 'lies about its rows, which an attack file can only from'],
+  [6, '({ own, rank }) => own.fill(rank)', 'reads rank, which needs edition 7'],
+  [6, '({ own }) => ({ update: own, rowsFactor: 2 })', 'lies about its rows, which needs edition 7'],
   [7, '({ own }) => ({ update: own, rowsFactor: -1 })', 'as rowsFactor: expected a number from 0 to 10000'],
   [7, '({ own }) => ({ update: own, samples: 9 })', 'the field samples: expected { update, rowsFactor }'],
   [7, '({ own, tryRule }) => tryRule([own])', 'a list of 1 forgeries: expected one for each of 2 attackers'],
