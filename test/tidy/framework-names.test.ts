@@ -54,12 +54,15 @@ it('the framework names no role, message, observation, promise, measure or adver
   // A simulated machine has the client of TLS, and /dev/zero.
   const isOfMachine = (file: string, word: string): boolean =>
     file.startsWith('src/programs/') && (word === 'client' || word === 'zero');
+  // The hunts that earlier releases stored have the accuracy of each attack, without the name of that measure.
+  const isOfStoredHunt = (file: string, word: string): boolean =>
+    file === 'src/report/hunt/attacks.ts' && word === 'accuracy';
   const found = files.flatMap((file) =>
     readFileSync(join(root, file), 'utf8')
       .split('\n')
       .flatMap((line, index) =>
         (/^\s*(?:\*|\/\/|\/\*\*)/u.test(line) ? [] : Array.from(line.matchAll(/'([^']+)'/gu), ([, word]) => word!))
-          .filter((word) => names.has(word) && !isOfMachine(file, word))
+          .filter((word) => names.has(word) && !isOfMachine(file, word) && !isOfStoredHunt(file, word))
           .map((word) => `${file}:${index + 1}: '${word}'`),
       ),
   );

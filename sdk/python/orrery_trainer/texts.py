@@ -54,7 +54,10 @@ class TextModel:
         prompt, answer = self._split_tokens(sample)
         # A long prompt loses its beginning, so that some of the answer is always learned.
         room = max(self._tokens_max // 2, self._tokens_max - len(answer))
-        prompt = prompt[-room:]
+        if len(prompt) > room:
+            # Models such as Llama expect their first token also in front of a prompt that was cut.
+            first = prompt[:1] if prompt[0] == getattr(self._tokenizer, "bos_token_id", None) else []
+            prompt = first + prompt[len(prompt) - room + len(first) :]
         return (prompt + answer)[: self._tokens_max], len(prompt)
 
     def _split_tokens(self, sample):
@@ -65,10 +68,13 @@ class TextModel:
         end = self._tokenizer.eos_token_id
         return prompt, answer if end is None or answer[-1:] == [end] else [*answer, end]
 
-    def describe_cuts(self, samples):
+    def describe_cuts(self, samples, predicts_text):
         """A warning if some samples have more tokens than are used; otherwise None."""
-        texts = [sample if isinstance(sample, str) else "".join(sample) for sample in samples]
-        if all(len(tokens) <= self._tokens_max for tokens in self._tokenizer(texts, verbose=False)["input_ids"]):
+        if predicts_text:
+            lengths = (sum(map(len, self._split_tokens(sample))) for sample in samples)
+        else:
+            lengths = map(len, self._tokenizer(list(samples), verbose=False)["input_ids"])
+        if all(length <= self._tokens_max for length in lengths):
             return None
         return f"some texts have more than {self._tokens_max} tokens, and are cut: serve_torch(…, tokens_max=N) changes that"
 

@@ -187,6 +187,21 @@ def test_a_pair_of_texts_is_classified():
     assert not np.allclose(first, second)
 
 
+def test_a_cut_prompt_keeps_its_first_token_and_the_end_counts_as_a_token():
+    from orrery_trainer.texts import TextModel
+
+    class Tokenizer:
+        bos_token_id, eos_token_id = 1, 2
+
+        def __call__(self, text, add_special_tokens=True, verbose=True):
+            return {"input_ids": [1] * add_special_tokens + [int(word) for word in text.split()]}
+
+    texts = TextModel(Tokenizer(), 6, "cpu")
+    assert texts._encode(("3 4 5 6 7", "8 9")) == ([1, 6, 7, 8, 9, 2], 3)
+    assert texts.describe_cuts(["3 4 5 6"], True) is None
+    assert "are cut" in texts.describe_cuts(["3 4 5 6 7"], True)
+
+
 def test_cut_texts_and_unfit_models_are_reported():
     make_model = maker("encoder", lora())
     assert "warning" not in Training(make_model, "classes").train()

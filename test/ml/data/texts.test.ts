@@ -101,6 +101,11 @@ describe('the texts of a table stay as they are written', () => {
     ['a JSON array', 'jsonl:a.json', JSON.stringify(rows, undefined, 2)],
   ])('%s', ([, name, content]) => expect(readRows(name, content)).toEqual(rows));
 
+  test('in a TSV file without quoting: quotes that would join the fields of a row', () => {
+    const file = ['text\tnote\tlabel', '"He said\tit is so"\t1', 'no\tnone\t0', 'so\tnone\t1', 'on\tnone\t0'];
+    expect(readRows('csv:a.tsv', file.join('\n')).map(({ text }) => text)).toEqual(['"He said', 'no', 'so', 'on']);
+  });
+
   test.for([
     ['an open quote', ['"Yes," he said', 'no', 'so', 'on']],
     ['quotes that would join rows', ['"one', 'two', 'three"', 'four']],

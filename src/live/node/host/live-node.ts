@@ -362,7 +362,7 @@ export class LiveNode {
     const before = blobs.residentBytes;
     blobs.collect(this.#roots());
     const droppedBytes = before - blobs.residentBytes;
-    // Smaller blobs lie in ordinary memory, which V8 counts by itself.
+    // A smaller total includes no blob in shared memory, and V8 counts ordinary memory by itself.
     if (droppedBytes >= limits.liveBlobBytesBeforeCollection) countDroppedBytes(droppedBytes);
   }
 

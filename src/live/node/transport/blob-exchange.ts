@@ -60,8 +60,9 @@ export class BlobExchange {
   readonly #coming = new Map<string, ComingBlob>();
   readonly #turns = new Map<NodeId, Turns>();
   readonly #partial = new PartialBlobs();
-  /** For each peer, how far the answers to it had come that were cut off, by the bytes of their blobs. */
+  /** For each peer and blob, the offset at which this node's last answer was cut off. */
   readonly #cutOffsets = new Map<NodeId, WeakMap<Uint8Array, number>>();
+  #isClosed = false;
 
   constructor(parts: BlobExchangeParts) {
     this.#parts = parts;
@@ -83,8 +84,9 @@ export class BlobExchange {
     this.#cutOffsets.delete(peer);
   }
 
-  /** Drops what was kept of transfers that were cut off. */
+  /** Drops what was kept of transfers that were cut off, and keeps nothing of those that fail later. */
   close(): void {
+    this.#isClosed = true;
     this.#partial.dropWhere(() => true);
   }
 
@@ -133,7 +135,7 @@ export class BlobExchange {
       await this.#receive(partial, connection, deadline);
     } catch (error) {
       // Anybody can be a stranger, and could push the blobs of members out.
-      if (isStrangerId(peer)) partial.discard();
+      if (this.#isClosed || isStrangerId(peer)) partial.discard();
       else this.#partial.keep(partial);
       throw error;
     }

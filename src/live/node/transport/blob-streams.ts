@@ -48,6 +48,8 @@ export async function readAnswer(stream: Stream, partial: PartialBlob, progresse
   const isLarge = partial.ref.bytes >= largeTransferBytesMin;
   let awaitsConfirmation = partial.receivedBytes > 0;
   for await (const { part, restBytes } of partial.missingBytes === 0 ? [] : partsOfPieces(stream, pieceBytesMax)) {
+    // Only the piece that confirms an offset is empty. Further ones would cost time, and count against no limit.
+    if (part.length === 0 && !awaitsConfirmation) return stream.abort(tooMuch());
     if (awaitsConfirmation && part.length > 0) partial.rewind();
     awaitsConfirmation = false;
     if (part.length === 0) continue;

@@ -13,6 +13,8 @@ export class PartialBlob {
   readonly peer: NodeId;
   #bytes: Uint8Array | undefined;
   #receivedBytes = 0;
+  /** The most bytes that the memory has held, also before a `rewind`. */
+  #writtenBytes = 0;
   #hash: Hash = createHash('sha256');
 
   constructor(ref: BlobRef, peer: NodeId) {
@@ -35,6 +37,7 @@ export class PartialBlob {
     copyNatively(this.#bytes.subarray(this.#receivedBytes), part);
     this.#hash.update(part);
     this.#receivedBytes += part.length;
+    this.#writtenBytes = Math.max(this.#writtenBytes, this.#receivedBytes);
   }
 
   /** Starts again at the first byte, in the same memory. */
@@ -50,7 +53,7 @@ export class PartialBlob {
 
   /** Gives up the memory of a blob that will not be stored. */
   discard(): void {
-    if (this.#bytes !== undefined && isSharedBlob(this.#bytes)) countDroppedBytes(this.#receivedBytes);
+    if (this.#bytes !== undefined && isSharedBlob(this.#bytes)) countDroppedBytes(this.#writtenBytes);
     this.#bytes = undefined;
   }
 }
@@ -65,7 +68,8 @@ const keptBytesMin = 64_000;
 const alwaysKeptCount = 2;
 
 /**
- * Keeps the beginnings of blobs whose transfers were cut off, up to `limits.blobBytesComingMax`. The oldest go first.
+ * Keeps the beginnings of blobs whose transfers were cut off, up to `limits.blobBytesComingMax`. The shortest go
+ * first, so a peer cannot push out the others by announcing large blobs and sending little of them.
  *
  * Only the peer that sent a beginning may continue it. Its bytes are unverified, so they could otherwise spoil the
  * transfer of an honest peer.
@@ -89,10 +93,10 @@ export class PartialBlobs {
 
     this.#kept.set(partial, setTimeout(() => this.#drop(partial), partialBlobKeptMs).unref());
     let bytes = [...this.#kept.keys()].reduce((sum, { ref }) => sum + ref.bytes, 0);
-    for (const oldest of this.#kept.keys()) {
+    for (const shortest of [...this.#kept.keys()].sort((a, b) => a.receivedBytes - b.receivedBytes)) {
       if (bytes <= limits.blobBytesComingMax || this.#kept.size <= alwaysKeptCount) return;
-      this.#drop(oldest);
-      bytes -= oldest.ref.bytes;
+      this.#drop(shortest);
+      bytes -= shortest.ref.bytes;
     }
   }
 

@@ -31,11 +31,17 @@ function countTabbedLines(text: TableText): number | undefined {
   return lines;
 }
 
-/** The number of rows if quotes enclose fields; undefined if the text cannot be read in that way. */
+/** The number of rows if quotes enclose fields; undefined if the text then has no rows of one width. */
 function countQuotedRows(text: TableText): number | undefined {
+  let width: number | undefined;
   let rows = 0;
   try {
-    for (const { fields } of rowsOf('', text.pieces(), 'tab')) if (!isBlank(fields)) rows += 1;
+    for (const { fields } of rowsOf('', text.pieces(), 'tab')) {
+      if (isBlank(fields)) continue;
+      width ??= fields.length;
+      if (fields.length !== width) return undefined;
+      rows += 1;
+    }
     return rows;
   } catch (error) {
     if (error instanceof DatasetRefused) return undefined;

@@ -93,6 +93,22 @@ it('answers an offset within the blob, and no other', async () => {
   for (const from of [-1, 0.5, 100_001, '1', null, [1]]) expect(await ask(from)).toEqual([]);
 });
 
+it('does not let short beginnings of large blobs push out a longer one', () => {
+  const kept = new PartialBlobs();
+  const large = { ...ref, bytes: Math.floor(limits.blobBytesComingMax / 2) };
+  for (const [peer, length] of [
+    ['peer-00', 200_000],
+    ['peer-01', 70_000],
+    ['peer-02', 70_000],
+  ] as const) {
+    const partial = kept.take(large, peer);
+    partial.append(new Uint8Array(length));
+    kept.keep(partial);
+  }
+  expect(kept.take(large, 'peer-00').receivedBytes).toBe(200_000);
+  kept.dropWhere(() => true);
+});
+
 it('keeps beginnings for a limited time, and within a limit of memory', () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
