@@ -24,6 +24,19 @@ describe('the scenario reference', () => {
     expect(names.filter((name) => !text.includes(`\n| \`${name}\` |`))).toEqual([]);
   });
 
+  it('describes every key in its section, or names it there with a link to an equal key', () => {
+    const text = [...pages.values()].join('\n');
+    const sectionOf = (name: string): string => text.split(`\n### ${name}\n`)[1]!.split('\n#')[0]!;
+    for (const { path, ...meaning } of [...keys.values()].filter((key) => key.path.length > 1)) {
+      const [section, name] = [sectionOf(path[0]!), path.slice(1).join('.')];
+      if (section.includes(`\n| \`${name}\` |`)) continue;
+      const link = section.split('\n').find((line) => line.startsWith('These keys') && line.includes(` \`${name}\``));
+      const home = /\[`(.*?)`\]/u.exec(link ?? '')?.[1];
+      expect(keys.get(`${home}.${name}`), path.join('.')).toMatchObject(meaning);
+      expect(sectionOf(home!)).toContain(`\n| \`${name}\` |`);
+    }
+  });
+
   it('has a description for every key', () => {
     expect([...keys].filter(([, { description }]) => description === '').map(([path]) => path)).toEqual([]);
   });
@@ -41,6 +54,15 @@ describe('the scenario reference', () => {
       await loadScenario({ file: 'example.yaml', text, overrides: ['faults.crash.kill.worker=10'], systems }),
     ).toMatchObject({ kind: 'loaded' });
   });
+});
+
+it('cli.md describes an option of many verbs once, and each of those verbs links to it', () => {
+  const page = pages.get('docs/reference/cli.md')!;
+  expect(page.match(/the wallet that signs: a name or a file/gu)).toHaveLength(1);
+  const anchor = /<a id="([^"]+)"><\/a>`--from <wallet>` \| the wallet that signs/u.exec(page)![1];
+  const sectionOf = (verb: string): string => page.split(`# orrery ${verb}\n`)[1]!.split('\n#')[0]!;
+  expect(sectionOf('chain stake')).toContain(`[\`--from\`](#${anchor})`);
+  expect(sectionOf('chain status')).not.toContain('--from');
 });
 
 it.each([...pages.keys()])('%s is up to date (npm run reference)', (path) => {

@@ -1,33 +1,44 @@
 /**
  * Generates the scenario reference: docs/reference/scenarios.md for the framework, and a page for each system.
  *
- * A section of keys that several systems use stands on the page of the first, and the others link to it. The shorter
- * lists are complete on every page.
+ * What several systems share stands on one page, and the others name it and link there. That holds for a section of
+ * keys, for a single key, and for a row of a list.
  */
 import { readFileSync } from 'node:fs';
+import { posix } from 'node:path';
 import type { SystemDefinition } from '../../src/authoring/actors/system.ts';
 import { present } from '../../src/kernel/assert.ts';
 import { createRegistry, type Registry } from '../../src/scenario/registry.ts';
 import { scenarioSchema } from '../../src/scenario/words.ts';
 import { blocks, code, table } from './markdown.ts';
-import { faultTable, keyTables, listings, unitTable } from './scenario-tables.ts';
+import { faultTable, keyTables, listings, unitTable, type Listing } from './scenario-tables.ts';
 import { keysOf, type SchemaKey } from './schema-keys.ts';
+import { findSharedKeys, type SharedKeys } from './shared-keys.ts';
 
 interface SystemEntry {
   readonly system: SystemDefinition;
-  readonly registry: Registry;
   /** The keys that it adds at the top of a scenario. */
   readonly sections: readonly string[];
+  /** The rows that it adds to each list. */
+  readonly rows: ReadonlyMap<Listing, readonly string[][]>;
 }
 
 interface Catalogue {
   readonly framework: Registry;
   readonly entries: readonly SystemEntry[];
   readonly keys: readonly SchemaKey[];
+  readonly sharedKeys: SharedKeys;
 }
+
+/** Other systems build on these, so a reader looks for a shared row on their pages first. */
+const baseSystems = ['learning', 'chain'];
 
 const keysIn = (registry: Registry): readonly SchemaKey[] => keysOf(scenarioSchema(registry).ast);
 const sectionsIn = (registry: Registry): Set<string> => new Set(keysIn(registry).map(({ path }) => path[0]!));
+
+/** The page of a system, or that of the framework. */
+const pathOf = (system: string | undefined): string =>
+  system === undefined ? 'docs/reference/scenarios.md' : `docs/reference/systems/${system}.md`;
 
 /** Texts by their paths from the root. */
 export function scenarioPages(systems: readonly SystemDefinition[]): Map<string, string> {
@@ -35,14 +46,54 @@ export function scenarioPages(systems: readonly SystemDefinition[]): Map<string,
   const general = sectionsIn(framework);
   const entries = systems.map((system) => {
     const registry = createRegistry([system]);
-    return { system, registry, sections: [...sectionsIn(registry)].filter((name) => !general.has(name)) };
+    const sections = [...sectionsIn(registry)].filter((name) => !general.has(name));
+    const rows = new Map(listings.map((listing) => [listing, addedRows(listing, registry, framework)]));
+    return { system, sections, rows };
   });
-  const catalogue = { framework, entries, keys: keysIn(createRegistry(systems)) };
-  const pages = new Map([['docs/reference/scenarios.md', frameworkPage(catalogue)]]);
+  const keys = keysIn(createRegistry(systems));
+  const catalogue = { framework, entries, keys, sharedKeys: findSharedKeys(keys) };
+  const pages = new Map([[pathOf(undefined), frameworkPage(catalogue)]]);
   for (const entry of entries) {
-    pages.set(`docs/reference/systems/${entry.system.name}.md`, systemPage(catalogue, entry));
+    pages.set(pathOf(entry.system.name), systemPage(catalogue, entry));
   }
   return pages;
+}
+
+function addedRows({ rows }: Listing, registry: Registry, framework: Registry): string[][] {
+  const general = new Set(rows(framework).map(([name]) => name));
+  return rows(registry).filter(([name]) => !general.has(name));
+}
+
+/** The system whose page prints a row, and the row with the roles of all systems that share it. */
+function placeRow({ entries }: Catalogue, listing: Listing, row: readonly string[]): { home: string; cells: string[] } {
+  const rolesColumn = listing.head.indexOf('roles');
+  const isSame = (other: readonly string[]): boolean =>
+    other.every((cell, column) => column === rolesColumn || cell === row[column]);
+  const copies = entries.flatMap(({ system, rows }) =>
+    rows
+      .get(listing)!
+      .filter(isSame)
+      .map((cells) => ({ name: system.name, cells })),
+  );
+  const roles = new Set(copies.flatMap(({ cells }) => cells[rolesColumn]?.split(', ') ?? []));
+  return {
+    home: baseSystems.find((base) => copies.some(({ name }) => name === base)) ?? copies[0]!.name,
+    cells: row.map((cell, column) => (column === rolesColumn ? [...roles].join(', ') : cell)),
+  };
+}
+
+/** A system's part of a list: a table of the rows that its page prints, and links to the others. */
+function listOf(catalogue: Catalogue, { system, rows }: SystemEntry, listing: Listing): string {
+  const placed = rows.get(listing)!.map((row) => placeRow(catalogue, listing, row));
+  const rowsAt = (place: string): string[][] => placed.filter(({ home }) => home === place).map(({ cells }) => cells);
+  const subject = listing.title.toLowerCase();
+  const links = [...new Set(placed.map(({ home }) => home))]
+    .filter((home) => home !== system.name)
+    .map((home) => {
+      const names = new Set(rowsAt(home).map(listing.nameInLinks ?? (([name]) => name!)));
+      return `The system shares these with [${home}](${home}.md#${subject}): ${[...names].join(', ')}.`;
+    });
+  return blocks(table(listing.head, rowsAt(system.name)), ...links);
 }
 
 /** The system whose page has a section; undefined for the framework. */
@@ -51,7 +102,13 @@ function homeOf({ entries }: Catalogue, section: string): string | undefined {
 }
 
 function keysAt(catalogue: Catalogue, home: string | undefined): string {
-  return keyTables(catalogue.keys.filter(({ path }) => homeOf(catalogue, path[0]!) === home));
+  const keys = catalogue.keys.filter(({ path }) => homeOf(catalogue, path[0]!) === home);
+  return keyTables(keys, (key) => {
+    const section = catalogue.sharedKeys.get(key);
+    if (section === undefined) return undefined;
+    const page = posix.relative(posix.dirname(pathOf(home)), pathOf(homeOf(catalogue, section)));
+    return `[${code(section)}](${page}#${section.toLowerCase()})`;
+  });
 }
 
 function frameworkPage(catalogue: Catalogue): string {
@@ -73,7 +130,8 @@ function frameworkPage(catalogue: Catalogue): string {
   return template.replaceAll(/^\{\{(\w+)\}\}$/gmu, (_, name: string) => present(tables[name], `the table ${name}`));
 }
 
-function systemPage(catalogue: Catalogue, { system, registry, sections }: SystemEntry): string {
+function systemPage(catalogue: Catalogue, entry: SystemEntry): string {
+  const { system, sections } = entry;
   const borrowed = sections
     .filter((section) => homeOf(catalogue, section) !== system.name)
     .map((section) => `[${code(section)}](${homeOf(catalogue, section)}.md#keys)`);
@@ -81,11 +139,7 @@ function systemPage(catalogue: Catalogue, { system, registry, sections }: System
     borrowed.length > 0 ? `It also reads ${borrowed.join(', ')}.` : '',
     keysAt(catalogue, system.name),
   );
-  const lists = listings.map(({ title, head, rows }) => {
-    const general = new Set(rows(catalogue.framework).map(([name]) => name));
-    const own = rows(registry).filter(([name]) => !general.has(name));
-    return { title, text: table(head, own) };
-  });
+  const lists = listings.map((listing) => ({ title: listing.title, text: listOf(catalogue, entry, listing) }));
   const parts = [{ title: 'Keys', text: keys }, ...lists].filter(({ text }) => text !== '');
   const page = blocks(
     `<!-- Generated by \`npm run reference\` from the system's definition. -->\n# Scenario reference: ${system.name}`,

@@ -12,6 +12,7 @@ import type { Registry } from '../../src/scenario/registry.ts';
 import type { LooseSchema } from '../../src/scenario/words.ts';
 import { blocks, code, table } from './markdown.ts';
 import type { SchemaKey } from './schema-keys.ts';
+import { nameInSection } from './shared-keys.ts';
 
 const written = (value: unknown): string => code(JSON.stringify(value).replaceAll('"', '').replaceAll(/[:,]/gu, '$& '));
 
@@ -34,8 +35,11 @@ function defaultOf({ isRequired, standard, values, path }: SchemaKey): string {
   return values === 'map' ? '' : written(standard);
 }
 
-/** A table of the keys at the top of a scenario, then one for each section. */
-export function keyTables(keys: readonly SchemaKey[]): string {
+/**
+ * A table of the keys at the top of a scenario, then one for each section. `linkToHome` returns a link for a key that
+ * another section describes, and such a key is only named.
+ */
+export function keyTables(keys: readonly SchemaKey[], linkToHome: (key: SchemaKey) => string | undefined): string {
   const head = ['key', 'values', 'default', 'meaning'];
   const row = (name: string, key: SchemaKey): string[] => [name, key.values, defaultOf(key), key.description];
   const groups = [...Map.groupBy(keys, ({ path }) => path[0]!)];
@@ -43,8 +47,16 @@ export function keyTables(keys: readonly SchemaKey[]): string {
     row(group.length > 1 ? `[${code(name)}](#${name.toLowerCase()})` : code(name), group[0]!),
   );
   const sections = groups.map(([name, [section, ...inner]]) => {
-    const rows = inner.map((key) => row(code(key.path.slice(1).join('.')), key));
-    return rows.length === 0 ? '' : blocks(`### ${name}`, section!.description, table(head, rows));
+    if (inner.length === 0) return '';
+    const byHome = Map.groupBy(inner, linkToHome);
+    const rows = (byHome.get(undefined) ?? []).map((key) => row(code(nameInSection(key)), key));
+    const links = [...byHome]
+      .filter(([link]) => link !== undefined)
+      .map(
+        ([link, shared]) =>
+          `These keys are the same as under ${link}: ${shared.map(nameInSection).map(code).join(', ')}.`,
+      );
+    return blocks(`### ${name}`, section!.description, ...links, table(head, rows));
   });
   return blocks(table(head, top), ...sections);
 }
@@ -67,6 +79,8 @@ export interface Listing {
   readonly title: string;
   readonly head: readonly string[];
   readonly rows: (registry: Registry) => string[][];
+  /** How a page refers to a row that another page prints. The default is the row's name. */
+  readonly nameInLinks?: (row: readonly string[]) => string;
 }
 
 export const listings: readonly Listing[] = [
@@ -97,6 +111,7 @@ export const listings: readonly Listing[] = [
   {
     title: 'Expectations',
     head: ['expectation', 'protocol or role', 'checked'],
+    nameInLinks: ([, owner]) => `those of the ${owner}`,
     rows: ({ properties }) => [
       ...Array.from(properties.values(), ({ property, owner, standing }) => [
         code(`${property.kind}: ${property.name}`),
