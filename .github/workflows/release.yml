@@ -81,8 +81,10 @@ jobs:
           package-manager-cache: false
       - name: Install cosign
         run: |
-          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/cosign" --override-channels --channel conda-forge cosign=3.0.4
-          echo "$RUNNER_TEMP/cosign/bin" >>"$GITHUB_PATH"
+          # Only cosign gets on the path, so no other package of conda can replace node or git.
+          "$CONDA/bin/conda" create --yes --prefix "$RUNNER_TEMP/conda" --override-channels --channel conda-forge cosign=3.0.4
+          install -D "$RUNNER_TEMP/conda/bin/cosign" "$RUNNER_TEMP/bin/cosign"
+          echo "$RUNNER_TEMP/bin" >>"$GITHUB_PATH"
       - uses: actions/download-artifact@v4
         with:
           name: image
