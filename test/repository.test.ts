@@ -33,7 +33,8 @@ const withoutNotice = [
   ':!docs/reference/callers.md',
   ':!docs/reference/consents.md',
   ':!docs/reference/htx.md',
-  ':!docs/reference/flower-scripts.md',
+  ':!docs/reference/invitations.md',
+  ':!docs/reference/systems',
   ':!docs/reference/topics',
 ];
 

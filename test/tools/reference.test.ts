@@ -6,6 +6,7 @@ import { loadScenario } from '../../src/scenario/load.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { scenarioSchema } from '../../src/scenario/words.ts';
 import { generatedPages } from '../../tools/reference/pages.ts';
+import { renewQuotations } from '../../tools/reference/quotations.ts';
 import { keysOf } from '../../tools/reference/schema-keys.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
@@ -63,6 +64,14 @@ it('cli.md describes an option of many verbs once, and each of those verbs links
   const sectionOf = (verb: string): string => page.split(`# orrery ${verb}\n`)[1]!.split('\n#')[0]!;
   expect(sectionOf('chain stake')).toContain(`[\`--from\`](#${anchor})`);
   expect(sectionOf('chain status')).not.toContain('--from');
+});
+
+it('a quotation follows its source, and the written text around it stays', () => {
+  const pageWith = (name: string): string =>
+    `Before.\n\n<!-- Quotes src/judge/trace-format.ts ${name} -->\n\`\`\`ts\noutdated\n\`\`\`\n\nAfter.\n`;
+  expect(renewQuotations(pageWith('recordOffsets'))).toMatch(/^Before\..*const recordOffsets =.*```\n\nAfter\.\n$/su);
+  expect(renewQuotations(pageWith('recordOffsets'))).not.toContain('outdated');
+  expect(() => renewQuotations(pageWith('missingName'))).toThrow('missingName');
 });
 
 it.each([...pages.keys()])('%s is up to date (npm run reference)', (path) => {
