@@ -49,7 +49,7 @@ export const { behaviours, isEnabled } = defineBehaviours({
   },
   thirdTraceFormat: {
     since: 2,
-    about: 'Traces have [format 3](details.md#trace-files) instead of format 2.',
+    about: 'Traces have [format 3](topics/run-files.md#trace-files) instead of format 2.',
   },
   chaosAltersNoDatagram: {
     since: 3,

@@ -333,7 +333,7 @@ Mesh:
   diskTooSlow piecesUnread: too many messages wait for the disk, or pieces for their passenger
   expired fromTheFuture: the message is too old, or dated ahead; compare the clocks
   formerCard notVouched unsigned: a key card is outdated, is not vouched for by the roster, or has no signature
-  laneFull poolFull senderQuota tooManyAssemblies tooManyPosts tooManyRelays: one of the phone's [stores](details.md#mesh) is full
+  laneFull poolFull senderQuota tooManyAssemblies tooManyPosts tooManyRelays: one of the phone's [stores](systems/mesh.md#bounds-and-the-interface-of-a-radio) is full
   notANeighbour wrongSender: the packet comes from no neighbour, or names no known sender
   tooLong: the piece exceeds its limit
   unknownKey: the phone lacks the recipient's key; send again once it has been connected
