@@ -17,7 +17,7 @@ import {
   type MarketJob,
 } from '../../protocols/market/entries.ts';
 import { read } from '../chain/client/reader.ts';
-import { dropItems, eraOf, putItem, stateLabel } from './party/folders.ts';
+import { dropItems, leaseNumberOf, putItem, stateLabel } from './party/folders.ts';
 import { memberRole } from './party/leaving.ts';
 import { mayJoin, takeMemberProof, takesPartInJob, withdrawalOf } from './party/membership.ts';
 import { folderAt, playersOf } from './party/role.ts';
@@ -75,7 +75,9 @@ export const provider = memberRole<ProviderState>(
       if (key === reputationKey(account)) own.set({ reputation: value as ReputationEntry | null });
       for (const { job } of Object.values(folders)) {
         if (job?.offer?.worker !== account) continue;
-        if (key === consentKey(job.consent)) putItem(own, job.id, consentLabel(job), eraOf(job), value ?? false);
+        if (key === consentKey(job.consent)) {
+          putItem(own, job.id, consentLabel(job), leaseNumberOf(job), value ?? false);
+        }
       }
       // The next worker, or a sponsor that was away, may need the model that this provider made.
       takeMemberProof(step, own, key, value, (held) => isHolder(held, step.profile.self));
@@ -94,9 +96,9 @@ export const provider = memberRole<ProviderState>(
         withdrawalOf(step, own.state),
       ];
     },
-    wishFor(at, duty) {
-      if (duty === 'answer') return prepareOfferAnswer(at);
-      return duty === 'commit' ? prepareCommit(at) : prepareReveal(at);
+    wishFor(scope, duty) {
+      if (duty === 'answer') return prepareOfferAnswer(scope);
+      return duty === 'commit' ? prepareCommit(scope) : prepareReveal(scope);
     },
     overtakenAt: (state, call) =>
       call.type === 'join' && isTicketOutdated(state, call.ticket!) ? state.admissionAt : undefined,

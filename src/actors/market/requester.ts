@@ -28,7 +28,7 @@ import { read } from '../chain/client/reader.ts';
 import type { ChainStep } from '../chain/client/step.ts';
 import { leasing } from './leasing/part.ts';
 import { bundleLabel } from './party/exchange.ts';
-import { dropFolder, eraOf, putItem, stateLabel } from './party/folders.ts';
+import { dropFolder, leaseNumberOf, putItem, stateLabel } from './party/folders.ts';
 import { folderAt, followJobs, partyRole } from './party/role.ts';
 import { advanceApplications, collectProof, takePreparation } from './requester/applications.ts';
 import { isRevokingAll, neededConsents, prepareRevocations, type ConsentStatus } from './requester/consents.ts';
@@ -103,7 +103,7 @@ function takeProof(step: ChainStep, own: Own<RequesterState>, key: string, value
   for (const { job } of Object.values(folders)) {
     const part = job === null ? undefined : nextPartIn({ step, own, job });
     if (part === undefined || value === null) continue;
-    if (key === witnessKey(job!.id, part)) putItem(own, job!.id, partLabel(part), eraOf(job!), value);
+    if (key === witnessKey(job!.id, part)) putItem(own, job!.id, partLabel(part), leaseNumberOf(job!), value);
   }
 }
 
@@ -174,7 +174,7 @@ const requesting = partyRole<RequesterState>(
     saved: finishPostSave,
     computed: takePreparation,
     answered: finishVaultOperation,
-    wishFor: (at, duty) => (duty === 'fund' ? prepareFunding(at) : prepareReview(at)),
+    wishFor: (scope, duty) => (duty === 'fund' ? prepareFunding(scope) : prepareReview(scope)),
     overtakenAt: ({ prices, pricesAt }, call) =>
       call.type === 'fund' && prices !== null && isLess(call.baseFeeMax, prices.baseFee) ? pricesAt : undefined,
   },

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { ChainStep, type ClientContext } from '../../../src/actors/chain/client/step.ts';
 import { prepareDisputeMove, trainedLabel } from '../../../src/actors/market/party/disputing.ts';
-import { bundleLabel, serveBlobRequests, takeWanted } from '../../../src/actors/market/party/exchange.ts';
+import { bundleLabel, queueBlobRequest, serveBlobRequests } from '../../../src/actors/market/party/exchange.ts';
 import { changeJobFolder, putItem, stateLabel } from '../../../src/actors/market/party/folders.ts';
 import type { JobScope, PartyState } from '../../../src/actors/market/party/state.ts';
 import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
@@ -40,41 +40,42 @@ function caseOf(fields: object, height = 100) {
     deadline: 120,
     ...fields,
   };
-  const at = { step, own, job } as unknown as JobScope;
-  changeJobFolder(at.own, 'job', { job: at.job, shownAt: height });
-  putItem(at.own, 'job', bundleLabel, 0, blob('bundle'));
-  return { ...at, rejected, sent, reads: () => step.context.reads.map(({ key }) => key) };
+  const scope = { step, own, job } as unknown as JobScope;
+  changeJobFolder(scope.own, 'job', { job: scope.job, shownAt: height });
+  putItem(scope.own, 'job', bundleLabel, 0, blob('bundle'));
+  return { ...scope, rejected, sent, reads: () => step.context.reads.map(({ key }) => key) };
 }
 
 function flood({ step, own }: JobScope): void {
   for (let n = 0; n < 256; n += 1) {
-    takeWanted(step, own, `provider-1${n % 8}`, { kind: 'StateWanted', job: 'job', state: `${n}` });
+    queueBlobRequest(step, own, `provider-1${n % 8}`, { kind: 'StateWanted', job: 'job', state: `${n}` });
   }
 }
 
 test('strangers that fill the table do not keep a seated auditor out', () => {
-  const at = caseOf({ lease: { seats: [{ node: 'auditor-00', finding: null }] } });
-  flood(at);
+  const scope = caseOf({ lease: { seats: [{ node: 'auditor-00', finding: null }] } });
+  flood(scope);
   for (const node of ['auditor-00', 'auditor-01']) {
-    takeWanted(at.step, at.own, node, { kind: 'BundleWanted', job: 'job' });
+    queueBlobRequest(scope.step, scope.own, node, { kind: 'BundleWanted', job: 'job' });
   }
-  serveBlobRequests(at.step, at.own, undefined);
-  expect([at.sent, at.rejected]).toEqual([['auditor-00'], ['rateLimited']]);
+  serveBlobRequests(scope.step, scope.own, undefined);
+  expect([scope.sent, scope.rejected]).toEqual([['auditor-00'], ['rateLimited']]);
 });
 
 test('a worker that asks before the proof of its offer gets through a full table when it asks again', () => {
-  const at = caseOf({});
-  const ask = (): void => takeWanted(at.step, at.own, 'provider-00', { kind: 'BundleWanted', job: 'other' });
-  flood(at);
-  putItem(at.own, 'other', bundleLabel, 0, blob('bundle'));
+  const scope = caseOf({});
+  const ask = (): void =>
+    queueBlobRequest(scope.step, scope.own, 'provider-00', { kind: 'BundleWanted', job: 'other' });
+  flood(scope);
+  putItem(scope.own, 'other', bundleLabel, 0, blob('bundle'));
   ask();
-  changeJobFolder(at.own, 'other', { job: caseOf({ id: 'other', offer: { worker: 'wen' } }).job });
-  serveBlobRequests(at.step, at.own, undefined);
-  expect([at.rejected, at.reads()]).toEqual([['rateLimited'], [memberKey('wen')]]);
-  changeJobFolder(at.own, 'other', { offered: { worker: 'wen', node: 'provider-00' } });
+  changeJobFolder(scope.own, 'other', { job: caseOf({ id: 'other', offer: { worker: 'wen' } }).job });
+  serveBlobRequests(scope.step, scope.own, undefined);
+  expect([scope.rejected, scope.reads()]).toEqual([['rateLimited'], [memberKey('wen')]]);
+  changeJobFolder(scope.own, 'other', { offered: { worker: 'wen', node: 'provider-00' } });
   ask();
-  serveBlobRequests(at.step, at.own, undefined);
-  expect(at.sent).toEqual(['provider-00']);
+  serveBlobRequests(scope.step, scope.own, undefined);
+  expect(scope.sent).toEqual(['provider-00']);
 });
 
 test.each([
@@ -86,25 +87,25 @@ test.each([
   'a %s starts from the nearest true checkpoint of the %s',
   (turn, label, falseSegment, first, steps, span) => {
     const whole = { first: 0, steps: 100, before: 'at 0' };
-    const at = caseOf({
+    const scope = caseOf({
       lease: { ...whole, number: 1 },
       dispute: { subject: 'lease', whole, range: { first, steps, before: 'lost' } },
     });
-    putItem(at.own, 'job', label, 1, {
+    putItem(scope.own, 'job', label, 1, {
       checkpoints: [0, 25, 50, 75, 100].map((step) => blob(`at ${step}`)),
       falseSegment,
     });
-    prepareDisputeMove(at, turn);
-    expect(at.step.commands).toMatchObject([{ input: { span, state: blob(`at ${span.first}`) } }]);
+    prepareDisputeMove(scope, turn);
+    expect(scope.step.commands).toMatchObject([{ input: { span, state: blob(`at ${span.first}`) } }]);
   },
 );
 
 test('an upload of several parts waits for a place, but not beyond half of its turn', () => {
   const tried = (bytes: number, height: number, uploads: number, uploadsAt: number) => {
-    const at = caseOf({ dispute: { subject: 'delivery', range: { after: 'result' } } }, height);
-    putItem(at.own, 'job', stateLabel('result'), 0, blob('result', bytes));
-    at.own.set({ uploads, uploadsAt });
-    return [prepareDisputeMove(at, 'witness') !== undefined, ...at.reads()];
+    const scope = caseOf({ dispute: { subject: 'delivery', range: { after: 'result' } } }, height);
+    putItem(scope.own, 'job', stateLabel('result'), 0, blob('result', bytes));
+    scope.own.set({ uploads, uploadsAt });
+    return [prepareDisputeMove(scope, 'witness') !== undefined, ...scope.reads()];
   };
   expect(tried(partBytes, 101, uploadsMax, 101)).toEqual([true]);
   expect(tried(partBytes + 1, 101, 0, 99)).toEqual([false, uploadsKey]);

@@ -26,12 +26,12 @@ import type { Own } from '../../chain/client/part.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
 import { ensureLeaseRepeated } from '../party/disputing.ts';
 import {
-  ensureFitChecked,
   bundleLabel,
+  ensureFitChecked,
   fetchBundle,
   fetchOpening,
   fetchState,
-  hasAskedInVain,
+  isFetchOverdue,
 } from '../party/exchange.ts';
 import {
   decideOnce,
@@ -135,7 +135,7 @@ function judgeLease(at: At): Verdict | undefined {
 
   const lacksInputs = bundle === undefined || heldStateOf(at, lease!.artifact) === undefined;
   const isLate = 3 * left <= reviewBlocks;
-  return lacksInputs && isLate && hasAskedInVain(at) ? 'unavailable' : undefined;
+  return lacksInputs && isLate && isFetchOverdue(at) ? 'unavailable' : undefined;
 }
 
 /**

@@ -13,7 +13,7 @@ import { sealFinding, signWithSecret } from '../../../protocols/market/exchange/
 import { sitsInTrial } from '../../../protocols/market/jobs/duties.ts';
 import { rootOfCheckpoints } from '../../../protocols/market/work-proof/commitments.ts';
 import { ensureLeaseRepeated } from '../party/disputing.ts';
-import { ensureFitChecked, bundleLabel, hasAskedInVain } from '../party/exchange.ts';
+import { bundleLabel, ensureFitChecked, isFetchOverdue } from '../party/exchange.ts';
 import {
   decideOnce,
   ensureSaved,
@@ -66,7 +66,7 @@ function checkLease(at: At): TrialFinding | undefined {
   }
   const lacks = fetchLeaseBundle(at) === undefined || heldStateOf(at, lease!.artifact) === undefined;
   const isLate = 3 * (deadline - at.step.height) <= at.own.state.parameters.reviewBlocks;
-  return lacks && isLate && hasAskedInVain(at) ? 'unavailable' : undefined;
+  return lacks && isLate && isFetchOverdue(at) ? 'unavailable' : undefined;
 }
 
 /**

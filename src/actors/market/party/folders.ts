@@ -22,16 +22,17 @@ import {
   type PendingItem,
 } from './state.ts';
 
-/** The most tasks and questions to the vault that a party has under way. Further ones wait. */
+/** The most tasks and calls of the vault that a party runs at once. Further ones wait. */
 const pendingItemsMax = 64;
 const recordPrefix = 'market/item/';
 
-type Stored = { readonly job: Digest; readonly label: string; readonly era: number; readonly value: Value };
+type StoredItem = { readonly job: Digest; readonly label: string; readonly era: number; readonly value: Value };
 
 const emptyFolder: Folder = { job: null, shownAt: 0, items: {}, asking: {}, offered: null, isCrowded: false };
 
 /** The number of a job's current lease, or of its next one if it has none. */
-export const eraOf = ({ lease, leases }: MarketJob): number => lease?.number ?? leases + 1;
+export const leaseNumberOf = ({ lease, leases }: MarketJob): number => lease?.number ?? leases + 1;
+/** The label of the item that holds the model state with this digest. */
 export const stateLabel: (digest: Digest) => string = makePrefixer('state ');
 
 /** Changes fields of a job's folder, and opens the folder if there is none. */
@@ -44,8 +45,9 @@ function setItem(own: Own<PartyState>, id: Digest, label: string, item: FolderIt
   changeJobFolder(own, id, { items: { ...own.state.folders[id]?.items, [label]: item } });
 }
 
-export const itemOf = <Held extends Value>(at: JobScope, label: string): Held | undefined =>
-  jobFolderOf(at).items[label]?.value as Held | undefined;
+/** The value under a label in the job's folder, if there is one. */
+export const itemOf = <Item extends Value>(scope: JobScope, label: string): Item | undefined =>
+  jobFolderOf(scope).items[label]?.value as Item | undefined;
 
 /** Adds an item in memory, unless the label has one already: an item is never replaced. */
 export function putItem(own: Own<PartyState>, id: Digest, label: string, era: number, value: Value): void {
@@ -54,14 +56,19 @@ export function putItem(own: Own<PartyState>, id: Digest, label: string, era: nu
   }
 }
 
+/** Keeps a model state in the job's folder for the current lease. */
 export const putState = ({ own, job }: JobScope, state: BlobRef): void =>
-  putItem(own, job.id, stateLabel(state.blob), eraOf(job), state);
-export const heldStateOf = (at: JobScope, digest: Digest): BlobRef | undefined => itemOf(at, stateLabel(digest));
+  putItem(own, job.id, stateLabel(state.blob), leaseNumberOf(job), state);
+/** The model state with this digest, if the job's folder has it. */
+export const heldStateOf = (scope: JobScope, digest: Digest): BlobRef | undefined => itemOf(scope, stateLabel(digest));
 
-/** Calls `decide` only the first time in a lease, and keeps its result as an item. So `decide` may draw or observe. */
-export function decideOnce<Held extends Value>(at: JobScope, label: string, decide: () => Held): Held {
-  if (itemOf(at, label) === undefined) putItem(at.own, at.job.id, label, eraOf(at.job), decide());
-  return itemOf<Held>(at, label)!;
+/**
+ * Calls `decide` only once in a lease, and caches its result as an item. So `decide` may have effects, such as a random
+ * draw.
+ */
+export function decideOnce<Item extends Value>(scope: JobScope, label: string, decide: () => Item): Item {
+  if (itemOf(scope, label) === undefined) putItem(scope.own, scope.job.id, label, leaseNumberOf(scope.job), decide());
+  return itemOf<Item>(scope, label)!;
 }
 
 /** Marks an item as pending and returns its key. Returns undefined if it is pending already, or if too many are. */
@@ -73,9 +80,9 @@ function beginItem(own: Own<PartyState>, making: PendingItem): string | undefine
 }
 
 /**
- * Returns the result of a task, and starts the task if there is no such item yet. The result is undefined while the
- * task runs, and also if it has failed. Within an era, one label must always mean the same input. `on` is the kind of
- * effort as which the task's cost is booked.
+ * Returns the cached result of a task, and starts the task if there is no such item yet. The result is undefined while
+ * the task runs, and also if it has failed. The label is the key of the cache, so within one lease it must always stand
+ * for the same input. The task's cost is booked under `effort`.
  */
 export function ensureComputedIn<Input extends ValueMap, Result extends Value>(
   step: ChainStep,
@@ -83,12 +90,12 @@ export function ensureComputedIn<Input extends ValueMap, Result extends Value>(
   where: Omit<PendingItem, 'spends'>,
   task: MarketTask<Input, Result>,
   input: Input,
-  on?: Effort,
+  effort?: Effort,
 ): Result | undefined {
   const item = own.state.folders[where.job]?.items[where.label];
   if (item !== undefined) return (item.value ?? undefined) as Result | undefined;
   if (own.state.failedIn === step.context.ticks) return undefined;
-  const key = beginItem(own, { ...where, spends: on === undefined ? null : { on, gas: task.work(input) } });
+  const key = beginItem(own, { ...where, spends: effort === undefined ? null : { on: effort, gas: task.work(input) } });
   if (key !== undefined) step.compute(task.name, key, input);
   return undefined;
 }
@@ -99,19 +106,20 @@ export const ensureComputed = <Input extends ValueMap, Result extends Value>(
   label: string,
   task: MarketTask<Input, Result>,
   input: Input,
-  on?: Effort,
-): Result | undefined => ensureComputedIn(step, own, { job: job.id, label, era: eraOf(job) }, task, input, on);
+  effort?: Effort,
+): Result | undefined =>
+  ensureComputedIn(step, own, { job: job.id, label, era: leaseNumberOf(job) }, task, input, effort);
 
 /** Returns the vault's result for a call, and asks the vault if there is no such item yet. */
 export function ensureVaultResult<Result extends Value>(
-  at: JobScope,
+  scope: JobScope,
   label: string,
   call: VaultCall,
 ): Result | undefined {
-  const item = itemOf<Result>(at, label);
+  const item = itemOf<Result>(scope, label);
   if (item !== undefined) return item ?? undefined;
-  const key = beginItem(at.own, { job: at.job.id, label, era: eraOf(at.job), spends: null });
-  if (key !== undefined) askVault(at.step, key, call);
+  const key = beginItem(scope.own, { job: scope.job.id, label, era: leaseNumberOf(scope.job), spends: null });
+  if (key !== undefined) askVault(scope.step, key, call);
   return undefined;
 }
 
@@ -124,11 +132,11 @@ export function finishItem(own: Own<PartyState>, key: string, value: Value | und
   own.set({ making: withoutEntry(own.state.making, key) });
   const job = own.state.folders[id]?.job;
   if (value === undefined || job === undefined) return;
-  const isStillNeeded = era === 0 || (job !== null && eraOf(job) === era);
+  const isStillNeeded = era === 0 || (job !== null && leaseNumberOf(job) === era);
   if (isStillNeeded) putItem(own, id, label, era, value);
 }
 
-/** Takes the end of an item's task. Only a task whose device has failed is run again. */
+/** Handles the end of an item's task. A failed task is run again only if the device failed, and not the task itself. */
 export function finishItemTask(
   step: ChainStep,
   own: Own<PartyState>,
@@ -141,7 +149,7 @@ export function finishItemTask(
   finishItem(own, event.key, event.reason === deviceFailed ? undefined : null);
 }
 
-function freeRecord({ folders }: PartyState): number {
+function findFreeRecord({ folders }: PartyState): number {
   const used = new Set(Object.values(folders).flatMap(({ items }) => Object.values(items).map(({ record }) => record)));
   let record = 0;
   while (used.has(record)) record += 1;
@@ -155,7 +163,7 @@ export function saveItems(step: ChainStep, own: Own<PartyState>, id: Digest, ...
   for (const label of labels) {
     const item = own.state.folders[id]!.items[label]!;
     if (item.record !== null) continue;
-    const record = freeRecord(own.state);
+    const record = findFreeRecord(own.state);
     setItem(own, id, label, { ...item, record });
     step.save(`${recordPrefix}${record}`, { job: id, label, era: item.era, value: item.value }, ticketOf(id, label));
   }
@@ -189,10 +197,11 @@ export function finishItemSave(step: ChainStep, own: Own<PartyState>, event: Hap
   }
 }
 
+/** Rebuilds the folders' items from the node's records after a restart. The jobs' entries come with the next proofs. */
 export function restoreFolders(own: Own<PartyState>, records: ValueMap): void {
   for (const key of Object.keys(records).sort()) {
     if (!key.startsWith(recordPrefix) || records[key] === null) continue;
-    const { job, label, era, value } = records[key] as Stored;
+    const { job, label, era, value } = records[key] as StoredItem;
     setItem(own, job, label, { value, era, record: Number(key.slice(recordPrefix.length)), isSaved: true });
   }
 }
@@ -215,17 +224,21 @@ export function dropItems(
   changeJobFolder(own, id, { items: dropped.reduce(withoutEntry, items) });
 }
 
+/** Removes a job's folder, and erases its items from the disk. */
 export function dropFolder(step: ChainStep, own: Own<PartyState>, id: Digest): void {
   dropItems(step, own, id, () => true);
   own.set({ folders: withoutEntry(own.state.folders, id) });
 }
 
-/** Takes the proved entry of a job. Of earlier leases, it keeps only the models from which the job may continue. */
+/**
+ * Stores the proved entry of a job. After a new offer or lease, it stops the job's downloads, and drops the items of
+ * earlier leases, except for the models from which the job may continue.
+ */
 export function takeJob(step: ChainStep, own: Own<PartyState>, job: MarketJob): void {
   const before = own.state.folders[job.id]!.job;
-  const era = eraOf(job);
+  const era = leaseNumberOf(job);
   changeJobFolder(own, job.id, { job, shownAt: step.height });
-  if (before !== null && eraOf(before) === era && before.offers === job.offers) return;
+  if (before !== null && leaseNumberOf(before) === era && before.offers === job.offers) return;
   changeJobFolder(own, job.id, { asking: {} });
   const needed = new Set(neededStatesOf(job).map((state) => stateLabel(state)));
   dropItems(step, own, job.id, (label, item) => item.era !== 0 && item.era < era && !needed.has(label));

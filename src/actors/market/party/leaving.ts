@@ -10,6 +10,7 @@ import { isOnRoster, memberTransaction, type Bond, type MemberState } from './me
 import { partyRole, type PartyBehaviour } from './role.ts';
 import { signerFor, type PendingTransaction } from './state.ts';
 
+/** The key of the record that says whether the node's user has told it to leave the market. */
 export const leavingRecord = 'member/leaving';
 
 /** Answers with the last proved balance, and asks for a new proof, which the next call will show. */
@@ -41,6 +42,7 @@ export function finishIntentSave(step: ChainStep, own: Own<Bond>, { type }: Happ
   step.answer(call, { isLeaving });
 }
 
+/** The operations with which a user inspects a membership, ends it, or starts it again. */
 export const bondOperations: ServedOperations<Bond> = {
   'market.standing': serving(memberOperations['market.standing'], showStanding),
   'market.leave': serving(memberOperations['market.leave'], intentHandler(true)),

@@ -15,7 +15,10 @@ import { dropFolder } from './folders.ts';
 import { folderAt, followJobs } from './role.ts';
 import { signerFor, type PartyState, type PendingTransaction } from './state.ts';
 
-/** What every member knows of itself. `memberAt` is the height of the proof of `member`, and 0 before the first. */
+/**
+ * A member's stake and standing, as the ledger shows them. `memberAt` is the height of that proof, and 0 before the
+ * first.
+ */
 export type Bond = {
   readonly account: string;
   readonly member: Member | null;
@@ -36,8 +39,8 @@ export const takesPartInJob = ({ account }: PartyState, { offer, lease }: Market
   lease?.seats.some((seat) => seat.account === account) === true;
 
 /**
- * Takes a proof of the member's entry or of a job. It drops a job's folder once neither entry shows the member in that
- * job, unless the member `holds` something of the job that others need.
+ * Handles a proof of the member's entry or of a job. A job's folder is dropped once neither entry shows the member in
+ * that job, unless `holds` says that the member still has something of the job that other parties need.
  */
 export function takeMemberProof(
   step: ChainStep,
@@ -57,7 +60,8 @@ export function takeMemberProof(
     }
   } else if (id !== undefined) {
     const job = value as MarketJob | null;
-    // After a restart the client may trust a block from before the member came into the job.
+    // The job's entry alone is not enough to drop its folder. After a restart, the client may trust an old block from
+    // before the member joined the job. So the member's entry must not list the job either.
     const isOver = job === null || !(takesPartInJob(own.state, job) || holds(job));
     if (isOver && own.state.memberAt > 0 && own.state.member?.jobs.includes(id) !== true) dropFolder(step, own, id);
   }
@@ -93,7 +97,9 @@ export function mayWithdrawStake(step: ChainStep, { member }: Bond): boolean {
   return freeAt !== null && step.height >= freeAt && stake !== 0 && jobs.length === 0;
 }
 
+/** Whether the party is a current member, either active or paused. */
 export const isOnRoster = ({ member }: Bond): boolean => member?.standing === 'active' || member?.standing === 'paused';
 
+/** The transaction that withdraws a former member's stake, once that stake is free. */
 export const withdrawalOf = (step: ChainStep, state: MemberState): PendingTransaction | undefined =>
   mayWithdrawStake(step, state) ? memberTransaction(state, 'withdraw', signerFor({ type: 'withdraw' })) : undefined;

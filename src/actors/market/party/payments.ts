@@ -17,11 +17,11 @@ type State = {
   readonly order: number | null;
 };
 
-/** The other parts of the role pass over orders with this label. */
+/** Marks the wallet's orders for payments, so that the other parts of the role ignore them. */
 export const paymentLabel = 'payment';
 const waitingMax = 16;
 
-function takePayment(step: ChainStep, own: Own<State>, call: string, { to, amount }: Payment): void {
+function queuePayment(step: ChainStep, own: Own<State>, call: string, { to, amount }: Payment): void {
   const { keys } = step.profile;
   const { waiting } = own.state;
   const named = Object.hasOwn(keys, to) || Object.keys(keys).length === 0;
@@ -31,8 +31,8 @@ function takePayment(step: ChainStep, own: Own<State>, call: string, { to, amoun
 }
 
 /**
- * Signs the first waiting payment. The user's own wallet may have used nonces, so this needs a proof at the newest
- * head.
+ * Signs the first waiting payment. The user's own wallet may have used nonces of this account, so the account must
+ * first be proved at the newest block.
  */
 function advance(step: ChainStep, own: Own<State>): void {
   const [next] = own.state.waiting;
@@ -46,12 +46,13 @@ function advance(step: ChainStep, own: Own<State>): void {
   placeOrderWith(step, account.name, order, (ordered) => signTransfer.call({ ...ordered, ...payment }));
 }
 
+/** The part of a party that queues the user's payments and sends them one at a time. */
 export const payments = definePart<State>({
   name: 'payments',
   acts: [signTransfer],
   initial: ({ config }) => (ledgerOptionsOf(config).market === undefined ? null : { waiting: [], order: null }),
   start: (step) => shareAccount(step, step.profile.self),
-  operations: { 'wallet.transfer': serving(walletOperations['wallet.transfer'], takePayment) },
+  operations: { 'wallet.transfer': serving(walletOperations['wallet.transfer'], queuePayment) },
   advance,
   ended(step, own, _, { number, label }, reason) {
     const [first, ...waiting] = own.state.waiting;

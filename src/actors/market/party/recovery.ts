@@ -4,6 +4,7 @@ import { firstOrderHandle, pursePrefix } from '../../../protocols/chain/light-cl
 import { chainFolderFiles } from '../../../protocols/chain/recovery.ts';
 import { checkpointRecords } from '../../chain/client/follower.ts';
 
+/** The rule by which a party's backup is restored. */
 export const partyRecovery = {
   about: 'goes on from the records of the backup, and reads its tokens and duties from the chain',
   omits: [pursePrefix],
@@ -11,7 +12,8 @@ export const partyRecovery = {
   amend: ({ records, vault }, { atUs, rewinds }) => ({
     // A rewound chain may lack the block that the party trusted.
     records: rewinds ? withoutPrefixes(records, checkpointRecords) : records,
-    // The wallet numbers its orders from the present time on. Each takes over a microsecond, so no number recurs.
+    // The wallet numbers new orders from the present time in microseconds. Each earlier order took more than a
+    // microsecond, so no number is used twice.
     vault: { ...vault, [firstOrderHandle]: atUs },
   }),
 } satisfies RecoveryRule;

@@ -4,7 +4,8 @@
  * A party keeps no history of its transactions, and does not store which step of a job comes next. Like a controller in
  * Kubernetes, it derives its work from the present state, again and again:
  *
- * 1. `poll` asks the chain for proofs of the ledger's entries, and each job's entry goes into the job's folder.
+ * 1. `poll` asks the chain for proofs of the ledger's entries. Each job's entry goes into the job's *folder*, which
+ *    holds all that the party knows about that job (state.ts).
  * 2. After every event, `reconcile` derives all transactions that are due from those entries and folders.
  * 3. The most urgent transaction is signed and sent. The others are discarded, and derived anew after the next event.
  *
@@ -13,10 +14,7 @@
  * returns undefined or false until that has ended. A `prepare…` function calls those, and returns its transaction when
  * nothing is missing. Whatever a restart could not derive again must be saved before a transaction depends on it.
  *
- * A *folder* holds a job's newest proved entry and its *items*: blobs, results of tasks and decisions (state.ts). A
- * *wish* is a transaction that is due. A transaction is *overtaken* once the ledger no longer awaits it.
- *
- * Timeouts count *status periods* (`step.context.ticks`), which are the beats of the light client's timer.
+ * Timeouts are counted in *status periods* (`step.context.ticks`): the ticks of the light client's periodic timer.
  */
 import { defineRole, type RoleDefinition } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
@@ -54,7 +52,7 @@ import {
   withdrawLate,
 } from '../../chain/client/wallet.ts';
 import { prepareDisputeMove } from './disputing.ts';
-import { serveBlobRequests, takeGiven, takeWanted, type Opener } from './exchange.ts';
+import { queueBlobRequest, receiveBlob, serveBlobRequests, type Opener } from './exchange.ts';
 import { changeJobFolder, finishItem, finishItemSave, finishItemTask, restoreFolders, takeJob } from './folders.ts';
 import { payments } from './payments.ts';
 import { partyRecovery } from './recovery.ts';
@@ -67,10 +65,13 @@ import {
   type PendingTransaction,
 } from './state.ts';
 
-/** A party asks for half of the proofs that a validator gives it in a status period, since its wallet needs some. */
+/**
+ * A party uses only half of the proofs that a validator allows it per status period, because its wallet needs proofs
+ * too.
+ */
 const proofsPerPeriod = 256;
 const jobPrefix = marketJobKey('');
-/** The reason with which a party withdraws a transaction that the ledger no longer awaits. */
+/** The reason that a party gives when it withdraws an obsolete transaction, which the ledger no longer awaits. */
 const overtaken = 'overtaken';
 
 /** A `JobScope` with the whole state of one role. */
@@ -89,30 +90,33 @@ export interface PartyBehaviour<State extends PartyState> {
   readonly poll: (step: ChainStep, own: Own<State>) => void;
   /** Whether a job is read with each new block. Other jobs are read once in a status period. */
   readonly moves: (state: State, job: MarketJob) => boolean;
-  /** Takes every proved entry. The entry of a job is in its folder by then. */
+  /** Is called for every proved entry of the ledger. A job's entry is already in its folder by then. */
   readonly proved: (step: ChainStep, own: Own<State>, key: string, value: Value) => void;
   /** Prepares the transactions that are due apart from the role's duties in jobs. */
   readonly wishes: (step: ChainStep, own: Own<State>) => readonly (PendingTransaction | undefined)[];
   /** Prepares the transaction for a duty in a job. The reconciler handles disputes and claims itself. */
-  readonly wishFor: (at: JobScopeOf<State>, duty: Duty) => PendingTransaction | undefined;
+  readonly wishFor: (scope: JobScopeOf<State>, duty: Duty) => PendingTransaction | undefined;
   /**
-   * The height of a proof which shows that a call has become pointless. The reconciler checks the job's entry itself.
+   * Returns the height of a proof which shows that a sent call is obsolete, if there is one. The reconciler checks the
+   * job's entry itself, so a role checks only its other entries.
    */
   readonly overtakenAt: (state: State, call: Call) => number | undefined;
-  /** A node has given a blob, whether or not the party still wants it. */
+  /** Is called when a node has sent a blob, whether or not the party still wants that blob. */
   readonly heardFrom?: (own: Own<State>, from: NodeId) => void;
   /** Gives the blob that answers `OpeningWanted`: the role's opening of a sampled segment of its work. */
   readonly opener?: Opener;
-  /** Further parts that sign for the party's account. Their transactions go first. */
+  /**
+   * Further parts of the client that sign for the party's account. Their transactions are sent before the party's own.
+   */
   readonly beside?: Pick<ClientParts, 'parts' | 'protocols' | 'tasks'>;
   readonly operations?: ServedOperations<State>;
-  /** The transaction of this name was executed (`reason` is null) or refused. After a restart the name may be empty. */
+  /** Is called when a transaction was executed (`reason` is null) or refused. After a restart, `name` may be empty. */
   readonly ended?: (step: ChainStep, own: Own<State>, name: string, reason: string | null) => void;
-  /** Takes the end of every save, also that of an item. */
+  /** Is called when any save has ended, including the save of a folder's item. */
   readonly saved?: (step: ChainStep, own: Own<State>, event: Happened<'saved' | 'saveFailed'>) => void;
-  /** Takes an answer of the vault that does not become an item. */
+  /** Is called with each answer of the vault that does not belong in a folder. */
   readonly answered?: Part<State>['answered'];
-  /** Takes the end of a task whose result does not become an item. */
+  /** Is called when a task has ended whose result does not belong in a folder. */
   readonly computed?: (step: ChainStep, own: Own<State>, event: Happened<'computed' | 'computeFailed'>) => void;
 }
 
@@ -123,8 +127,11 @@ export function playersOf(config: ValueMap, side: Side, strategy: Strategy): Nod
   return nodes.filter((_, index) => population[index] === strategy);
 }
 
-/** Without a market the node is a light client with nothing to do. */
-function firstState<State extends PartyState>(
+/**
+ * The party's initial state. It is null on a chain without a market, where the node is a light client with nothing to
+ * do.
+ */
+function createInitialState<State extends PartyState>(
   { side, initial }: PartyBehaviour<State>,
   start: StartInput,
 ): State | null {
@@ -177,8 +184,10 @@ function poll<State extends PartyState>(behaviour: PartyBehaviour<State>, step: 
   });
 }
 
-/** Takes the proved entries that every party follows: its jobs, their offered workers, and the list of uploads. */
-function takeProof(step: ChainStep, own: Own<PartyState>, key: string, value: Value): void {
+/**
+ * Stores the proved entries that every party follows: its jobs, the workers to which they are offered, and the uploads.
+ */
+function storeProof(step: ChainStep, own: Own<PartyState>, key: string, value: Value): void {
   const { folders } = own.state;
   if (key === uploadsKey) return own.set({ uploads: Array.isArray(value) ? value.length : 0, uploadsAt: step.height });
   if (value === null) return;
@@ -211,18 +220,18 @@ export function folderAt({ folders }: PartyState, key: string): Digest | undefin
 /** Prepares the transaction that the party owes in a job, or its claim that another party has missed a deadline. */
 function prepareDuty<State extends PartyState>(
   behaviour: PartyBehaviour<State>,
-  at: JobScopeOf<State>,
+  scope: JobScopeOf<State>,
 ): PendingTransaction | undefined {
-  const { job } = at;
-  const { account, player } = at.own.state;
-  const duty = dutyOf(job, account, jobFolderOf(at).shownAt + 1);
+  const { job } = scope;
+  const { account, player } = scope.own.state;
+  const duty = dutyOf(job, account, jobFolderOf(scope).shownAt + 1);
   if (duty === undefined) return undefined;
-  if (duty === 'split' || duty === 'choose' || duty === 'witness') return prepareDisputeMove(at, duty);
-  if (duty !== 'claim') return behaviour.wishFor(at, duty);
+  if (duty === 'split' || duty === 'choose' || duty === 'witness') return prepareDisputeMove(scope, duty);
+  if (duty !== 'claim') return behaviour.wishFor(scope, duty);
   // The job is overdue. A party that owed a move at the deadline makes no claim, because it has missed that deadline.
   const hasMissedItself = dutyOf(job, account, job.deadline) !== undefined;
   if (player.strategy === 'silent' || hasMissedItself) return undefined;
-  return { ...jobTransaction(at, { type: 'claim', job: job.id }), deadline: Infinity };
+  return { ...jobTransaction(scope, { type: 'claim', job: job.id }), deadline: Infinity };
 }
 
 /** The height of a proof which shows that the ledger no longer awaits a call, if there is such a proof. */
@@ -254,29 +263,31 @@ function reconcile<State extends PartyState>(behaviour: PartyBehaviour<State>, s
   const { endedAt, refused, ordered } = own.state;
 
   const action = pendingOf(account)[0]?.transaction.action;
-  const lateAt = action?.type === 'market' ? overtakenAt(behaviour, step, own.state, action.call) : undefined;
-  if (lateAt !== undefined) withdrawLate(step, account, lateAt, overtaken);
+  const obsoleteAt = action?.type === 'market' ? overtakenAt(behaviour, step, own.state, action.call) : undefined;
+  if (obsoleteAt !== undefined) withdrawLate(step, account, obsoleteAt, overtaken);
   if (!mayOrder(account)) return;
 
-  let first: PendingTransaction | undefined;
+  let mostUrgent: PendingTransaction | undefined;
   for (const transaction of due) {
     if (transaction === undefined) continue;
     // A proof from before the end of the last transaction may show a duty which that transaction has fulfilled.
     if (transaction.shownAt < endedAt) continue;
     const isBackingOff = (refused[transaction.name]?.until ?? 0) > step.context.ticks;
     if (isBackingOff) continue;
-    // The wallet has a slot for each transaction whose nonce is unused. None is pending here, so a remaining one was
-    // withdrawn. Replacing it raises the fee, so the party does not sign the same call again in the same block.
+    // The wallet keeps a slot for each signed transaction whose nonce is still unused. No transaction is pending here,
+    // so a remaining slot belongs to a withdrawn one. Replacing that raises the fee, so the party does not sign the
+    // same call again in the same block.
     if (transaction.name === ordered && account.purse.slots.length > 0 && step.height === endedAt) continue;
-    if (first === undefined || transaction.deadline < first.deadline) first = transaction;
+    if (mostUrgent === undefined || transaction.deadline < mostUrgent.deadline) mostUrgent = transaction;
   }
-  if (first === undefined) return;
-  party.set({ ordered: first.name });
-  placeOrderWith(step, account.name, { number: account.purse.taken, label: null }, first.sign);
+  if (mostUrgent === undefined) return;
+  party.set({ ordered: mostUrgent.name });
+  placeOrderWith(step, account.name, { number: account.purse.taken, label: null }, mostUrgent.sign);
 }
 
 /**
- * Notes the end of a transaction. Each repetition of a refused one raises its fee, so the pauses between them double.
+ * Records that a transaction has ended. Each retry of a refused transaction raises its fee, so retries back off
+ * exponentially.
  */
 function finishTransaction(step: ChainStep, own: Own<PartyState>, reason: string | null): void {
   const { ordered, refused } = own.state;
@@ -294,15 +305,15 @@ function finishTransaction(step: ChainStep, own: Own<PartyState>, reason: string
 
 function partOf<State extends PartyState>(behaviour: PartyBehaviour<State>): Part {
   const wanted = (step: ChainStep, own: Own<State>, from: NodeId, message: Wanted): void =>
-    takeWanted(step, own, from, message);
+    queueBlobRequest(step, own, from, message);
   const given = (step: ChainStep, own: Own<State>, from: NodeId, message: Given): void => {
     behaviour.heardFrom?.(own, from);
-    takeGiven(step, own, from, message);
+    receiveBlob(step, own, from, message);
   };
   return definePart<State>({
     name: 'party',
     acts: [signCommitting, signPart, drawCheckSeed, ...trialActs],
-    initial: (start) => firstState(behaviour, start),
+    initial: (start) => createInitialState(behaviour, start),
     accounts: (state, self) => ({ own: [self], others: behaviour.others?.(state) ?? [] }),
     start(step, own, keys, records) {
       const {
@@ -318,15 +329,16 @@ function partOf<State extends PartyState>(behaviour: PartyBehaviour<State>): Par
     },
     poll: (step, own) => poll(behaviour, step, own),
     proved(step, own, key, value) {
-      takeProof(step, own, key, value);
+      storeProof(step, own, key, value);
       behaviour.proved(step, own, key, value);
     },
     advance: (step, own) => reconcile(behaviour, step, own),
     operations: { ...behaviour.operations },
     ended(step, own, _, { label }, reason) {
-      // Only other parts label their orders.
+      // The reconciler's own orders have no label, so a labelled order belongs to another part.
       if (label !== null) return;
-      // The next proofs show whether the transaction is still due.
+      // An unknown outcome is not counted as a refusal, because the next proofs show whether the transaction is still
+      // due.
       if (reason === outcomeUnknown) return finishTransaction(step, own, overtaken);
       finishTransaction(step, own, reason);
       behaviour.ended?.(step, own, own.state.ordered, reason);

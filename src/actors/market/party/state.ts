@@ -1,6 +1,6 @@
 /**
- * The state that requesters, providers and auditors share: a *folder* for each job in which they take part. A folder
- * holds the job's newest proved entry, and labelled *items*. role.ts explains how a party works with them.
+ * The state that requesters, providers and auditors have in common. Most of it is one folder for each job in which the
+ * party takes part. role.ts explains how a party works with that state.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -19,30 +19,36 @@ import type { MarketParameters } from '../../../protocols/market/parameters.ts';
 import type { Own } from '../../chain/client/part.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
 
-/** A blob, a task's result or a decision in a job's folder. */
+/** A cached value of one job: a blob, the result of a task, or a decision. The folder keeps it under a label. */
 export type FolderItem = {
   readonly value: Value;
-  /** The number of the lease for which the item is kept. With 0, it lasts as long as its folder. */
+  /**
+   * The number of the lease to which the item belongs. The item is dropped after that lease, unless the number is 0.
+   */
   readonly era: number;
-  /** The number of its record on the disk; null until a save has begun. */
+  /** The number of the item's record on the disk; null until a save has begun. */
   readonly record: number | null;
   readonly isSaved: boolean;
 };
 
-/** The nodes that were asked for an item, and the status periods of the first and the last request. */
+/**
+ * A download: the nodes that were asked, and the status periods of the first request (`since`) and of the last (`at`).
+ */
 export type BlobFetch = { readonly nodes: readonly NodeId[]; readonly since: number; readonly at: number };
 
+/** All that a party knows about one job: the job's newest proved entry in the ledger, and the party's own items. */
 export type Folder = {
   /** The job's entry, as the proof at the height `shownAt` showed it; null before the first proof. */
   readonly job: MarketJob | null;
   readonly shownAt: number;
   readonly items: { readonly [label: string]: FolderItem };
+  /** The blobs that the party has requested from other nodes, by the label of their item. */
   readonly asking: { readonly [label: string]: BlobFetch };
   /** The worker to which the job is offered, and its node. Read only when an unknown node asks for a blob. */
   readonly offered: { readonly worker: string; readonly node: NodeId } | null;
   /**
-   * Whether a request for this job was rejected because too many were waiting. The party then keeps the job's proofs
-   * fresh, so that it can recognize an entitled node that asks again.
+   * Whether the rate limit has rejected a request for a blob of this job. The party then keeps the job's proofs fresh,
+   * so that it can recognize an entitled node that asks again.
    */
   readonly isCrowded: boolean;
 };
@@ -58,10 +64,10 @@ export type BlobRequest = {
   readonly isServed: boolean;
 };
 
-/** The gas that a piece of work takes, and the kind of effort as which it is booked. */
+/** The gas that a computation costs, and the category under which that cost is booked. */
 export type SpentEffort = { readonly on: Effort; readonly gas: number };
 
-/** A task, or a question to the vault, whose result becomes an item. */
+/** A running task or call of the vault, whose result will become an item. */
 export type PendingItem = {
   readonly job: Digest;
   readonly label: string;
@@ -69,18 +75,22 @@ export type PendingItem = {
   readonly spends: SpentEffort | null;
 };
 
+/** The state that every party has. Each role adds fields of its own. */
 export type PartyState = {
   readonly parameters: MarketParameters;
   readonly workload: Workload;
   readonly player: Player;
   readonly account: string;
   readonly folders: { readonly [job: Digest]: Folder };
+  /** The running tasks and calls of the vault, by the key with which they were started. */
   readonly making: { readonly [key: string]: PendingItem };
-  /** The status period in which the party's device last failed. No task begins until the next period. */
+  /** The status period in which a task of the party last failed. No task begins until the next period. */
   readonly failedIn: number;
+  /** Other nodes' recent requests for blobs. */
   readonly requests: readonly BlobRequest[];
-  /** The name of the last transaction that the party sent, and the height at which one last ended. */
+  /** The name of the last transaction that the party sent. */
   readonly ordered: string;
+  /** The height at which a transaction of the party last ended. */
   readonly endedAt: number;
   /** By name, the transactions that validators refused: how often, and the status period of the next try. */
   readonly refused: { readonly [name: string]: { readonly times: number; readonly until: number } };
@@ -92,7 +102,9 @@ export type PartyState = {
   readonly uploadsAt: number;
 };
 
-/** One job, as a role sees it during a step. */
+/**
+ * What a function needs to work on one job: the current step, the party's state (`own`), and the job's proved entry.
+ */
 export type JobScope = { readonly step: ChainStep; readonly own: Own<PartyState>; readonly job: MarketJob };
 
 /** A transaction that is due and not yet signed. It lives for one step, and is never stored. */
@@ -112,23 +124,24 @@ export const signerFor =
   (ordered) =>
     signOrder.call({ ...ordered, action: { type: 'market', call } });
 
+/** The folder of the scope's job. */
 export const jobFolderOf = ({ own, job }: JobScope): Folder => own.state.folders[job.id]!;
 
 /** A transaction in a job whose call is completed by `sign`, as when the vault adds a secret. */
 export const jobTransactionSignedBy = (
-  at: JobScope,
+  scope: JobScope,
   type: Call['type'],
   sign: PendingTransaction['sign'],
 ): PendingTransaction => ({
-  name: `${type} ${at.job.id}`,
-  deadline: at.job.deadline,
-  shownAt: jobFolderOf(at).shownAt,
+  name: `${type} ${scope.job.id}`,
+  deadline: scope.job.deadline,
+  shownAt: jobFolderOf(scope).shownAt,
   sign,
 });
 
 /** A transaction in a job, with the job's deadline. */
-export const jobTransaction = (at: JobScope, call: Call): PendingTransaction =>
-  jobTransactionSignedBy(at, call.type, signerFor(call));
+export const jobTransaction = (scope: JobScope, call: Call): PendingTransaction =>
+  jobTransactionSignedBy(scope, call.type, signerFor(call));
 
 /** Observes what a piece of work has cost the party. */
 export function observeEffort(
@@ -139,5 +152,6 @@ export function observeEffort(
   if (gas > 0) step.observe('effort-spent', { account, on, gas, cost: costOf(workload, gas, parameters) });
 }
 
+/** Copies an object without one of its keys. */
 export const withoutEntry = <Entries extends ValueMap>(entries: Entries, key: string): Entries =>
   Object.fromEntries(Object.entries(entries).filter(([other]) => other !== key)) as Entries;

@@ -26,8 +26,8 @@ function skippedBlocks({ parameters }: ProviderState, misses: number): number {
   return (2 * (parameters.sweepBlocks + parameters.offerBlocks)) << Math.min(misses - missesMin, doublingsMax);
 }
 
-const awaitsData = (at: JobScopeOf<ProviderState>): boolean =>
-  Object.keys(jobFolderOf(at).asking).some((label) => itemOf(at, label) === undefined);
+const awaitsData = (scope: JobScopeOf<ProviderState>): boolean =>
+  Object.keys(jobFolderOf(scope).asking).some((label) => itemOf(scope, label) === undefined);
 
 function keepAbsences(own: Own<ProviderState>, isKept: (absence: Absence) => boolean): void {
   const { absences } = own.state;
@@ -36,19 +36,19 @@ function keepAbsences(own: Own<ProviderState>, isKept: (absence: Absence) => boo
 }
 
 /** Whether the provider has asked for the data of the offered job, and should not wait for them. */
-export function isSponsorAbsent(at: JobScopeOf<ProviderState>): boolean {
-  const { step, own, job } = at;
+export function isSponsorAbsent(scope: JobScopeOf<ProviderState>): boolean {
+  const { step, own, job } = scope;
   const absence = own.state.absences?.[job.sponsor];
   if (absence === undefined || step.height >= absence.height + skippedBlocks(own.state, absence.misses)) return false;
 
   const balance = accountOf(step, step.profile.self).entry?.balance ?? 0;
-  return awaitsData(at) && toBigInt(balance) >= reservedFees * toBigInt(own.state.ledger.minimumFee);
+  return awaitsData(scope) && toBigInt(balance) >= reservedFees * toBigInt(own.state.ledger.minimumFee);
 }
 
 /** Notes that the time for an offer has run out. It counts against the sponsor if data are still missing. */
-export function noteMissedOffer(at: JobScopeOf<ProviderState>): void {
-  const { step, own, job } = at;
-  if (!awaitsData(at)) return;
+export function noteMissedOffer(scope: JobScopeOf<ProviderState>): void {
+  const { step, own, job } = scope;
+  if (!awaitsData(scope)) return;
 
   const rememberedBlocks = 2 * skippedBlocks(own.state, Infinity);
   keepAbsences(own, ({ height }) => step.height < height + rememberedBlocks);

@@ -27,17 +27,17 @@ const digestsOf = ({ checkpoints }: Trained): Digest[] => checkpoints.map(({ blo
  * Fetches the lease's inputs and starts its training, or puts the checkpoints into the folder once it has ended.
  * Training is deterministic, so a provider that has lost its disk reaches the checkpoints of its commitment again.
  */
-function ensureTrained(at: JobScopeOf<ProviderState>): void {
-  const { step, job } = at;
-  const { member, reputation, ledger, player, parameters, making, workload } = at.own.state;
+function ensureTrained(scope: JobScopeOf<ProviderState>): void {
+  const { step, job } = scope;
+  const { member, reputation, ledger, player, parameters, making, workload } = scope.own.state;
   const { artifact, first, steps } = job.lease!;
-  const bundle = fetchBundle(at, [job.node]);
-  const state = fetchState(at, artifact, [job.holder, job.node]);
-  const trained = itemOf<Trained>(at, trainedLabel);
-  if (trained !== undefined) return trained.checkpoints.forEach((checkpoint) => putState(at, checkpoint));
+  const bundle = fetchBundle(scope, [job.node]);
+  const state = fetchState(scope, artifact, [job.holder, job.node]);
+  const trained = itemOf<Trained>(scope, trainedLabel);
+  if (trained !== undefined) return trained.checkpoints.forEach((checkpoint) => putState(scope, checkpoint));
   const busy = Object.values(making).filter(({ label }) => label === trainedLabel).length;
   if (bundle === undefined || state === undefined || member === null || busy >= workload.slots) return;
-  decideOnce(at, 'begun', () => {
+  decideOnce(scope, 'begun', () => {
     step.observe('training-begun', {
       provider: step.profile.self,
       job: job.id,
@@ -53,7 +53,7 @@ function ensureTrained(at: JobScopeOf<ProviderState>): void {
   };
   const input = { bundle, stepGas: job.terms.stepGas, state, span: { first, steps }, segments: parameters.segments };
   ensureComputed(
-    at,
+    scope,
     trainedLabel,
     trainTask,
     { ...input, trained: trainedSteps(player, steps, record, parameters) },
@@ -71,33 +71,33 @@ export function trainLeases(step: ChainStep, own: Own<ProviderState>): void {
 }
 
 /** Returns `commit` once the training has ended and its result is on the disk. */
-export function prepareCommit(at: JobScopeOf<ProviderState>): PendingTransaction | undefined {
-  const { step } = at;
-  const { id: job, lease } = at.job;
-  const { account } = at.own.state;
-  const trained = itemOf<Trained>(at, trainedLabel);
+export function prepareCommit(scope: JobScopeOf<ProviderState>): PendingTransaction | undefined {
+  const { step } = scope;
+  const { id: job, lease } = scope.job;
+  const { account } = scope.own.state;
+  const trained = itemOf<Trained>(scope, trainedLabel);
   if (trained === undefined) return undefined;
-  if (!ensureSaved(at, trainedLabel, stateLabel(trained.checkpoints.at(-1)!.blob))) return undefined;
-  const root = decideOnce(at, 'root', () => {
+  if (!ensureSaved(scope, trainedLabel, stateLabel(trained.checkpoints.at(-1)!.blob))) return undefined;
+  const root = decideOnce(scope, 'root', () => {
     if (trained.falseSegment !== null) step.observe('work-falsified', { account, job, lease: lease!.number });
     return rootOfCheckpoints(digestsOf(trained));
   });
-  if (hasRules2(at.own.state.parameters)) return hiddenCommitOf(at, root);
-  return jobTransactionSignedBy(at, 'commit', signerFor({ type: 'commit', job, lease: lease!.number, root }));
+  if (hasRules2(scope.own.state.parameters)) return hiddenCommitOf(scope, root);
+  return jobTransactionSignedBy(scope, 'commit', signerFor({ type: 'commit', job, lease: lease!.number, root }));
 }
 
 /** Returns `reveal`, unless a cheater would rather not. It starts the openings too, so that auditors need not wait. */
-export function prepareReveal(at: JobScopeOf<ProviderState>): PendingTransaction | undefined {
-  const { id, lease } = at.job;
-  const { player, parameters, friendKeys } = at.own.state;
-  const trained = itemOf<Trained>(at, trainedLabel);
+export function prepareReveal(scope: JobScopeOf<ProviderState>): PendingTransaction | undefined {
+  const { id, lease } = scope.job;
+  const { player, parameters, friendKeys } = scope.own.state;
+  const trained = itemOf<Trained>(scope, trainedLabel);
   const challenge = lease!.challenge!;
   if (trained === undefined) return undefined;
   const exposure = exposureOf(challenge, trained.falseSegment, (auditor) => friendKeys.includes(auditor), parameters);
   if (!reveals(player, exposure)) return undefined;
-  if (hasRules2(parameters)) return prepareShowOrReveal(at, trained);
-  for (const place of challenge.segments.keys()) ensureOpening(at, place);
-  return jobTransactionSignedBy(at, 'reveal', (ordered) =>
+  if (hasRules2(parameters)) return prepareShowOrReveal(scope, trained);
+  for (const place of challenge.segments.keys()) ensureOpening(scope, place);
+  return jobTransactionSignedBy(scope, 'reveal', (ordered) =>
     signerFor(revealOf(id, lease!, digestsOf(trained)))(ordered),
   );
 }
@@ -106,15 +106,15 @@ export function prepareReveal(at: JobScopeOf<ProviderState>): PendingTransaction
  * Computes the opening of a sampled segment, which exists only before rules 2. From its false segment on, a cheater
  * opens no steps and gives the bare state, without matrix products. That costs nothing, and an auditor accepts it.
  */
-export function ensureOpening(at: JobScope, place: number): BlobRef | undefined {
-  const { lease, terms } = at.job;
-  const { parameters } = at.own.state;
-  const trained = itemOf<Trained>(at, trainedLabel);
-  const bundle = itemOf<BlobRef>(at, bundleLabel);
+export function ensureOpening(scope: JobScope, place: number): BlobRef | undefined {
+  const { lease, terms } = scope.job;
+  const { parameters } = scope.own.state;
+  const trained = itemOf<Trained>(scope, trainedLabel);
+  const bundle = itemOf<BlobRef>(scope, bundleLabel);
   if (trained === undefined || bundle === undefined || hasRules2(parameters)) return undefined;
   const index = lease!.challenge!.segments[place]!;
   const { first, steps } = segmentOf(lease!, parameters.segments, index);
   const span = { first, steps: index >= (trained.falseSegment ?? Infinity) ? 0 : steps };
   const input = { bundle, stepGas: terms.stepGas, state: trained.checkpoints[index]!, span };
-  return ensureComputed(at, `opened ${place}`, openTask, input, 'opening');
+  return ensureComputed(scope, `opened ${place}`, openTask, input, 'opening');
 }

@@ -10,7 +10,7 @@ import { bundleBatchesMax } from '../../../protocols/market/exchange/messages.ts
 import { timeOfUse } from '../../../protocols/market/jobs/consent-times.ts';
 import { faultOfConsent } from '../../../protocols/personal-data/consent.ts';
 import { read } from '../../chain/client/reader.ts';
-import { ensureFitChecked, bundleLabel, fetchBundle, fetchState } from '../party/exchange.ts';
+import { bundleLabel, ensureFitChecked, fetchBundle, fetchState } from '../party/exchange.ts';
 import { decideOnce, ensureSaved, itemOf, stateLabel } from '../party/folders.ts';
 import type { JobScopeOf } from '../party/role.ts';
 import { jobTransaction, type PendingTransaction } from '../party/state.ts';
@@ -40,9 +40,9 @@ type OfferVerdict = { readonly kind: 'accept' | 'pending' } | { readonly kind: '
 const decline = (reason: string): OfferVerdict => ({ kind: 'decline', reason });
 
 /** Judges the offer, and requests what is missing for that. It asks for no data before it has seen a valid consent. */
-function evaluateOffer(at: JobScopeOf<ProviderState>): OfferVerdict {
-  const { step, job } = at;
-  const { workload, parameters, player, folders, account } = at.own.state;
+function evaluateOffer(scope: JobScopeOf<ProviderState>): OfferVerdict {
+  const { step, job } = scope;
+  const { workload, parameters, player, folders, account } = scope.own.state;
   const { pay, steps } = job.offer!;
   const training = Object.values(folders).filter(
     ({ job: other }) => other?.lease?.worker === account && other.status === 'assigned',
@@ -52,27 +52,27 @@ function evaluateOffer(at: JobScopeOf<ProviderState>): OfferVerdict {
   if (!acceptsOffer(player, training.length < workload.slots)) return decline('busy');
   if (job.terms.batches > bundleBatchesMax) return decline('tooManyBatches');
 
-  const consent = itemOf<ConsentEntry | false>(at, consentLabel(job));
+  const consent = itemOf<ConsentEntry | false>(scope, consentLabel(job));
   if (consent === undefined) {
     read(step, consentKey(job.consent));
     return { kind: 'pending' };
   }
-  const fault = consentFault(at, consent);
+  const fault = consentFault(scope, consent);
   if (fault !== undefined) return decline(fault);
 
-  const bundle = fetchBundle(at, [job.node]);
-  const state = fetchState(at, job.artifact, [job.holder, job.node]);
-  const fit = bundle && state && ensureFitChecked(at, bundle, state);
+  const bundle = fetchBundle(scope, [job.node]);
+  const state = fetchState(scope, job.artifact, [job.holder, job.node]);
+  const fit = bundle && state && ensureFitChecked(scope, bundle, state);
   if (fit === undefined) return { kind: 'pending' };
   if (fit !== 'fits') return decline(fit);
-  return { kind: ensureSaved(at, bundleLabel, stateLabel(job.artifact)) ? 'accept' : 'pending' };
+  return { kind: ensureSaved(scope, bundleLabel, stateLabel(job.artifact)) ? 'accept' : 'pending' };
 }
 
 /** Advice for the operator, if the provider's clock is why it declines: then it may decline every job. */
-function describeClockFault(at: JobScopeOf<ProviderState>, reason: string): string | undefined {
+function describeClockFault(scope: JobScopeOf<ProviderState>, reason: string): string | undefined {
   if (reason !== 'notYetValid' && reason !== 'expired') return undefined;
-  const consent = itemOf<ConsentEntry | false>(at, consentLabel(at.job));
-  if (!consent || at.step.height >= consent.until) return undefined;
+  const consent = itemOf<ConsentEntry | false>(scope, consentLabel(scope.job));
+  if (!consent || scope.step.height >= consent.until) return undefined;
 
   const { from, until } = consent.manifest.retention;
   const fault = reason === 'expired' ? `ended at ${until}` : `begins only at ${from}`;
@@ -86,23 +86,23 @@ function describeClockFault(at: JobScopeOf<ProviderState>, reason: string): stri
  * Returns `accept` or `decline`. The ledger pauses a worker that leaves an offer unanswered, so a provider that still
  * waits declines when only a third of the time is left.
  */
-export function prepareOfferAnswer(at: JobScopeOf<ProviderState>): PendingTransaction | undefined {
-  const { step, own } = at;
-  const { id: job, offers: offer, deadline } = at.job;
+export function prepareOfferAnswer(scope: JobScopeOf<ProviderState>): PendingTransaction | undefined {
+  const { step, own } = scope;
+  const { id: job, offers: offer, deadline } = scope.job;
   const label = `declined ${offer}`;
-  const earlierReason = itemOf<string>(at, label);
-  const verdict = earlierReason === undefined ? evaluateOffer(at) : decline(earlierReason);
-  if (verdict.kind === 'accept') return jobTransaction(at, { type: 'accept', job, offer });
+  const earlierReason = itemOf<string>(scope, label);
+  const verdict = earlierReason === undefined ? evaluateOffer(scope) : decline(earlierReason);
+  if (verdict.kind === 'accept') return jobTransaction(scope, { type: 'accept', job, offer });
 
   const isLate = 3 * (deadline - step.height) <= own.state.parameters.offerBlocks;
-  if (verdict.kind === 'pending' && !isLate && !isSponsorAbsent(at)) return undefined;
+  if (verdict.kind === 'pending' && !isLate && !isSponsorAbsent(scope)) return undefined;
 
-  decideOnce(at, label, () => {
-    if (verdict.kind === 'pending' && isLate) noteMissedOffer(at);
+  decideOnce(scope, label, () => {
+    if (verdict.kind === 'pending' && isLate) noteMissedOffer(scope);
     const reason = verdict.kind === 'decline' ? verdict.reason : 'unavailable';
-    const warning = describeClockFault(at, reason);
+    const warning = describeClockFault(scope, reason);
     step.observe('offer-declined', { job, offer, reason, ...(warning !== undefined && { warning }) });
     return reason;
   });
-  return jobTransaction(at, { type: 'decline', job, offer });
+  return jobTransaction(scope, { type: 'decline', job, offer });
 }

@@ -13,31 +13,33 @@ import { ensureVaultResult } from '../party/folders.ts';
 import { jobTransaction, jobTransactionSignedBy, type JobScope, type PendingTransaction } from '../party/state.ts';
 
 /** The `commit` whose root the vault hides with a secret. */
-export function hiddenCommitOf(at: JobScope, root: Digest): PendingTransaction {
-  const call = { type: 'commit', job: at.job.id, lease: at.job.lease!.number, root } as const;
-  return jobTransactionSignedBy(at, 'commit', (ordered) => signWithSecret.call({ ...ordered, call }));
+export function hiddenCommitOf(scope: JobScope, root: Digest): PendingTransaction {
+  const call = { type: 'commit', job: scope.job.id, lease: scope.job.lease!.number, root } as const;
+  return jobTransactionSignedBy(scope, 'commit', (ordered) => signWithSecret.call({ ...ordered, call }));
 }
 
 /** Has the vault draw the segment, if any, in which the provider plants an error. */
-function ensurePlantDrawn(at: JobScope): Plant | undefined {
-  const { number: lease, challenge } = at.job.lease!;
-  const { plantRateBps = 0 } = at.own.state.parameters;
-  const input = { name: at.step.profile.self, job: at.job.id, lease, challenge: challenge!, plantRateBps };
-  return plantsErrors(at.own.state.player) ? ensureVaultResult(at, 'plant', drawPlant.call(input)) : { segment: null };
+function ensurePlantDrawn(scope: JobScope): Plant | undefined {
+  const { number: lease, challenge } = scope.job.lease!;
+  const { plantRateBps = 0 } = scope.own.state.parameters;
+  const input = { name: scope.step.profile.self, job: scope.job.id, lease, challenge: challenge!, plantRateBps };
+  return plantsErrors(scope.own.state.player)
+    ? ensureVaultResult(scope, 'plant', drawPlant.call(input))
+    : { segment: null };
 }
 
 /** Returns `show` while the trial awaits the checkpoints, and after that the `reveal` of the committed ones. */
-export function prepareShowOrReveal(at: JobScope, trained: Trained): PendingTransaction | undefined {
-  const job = at.job.id;
-  const lease = at.job.lease!;
+export function prepareShowOrReveal(scope: JobScope, trained: Trained): PendingTransaction | undefined {
+  const job = scope.job.id;
+  const lease = scope.job.lease!;
   const digests = trained.checkpoints.map(({ blob }) => blob);
   if (lease.trial?.turn === 'show') {
-    const plant = ensurePlantDrawn(at);
+    const plant = ensurePlantDrawn(scope);
     if (plant === undefined) return undefined;
     const checkpoints = withPlantedError(digests, plant.segment);
-    return jobTransaction(at, { type: 'show', job, lease: lease.number, checkpoints });
+    return jobTransaction(scope, { type: 'show', job, lease: lease.number, checkpoints });
   }
-  return jobTransactionSignedBy(at, 'reveal', (ordered) => {
+  return jobTransactionSignedBy(scope, 'reveal', (ordered) => {
     const call = { ...revealOf(job, lease, digests), root: rootOfCheckpoints(digests) };
     return signWithSecret.call({ ...ordered, call });
   });
