@@ -1,17 +1,28 @@
 /**
- * The abstract state of a role: a table with a row for each node, and a *column* for each relation among them.
+ * The abstract state of a role: a table with a row for each node, and a column for each relation among the nodes.
  *
- * A column says who is ahead in a counter, whose list has diverged, or who has less than before. It leaves out the
- * values themselves, so term 7 against 6 is the same as 2 against 1. Coverage of abstract states guides better than
- * coverage of schedules: E. B. Gulcan et al., "Model-Guided Fuzzing of Distributed Systems", arXiv 2410.02307.
+ * A column says which node is ahead in a counter, whose list has diverged, or which node has less than before. It
+ * leaves out the values themselves, so term 7 against 6 is the same as 2 against 1. Coverage of abstract states guides
+ * better than coverage of schedules: E. B. Gulcan et al., "Model-Guided Fuzzing of Distributed Systems", arXiv
+ * 2410.02307.
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Situation } from './archive.ts';
-import { hashOfName, mix } from './choices.ts';
-import { Echoes } from './echoes.ts';
-import { absent, agreed, conflict, Fields, fieldsMax, type Field, type Reading, type Readings } from './fields.ts';
-import { Marks } from './marks.ts';
+import { CommitIndexes } from './commit-indexes.ts';
+import {
+  absent,
+  commonLengthOf,
+  Fields,
+  fieldsMax,
+  hasConflict,
+  type Field,
+  type Reading,
+  type Readings,
+} from './fields.ts';
+import { hashOfName, mixHash } from './hashes.ts';
+import { MessageFields } from './message-fields.ts';
 
+/** One relation among the nodes, such as the order of their terms. `codeOf` encodes a node's place in it. */
 export interface Column {
   readonly hash: number;
   readonly codeOf: (row: number) => number;
@@ -21,59 +32,63 @@ export interface Column {
   readonly facts: (Situation | undefined)[];
 }
 
-/** Further nodes of a role are not compared. */
+/** Only the first seven nodes of a role are compared. */
 export const rowsMax = 7;
 const columnsMax = 96;
-const contrastsMax = 16;
-/** Two counts are taken to have one unit if one has risen to the other so often, and in half of its rises. */
-const meetingsMin = 12;
-/** A count that rises this many times as often as it falls is not meant to fall. */
+const differencesMax = 16;
+/**
+ * Two counters are taken to count the same thing once one has risen to the other's value this often, and in half of its
+ * rises.
+ */
+const matchesMin = 12;
+/** A counter that rises this many times as often as it falls is taken to be monotonic. */
 const risesPerFall = 6;
 
-/** The first differences between two nodes. */
-export class Contrasts {
+/** The first `differencesMax` differences between two nodes. */
+export class NodeDifferences {
   /** The hash of each difference, and that of the same difference with the nodes swapped. */
-  readonly forth = new Int32Array(contrastsMax);
-  readonly back = new Int32Array(contrastsMax);
+  readonly hashes = new Int32Array(differencesMax);
+  readonly swappedHashes = new Int32Array(differencesMax);
   count = 0;
 
   add(hash: number, ofA: number, ofB: number): void {
-    if (this.count === contrastsMax) return;
-    this.forth[this.count] = mix(mix(hash, ofA), ofB);
-    this.back[this.count] = mix(mix(hash, ofB), ofA);
+    if (this.count === differencesMax) return;
+    this.hashes[this.count] = mixHash(mixHash(hash, ofA), ofB);
+    this.swappedHashes[this.count] = mixHash(mixHash(hash, ofB), ofA);
     this.count += 1;
   }
 }
 
 const usuallyRises = ({ rises, falls, isOfNodes }: Field): boolean => !isOfNodes && (falls + 2) * risesPerFall < rises;
 
-/** Whether a fall of this field means that a node has lost something. */
-export const isMeantToRise = (field: Field): boolean => !field.isOfItem && usuallyRises(field);
+/** Whether a field normally only grows, so that a fall means that its node has lost something. */
+export const isMonotonic = (field: Field): boolean => !field.isOfItem && usuallyRises(field);
 
+/** The table of one role. It gains columns as the search learns which fields the role's state has. */
 export class AbstractState {
   /** The node of each row. */
   readonly ids: readonly NodeId[];
   readonly fields: Fields;
-  readonly echoes: Echoes;
-  readonly marks = new Marks();
+  readonly messageFields: MessageFields;
+  readonly commitIndexes = new CommitIndexes();
   readonly columns: Column[] = [];
-  /** Of every node of the role, also beyond `rowsMax`. */
+  /** The latest state of every node of the role, including the nodes beyond `rowsMax`. */
   readings: Readings[];
-  /** What the world knows of each node, such as that it is down. */
+  /** The column that says what faults have done to each node, such as that it is down. */
   readonly conditions: Column;
   /** The rows that are compared. */
   readonly rows: readonly number[];
   readonly #names: readonly number[];
   readonly #columnsOf: Column[][] = [];
-  readonly #meetings = new Uint32Array(fieldsMax * fieldsMax);
-  /** Pairs of fields that have one unit. */
-  readonly #covers: { readonly count: Field; readonly covering: Field }[] = [];
+  readonly #matches = new Uint32Array(fieldsMax * fieldsMax);
+  /** Pairs of fields that count the same thing, such as a commit index (`count`) and a log (`covering`). */
+  readonly #relatedFields: { readonly count: Field; readonly covering: Field }[] = [];
   readonly #compared = new Set<number>();
 
   constructor(role: string, ids: readonly NodeId[], all: ReadonlySet<NodeId>, conditionOf: (row: number) => number) {
     this.ids = ids;
     this.fields = new Fields(role, all);
-    this.echoes = new Echoes(this.fields);
+    this.messageFields = new MessageFields(this.fields);
     this.readings = ids.map(() => []);
     this.#names = ids.slice(0, rowsMax).map((id) => hashOfName(id));
     this.rows = [...this.#names.keys()];
@@ -92,7 +107,7 @@ export class AbstractState {
   columnsOf(field: Field): Column[] {
     if (this.#columnsOf[field.index] === undefined) {
       this.#columnsOf[field.index] = [];
-      if (field.depth > 0) this.#addColumn(field.hash, [field], (row) => this.#standing(field, row));
+      if (field.depth > 0) this.#addColumn(field.hash, [field], (row) => this.#encodeRank(field, row));
     }
     return this.#columnsOf[field.index]!;
   }
@@ -101,112 +116,118 @@ export class AbstractState {
     return this.readings[row]![index] ?? absent;
   }
 
-  /** The hash of a node's words, such as `leader`. */
+  /** The hash of the values of a node's enums, such as `leader`. */
   phaseOf(row: number): number {
     let hash = 0;
     for (const field of this.fields.all) {
       if (!field.isPhase) continue;
-      const { sort, number } = this.at(field, row);
-      if (sort === 'word') hash = mix(hash, number);
+      const { kind, number } = this.at(field, row);
+      if (kind === 'enum') hash = mixHash(hash, number);
     }
     return hash;
   }
 
-  settledOf(list: Field, row: number): number {
-    return this.marks.settledOf(list, this.readings[row]!);
+  committedOf(list: Field, row: number): number {
+    return this.commitIndexes.committedOf(list, this.readings[row]!);
   }
 
-  /** The lists among some fields, and those in which one of them is a mark. */
+  /** The growing lists among these fields, and the lists whose commit index is among them. */
   listsAround(fields: readonly Field[]): Field[] {
-    const lists = fields.filter((field) => field.isList && isMeantToRise(field));
-    for (const { count, list } of this.marks.all) if (fields.includes(count) && !lists.includes(list)) lists.push(list);
+    const lists = fields.filter((field) => field.isList && isMonotonic(field));
+    for (const { count, list } of this.commitIndexes.all) {
+      if (fields.includes(count) && !lists.includes(list)) lists.push(list);
+    }
     return lists;
   }
 
-  /** Which of two nodes has the higher counts in the last item of a list. */
+  /**
+   * Hashes which of two nodes has the higher counters in the last item of a list, such as the term of its last entry.
+   */
   orderOfEnds({ parts }: Field, rowA: number, rowB: number): number {
     let hash = 0;
     for (const part of parts) {
-      if (usuallyRises(part)) hash = mix(hash, Math.sign(this.at(part, rowA).number - this.at(part, rowB).number));
+      if (usuallyRises(part)) hash = mixHash(hash, Math.sign(this.at(part, rowA).number - this.at(part, rowB).number));
     }
     return hash;
   }
 
-  /** How a node's field compares with the same field of the others, and with its own past. */
-  #standing(field: Field, row: number): number {
+  /** Encodes how a node's field compares with the same field of the other nodes, and with its own past. */
+  #encodeRank(field: Field, row: number): number {
     const own = this.at(field, row);
-    if (own.sort === 'word') return own.number;
-    let code = own.sort === 'name' ? 1 : 2;
+    if (own.kind === 'enum') return own.number;
+    let code = own.kind === 'id' ? 1 : 2;
     for (let other = 0; other < this.#names.length; other += 1) {
       const theirs = this.at(field, other);
-      if (theirs.sort !== own.sort) continue;
-      if (own.sort === 'name' ? theirs.number === own.number : theirs.number > own.number) code += 0x10;
-      if (conflict(own, theirs)) code += 0x100;
+      if (theirs.kind !== own.kind) continue;
+      if (own.kind === 'id' ? theirs.number === own.number : theirs.number > own.number) code += 0x10;
+      if (hasConflict(own, theirs)) code += 0x100;
     }
-    if (own.sort === 'name') return code + (own.number === this.#names[row] ? 4 : 0);
-    return code + (isMeantToRise(field) && own.number < own.highest ? 4 : 0);
+    if (own.kind === 'id') return code + (own.number === this.#names[row] ? 4 : 0);
+    return code + (isMonotonic(field) && own.number < own.highest ? 4 : 0);
   }
 
-  /** How far a node's count, such as a commit index, is covered by another field of all nodes, such as their logs. */
-  #cover(count: Field, covering: Field, row: number): number {
+  /** Encodes how many nodes lack what a node's counter refers to, such as the log entries up to its commit index. */
+  #encodeReplication(count: Field, covering: Field, row: number): number {
     const needed = this.at(count, row).number;
     const own = this.at(covering, row);
     let code = Math.sign(own.number - needed);
     for (let other = 0; other < this.#names.length; other += 1) {
       const theirs = this.at(covering, other);
       if (theirs.number < needed) code += 0x10;
-      if (agreed(own, theirs) < Math.min(needed, own.number, theirs.number)) code += 0x100;
+      if (commonLengthOf(own, theirs) < Math.min(needed, own.number, theirs.number)) code += 0x100;
     }
     return code;
   }
 
-  /** Fills `contrasts` with how two nodes differ in their phases, and in the counts that usually rise. */
-  findContrasts(rowA: number, rowB: number, contrasts: Contrasts): void {
-    contrasts.count = 0;
-    for (const { count, covering } of this.#covers) {
+  /** Fills `differences` with how two nodes differ in their phases, and in the counters that usually rise. */
+  findDifferences(rowA: number, rowB: number, differences: NodeDifferences): void {
+    differences.count = 0;
+    for (const { count, covering } of this.#relatedFields) {
       const a = this.at(covering, rowA);
       if (a.content === undefined) continue;
       const b = this.at(covering, rowB);
-      const shared = agreed(a, b);
-      // The other node has all that this one counts, or too little, or something else.
+      const shared = commonLengthOf(a, b);
+      // 0: the other node has all the items that this node counts. 1: it has too few. 2: it has different ones.
       const ofA = shared >= this.at(count, rowA).number ? 0 : 1 + Number(shared < b.number);
       const ofB = shared >= this.at(count, rowB).number ? 0 : 1 + Number(shared < a.number);
-      if (ofA + ofB > 0) contrasts.add(count.hash ^ covering.hash, ofA, ofB);
+      if (ofA + ofB > 0) differences.add(count.hash ^ covering.hash, ofA, ofB);
     }
 
     for (const field of this.fields.all) {
       if (!field.isPhase && !usuallyRises(field)) continue;
       const a = this.at(field, rowA);
       const b = this.at(field, rowB);
-      if (a.sort !== b.sort) continue;
-      if (a.sort === 'word' && field.isPhase) contrasts.add(field.hash, a.number, b.number);
-      if (a.sort !== 'count' || !usuallyRises(field)) continue;
-      contrasts.add(field.hash, a.number > b.number ? 1 : 0, b.number > a.number ? 1 : 0);
-      if (Array.isArray(a.content) && conflict(a, b)) contrasts.add(field.hash, 2, 2);
+      if (a.kind !== b.kind) continue;
+      if (a.kind === 'enum' && field.isPhase) differences.add(field.hash, a.number, b.number);
+      if (a.kind !== 'counter' || !usuallyRises(field)) continue;
+      differences.add(field.hash, a.number > b.number ? 1 : 0, b.number > a.number ? 1 : 0);
+      if (Array.isArray(a.content) && hasConflict(a, b)) differences.add(field.hash, 2, 2);
       const lostA = a.number < a.highest ? 1 : 0;
       const lostB = b.number < b.highest ? 1 : 0;
-      if (!field.isOfItem && lostA + lostB > 0) contrasts.add(~field.hash, lostA, lostB);
+      if (!field.isOfItem && lostA + lostB > 0) differences.add(~field.hash, lostA, lostB);
     }
   }
 
-  /** Learns from a changed count whether it usually rises, and to which other counts. */
+  /** Learns from a changed counter whether it usually rises, and which other fields count the same thing. */
   learn(field: Field, row: number, before: Reading): void {
-    const { sort, number } = this.at(field, row);
-    if (sort !== 'count' || number === before.number) return;
+    const { kind, number } = this.at(field, row);
+    if (kind !== 'counter' || number === before.number) return;
     if (number < before.number) return void (field.falls += 1);
     field.rises += 1;
-    this.marks.learn(field, this.fields.all, this.readings[row]!);
+    this.commitIndexes.learn(field, this.fields.all, this.readings[row]!);
     if (number < 2 || this.columns.length >= columnsMax || field.falls * risesPerFall > field.rises) return;
     for (const other of this.fields.all) {
       if (other === field || this.at(other, row).number !== number) continue;
-      const meetings = (this.#meetings[field.index * fieldsMax + other.index]! += 1);
-      if (meetings < meetingsMin || 2 * meetings < field.rises) continue;
+      const matches = (this.#matches[field.index * fieldsMax + other.index]! += 1);
+      if (matches < matchesMin || 2 * matches < field.rises) continue;
       const pair = Math.min(field.index, other.index) * fieldsMax + Math.max(field.index, other.index);
       if (this.#compared.has(pair)) continue;
       this.#compared.add(pair);
       const [count, covering] = this.at(field, row).content === undefined ? [field, other] : [other, field];
-      this.#covers.push({ count, covering });
-      this.#addColumn(mix(count.hash, covering.hash), [count, covering], (one) => this.#cover(count, covering, one));
+      this.#relatedFields.push({ count, covering });
+      this.#addColumn(mixHash(count.hash, covering.hash), [count, covering], (one) =>
+        this.#encodeReplication(count, covering, one),
+      );
     }
   }
 }
@@ -215,7 +236,7 @@ export class AbstractState {
 export function refresh({ hash, codes, facts, codeOf }: Column): boolean {
   let hasChanged = false;
   for (let row = 0; row < codes.length; row += 1) {
-    const code = mix(hash, codeOf(row));
+    const code = mixHash(hash, codeOf(row));
     if (code === codes[row]) continue;
     hasChanged = true;
     facts[row] = undefined;
@@ -230,7 +251,7 @@ export function hashOfColumns(columns: readonly Column[]): number {
   for (let row = 0; row < (columns[0]?.codes.length ?? 0); row += 1) {
     let sum = 0;
     for (const { codes } of columns) sum = (sum + codes[row]!) | 0;
-    hash = (hash + mix(sum, 0)) | 0;
+    hash = (hash + mixHash(sum, 0)) | 0;
   }
   return hash;
 }

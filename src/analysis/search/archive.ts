@@ -1,74 +1,83 @@
 /**
- * Counts how many runs have met each situation, keeps points that lead to it, and chooses where to go on.
+ * The search's corpus in memory. It counts how many runs have met each situation, keeps points that lead to the
+ * situation, and chooses where the next branch begins. Rare situations get more energy, and so are chosen more often.
  *
  * After A. Ecoffet et al., "First return, then explore" (Go-Explore), Nature 590, 2021.
  */
 import type { Micros } from '../../kernel/time.ts';
-import { mix, type Choices } from './choices.ts';
 import { families } from './families.ts';
+import { mixHash } from './hashes.ts';
 import type { Path, Point } from './paths.ts';
+import type { Random } from './random.ts';
 import { familyTuning, tuning } from './tuning.ts';
 
+/** One unit of coverage, with what the archive knows about it. coverage.ts computes the hashes. */
 export interface Situation {
   readonly key: number;
   readonly family: number;
-  /** The runs that have met it. */
+  /** The number of runs that have met the situation. */
   runs: number;
-  /** How often it has been chosen. */
-  tries: number;
+  /** How often a branch was started from the situation, plus penalties for branches that led nowhere. */
+  timesChosen: number;
   lastRun: number;
-  /** Whether a run has made progress after it. Points without progress may be dead ends, and give way to others. */
-  isFruitful: boolean;
+  /**
+   * Whether a run has made progress after the kept point. If not, the point may be a dead end, and a later run replaces
+   * it.
+   */
+  leadsToProgress: boolean;
   /** The earliest point leaves the most time for further faults. The recent one varies the circumstances. */
   earliest: Point | undefined;
   recent: Point | undefined;
-  /** Whether it has been added to the `sequels` of another. A corpus does not keep those. */
-  isSequel: boolean;
-  /** Whether it has lost its place in the archive to another. */
+  /** Whether the situation is among the `followUps` of another. A stored corpus does not keep these links. */
+  isFollowUp: boolean;
+  /** Whether the situation has been removed from the full archive to make room for another. */
   isEvicted: boolean;
   /** Rare situations that arose while this one lasted. */
-  sequels: Situation[] | undefined;
+  followUps: Situation[] | undefined;
 }
 
-/** By the number of each family. */
+/** The tuning of each family, indexed by the family's number. */
 const tuningByFamily = (Object.keys(families) as (keyof typeof families)[]).map((name) => familyTuning[name]);
 
-/** Beyond so many in one family, a new situation takes the place of an old one. */
+/** Once a family has this many situations, each new one evicts an old one. */
 const situationsPerFamilyMax = 20_000;
-const sequelsMax = 128;
+const followUpsMax = 128;
 const seenMax = 4_000_000;
-/** Points are chosen in batches, because a choice looks at all situations of a family. */
+/** Each sampling reads a whole family, so it draws a batch: one situation for every 300 members. */
 const situationsPerChoice = 300;
 
-/** A power of two. */
+/** The size of the lookup cache. It must be a power of two, because keys are masked to index it. */
 const metKeySlots = 8_192;
-/** Keys have 31 bits. */
+/** Marks an empty slot of the cache. Keys are signed integers of 31 bits, so none has this value. */
 const noKey = 0x7fff_ffff;
 
+/** The situations that a search has met, with the points from which branches can reach them again. */
 export class Archive {
-  readonly #choices: Choices;
+  readonly #random: Random;
   readonly #untilUs: Micros;
   readonly #byKey = new Map<number, Situation>();
   readonly #families: Situation[][] = tuningByFamily.map(() => []);
   readonly #chosen: Situation[][] = tuningByFamily.map(() => []);
-  readonly #turns = tuningByFamily.flatMap(({ weight }, family) => Array.from({ length: weight }, () => family));
-  /** Also those of the corpus, which the counts of its situations include. */
+  readonly #weightedFamilies = tuningByFamily.flatMap(({ weight }, family) =>
+    Array.from({ length: weight }, () => family),
+  );
+  /** The number of runs so far. It includes those of a resumed corpus, as the counts of the situations do. */
   runs = 0;
-  /** The latest choice. */
-  #aim: { family: number; situation: Situation; point: Point | undefined } | undefined;
-  /** What the run under way has met, and when. */
+  /** What `choose` returned last, and for which situation. */
+  #selection: { family: number; situation: Situation; point: Point | undefined } | undefined;
+  /** The situations that the current run has met, and when it met each. */
   #met: Situation[] = [];
   #times: Micros[] = [];
   /** Most keys of `#met`, by their low bits. Unlike `#byKey`, this table fits into the processor's cache. */
   readonly #metKeys = new Int32Array(metKeySlots).fill(noKey);
   /** The situation of each of `#metKeys`, which earlier runs leave in place. */
   readonly #cached = Array.from<Situation | undefined>({ length: metKeySlots });
-  /** The keys of all situations, also of those that have lost their place. */
+  /** The keys of all situations so far, including the evicted ones. */
   readonly seen = new Set<number>();
 
   /** No fault begins after `untilUs`. */
-  constructor(choices: Choices, untilUs: Micros) {
-    this.#choices = choices;
+  constructor(random: Random, untilUs: Micros) {
+    this.#random = random;
     this.#untilUs = untilUs;
   }
 
@@ -91,7 +100,7 @@ export class Archive {
   }
 
   find(family: number, hash: number): Situation | undefined {
-    return this.#lookUp(mix(hash, family) >> 1);
+    return this.#lookUp(mixHash(hash, family) >> 1);
   }
 
   #lookUp(key: number): Situation | undefined {
@@ -99,20 +108,23 @@ export class Archive {
     return cached !== undefined && cached.key === key && !cached.isEvicted ? cached : this.#byKey.get(key);
   }
 
-  /** True only if the run under way has met a situation, so that `meet` would change nothing. */
+  /** True only if the current run has met a situation, so that `meet` would change nothing. */
   isSurelyMet(family: number, hash: number): boolean {
-    const key = mix(hash, family) >> 1;
+    const key = mixHash(hash, family) >> 1;
     return this.#metKeys[key & (metKeySlots - 1)] === key;
   }
 
-  /** Counts a situation, once for each run. It becomes a sequel of `within`. */
+  /**
+   * Records that the current run has met a situation, and counts it once per run. It becomes a follow-up of `within`.
+   */
   meet(family: number, hash: number, atUs: Micros, within?: Situation): Situation {
-    const situation = this.situationOf(family, mix(hash, family) >> 1);
+    const situation = this.situationOf(family, mixHash(hash, family) >> 1);
     if (situation.lastRun === this.runs) return situation;
-    if (within !== undefined && !situation.isSequel) {
-      situation.isSequel = true;
-      const sequels = (within.sequels ??= []);
-      sequels[sequels.length < sequelsMax ? sequels.length : this.#choices.between(0, sequelsMax - 1)] = situation;
+    if (within !== undefined && !situation.isFollowUp) {
+      situation.isFollowUp = true;
+      const followUps = (within.followUps ??= []);
+      followUps[followUps.length < followUpsMax ? followUps.length : this.#random.between(0, followUpsMax - 1)] =
+        situation;
     }
     situation.lastRun = this.runs;
     situation.runs += 1;
@@ -132,12 +144,12 @@ export class Archive {
       key,
       family,
       runs: 0,
-      tries: 0,
+      timesChosen: 0,
       lastRun: 0,
-      isFruitful: false,
-      isSequel: false,
+      leadsToProgress: false,
+      isFollowUp: false,
       isEvicted: false,
-      sequels: undefined,
+      followUps: undefined,
       earliest: undefined,
       recent: undefined,
     };
@@ -155,89 +167,98 @@ export class Archive {
     return situation;
   }
 
-  /** A common situation stays, because it would soon come back as a new one. */
+  /** Evicts the rarest of four random situations. A common one must stay, since it would soon return and look new. */
   #placeToFree(members: readonly Situation[]): number {
-    const places = [0, 1, 2, 3].map(() => this.#choices.between(0, members.length - 1));
+    const places = [0, 1, 2, 3].map(() => this.#random.between(0, members.length - 1));
     return places.reduce((best, place) => (members[place]!.runs < members[best]!.runs ? place : best));
   }
 
-  /** Keeps points of the run under way, each just before the step that met a situation. See `Stage.progressUs`. */
+  /**
+   * Keeps points of the current run, each just before the step that met a situation. `progressUs` is the time of the
+   * run's last progress (`Simulation.progressUs`).
+   */
   keep(path: Path, progressUs: Micros): void {
-    this.#judgeAim(path, progressUs);
+    this.#penalizeDeadEnd(path, progressUs);
     let point = path.from;
-    const lot = this.#choices.between(0, 0x7fff_ffff);
+    const salt = this.#random.between(0, 0x7fff_ffff);
     for (let index = 0; index < this.#met.length; index += 1) {
       const situation = this.#met[index]!;
       const atUs = this.#times[index]! - 1;
       if (atUs >= this.#untilUs) return;
       if (atUs > (point?.atUs ?? 0)) point = { path, atUs };
-      const isFruitful = progressUs > atUs + 1;
-      if (situation.isFruitful && (!isFruitful || point === path.from)) continue;
+      const leadsToProgress = progressUs > atUs + 1;
+      if (situation.leadsToProgress && (!leadsToProgress || point === path.from)) continue;
       const isEarlier = atUs < (situation.earliest?.atUs ?? Infinity);
-      if (isEarlier || isFruitful !== situation.isFruitful) situation.earliest = point;
-      // A later point leaves less time for further faults, so it takes the place only by chance.
-      const slackUs = (tuning.laterShare * this.#untilUs * (mix(lot, atUs) & 1_023)) / 1_024;
+      if (isEarlier || leadsToProgress !== situation.leadsToProgress) situation.earliest = point;
+      // A later point leaves less time for further faults, so the later it is, the less likely it replaces `recent`.
+      const slackUs = (tuning.laterShare * this.#untilUs * (mixHash(salt, atUs) & 1_023)) / 1_024;
       if (point !== path.from && atUs < (situation.earliest?.atUs ?? 0) + slackUs) situation.recent = point;
-      situation.isFruitful = isFruitful;
+      situation.leadsToProgress = leadsToProgress;
     }
   }
 
-  /** Makes a chosen situation less likely if its run led nowhere. */
-  #judgeAim({ from }: Path, progressUs: Micros): void {
-    if (from === undefined || from !== this.#aim?.point) return;
-    const { situation } = this.#aim;
-    // One that its own point does not bring back was named before its fields were understood.
+  /** Lowers the energy of the chosen situation if its branch did not meet it again, or made no progress. */
+  #penalizeDeadEnd({ from }: Path, progressUs: Micros): void {
+    if (from === undefined || from !== this.#selection?.point) return;
+    const { situation } = this.#selection;
+    // Hashes change as the search learns what the fields of a state mean, so an early situation may never recur.
     const isGone = situation.lastRun !== this.runs && situation.runs < 20;
-    if (isGone) situation.tries = Math.min(seenMax, 10 + 5 * situation.tries);
-    if (progressUs <= from.atUs + 1) situation.tries += 2;
+    if (isGone) situation.timesChosen = Math.min(seenMax, 10 + 5 * situation.timesChosen);
+    if (progressUs <= from.atUs + 1) situation.timesChosen += 2;
   }
 
-  /** From 1 at the start to 0 where no time is left for faults. */
-  #worthOf(atUs: Micros): number {
+  /** A factor that falls from 1 at the start to 0 at the end of the fault window, where no fault can be added. */
+  #timeLeftFactorAt(atUs: Micros): number {
     const leftShare = 1 - atUs / this.#untilUs;
     return leftShare * leftShare;
   }
 
-  /** A point at a rare situation; undefined if there is none yet. */
+  /**
+   * Chooses the point at which the next branch begins, preferring rare situations. Returns undefined if there is none
+   * yet.
+   */
   choose(): Point | undefined {
-    const family = this.#choices.pick(this.#turns);
+    const family = this.#random.pick(this.#weightedFamilies);
     if (this.#chosen[family]!.length === 0) this.#chosen[family] = this.#sample(this.#families[family]!);
     let situation = this.#chosen[family]!.pop();
     if (situation === undefined) return undefined;
-    if (situation.tries > tuning.triesFree + tuning.triesShare * this.runs && this.#choices.chance(0.9)) {
+    if (
+      situation.timesChosen > tuning.timesChosenFree + tuning.timesChosenShare * this.runs &&
+      this.#random.chance(0.9)
+    ) {
       return this.choose();
     }
-    situation.tries += 1;
-    while (situation.sequels !== undefined && this.#choices.chance(tuningByFamily[situation.family]!.sequelChance)) {
-      const [sequel] = this.#sample(situation.sequels);
-      if (sequel === undefined) break;
-      (situation = sequel).tries += 1;
+    situation.timesChosen += 1;
+    while (situation.followUps !== undefined && this.#random.chance(tuningByFamily[situation.family]!.followUpChance)) {
+      const [followUp] = this.#sample(situation.followUps);
+      if (followUp === undefined) break;
+      (situation = followUp).timesChosen += 1;
     }
-    const point = (this.#choices.chance(tuning.recentChance) ? situation.recent : undefined) ?? situation.earliest;
-    this.#aim = { family, situation, point };
+    const point = (this.#random.chance(tuning.recentChance) ? situation.recent : undefined) ?? situation.earliest;
+    this.#selection = { family, situation, point };
     return point;
   }
 
-  /** Whether the latest choice was this point, for the sake of a hazard. */
+  /** Whether `choose` last returned this point, and chose it because of a hazard. */
   isAtHazard(point: Point | undefined): boolean {
-    return this.#aim?.family === families.hazard && point === this.#aim.point;
+    return this.#selection?.family === families.hazard && point === this.#selection.point;
   }
 
-  /** Systematic sampling: evenly spaced marks on the sum of the weights. */
+  /** Draws situations in proportion to their energy, by systematic sampling: at even steps along the running sum. */
   #sample(members: readonly Situation[]): Situation[] {
-    const total = members.reduce((sum, situation) => sum + this.#weightOf(situation), 0);
+    const total = members.reduce((sum, situation) => sum + this.#energyOf(situation), 0);
     const spacing = total / Math.ceil(members.length / situationsPerChoice);
     const sample: Situation[] = [];
-    let left = spacing * this.#choices.uniform();
+    let left = spacing * this.#random.uniform();
     for (const situation of members) {
-      for (left -= this.#weightOf(situation); left < 0; left += spacing) sample.push(situation);
+      for (left -= this.#energyOf(situation); left < 0; left += spacing) sample.push(situation);
     }
     return sample;
   }
 
-  #weightOf({ family, runs, tries, earliest }: Situation): number {
+  #energyOf({ family, runs, timesChosen, earliest }: Situation): number {
     if (earliest === undefined) return 0;
-    const visits = runs ** tuningByFamily[family]!.runsExponent + tries + 2;
-    return this.#worthOf(earliest.atUs) / (visits * visits);
+    const visits = runs ** tuningByFamily[family]!.runsExponent + timesChosen + 2;
+    return this.#timeLeftFactorAt(earliest.atUs) / (visits * visits);
   }
 }

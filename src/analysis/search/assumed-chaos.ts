@@ -9,11 +9,11 @@ import { nodeAt, type SourceNode, type SourceValue } from '../../scenario/text/s
 import type { Witness } from '../../simulator/watching/recorder.ts';
 import { SearchRefused } from './bounds.ts';
 
-/** Faults prolong a run, so even a short one gets so much time for them. */
+/** Faults prolong a run, so even a short run gets a fault window of this length, if its limits allow that. */
 const untilUsMin = 10 * microsPerSecond;
-/** The first run, and with it the time of faults, ends after so many events. */
+/** The run that measures the scenario ends after this many events, which also limits the fault window. */
 const eventsMax = 10_000;
-/** The first drawn fault and its shortest span need so long. */
+/** The shortest fault window that still has room for one drawn fault. */
 const roomUsMin = 200 * microsPerMs;
 
 /**

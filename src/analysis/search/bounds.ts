@@ -1,8 +1,9 @@
 /**
- * Which faults a search may inject: what `chaos` permits, or what the search assumes for a scenario without it.
+ * Which faults a search may inject: those that `chaos` permits, or those that the search assumes if there is no
+ * `chaos`. Faults act from the start of a run until `chaos.until`, and that time is the *fault window*.
  *
- * The defaults of `lasting`, `strikes` and `strength.delay` are no claims about a protocol, so only written values
- * bind.
+ * The defaults of `lasting`, `strikes` and `strength.delay` make no claim about what a protocol tolerates. So these
+ * keys limit the search only if the scenario states them.
  */
 import { memoizeByText } from '../../authoring/protocols/remembered.ts';
 import { networkSpanUsMax } from '../../faults/bounds.ts';
@@ -18,7 +19,7 @@ import { resolverOfSeeds, resolveScenario, type Resolution } from '../../scenari
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { withOverride } from '../../scenario/text/overrides.ts';
 import { nodeAt, plainValue, withoutKey, type SourceNode, type SourceValue } from '../../scenario/text/source.ts';
-import { Choices } from './choices.ts';
+import { Random } from './random.ts';
 import { denseTuning } from './tuning.ts';
 
 const densitiesMax = denseTuning.strikes.length * denseTuning.lasting.length;
@@ -28,10 +29,12 @@ export class SearchRefused extends Error {
   override readonly name = 'SearchRefused';
 }
 
+/** The limits that the faults of a search must keep, and the scenarios from which its runs begin. */
 export interface Bounds extends ChaosPlan {
-  readonly field: Omit<ChaosField, 'draws'>;
+  /** The nodes, machines and transports. `topology.struck` lists the nodes that faults may hit. */
+  readonly topology: Omit<ChaosField, 'draws'>;
   readonly nodesByRole: ReadonlyMap<string, readonly NodeId[]>;
-  /** With `invite`: by steward, the node beside it. A fault names that node, and strikes both. */
+  /** With `invite`: the node of each steward. A fault names that node, and strikes both the node and its steward. */
   readonly stewards?: ReadonlyMap<NodeId, NodeId>;
   /** The least time for which a node is struck. */
   readonly strikeUsMin: Micros;
@@ -40,16 +43,20 @@ export interface Bounds extends ChaosPlan {
   readonly delayUsMax: Micros;
   /** The section `chaos` in one line. */
   readonly text: string;
-  /** The same without `observers`, which concerns only drawn seeds. A corpus stays valid while this is unchanged. */
+  /** `text` without `observers`, which concerns only drawn seeds. A corpus stays valid while this text is unchanged. */
   readonly textOfLimits: string;
   /** The scenario of a seed, as a hunt runs it. */
   readonly drawnOf: (seed: number) => ResolvedScenario;
-  /** The same with more faults, as far as the file leaves their number and length open, and without a warm start. */
+  /**
+   * The scenario of a seed with more faults, as far as the file leaves their number and length open. It has no warm
+   * start.
+   */
   readonly denseOf: (seed: number) => ResolvedScenario;
-  /** The same without drawn strikes and without a warm start: what paths begin from. */
+  /** The scenario of a seed without drawn strikes and without a warm start. Paths begin from this scenario. */
   readonly baseOf: (seed: number) => ResolvedScenario;
 }
 
+/** Returns the resolved scenario, or throws `SearchRefused` with its problems. */
 export function scenarioOf(resolution: Resolution): ResolvedScenario {
   if (resolution.kind === 'resolved') return resolution.scenario;
   throw new SearchRefused(resolution.problems.map(problemText).join('\n'));
@@ -67,12 +74,12 @@ export function boundsOf(file: SourceNode, registry: Registry, assumed?: SourceV
   let bounds: Bounds | undefined;
   const resolution = resolveScenario(root, registry, {
     onChaos(plan, context, written) {
-      // A lying disk limits which nodes may crash, so only drawn seeds have one.
+      // Paths keep the faults that last through the whole window, except a lying disk: it limits which nodes may crash.
       const standing = plan.kinds.filter(({ begins, sameNodes }) => begins === 'with chaos' && sameNodes !== true);
       const kept = new Set([...written.map(({ id }) => id), ...standing.map(({ name }) => `chaos-${name}`)]);
       bounds = {
         ...plan,
-        field: { ...chaosFieldOf(plan, context), version: 3 },
+        topology: { ...chaosFieldOf(plan, context), version: 3 },
         nodesByRole: context.nodes,
         strikeUsMin: isWritten('lasting') ? plan.lastingUs.min : microsPerMs,
         strikesMax: isWritten('strikes') ? plan.strikes.max : Infinity,
@@ -83,10 +90,11 @@ export function boundsOf(file: SourceNode, registry: Registry, assumed?: SourceV
         textOfLimits: lineOf(plainValue(withoutKey(nodeAt(root, ['chaos'])!, 'observers'))),
         drawnOf: (seed) => scenarioOf(asDrawn!(seed)),
         denseOf(seed) {
-          const choices = new Choices(seed);
-          const strikes = `chaos.strikes=${isWritten('strikes') ? plan.strikes.max : choices.pick(denseTuning.strikes)}`;
-          const lasting = isWritten('lasting') ? '' : ` chaos.lasting=${choices.pick(denseTuning.lasting)}`;
-          // Many faults together may pass a limit, such as that on the drift of a clock.
+          const random = new Random(seed);
+          const strikes = `chaos.strikes=${isWritten('strikes') ? plan.strikes.max : random.pick(denseTuning.strikes)}`;
+          const lasting = isWritten('lasting') ? '' : ` chaos.lasting=${random.pick(denseTuning.lasting)}`;
+          // Many faults together may exceed a limit, such as that on a clock's drift. The seed then keeps its usual
+          // faults.
           const dense = asDense(strikes + lasting)(seed);
           return scenarioOf(dense.kind === 'resolved' ? dense : asCold!(seed));
         },

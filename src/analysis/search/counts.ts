@@ -1,4 +1,6 @@
-/** What the runs of a search have exercised. */
+/**
+ * Counts what the runs of a search have exercised: faults, properties and calls. `SearchTally` reports these counts.
+ */
 import type { Fault } from '../../faults/faults.ts';
 import type { EvaluationSummary } from '../../judge/evaluate.ts';
 import type { Finding } from '../../judge/verdict.ts';
@@ -16,6 +18,7 @@ type CountedRun = Pick<WholeRun, 'failures' | 'isHeldTo'> & {
 
 const curvePointsMax = 200;
 
+/** The counters of one search. `addRun` ends the current run, to which the other `add…` methods refer. */
 export class Counts {
   runs = 0;
   wholeRuns = 0;
@@ -29,10 +32,13 @@ export class Counts {
   readonly #idleFaults: Set<string>;
   /** By property, the runs that judged it; for a `sometimes`, those in which it held. */
   readonly #judgedRuns = new Map<string, number>();
-  /** What the run under way has judged. A branch that is then taken to its end counts once. */
+  /**
+   * The properties that the current run has judged. It is a set, so that a branch which runs on to the end counts once.
+   */
   readonly #judgedNow = new Set<string>();
-  /** By its place in the list, the runs that met a known failure; and those that the run under way has met. */
+  /** How many runs have met each known failure, by its index in the scenario's list. */
   readonly #knownRuns = new Map<number, number>();
+  /** The indexes of the known failures that the current run has met. */
   readonly #knownNow = new Set<number>();
   #ofWholeRuns: Evidence;
   #curve: { runs: number; situations: number }[] = [];
@@ -61,7 +67,7 @@ export class Counts {
     if (situations > 0) this.#curve.push({ runs: 0, situations });
   }
 
-  /** Counts a run, after which so many situations are known. */
+  /** Counts a run that has ended. `situations` is the total of situations after it. */
   addRun(situations: number): void {
     this.runs += 1;
     for (const name of this.#judgedNow) this.#judgedRuns.set(name, this.#countJudged(name) + 1);
@@ -75,7 +81,7 @@ export class Counts {
     this.#curve = this.#curve.filter(({ runs }) => runs % this.#runsPerPoint === 0);
   }
 
-  /** Notes the known failures that the run under way has met, by their places in the list. */
+  /** Notes the known failures that the current run has met, by their places in the list. */
   addKnownFailures(places: readonly number[]): void {
     for (const place of places) this.#knownNow.add(place);
   }

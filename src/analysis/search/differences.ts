@@ -1,23 +1,26 @@
 /** Compares two readings of one field: those of two nodes, or of one node before and after a step. */
 import type { Value } from '../../kernel/codec.ts';
 import { isRecord } from '../../kernel/values/rich-values.ts';
-import { hashOfName, mix } from './choices.ts';
 import {
   collectionOf,
   depthMax,
   hashOf,
-  isCount,
+  isCounter,
   isNumbered,
   lastDifference,
   type Reading,
   type TableEntry,
 } from './fields.ts';
+import { hashOfName, mixHash } from './hashes.ts';
 
-const countsMax = 4;
+const countersMax = 4;
 const comparedItemsMax = 8;
 
-/** How the latest entry that two tables dispute differs: which of its counts are higher, and which names other. */
-export function rewriteOf({ content: a }: Reading, { content: b }: Reading): number {
+/**
+ * Hashes how two tables differ in their latest conflicting entry: which counters are higher, and which other values
+ * differ.
+ */
+export function hashOfEntryChange({ content: a }: Reading, { content: b }: Reading): number {
   const pair = a instanceof Map && b instanceof Map ? lastDifference(a, b) : undefined;
   return pair === undefined ? 0 : relationOf(pair[0], pair[1], depthMax);
 }
@@ -29,14 +32,14 @@ export interface Part {
   readonly value: Value | undefined;
 }
 
-/** The record in an entry of a table in which a count has fallen, as it was before. */
+/** Finds the part of a table's entry in which a counter has fallen, and returns that part as it was before. */
 export function fallenEntry({ content: before }: Reading, { content: after }: Reading): Part | undefined {
   const difference = before instanceof Map && after instanceof Map ? lastDifference(before, after) : undefined;
   return difference && fallenPart({ key: difference[2], path: [], value: difference[0] }, difference[1]);
 }
 
 const hasFallen = (before: Value | undefined, after: Value | undefined): boolean =>
-  isCount(before) && isCount(after) && after < before;
+  isCounter(before) && isCounter(after) && after < before;
 
 function fallenPart(part: Part, after: Value | undefined): Part | undefined {
   const { key, path, value } = part;
@@ -56,7 +59,7 @@ export function holds({ content }: Reading, { key, path, value }: Part): boolean
   return hashOf(own, depthMax) === hashOf(value, depthMax);
 }
 
-/** Whether two tables hold different values under equal counts, such as two commands with one ballot. */
+/** Whether two tables hold different values under equal counters, such as two commands with one ballot. */
 export function isTied({ content: a }: Reading, { content: b }: Reading): boolean {
   const difference = a instanceof Map && b instanceof Map ? lastDifference(a, b) : undefined;
   return difference !== undefined && hasTie(difference[0], difference[1], depthMax);
@@ -66,12 +69,12 @@ function hasTie(a: Value | undefined, b: Value | undefined, depth: number): bool
   if (!isRecord(a) || !isRecord(b) || depth === 0) return false;
   const keys = Object.keys(a);
   if (keys.some((key) => hasTie(a[key], b[key], depth - 1))) return true;
-  const counts = keys.filter((key) => isCount(a[key]));
+  const counters = keys.filter((key) => isCounter(a[key]));
   const textDiffers = keys.some((key) => typeof a[key] === 'string' && typeof b[key] === 'string' && a[key] !== b[key]);
-  return textDiffers && counts.length > 0 && counts.every((key) => a[key] === b[key]);
+  return textDiffers && counters.length > 0 && counters.every((key) => a[key] === b[key]);
 }
 
-/** The order among the counts in the entry of a table that a step wrote, such as a promise and an accepted ballot. */
+/** Hashes the order of the counters in the table entry that a step wrote, such as a promised and an accepted ballot. */
 export function orderInEntry({ content: before }: Reading, { content: after }: Reading): number {
   if (!(after instanceof Map)) return 0;
   let written: TableEntry | undefined;
@@ -80,18 +83,18 @@ export function orderInEntry({ content: before }: Reading, { content: after }: R
   }
   if (written === undefined) return 0;
 
-  const counts: number[] = [];
-  collectCounts(written.value, depthMax, counts);
-  // An entry often repeats its key.
-  if (counts[0] === written.key) counts.shift();
-  return counts.reduce((hash, count) => mix(hash, counts.filter((other) => other < count).length), 0);
+  const counters: number[] = [];
+  collectCounters(written.value, depthMax, counters);
+  // An entry often repeats its own key, which says nothing about the order.
+  if (counters[0] === written.key) counters.shift();
+  return counters.reduce((hash, count) => mixHash(hash, counters.filter((other) => other < count).length), 0);
 }
 
-/** Adds the counts in a value to `counts`, until that has `countsMax`. */
-function collectCounts(value: Value | undefined, depth: number, counts: number[]): void {
-  if (counts.length === countsMax) return;
-  if (isCount(value)) counts.push(value);
-  else if (depth > 0 && isRecord(value)) for (const key in value) collectCounts(value[key], depth - 1, counts);
+/** Adds the counters in a value to `counters`, until that has `countersMax`. */
+function collectCounters(value: Value | undefined, depth: number, counters: number[]): void {
+  if (counters.length === countersMax) return;
+  if (isCounter(value)) counters.push(value);
+  else if (depth > 0 && isRecord(value)) for (const key in value) collectCounters(value[key], depth - 1, counters);
 }
 
 function itemsOf({ raw }: Reading, first: number, end: number): readonly Value[] {
@@ -104,7 +107,7 @@ function itemsOf({ raw }: Reading, first: number, end: number): readonly Value[]
   return items;
 }
 
-/** Whether two lists differ by at most one count in each item, as when a command is repeated in a later term. */
+/** Whether two lists differ by at most one counter in each item, as when a command is repeated in a later term. */
 export function areAlike(a: Reading, b: Reading, first: number, end: number): boolean {
   const others = itemsOf(b, first, end);
   return itemsOf(a, first, end).every((item, index) => {
@@ -114,15 +117,15 @@ export function areAlike(a: Reading, b: Reading, first: number, end: number): bo
     for (const key in item) {
       if (item[key] === other[key] || hashOf(item[key], 2) === hashOf(other[key], 2)) continue;
       differences += 1;
-      if (differences > 1 || !isCount(item[key])) return false;
+      if (differences > 1 || !isCounter(item[key])) return false;
     }
     return true;
   });
 }
 
 /**
- * Which kinds of items a list has between two places. A kind is the keys of an item, and the word under `kind` or
- * `type`.
+ * Hashes which kinds of items a list has between two indexes. An item's kind consists of its keys, and of its string
+ * under `kind`, `type` or `_tag`.
  */
 export function shapesIn(list: Reading, first: number, end: number): number {
   const shapes: number[] = [];
@@ -145,11 +148,11 @@ function shapeOf(item: Value): number {
 }
 
 function relationOf(a: Value | undefined, b: Value | undefined, depth: number): number {
-  if (isCount(a) && isCount(b)) return Math.sign(a - b);
+  if (isCounter(a) && isCounter(b)) return Math.sign(a - b);
   if (!isRecord(a) || !isRecord(b) || depth === 0) {
     return hashOf(a, 1) === hashOf(b, 1) ? 0 : 2 + Number(a === null) + 2 * Number(b === null);
   }
   let hash = 0;
-  for (const key in a) hash = mix(hash, relationOf(a[key], b[key], depth - 1));
+  for (const key in a) hash = mixHash(hash, relationOf(a[key], b[key], depth - 1));
   return hash;
 }

@@ -1,8 +1,9 @@
 /**
  * Helps to tell whether a call has missed its `expect` through a bug, or only through the faults of a search.
  *
- * A sound store returns nothing for a key whose `put` met a crash. So the calls of a failed run are made again without
- * those faults, in *control runs*. If the expectation fails there too, the faults have only changed what was asked.
+ * For example, a correct store returns nothing for a key whose `put` was lost in a crash. So the calls of a failed run
+ * are made again without those faults, in *control runs*. If the expectation fails there too, the faults only changed
+ * which calls took effect, and the miss is no bug.
  */
 import {
   calledKind,
@@ -34,9 +35,11 @@ export interface LoggedCall {
   outcome: CallEnd['outcome'];
 }
 
-/** The least time that a system gets to recover, before a call that its scenario has not put after the faults. */
+/** A call that the search postpones gives the system at least this much time to recover. */
 const recoveryUsMin = 10 * microsPerSecond;
-/** So many calls without an answer are also left out one at a time, and with all after them. */
+/**
+ * For at most this many unanswered calls, further control runs omit the call alone, and the call with all later ones.
+ */
 const singleOmissionsMax = 8;
 
 const { isKind } = observing<WorldData>();

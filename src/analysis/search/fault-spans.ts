@@ -22,7 +22,7 @@ export function isPermanent(fault: Fault): boolean {
   return forUs === undefined && restartAfterUs === undefined;
 }
 
-/** Whether a drawn fault may be in force at some time of a span. */
+/** Whether a drawn fault may be active at some time of a span. */
 export function isDisturbed({ faults }: ResolvedScenario, fromUs: Micros, toUs: Micros): boolean {
   return faults.some((fault) => fault.drawn && earliestUs(fault) <= toUs && fromUs < overUs(fault));
 }

@@ -1,21 +1,24 @@
-/** Reads the state of a node as a list of counts, words and collections, without knowing what they mean. */
+/** Reads the state of a node as a flat list of counters, enums, ids and collections, without knowing what they mean. */
 import { memoizeByIdentity, memoizeByText } from '../../authoring/protocols/remembered.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { isList, itemsFrom } from '../../kernel/collections/sparse-tree.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { isRecord } from '../../kernel/values/rich-values.ts';
-import { hashOfName, mix } from './choices.ts';
+import { hashOfName, mixHash } from './hashes.ts';
 
 /** What one field of one node holds. */
 export interface Reading {
   readonly raw: Value | undefined;
-  /** A `count` is ordered. A `word` is one of a few, such as a phase. A `name` is only equal to another, or not. */
-  readonly sort: 'count' | 'word' | 'name';
-  /** The count, the size of a collection, or the hash of a word or name. */
+  /**
+   * A `counter` is ordered, and a collection counts as one by its size. An `enum` has one of a few values, such as a
+   * phase. An `id` can only be equal to another or not.
+   */
+  readonly kind: 'counter' | 'enum' | 'id';
+  /** The value of a counter, the size of a collection, or the hash of an enum's value or an id. */
   readonly number: number;
-  /** The highest count that the node ever had here, also before a restart. */
+  /** The highest value that this counter has ever had at this node, also before a restart. */
   readonly highest: number;
-  /** Of a list, the hash of each prefix. Of a table, each value by the hash of its key. */
+  /** For a list, the hash of each of its prefixes. For a table, its entries by the hash of their keys. */
   readonly content: readonly number[] | Table | undefined;
 }
 
@@ -23,7 +26,7 @@ export interface Reading {
 export type TableEntry = { readonly key: number; readonly value: Value; readonly hash: number };
 type Table = Map<number, TableEntry>;
 
-/** By the index of each field. */
+/** The state of one node: a reading for each field, at the field's index. */
 export type Readings = readonly (Reading | undefined)[];
 
 /** A place in the state of a role, and what has been seen there. */
@@ -33,36 +36,42 @@ export interface Field {
   readonly hash: number;
   readonly depth: number;
   readonly parts: Field[];
-  readonly words: Set<string>;
-  /** Whether it has held more than one word. */
+  readonly enumValues: Set<string>;
+  /** Whether the field is an enum that has had more than one value. */
   isPhase: boolean;
   isList: boolean;
-  /** Whether it is part of a list's last item. */
+  /** Whether the field is part of a list's last item. */
   isOfItem: boolean;
-  /** Whether it is a collection of nodes, such as votes. */
+  /** Whether the field is a collection of nodes, such as votes. */
   isOfNodes: boolean;
   rises: number;
   falls: number;
 }
 
+/** The most fields that are read from the state of one role. */
 export const fieldsMax = 64;
+/** Values that are nested deeper than this are not read. */
 export const depthMax = 3;
-/** A field with more different texts holds names. */
-const wordsMax = 8;
+/** A field that has held more different strings than this is an id, and no enum. */
+const enumValuesMax = 8;
 /** Larger numbers are taken for times or nonces, whose order is noise. */
-const countMax = 100_000;
+const counterMax = 100_000;
 /** Of larger collections only the size is read. */
 const itemsMax = 512;
 /** Of a table only the latest entries are compared. */
 const entriesMax = 12;
 const textLengthMax = 64;
 
-export const absent: Reading = { raw: undefined, sort: 'word', number: 0, highest: 0, content: undefined };
+/** The reading of a field that a node's state does not have. */
+export const absent: Reading = { raw: undefined, kind: 'enum', number: 0, highest: 0, content: undefined };
 
-export const isCount = (value: unknown): value is number =>
-  typeof value === 'number' && Number.isInteger(value) && Math.abs(value) < countMax;
+/** Whether a value is an integer that is small enough to count something. */
+export const isCounter = (value: unknown): value is number =>
+  typeof value === 'number' && Number.isInteger(value) && Math.abs(value) < counterMax;
 
-/** Ids and values have numbers in them. A phase has at most one digit, as `phase1` does. */
+/**
+ * Whether a string looks like an id or a value because of its digits. A phase has at most one digit, as `phase1` does.
+ */
 export const isNumbered: (text: string) => boolean = memoizeByText(
   4_096,
   (text) => /\d.*\d|\d$/u.test(text) && !/^[a-z]{4,}.?\d$/iu.test(text),
@@ -96,7 +105,7 @@ export class Fields {
       hash,
       depth,
       parts: [],
-      words: new Set(),
+      enumValues: new Set(),
       isPhase: false,
       isList: false,
       isOfItem: false,
@@ -127,13 +136,13 @@ export class Fields {
     if (before.raw === raw) return;
     const after = this.#readingOf(field, raw, before);
     this.#readings[field.index] = after;
-    if (after.number !== before.number || after.sort !== before.sort || conflict(before, after)) {
+    if (after.number !== before.number || after.kind !== before.kind || hasConflict(before, after)) {
       this.#changed.push(field);
     }
   }
 
   #readingOf(field: Field, raw: Value | undefined, before: Reading): Reading {
-    if (isCount(raw) && field.parts.length === 0) return createReading(raw, before, 'count', raw);
+    if (isCounter(raw) && field.parts.length === 0) return createReading(raw, before, 'counter', raw);
     const collection = field.depth === 0 ? undefined : collectionOf(raw);
     const items = collection?.items;
     this.#readParts(
@@ -142,36 +151,36 @@ export class Fields {
       items !== undefined,
     );
     if (collection !== undefined) {
-      // What a node knows about each peer differs from node to node.
+      // Entries about peers differ from node to node even in a healthy run, so only their number is read.
       const first = items?.[0];
       const name = isList(first) ? first[0] : first;
       if (typeof name === 'string' && this.#nodes.has(name)) {
         field.isOfNodes = true;
-        return createReading(raw, before, 'count', collection.size);
+        return createReading(raw, before, 'counter', collection.size);
       }
       field.isList = collection.isList;
       return createReading(
         raw,
         before,
-        'count',
+        'counter',
         collection.size,
         items && (collection.isList ? prefixesOf(items, before) : tableOf(items, before)),
       );
     }
     const number = isRecord(raw) && raw['$rich'] === 'BigInt' ? Number(raw['digits']) : raw;
-    if (isCount(number)) return createReading(raw, before, 'count', number);
+    if (isCounter(number)) return createReading(raw, before, 'counter', number);
     if (typeof raw !== 'string') {
-      return createReading(raw, before, 'word', raw === undefined || raw === null || raw === false ? 0 : 1);
+      return createReading(raw, before, 'enum', raw === undefined || raw === null || raw === false ? 0 : 1);
     }
     const text = raw.slice(0, textLengthMax);
-    if (this.#nodes.has(text) || isNumbered(text)) return createReading(raw, before, 'name', hashOfName(text));
-    if (field.words.size <= wordsMax) field.words.add(text);
-    field.isPhase = field.words.size > 1;
-    return createReading(raw, before, field.words.size > wordsMax ? 'name' : 'word', hashOfName(text));
+    if (this.#nodes.has(text) || isNumbered(text)) return createReading(raw, before, 'id', hashOfName(text));
+    if (field.enumValues.size <= enumValuesMax) field.enumValues.add(text);
+    field.isPhase = field.enumValues.size > 1;
+    return createReading(raw, before, field.enumValues.size > enumValuesMax ? 'id' : 'enum', hashOfName(text));
   }
 
-  /** Reads the fields of an object. Of a list's last item only counts are read, such as the term of a log entry. */
-  #readParts(field: Field, raw: Value | undefined, onlyCounts: boolean): void {
+  /** Reads the fields of an object. Of a list's last item only counters are read, such as the term of a log entry. */
+  #readParts(field: Field, raw: Value | undefined, onlyCounters: boolean): void {
     const parts = isRecord(raw) && raw['$rich'] === undefined && field.depth < depthMax ? raw : undefined;
     const known = field.parts;
     if (parts !== undefined && hasKeysOf(known, parts)) {
@@ -180,21 +189,21 @@ export class Fields {
       for (const key in parts) this.#read(known[index++]!, parts[key]);
       return;
     }
-    if (parts !== undefined) this.#addParts(field, parts, onlyCounts);
+    if (parts !== undefined) this.#addParts(field, parts, onlyCounters);
     for (const part of known) this.#read(part, parts?.[part.key]);
   }
 
-  #addParts(field: Field, parts: ValueMap, onlyCounts: boolean): void {
+  #addParts(field: Field, parts: ValueMap, onlyCounters: boolean): void {
     for (const key in parts) {
       if (this.all.length >= fieldsMax) return;
-      // A field that never changes, such as an option, takes no place once they get scarce.
-      const isSkipped = onlyCounts
-        ? !isCount(parts[key])
+      // Once a third of the fields are taken, a value that has not changed, such as an option, gets no field.
+      const isSkipped = onlyCounters
+        ? !isCounter(parts[key])
         : this.all.length >= fieldsMax / 3 && this.#isUnchanged(field, key, parts[key]);
       if (isSkipped || field.parts.some((known) => known.key === key)) continue;
 
-      const part = this.#add(key, mix(field.hash, hashOfName(key)), field.depth + 1);
-      part.isOfItem = onlyCounts;
+      const part = this.#add(key, mixHash(field.hash, hashOfName(key)), field.depth + 1);
+      part.isOfItem = onlyCounters;
       field.parts.push(part);
       if (field === this.#root) this.#topFields.set(key, part);
     }
@@ -216,11 +225,17 @@ function hasKeysOf(fields: readonly Field[], parts: ValueMap): boolean {
 function createReading(
   raw: Value | undefined,
   before: Reading,
-  sort: Reading['sort'],
+  kind: Reading['kind'],
   number: number,
   content?: Reading['content'],
 ): Reading {
-  return { raw, sort, number, highest: sort === 'count' ? Math.max(before.highest, number) : before.highest, content };
+  return {
+    raw,
+    kind,
+    number,
+    highest: kind === 'counter' ? Math.max(before.highest, number) : before.highest,
+    content,
+  };
 }
 
 interface Collection {
@@ -230,23 +245,26 @@ interface Collection {
   readonly items: readonly Value[] | undefined;
 }
 
-const flat = (items: readonly Value[], isListed: boolean): Collection => ({
+const createCollection = (items: readonly Value[], isListed: boolean): Collection => ({
   isList: isListed,
   size: items.length,
   items: items.length > itemsMax ? undefined : items,
 });
 
-/** An object is a table unless its keys look like the names of fields. */
+/**
+ * Reads a value as a list, set or table, if it is one. An object is a table unless its first key looks like a field's
+ * name.
+ */
 export function collectionOf(raw: Value | undefined): Collection | undefined {
   if (typeof raw !== 'object') return undefined;
-  if (isList(raw)) return flat(raw, true);
+  if (isList(raw)) return createCollection(raw, true);
   if (!isRecord(raw)) return undefined;
   const tag = raw['$rich'];
   if (tag === undefined) {
-    return isFieldName(firstKeyOf(raw)) ? undefined : flat(Object.entries(raw), false);
+    return isFieldName(firstKeyOf(raw)) ? undefined : createCollection(Object.entries(raw), false);
   }
   const { entries } = raw;
-  if (isList(entries)) return flat(entries, false);
+  if (isList(entries)) return createCollection(entries, false);
   const { items, height, root, start = 0, end, size } = raw;
   if (isList(items)) return { isList: false, size: items.length, items: items.slice(0, 1) };
   if (!isList(root)) return undefined;
@@ -266,12 +284,15 @@ function prefixesOf(items: readonly Value[], { raw, content }: Reading): number[
   for (let index = shared; index < items.length; index += 1) {
     const item = items[index];
     const hash = isLong && typeof item === 'object' && item !== null ? hashOfItem(item) : hashOf(item, depthMax);
-    prefixes.push(mix(index === 0 ? 0 : prefixes[index - 1]!, hash));
+    prefixes.push(mixHash(index === 0 ? 0 : prefixes[index - 1]!, hash));
   }
   return prefixes;
 }
 
-/** Remembering a hash costs more than computing it, and pays only where a long list shifts its items. */
+/**
+ * Caching the hash of an item costs more than computing it once. It pays only if more items than this must be hashed
+ * again.
+ */
 const rehashedItemsMax = 24;
 const hashOfItem = memoizeByIdentity((item: Value & object) => hashOf(item, depthMax));
 
@@ -289,35 +310,41 @@ function tableOf(entries: readonly Value[], { content }: Reading): Table {
   return table;
 }
 
+/** Hashes a value down to a depth. It ignores bytes, and numbers that are no counters, because they are noise. */
 export function hashOf(value: Value | undefined, depth: number): number {
   if (typeof value === 'string') return hashOfName(value.slice(0, textLengthMax));
-  if (typeof value !== 'object' || value === null) return isCount(value) ? value : Number(value === true);
+  if (typeof value !== 'object' || value === null) return isCounter(value) ? value : Number(value === true);
   if (depth === 0 || value instanceof Uint8Array) return 0;
   let hash = 0;
   if (isList(value)) {
     const length = Math.min(value.length, fieldsMax);
-    for (let index = 0; index < length; index += 1) hash = mix(hash, hashOf(value[index], depth - 1));
-  } else for (const key in value) hash = (hash + mix(hashOfName(key), hashOf(value[key], depth - 1))) | 0;
+    for (let index = 0; index < length; index += 1) hash = mixHash(hash, hashOf(value[index], depth - 1));
+  } else for (const key in value) hash = (hash + mixHash(hashOfName(key), hashOf(value[key], depth - 1))) | 0;
   return hash;
 }
 
-/** How far two counts agree: the length of the common prefix of lists, and otherwise the smaller one. */
-export function agreed({ content: a, number: countA }: Reading, { content: b, number: countB }: Reading): number {
+/** The length of the common prefix of two lists. For other readings, it is the smaller of the two numbers. */
+export function commonLengthOf(
+  { content: a, number: countA }: Reading,
+  { content: b, number: countB }: Reading,
+): number {
   let length = Math.min(countA, countB);
   if (Array.isArray(a) && Array.isArray(b)) while (length > 0 && a[length - 1] !== b[length - 1]) length -= 1;
   return length;
 }
 
 /** Whether two collections hold different values in one place. */
-export function conflict(a: Reading, b: Reading): boolean {
+export function hasConflict(a: Reading, b: Reading): boolean {
   if (a.content === undefined || b.content === undefined || a === b) return false;
-  if (!(a.content instanceof Map && b.content instanceof Map)) return agreed(a, b) < Math.min(a.number, b.number);
+  if (!(a.content instanceof Map && b.content instanceof Map)) {
+    return commonLengthOf(a, b) < Math.min(a.number, b.number);
+  }
   return lastDifference(a.content, b.content) !== undefined;
 }
 
 type Difference = readonly [a: Value, b: Value, key: number];
 
-/** The latest entry that two tables dispute. */
+/** The latest entry under whose key two tables hold different values. */
 export function lastDifference(a: Table, b: Table): Difference | undefined {
   let last: Difference | undefined;
   for (const { key, value, hash } of a.values()) {

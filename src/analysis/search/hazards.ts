@@ -1,15 +1,16 @@
 /**
- * *Hazards*: steps after which replicated data may be a fault or two away from damage. A node loses what usually grows,
- * speaks before it has saved, acts on an outdated message, or counts as settled what others lack or dispute.
+ * Detects *hazards*: steps after which one or two more faults could damage replicated data. For example, a node loses
+ * part of its log, sends before it has saved, acts on an outdated message, or commits what other nodes lack.
  *
- * Sound protocols have hazards too. Their hashes are coarse, so that each of the few gets many runs.
+ * Correct protocols have hazards too, so a hazard is only a good place to branch from. The hashes of hazards are
+ * coarse, so that there are few of them and each gets many runs.
  */
 import { isRecord } from '../../kernel/values/rich-values.ts';
-import { isMeantToRise, type AbstractState } from './abstract-state.ts';
-import { hashOfName, mix } from './choices.ts';
-import { areAlike, fallenEntry, holds, isTied, rewriteOf, shapesIn } from './differences.ts';
-import { absent, agreed, conflict, isCount, type Field, type Reading, type Readings } from './fields.ts';
-import type { WatchedStep } from './situations.ts';
+import { isMonotonic, type AbstractState } from './abstract-state.ts';
+import type { WatchedStep } from './coverage.ts';
+import { areAlike, fallenEntry, hashOfEntryChange, holds, isTied, shapesIn } from './differences.ts';
+import { absent, commonLengthOf, hasConflict, isCounter, type Field, type Reading, type Readings } from './fields.ts';
+import { hashOfName, mixHash } from './hashes.ts';
 
 /** A node, as a row of its role. */
 export type Row = { readonly role: AbstractState; readonly row: number };
@@ -18,18 +19,22 @@ export type Row = { readonly role: AbstractState; readonly row: number };
 export interface Change extends Row {
   readonly step: WatchedStep;
   readonly before: Readings;
-  /** Those that it has changed. */
+  /** The fields that the step has changed. */
   readonly fields: readonly Field[];
-  /** Whether `before` is of an earlier incarnation. */
+  /** Whether `before` was read in an earlier incarnation of the node. */
   readonly isRestart: boolean;
-  /** Of its message. */
+  /** The sender of the step's message, if the step handled a message. */
   readonly sender: Row | undefined;
 }
 
 type Trait = number | boolean;
 
+/** A hazard that a step has caused. Its kind and traits make up its situation. */
 export interface Hazard {
-  /** `diverged` only leads to a hazard: lists differ in items that no node counts as settled. */
+  /**
+   * The functions below explain each kind. `diverged` only leads to a hazard: two lists differ in items that are not
+   * committed. The names are hashed into stored corpora, so they must not change.
+   */
   readonly kind:
     | 'loss'
     | 'restart'
@@ -43,17 +48,19 @@ export interface Hazard {
     | 'minority'
     | 'dispute'
     | 'diverged';
-  /** What tells it from others of its kind. */
+  /** The values that distinguish this hazard from others of its kind. */
   readonly traits: readonly Trait[];
-  /** What tells its variants apart. */
+  /** Further values that distinguish the variants of this hazard. */
   readonly details?: readonly Trait[];
-  /** The rows of the nodes on which the data now depends. */
-  readonly keepers?: readonly number[];
+  /** The rows of the nodes that still hold the endangered data. */
+  readonly holders?: readonly number[];
 }
 
+/** Folds the traits of a hazard into the hash `first`. */
 export const hashOfTraits = (first: number, traits: readonly Trait[] = []): number =>
-  traits.reduce<number>((hash, trait) => mix(hash, Number(trait)), first);
+  traits.reduce<number>((hash, trait) => mixHash(hash, Number(trait)), first);
 
+/** Lists the hazards that one step has caused. */
 export function hazardsOf(change: Change): Hazard[] {
   const hazards: Hazard[] = [];
   addLosses(change, hazards);
@@ -74,99 +81,113 @@ const isBehind = ({ number, highest }: Reading): boolean => number < highest;
 /** Whether the step observed something, or changed a phase. */
 const isNotable = ({ step, fields }: Change): boolean => step.observed !== 0 || fields.some(({ isPhase }) => isPhase);
 
-/** Whether a count is like a term or a ballot: hardly anything but a restart lowers it, and it follows no list. */
+/**
+ * Whether a counter behaves like a term or a ballot: hardly anything but a restart lowers it, and it is no commit
+ * index.
+ */
 const isEpoch = (role: AbstractState, field: Field): boolean =>
-  field.falls * risesPerFallOfEpoch <= field.rises && isMeantToRise(field) && !field.isList && !role.marks.has(field);
+  field.falls * risesPerFallOfEpoch <= field.rises &&
+  isMonotonic(field) &&
+  !field.isList &&
+  !role.commitIndexes.has(field);
 
-/** The rows that have all of a reading's first `length` items, or a count that high. */
-const keepersOf = (role: AbstractState, field: Field, reading: Reading, length: number): number[] =>
-  role.rows.filter((row) => agreed(reading, role.at(field, row)) >= length);
+/** The rows that have the first `length` items of a list, or whose counter is at least `length`. */
+const holdersOf = (role: AbstractState, field: Field, reading: Reading, length: number): number[] =>
+  role.rows.filter((row) => commonLengthOf(reading, role.at(field, row)) >= length);
 
-/** A node has less of a count, list or table that usually grows. */
+/** `loss` and `restart`: a counter, list or table that usually grows has shrunk. */
 function addLosses(change: Change, hazards: Hazard[]): void {
   const losses: Loss[] = [];
   for (const field of change.fields) {
-    const loss = isMeantToRise(field) ? lossOf(change, field) : undefined;
+    const loss = isMonotonic(field) ? lossOf(change, field) : undefined;
     if (loss !== undefined) losses.push(loss);
   }
   if (losses.length === 0) return;
   const details = losses.map(({ field }) => field.hash);
-  // Most of what a restart takes was never saved or promised, so all of that is one hazard.
+  // Most of what a restart loses was never saved or promised, so all such losses count as one hazard.
   if (change.isRestart) hazards.push({ kind: 'restart', traits: [], details });
-  for (const { field, keepers, isSettled, rewrite } of losses) {
-    if (change.isRestart && !isSettled) continue;
+  for (const { field, holders, isCommitted, entryChange } of losses) {
+    if (change.isRestart && !isCommitted) continue;
     hazards.push({
       kind: 'loss',
-      traits: [field.hash, change.isRestart, isSettled, rewrite, keepers.length],
+      traits: [field.hash, change.isRestart, isCommitted, entryChange, holders.length],
       details,
-      keepers,
+      holders,
     });
   }
 }
 
 interface Loss {
   readonly field: Field;
-  readonly keepers: readonly number[];
-  /** Whether some node has counted a lost item as settled. */
-  readonly isSettled: boolean;
-  readonly rewrite: number;
+  readonly holders: readonly number[];
+  /** Whether some node has counted a lost item as committed. */
+  readonly isCommitted: boolean;
+  readonly entryChange: number;
 }
 
 function lossOf({ role, row, before: readings }: Change, field: Field): Loss | undefined {
   const before = readings[field.index] ?? absent;
   const after = role.at(field, row);
-  if (before.sort !== 'count' || after.sort !== 'count') return undefined;
+  if (before.kind !== 'counter' || after.kind !== 'counter') return undefined;
   const fallen = fallenEntry(before, after);
   if (fallen !== undefined) {
-    const keepers = role.rows.filter((other) => holds(role.at(field, other), fallen));
-    return { field, keepers, isSettled: false, rewrite: rewriteOf(before, after) };
+    const holders = role.rows.filter((other) => holds(role.at(field, other), fallen));
+    return { field, holders, isCommitted: false, entryChange: hashOfEntryChange(before, after) };
   }
-  const kept = agreed(before, after);
+  const kept = commonLengthOf(before, after);
   if (kept >= before.number) return undefined;
-  const settledAt = (other: number): number =>
+  const committedAt = (other: number): number =>
     other === row
-      ? Math.min(role.marks.settledOf(field, readings), before.number)
-      : Math.min(role.settledOf(field, other), agreed(before, role.at(field, other)));
-  const settled = Math.max(...role.rows.map(settledAt));
-  const isSettled = settled > kept && !areAlike(before, after, kept, settled);
-  return { field, keepers: keepersOf(role, field, before, isSettled ? settled : kept + 1), isSettled, rewrite: 0 };
+      ? Math.min(role.commitIndexes.committedOf(field, readings), before.number)
+      : Math.min(role.committedOf(field, other), commonLengthOf(before, role.at(field, other)));
+  const committed = Math.max(...role.rows.map(committedAt));
+  const isCommitted = committed > kept && !areAlike(before, after, kept, committed);
+  return {
+    field,
+    holders: holdersOf(role, field, before, isCommitted ? committed : kept + 1),
+    isCommitted,
+    entryChange: 0,
+  };
 }
 
-/** A node goes on in an earlier epoch than it once had. */
+/** `setback`: a node acts in an earlier epoch than it once had. */
 function addSetbacks({ role, row }: Change, hazards: Hazard[]): void {
   for (const field of role.fields.all) {
     const own = role.at(field, row);
-    if (own.sort !== 'count' || !isBehind(own) || !isEpoch(role, field)) continue;
+    if (own.kind !== 'counter' || !isBehind(own) || !isEpoch(role, field)) continue;
     const phase = role.phaseOf(row);
     const alike = role.rows.filter((other) => isBehind(role.at(field, other)) && role.phaseOf(other) === phase);
     hazards.push({ kind: 'setback', traits: [field.hash, alike.length] });
   }
 }
 
-/** A step has begun a save, and sent a message that did not wait for it. */
+/** `unsaved`: a step has begun a save, and has sent a message without waiting for the save. */
 function addUnsaved({ role, row, fields, step }: Change, hazards: Hazard[]): void {
-  const details = fields.filter(isMeantToRise).flatMap((field) => {
+  const details = fields.filter(isMonotonic).flatMap((field) => {
     const own = role.at(field, row);
-    return [field.hash, keepersOf(role, field, own, own.number).length];
+    return [field.hash, holdersOf(role, field, own, own.number).length];
   });
   hazards.push({ kind: 'unsaved', traits: [hashOfName(step.event.type)], details });
 }
 
-/** A message has changed a node, although its epoch is below the node's, or above what its sender has now. */
+/**
+ * A message from the wrong epoch. It is `stale` if it had an effect although its epoch is below the receiver's. It is
+ * `disowned` if its sender has since fallen back to an earlier epoch.
+ */
 function addOutdated(change: Change, hazards: Hazard[]): void {
   const { role, sender, before } = change;
   const { type, message } = change.step.event;
   if (sender === undefined || !isRecord(message)) return;
   for (const key in message) {
-    const said = message[key];
-    if (!isCount(said)) continue;
-    const ownField = role.echoes.fieldOf(key);
-    const theirField = sender.role === role ? ownField : sender.role.echoes.fieldOf(key);
+    const sentValue = message[key];
+    if (!isCounter(sentValue)) continue;
+    const ownField = role.messageFields.fieldOf(key);
+    const theirField = sender.role === role ? ownField : sender.role.messageFields.fieldOf(key);
     const own = (ownField && before[ownField.index]) ?? absent;
     if (
       ownField !== undefined &&
-      own.sort === 'count' &&
-      said < own.number &&
+      own.kind === 'counter' &&
+      sentValue < own.number &&
       isNotable(change) &&
       isEpoch(role, ownField)
     ) {
@@ -174,80 +195,86 @@ function addOutdated(change: Change, hazards: Hazard[]): void {
     }
     if (theirField === undefined) continue;
     const { number, highest } = sender.role.at(theirField, sender.row);
-    if (number < said && said <= highest && isEpoch(sender.role, theirField)) {
+    if (number < sentValue && sentValue <= highest && isEpoch(sender.role, theirField)) {
       hazards.push({ kind: 'disowned', traits: [theirField.hash, sender.role.phaseOf(sender.row), isBehind(own)] });
     }
   }
 }
 
-/** Two nodes hold different values under one key and equal counts, such as a slot and a ballot. */
+/** `tie`: two nodes hold different values under the same key and counters, such as one slot and one ballot. */
 function addTies({ role, row, fields }: Change, hazards: Hazard[]): void {
   for (const field of fields) {
     const own = role.at(field, row);
     if (!(own.content instanceof Map)) continue;
     const rivals = role.rows.filter((other) => other !== row && isTied(own, role.at(field, other)));
-    if (rivals.length > 0) hazards.push({ kind: 'tie', traits: [field.hash, rivals.length], keepers: [row] });
+    if (rivals.length > 0) hazards.push({ kind: 'tie', traits: [field.hash, rivals.length], holders: [row] });
   }
 }
 
-/** The rows that hold another value in a field that names one, such as the block of a certificate. */
+/** The rows that hold another id than this node in a nested field, such as the block of a certificate. */
 function rivalsOf({ role, row }: Row, field: Field): number[] {
-  const { sort, number, raw } = role.at(field, row);
-  if (sort !== 'name' || field.depth < 2 || role.ids.includes(String(raw))) return [];
-  return role.rows.filter((other) => role.at(field, other).sort === 'name' && role.at(field, other).number !== number);
+  const { kind, number, raw } = role.at(field, row);
+  if (kind !== 'id' || field.depth < 2 || role.ids.includes(String(raw))) return [];
+  return role.rows.filter((other) => role.at(field, other).kind === 'id' && role.at(field, other).number !== number);
 }
 
-/** Nodes that are at the same decision name different values. */
+/** `split`: nodes that are at the same decision hold different values for it. */
 function addSplits(change: Change, hazards: Hazard[]): void {
   const { role, row, fields } = change;
   for (const field of fields) {
     const rivals = rivalsOf(change, field);
     if (rivals.length === 0) continue;
     // Nodes whose lists differ in length are at different decisions.
-    const lists = role.fields.all.filter((list) => list.isList && isMeantToRise(list));
+    const lists = role.fields.all.filter((list) => list.isList && isMonotonic(list));
     if (lists.some((list) => role.at(list, row).number !== role.at(list, rivals[0]!).number)) continue;
     const allies = role.rows.filter((other) => role.at(field, other).number === role.at(field, row).number);
     hazards.push({ kind: 'split', traits: [field.hash], details: [allies.length, rivals.length] });
   }
 }
 
-/** A node moves on unasked, while one peer alone is ahead in a list of decisions: one that never loses an item. */
+/**
+ * `lead`: a node moves on without a message, as after a time-out, while exactly one peer is ahead of it in a list of
+ * decisions. A list counts as such if it has never lost an item and has no commit index.
+ */
 function addLeads(change: Change, hazards: Hazard[]): void {
   const { role, row } = change;
   for (const field of role.fields.all) {
-    if (!field.isList || field.falls > 0 || !isMeantToRise(field) || role.marks.isMarked(field)) continue;
-    const keepers = role.rows.filter((other) => role.at(field, other).number > role.at(field, row).number);
-    if (keepers.length !== 1) continue;
-    const splits = role.fields.all.filter((one) => rivalsOf(change, one).some((rival) => rival !== keepers[0]));
-    hazards.push({ kind: 'lead', traits: [field.hash, splits.length], keepers });
+    if (!field.isList || field.falls > 0 || !isMonotonic(field) || role.commitIndexes.hasCommitIndex(field)) continue;
+    const holders = role.rows.filter((other) => role.at(field, other).number > role.at(field, row).number);
+    if (holders.length !== 1) continue;
+    const splits = role.fields.all.filter((one) => rivalsOf(change, one).some((rival) => rival !== holders[0]));
+    hazards.push({ kind: 'lead', traits: [field.hash, splits.length], holders });
   }
 }
 
-/** No majority has the items that a node counts as settled, or another node has other items in the same places. */
+/**
+ * `minority`: no majority has the items that a node has committed. `dispute`: another node has different items at those
+ * positions. `diverged`: the lists differ only in uncommitted items, or only in a counter of each item.
+ */
 function addDisputes(change: Change, field: Field, hazards: Hazard[]): void {
   const { role, row } = change;
   const own = role.at(field, row);
-  const settled = Math.min(role.settledOf(field, row), own.number);
-  const holders = keepersOf(role, field, own, settled);
-  if (2 * holders.length <= role.rows.length) {
-    hazards.push({ kind: 'minority', traits: [field.hash, holders.length], keepers: holders });
+  const committed = Math.min(role.committedOf(field, row), own.number);
+  const committedHolders = holdersOf(role, field, own, committed);
+  if (2 * committedHolders.length <= role.rows.length) {
+    hazards.push({ kind: 'minority', traits: [field.hash, committedHolders.length], holders: committedHolders });
   }
   for (const other of role.rows) {
     const theirs = role.at(field, other);
-    if (!conflict(own, theirs)) continue;
-    const shared = agreed(own, theirs);
-    const end = Math.max(settled, shared + 1);
+    if (!hasConflict(own, theirs)) continue;
+    const shared = commonLengthOf(own, theirs);
+    const end = Math.max(committed, shared + 1);
     const isAlike = areAlike(own, theirs, shared, end);
-    const keepers = keepersOf(role, field, own, shared + 1);
+    const holders = holdersOf(role, field, own, shared + 1);
     const shapes = [shapesIn(own, shared, end), shapesIn(theirs, shared, Infinity)];
     const traits = [
       field.hash,
-      settled > shared,
+      committed > shared,
       isAlike,
-      keepers.length,
+      holders.length,
       role.orderOfEnds(field, row, other),
       ...shapes,
     ];
-    hazards.push({ kind: settled > shared && !isAlike ? 'dispute' : 'diverged', traits, keepers });
+    hazards.push({ kind: committed > shared && !isAlike ? 'dispute' : 'diverged', traits, holders });
   }
 }

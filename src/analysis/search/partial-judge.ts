@@ -1,4 +1,4 @@
-/** Judges a run that stops in the middle, with faults in force: by safety properties alone. */
+/** Judges a run that stops in the middle, while faults are still active. Only safety properties apply to such a run. */
 import { builtInInvariants } from '../../judge/built-in-invariants.ts';
 import { Evaluation, type EvaluationOptions, type EvaluationSummary } from '../../judge/evaluate.ts';
 import { runEndedKind } from '../../judge/measures.ts';
@@ -8,19 +8,20 @@ import { linearizablePhrase } from '../../scenario/properties/linearizable.ts';
 import { vocabularyOf, type Registry } from '../../scenario/registry.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 
+/** Evaluates the safety properties of a scenario on the observations of an unfinished run. */
 export class PartialJudge {
   /** The kinds of observations that safety properties read, also the built-in ones. */
   readonly kinds: ReadonlySet<string>;
-  /** The properties that it judges. */
+  /** The names of the properties that this judge evaluates. */
   readonly names: ReadonlySet<string>;
-  /** Its `always` properties. */
+  /** The names of the `always` properties among them. */
   readonly #ownInvariants: readonly string[];
   readonly #options: EvaluationOptions;
 
   constructor(scenario: ResolvedScenario, registry: Registry) {
     const all = evaluationOptions(scenario, registry);
     const history = linearizablePhrase(vocabularyOf(registry, Object.keys(scenario.nodes)));
-    // Other properties that wait for the end ask whether all work is done.
+    // Other properties that watch the end of a run check that all work is done, which a stopped run cannot satisfy.
     const unended = (property: Property): Property =>
       property.name === history
         ? property
@@ -33,7 +34,7 @@ export class PartialJudge {
     ]
       .filter(({ kind }) => kind !== 'eventually')
       .map(unended);
-    // The built-in invariants check the simulator, at each save. Runs to the end judge them.
+    // The built-in invariants check the simulator itself at each save, so they are left to the runs that reach the end.
     const invariants = safety.filter(({ name }) => builtInInvariants.every((builtIn) => builtIn.name !== name));
     this.#options = { ...all, invariants, expectations: [], faults: [] };
     this.names = new Set(invariants.map(({ name }) => name));

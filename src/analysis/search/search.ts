@@ -1,8 +1,15 @@
 /**
- * A guided search: mixes whole runs with branches from rare situations. strategies.ts divides the work among them.
+ * A coverage-guided fuzzer of fault schedules.
  *
- * A run that stops in the middle is judged by safety alone, and one that reaches the scenario's end by liveness too. A
- * failure counts once it has been repeated from a cold start. Work is measured in events, so no choice reads a clock.
+ * Its unit of coverage is the *situation*: a hash of something that happened in a run, such as the branch that a
+ * handler took (coverage.ts). The archive keeps, for each situation, a point in an earlier run that leads to it
+ * (archive.ts). A *branch* restores the simulation at the point of a rare situation, and mutates the rest of that run
+ * by adding faults (branch-runner.ts). The search mixes such branches with whole runs, and strategies.ts divides the
+ * work among them.
+ *
+ * A run that stops in the middle is judged by safety properties alone, and a run that reaches the scenario's end by
+ * liveness too. A failure is reported only after a *cold* run, which uses no checkpoint, has reproduced it. Work is
+ * measured in events, so no choice depends on a clock.
  */
 import { ProgramRunner } from '../../compute/program-runner.ts';
 import type { Fault } from '../../faults/faults.ts';
@@ -26,29 +33,33 @@ import { listKnownFailures, sortFindings, type ListedFailure } from '../results/
 import { Archive } from './archive.ts';
 import { assumedChaos } from './assumed-chaos.ts';
 import { boundsOf, scenarioOf, SearchRefused, type Bounds } from './bounds.ts';
-import { Brancher, type Working } from './brancher.ts';
-import { Choices } from './choices.ts';
+import { BranchRunner, type Coroutine } from './branch-runner.ts';
 import { corpusText, digestOf, readCorpus, situationsOf, type Corpus } from './corpus.ts';
 import { Counts } from './counts.ts';
 import { deathAfter } from './deaths.ts';
 import { beginOf, earlierPoint, scenarioTo, type Path, type Point } from './paths.ts';
-import { openMoves } from './schedule.ts';
-import type { Stage } from './stage.ts';
-import { StrategyMix, type Strategy } from './strategies.ts';
+import { Random } from './random.ts';
+import { activeMutations } from './schedule.ts';
+import type { Simulation } from './simulation.ts';
+import { StrategyScheduler, type Strategy } from './strategies.ts';
 import { sweepTuning, tuning } from './tuning.ts';
 import type { Find, SearchOptions, SearchSubject, SearchTally } from './types.ts';
 import { causeOf, WholeRuns, type WholeRun } from './whole-runs.ts';
 
 export { SearchRefused };
 
-/** Paths begin from so many seeds, which differ in clocks, regions, adversaries and buggify points. */
-const startsMax = 6;
+/** The number of seeds from which paths begin. They differ in clocks, regions, adversaries and buggify points. */
+const rootSeedsMax = 6;
 const seedMax = 0x7fff_ffff;
+/** The search yields to the event loop after about this time. */
 const sliceMs = 100;
-/** To reach its end, a run gets `tailEventsMin` events, plus `tailSeedsMax` times those of the longest seed. */
+/**
+ * To reach its end, a branch gets `tailEventsMin` events, plus `tailSeedsMax` times those of the longest seed's run.
+ */
 const tailEventsMin = 2_000;
 const tailSeedsMax = 3;
 
+/** One lane of a guided hunt. Call `open`, and then `advance` until the budget of runs or time is spent. */
 export class GuidedSearch {
   readonly #options: TrialOptions;
   readonly #written: ResolvedScenario;
@@ -57,34 +68,38 @@ export class GuidedSearch {
   readonly #head: Pick<Corpus, 'setting' | 'version' | 'runs'>;
   readonly #trials: TrialRunner;
   readonly #program: ProgramRunner;
-  readonly #choices: Choices;
+  readonly #random: Random;
   readonly #archive: Archive;
-  readonly #brancher: Brancher;
+  readonly #runner: BranchRunner;
   readonly #whole: WholeRuns;
   readonly #counts: Counts;
-  readonly #starts: number[];
-  /** The highest number in the id of a written fault. */
+  readonly #rootSeeds: number[];
+  /** The highest number in the id of one of the scenario's own faults. The ids of mutations go on from there. */
   readonly #lastNumber: number;
-  /** Points of other versions' corpora that are yet to be visited. */
-  readonly #inherited: Point[] = [];
-  /** With `as: any`: the scenarios of the ladder's seeds that are yet to be run, before all others. */
-  readonly #rungs: ResolvedScenario[] = [];
-  /** By cause, the shape of its find. */
+  /** Points from corpora of other versions of the code. Each is replayed once, since its coverage may have changed. */
+  readonly #pointsToReplay: Point[] = [];
+  /** With `as: any`: the scenarios that try the attacks of the ladder in turn. They run before all other runs. */
+  readonly #ladderScenarios: ResolvedScenario[] = [];
+  /** The shape of each find so far, by its cause (`causeOf`). A further failure with a known cause is only counted. */
   readonly #shapes = new Map<string, string>();
   readonly #finds: Find[] = [];
   /** The failures that the scenario accepts. They are counted, and the search treats their runs as sound. */
   readonly #accepted: ListedFailure[] = [];
-  readonly #mix = new StrategyMix();
-  /** The strategy of the run under way, and the counts before it. */
-  #began: { strategy: Strategy; events: number; situations: number } = { strategy: 'seeds', events: 0, situations: 0 };
-  /** The events that took branches to their end. */
+  readonly #scheduler = new StrategyScheduler();
+  /** The strategy of the current run, and the totals of events and situations when that run began. */
+  #runStart: { strategy: Strategy; events: number; situations: number } = {
+    strategy: 'seeds',
+    events: 0,
+    situations: 0,
+  };
+  /** The events that were spent on running branches on to the scenario's end. */
   #tailEvents = 0;
   #seedEventsMax = 0;
-  /** The latest dense seed, whose stage is still there. */
+  /** The seed of the latest dense run. Its simulation is removed when the next dense run begins. */
   #denseSeed = 0;
-  #run: Working | undefined;
+  #run: Coroutine | undefined;
 
-  /** Throws `SearchRefused`. */
+  /** Prepares the search of a scenario. Throws `SearchRefused` if the scenario or a corpus cannot be used. */
   static async open({ root, registry, files }: SearchSubject, options: SearchOptions): Promise<GuidedSearch> {
     const scenario = scenarioOf(resolveScenario(root, registry));
     if (scenario.recording !== undefined) {
@@ -104,7 +119,7 @@ export class GuidedSearch {
       options,
     );
     search.#accepted.push(...listKnownFailures({ root, scenario, registry }));
-    search.#rungs.push(...resolveRungs({ root, registry }, options));
+    search.#ladderScenarios.push(...resolveLadderScenarios({ root, registry }, options));
     return search;
   }
 
@@ -127,9 +142,9 @@ export class GuidedSearch {
     this.#trials = trials;
     this.#program = new ProgramRunner(programOf(given.files), new AnswersInMemory());
     this.#head = { setting, version, runs: Math.max(0, ...corpora.map(({ runs }) => runs)) };
-    this.#choices = new Choices(seed, lane, this.#head.runs);
-    this.#archive = new Archive(this.#choices, bounds.untilUs);
-    this.#brancher = new Brancher(bounds, this.#choices, this.#archive);
+    this.#random = new Random(seed, lane, this.#head.runs);
+    this.#archive = new Archive(this.#random, bounds.untilUs);
+    this.#runner = new BranchRunner(bounds, this.#random, this.#archive);
     this.#whole = new WholeRuns(base, trials, given);
     this.#counts = new Counts(
       base,
@@ -137,10 +152,10 @@ export class GuidedSearch {
       bounds.kinds.map(({ name }) => name),
     );
     this.#lastNumber = Math.max(0, ...base.faults.map(({ id }) => Number(/-(\d{1,9})$/u.exec(id)?.[1] ?? 0)));
-    const ofSeed = new Choices(seed, 0, 0);
-    this.#starts = Array.from({ length: startsMax }, () => ofSeed.between(1, seedMax));
+    const ofSeed = new Random(seed, 0, 0);
+    this.#rootSeeds = Array.from({ length: rootSeedsMax }, () => ofSeed.between(1, seedMax));
     for (const corpus of corpora) this.#resume(corpus);
-    this.#mix.beginWith(this.#archive.seen.size);
+    this.#scheduler.beginWith(this.#archive.seen.size);
     this.#counts.beginWith(this.#archive.seen.size);
   }
 
@@ -148,15 +163,15 @@ export class GuidedSearch {
     const situations = situationsOf(corpus);
     if (corpus.version !== this.#head.version) {
       const points = situations.flatMap(({ earliest }) => earliest ?? []).sort((a, b) => a.atUs - b.atUs);
-      return void this.#inherited.push(...new Map(points.map((point) => [point.path, point])).values());
+      return void this.#pointsToReplay.push(...new Map(points.map((point) => [point.path, point])).values());
     }
     this.#archive.runs = Math.max(this.#archive.runs, corpus.runs);
-    for (const { family, key, runs, tries, earliest } of situations) {
+    for (const { family, key, runs, timesChosen, earliest } of situations) {
       const situation = this.#archive.situationOf(family, key);
       situation.runs = Math.max(situation.runs, runs);
-      situation.tries = Math.max(situation.tries, tries);
+      situation.timesChosen = Math.max(situation.timesChosen, timesChosen);
       situation.earliest ??= earliest;
-      situation.isFruitful = situation.earliest !== undefined;
+      situation.leadsToProgress = situation.earliest !== undefined;
     }
   }
 
@@ -167,15 +182,17 @@ export class GuidedSearch {
     const isOver = (): boolean =>
       this.#run === undefined && (this.#finds.length > 0 || this.#counts.runs >= lastRun || performance.now() > endMs);
     do {
-      const awaited = this.#slice(isOver);
+      const awaited = this.#runSlice(isOver);
       await (awaited ?? new Promise((done) => setImmediate(done)));
     } while (!isOver() && this.#options.signal?.aborted !== true);
     if (this.#finds.length === 0) this.#program.throwIfAborted();
     return this.#finds.shift();
   }
 
-  /** Works under the watchdog until something has to be awaited. */
-  #slice(isOver: () => boolean): Promise<unknown> | undefined {
+  /**
+   * Runs the search under the watchdog until the slice's time is over. Returns a promise if a run must wait for one.
+   */
+  #runSlice(isOver: () => boolean): Promise<unknown> | undefined {
     const endMs = performance.now() + sliceMs;
     try {
       return watched(() => {
@@ -187,23 +204,23 @@ export class GuidedSearch {
         }
       });
     } catch (error) {
-      return this.#crashed(error);
+      return this.#handleCrash(error);
     }
   }
 
   #endRun(): void {
-    const { strategy, events, situations } = this.#began;
+    const { strategy, events, situations } = this.#runStart;
     this.#run = undefined;
-    this.#mix.addRun(strategy, this.#events - events, this.#archive.seen.size - situations);
+    this.#scheduler.addRun(strategy, this.#events - events, this.#archive.seen.size - situations);
     this.#counts.addRun(this.#archive.seen.size);
   }
 
-  async #crashed(error: unknown): Promise<void> {
+  async #handleCrash(error: unknown): Promise<void> {
     const abort = findAbort(error);
     if (abort !== undefined) throw new RunAborted(abort);
-    const { point } = this.#brancher;
+    const { point } = this.#runner;
     if (point === undefined) throw error;
-    // Restoring programs takes all their inputs again, which may exceed a limit that the run itself stays within.
+    // Restoring a program replays all its inputs, which may exceed a limit that the run itself stays within.
     const isPastLimit = error instanceof InvariantViolation && 'limit' in error.context;
     const message = describeThrown(error);
     if (isPastLimit && programsAmong(this.#written.roles).length > 0) await this.#runToEnd(point);
@@ -211,9 +228,9 @@ export class GuidedSearch {
     this.#endRun();
   }
 
-  *#nextRun(): Working {
-    const strategy = this.#rungs.length > 0 ? 'seeds' : this.#mix.choose();
-    this.#began = { strategy, events: this.#events, situations: this.#archive.seen.size };
+  *#nextRun(): Coroutine {
+    const strategy = this.#ladderScenarios.length > 0 ? 'seeds' : this.#scheduler.choose();
+    this.#runStart = { strategy, events: this.#events, situations: this.#archive.seen.size };
     if (strategy === 'seeds') yield this.#runSeed();
     else if (strategy === 'dense seeds') yield* this.#runDenseSeed();
     else if (strategy === 'sweeps') yield* this.#runSweep();
@@ -221,147 +238,151 @@ export class GuidedSearch {
   }
 
   get #events(): number {
-    return this.#brancher.events + this.#whole.events;
+    return this.#runner.events + this.#whole.events;
   }
 
-  /** The faults of a dense seed are part of its world and no moves, so it leaves no points to branch from. */
-  *#runDenseSeed(): Working {
-    // The seeds of all other paths are lower.
-    const seed = seedMax + this.#choices.between(1, seedMax);
-    this.#brancher.removeStage(this.#denseSeed);
+  /** Runs a seed with many drawn faults. They belong to its scenario and are not mutations, so it keeps no points. */
+  *#runDenseSeed(): Coroutine {
+    // All other paths have seeds up to `seedMax`, so this seed cannot replace one of their simulations.
+    const seed = seedMax + this.#random.between(1, seedMax);
+    this.#runner.removeSimulation(this.#denseSeed);
     this.#denseSeed = seed;
-    yield this.#addStage(() => this.#bounds.denseOf(seed));
-    yield* this.#brancher.begin({ seed, from: undefined, salt: undefined, moves: [], lastNumber: 0 });
+    yield this.#addSimulation(() => this.#bounds.denseOf(seed));
+    yield* this.#runner.begin({ seed, from: undefined, salt: undefined, mutations: [], lastNumber: 0 });
     yield* this.#finish();
   }
 
-  *#runSweep(): Working {
-    const from = this.#choices.chance(sweepTuning.fromPointChance) ? this.#choosePoint() : undefined;
-    const path = { ...this.#pathFrom(from), salt: this.#choices.salt() };
-    const stage = yield* this.#stageOf(path);
-    yield* this.#brancher.sweep(path);
-    if (yield* this.#finish()) this.#archive.keep(path, stage.progressUs);
+  *#runSweep(): Coroutine {
+    const from = this.#random.chance(sweepTuning.fromPointChance) ? this.#choosePoint() : undefined;
+    const path = { ...this.#pathFrom(from), salt: this.#random.salt() };
+    const simulation = yield* this.#simulationOf(path);
+    yield* this.#runner.sweep(path);
+    if (yield* this.#finish()) this.#archive.keep(path, simulation.progressUs);
   }
 
-  *#runBranch(): Working {
-    const inherited = this.#inherited.pop();
-    const path = inherited?.path ?? this.#pathFrom(this.#choosePoint());
-    const stage = yield* this.#stageOf(path);
-    if (inherited !== undefined) this.#counts.resumedRuns += 1;
-    yield* inherited === undefined ? this.#brancher.explore(path) : this.#brancher.revisit(inherited);
+  *#runBranch(): Coroutine {
+    const replayed = this.#pointsToReplay.pop();
+    const path = replayed?.path ?? this.#pathFrom(this.#choosePoint());
+    const simulation = yield* this.#simulationOf(path);
+    if (replayed !== undefined) this.#counts.resumedRuns += 1;
+    yield* replayed === undefined ? this.#runner.explore(path) : this.#runner.revisit(replayed);
 
-    const point = this.#brancher.point!;
-    const failure = this.#judgeSafety(stage);
-    if (failure === undefined) this.#archive.keep(path, stage.progressUs);
-    if (failure !== undefined || !this.#isWorthFinishing(point, stage)) {
-      this.#countFaults(point, stage);
+    const point = this.#runner.point!;
+    const failure = this.#judgeSafety(simulation);
+    if (failure === undefined) this.#archive.keep(path, simulation.progressUs);
+    if (failure !== undefined || !this.#isWorthFinishing(point, simulation)) {
+      this.#countFaults(point, simulation);
       if (failure !== undefined) yield this.#confirm(point, failure);
       return;
     }
 
     const before = this.#events;
-    const death = deathAfter(point, this.#bounds, this.#choices);
+    const death = deathAfter(point, this.#bounds, this.#random);
     if (death === undefined) yield* this.#finish();
     else {
-      this.#countFaults(point, stage);
+      this.#countFaults(point, simulation);
       yield this.#runToEnd(point, death);
     }
     this.#tailEvents += this.#events - before;
   }
 
-  /** A branch without recent progress is the likeliest to stall, and one with news to have done hidden damage. */
-  #isWorthFinishing({ atUs }: Point, { progressUs }: Stage): boolean {
-    if (this.#brancher.endReason !== undefined) return true;
-    const share = this.#mix.prefersWholeRuns ? tuning.wholeTailShare : tuning.tailShare;
-    if (this.#tailEvents >= share * this.#mix.tally()['branches']!.events) return false;
+  /**
+   * Whether a branch should run on to the scenario's end, which is costly. A branch without recent progress is the
+   * likeliest to stall, and a branch that met a new situation is the likeliest to have done hidden damage.
+   */
+  #isWorthFinishing({ atUs }: Point, { progressUs }: Simulation): boolean {
+    if (this.#runner.endReason !== undefined) return true;
+    const share = this.#scheduler.prefersWholeRuns ? tuning.wholeTailShare : tuning.tailShare;
+    if (this.#tailEvents >= share * this.#scheduler.tally()['branches']!.events) return false;
 
-    const isStuck = atUs - progressUs > tuning.stuckTimeouts * this.#brancher.timeouts.usualUs;
-    return isStuck || this.#archive.seen.size > this.#began.situations || this.#counts.runs % tuning.unstuckEvery === 0;
+    const isStuck = atUs - progressUs > tuning.stuckTimeouts * this.#runner.timeouts.usualUs;
+    return (
+      isStuck || this.#archive.seen.size > this.#runStart.situations || this.#counts.runs % tuning.unstuckEvery === 0
+    );
   }
 
-  /** Takes the run under way to the scenario's end, and judges it. Returns whether it was safe. */
-  *#finish(): Working<boolean> {
-    // A world that has stalled may tick on for an hour, which only a cold run cuts short.
-    yield* this.#brancher.finish(tailEventsMin + tailSeedsMax * this.#seedEventsMax);
-    const point = this.#brancher.point!;
-    const stage = this.#brancher.stageOf(point.path.seed)!;
-    this.#countFaults(point, stage);
+  /** Runs the current run on to the scenario's end, and judges it. Returns false if it violated a safety property. */
+  *#finish(): Coroutine<boolean> {
+    // A stalled world may fire timers for an hour, and only a cold run detects the stall. So the events are limited.
+    yield* this.#runner.finish(tailEventsMin + tailSeedsMax * this.#seedEventsMax);
+    const point = this.#runner.point!;
+    const simulation = this.#runner.simulationOf(point.path.seed)!;
+    this.#countFaults(point, simulation);
 
-    const { endReason } = this.#brancher;
+    const { endReason } = this.#runner;
     let finalViolation: Finding | undefined;
-    if (endReason !== undefined && stage.world.unfinished().length === 0) {
-      const judged = stage.judgeEnd(scenarioTo(point, stage.scenario), endReason);
+    if (endReason !== undefined && simulation.world.unfinished().length === 0) {
+      const judged = simulation.judgeEnd(scenarioTo(point, simulation.scenario), endReason);
       const isHeldTo = this.#whole.holdsUnderAnyFaults;
       if (judged.summary.findings.every((finding) => finding.class === 'vacuous' || !isHeldTo(finding.property))) {
         this.#counts.addWholeRun({ execution: { ...judged, complete: true }, failures: [], isHeldTo });
         return true;
       }
       finalViolation = this.#withoutAccepted(judged.summary.findings, judged).find(
-        (one) => one.class === 'fail' && stage.judge.names.has(one.property),
+        (one) => one.class === 'fail' && simulation.judge.names.has(one.property),
       );
     }
 
-    const failure = this.#judgeSafety(stage) ?? finalViolation;
+    const failure = this.#judgeSafety(simulation) ?? finalViolation;
     yield failure === undefined ? this.#runToEnd(point) : this.#confirm(point, failure);
     return failure === undefined;
   }
 
   #choosePoint(): Point | undefined {
-    const choices = this.#choices;
-    const point = choices.chance(tuning.fromStartChance) ? undefined : this.#archive.choose();
-    if (point === undefined || !choices.chance(tuning.stepBackChance)) return point;
-    return earlierPoint(
-      point,
-      point.atUs - choices.between(1, this.#brancher.timeouts.usualUs * choices.pick([0.1, 1])),
-    );
+    const random = this.#random;
+    const point = random.chance(tuning.fromStartChance) ? undefined : this.#archive.choose();
+    if (point === undefined || !random.chance(tuning.stepBackChance)) return point;
+    return earlierPoint(point, point.atUs - random.between(1, this.#runner.timeouts.usualUs * random.pick([0.1, 1])));
   }
 
   #pathFrom(from: Point | undefined): Path {
-    const choices = this.#choices;
+    const random = this.#random;
     return {
-      seed: from?.path.seed ?? choices.pick(this.#starts),
+      seed: from?.path.seed ?? random.pick(this.#rootSeeds),
       from,
-      salt: choices.chance(tuning.reseedChance) ? choices.between(1, seedMax) : undefined,
-      moves: from === undefined ? [] : openMoves(from.path, from.atUs, this.#bounds),
+      salt: random.chance(tuning.reseedChance) ? random.between(1, seedMax) : undefined,
+      mutations: from === undefined ? [] : activeMutations(from.path, from.atUs, this.#bounds),
       lastNumber: from?.path.lastNumber ?? this.#lastNumber,
     };
   }
 
-  *#stageOf({ seed }: Path): Working<Stage> {
-    if (this.#brancher.stageOf(seed) === undefined) yield this.#addStage(() => this.#bounds.baseOf(seed));
-    return this.#brancher.stageOf(seed)!;
+  *#simulationOf({ seed }: Path): Coroutine<Simulation> {
+    if (this.#runner.simulationOf(seed) === undefined) yield this.#addSimulation(() => this.#bounds.baseOf(seed));
+    return this.#runner.simulationOf(seed)!;
   }
 
-  async #addStage(resolve: () => ResolvedScenario): Promise<void> {
+  async #addSimulation(resolve: () => ResolvedScenario): Promise<void> {
     await outsideOfSlice();
     const { registry, files } = this.#options;
     const scenario = resolve();
     const machine = this.#trials.machineFor(files, this.#program);
     const calls = scenario.calls && (await ownerFor(scenario.calls, scenario, registry, { pure: false }));
     const carriage = scenario.carry && (await carriageFor(scenario, registry));
-    this.#brancher.addStage(scenario, { registry, machine, calls, carriage });
+    this.#runner.addSimulation(scenario, { registry, machine, calls, carriage });
   }
 
-  #countFaults({ path, atUs }: Point, { scenario, world }: Stage): void {
+  #countFaults({ path, atUs }: Point, { scenario, world }: Simulation): void {
     const { faultHits } = world.counters;
-    const own = path.moves.filter((move) => beginOf(move) >= (path.from?.atUs ?? 0) && beginOf(move) < atUs);
+    const own = path.mutations.filter(
+      (mutation) => beginOf(mutation) >= (path.from?.atUs ?? 0) && beginOf(mutation) < atUs,
+    );
     this.#counts.addFaults([...scenario.faults, ...own.map(({ fault }) => fault)], (id) => faultHits.has(id));
     this.#counts.faultsMax = Math.max(this.#counts.faultsMax, faultHits.size);
   }
 
-  /** The violation of safety in the run under way, if any: one of a new cause first. */
-  #judgeSafety({ judge, observations, world }: Stage): Finding | undefined {
+  /** Returns a violation of safety in the current run, if there is one. A violation with a new cause is preferred. */
+  #judgeSafety({ judge, observations, world }: Simulation): Finding | undefined {
     const summary = judge.judge(observations);
     this.#counts.addProperties(summary, judge.names);
     if (world.now < this.#bounds.untilUs && !asksOnlyForRecovery(this.#written)) {
-      this.#mix.prefersWholeRuns &&= !judge.hasApplied(summary);
+      this.#scheduler.prefersWholeRuns &&= !judge.hasApplied(summary);
     }
     const findings = this.#withoutAccepted(summary.findings);
     const failures = findings.filter((finding) => ['fail', 'crash', 'bounded'].includes(finding.class));
     return failures.find((finding) => !this.#shapes.has(causeOf(finding))) ?? failures[0];
   }
 
-  /** Counts the known failures among the findings of the run under way, and returns the other findings. */
+  /** Counts the known failures among the findings of the current run, and returns the other findings. */
   #withoutAccepted(findings: readonly Finding[], run?: Pick<Execution, 'evidence'>): readonly Finding[] {
     const { met, others } = sortFindings(findings, this.#accepted, run?.evidence.expectations);
     this.#counts.addKnownFailures(met);
@@ -370,10 +391,10 @@ export class GuidedSearch {
 
   async #runSeed(): Promise<void> {
     await outsideOfSlice();
-    const seed = this.#choices.between(1, seedMax);
-    // Without `chaos`, only the file's own faults are what all its expectations were written for.
+    const seed = this.#random.between(1, seedMax);
+    // A file without `chaos` first runs as it is, because its expectations were written for its own faults alone.
     const isBare = this.#areBoundsAssumed && this.#counts.runs === 0;
-    const asWritten = this.#rungs.shift() ?? (isBare ? this.#written : undefined);
+    const asWritten = this.#ladderScenarios.shift() ?? (isBare ? this.#written : undefined);
     const scenario = asWritten ?? this.#bounds.drawnOf(seed);
     const { execution } = await this.#runWhole(scenario, asWritten !== undefined || !this.#areBoundsAssumed);
     this.#seedEventsMax = Math.max(this.#seedEventsMax, execution.events);
@@ -382,7 +403,7 @@ export class GuidedSearch {
 
   async #runToEnd(point: Point, death?: Fault): Promise<WholeRun> {
     await outsideOfSlice();
-    const scenario = scenarioTo(point, this.#brancher.stageOf(point.path.seed)!.scenario);
+    const scenario = scenarioTo(point, this.#runner.simulationOf(point.path.seed)!.scenario);
     const faults = death === undefined ? scenario.faults : [...scenario.faults, death];
     return this.#runWhole({ ...scenario, faults }, false);
   }
@@ -419,12 +440,12 @@ export class GuidedSearch {
     const [confirmed] = this.#withoutAccepted(cold.failures, cold.execution);
     // Only the message of the cold run may show that the failure is an accepted one.
     if (confirmed === undefined && cold.failures.length > 0) return;
-    // The rest of a run may decide what its beginning left open.
+    // A property that was undecided in the branch may be decided by the rest of the run, so this is no mismatch.
     if (failure.class === 'bounded') return;
     if (confirmed === undefined || (failure.class === 'crash' && confirmed.class !== 'crash')) {
       this.#counts.addUnconfirmed(failure);
     }
-    // A cold run words a crash differently.
+    // A cold run describes a crash in other words, so the branch's wording is noted as a known cause too.
     else if (failure.class === 'crash') this.#shapes.set(causeOf(failure), this.#shapes.get(causeOf(confirmed))!);
   }
 
@@ -433,17 +454,17 @@ export class GuidedSearch {
     return this.#program.cancel();
   }
 
-  /** The runs that it has made. */
+  /** The number of runs that this search has made. */
   get runs(): number {
     return this.#counts.runs;
   }
 
   tally(): SearchTally {
-    const inputs = [...this.#brancher.inputs].map(([role, counts]) => [role, Object.fromEntries(counts)] as const);
+    const inputs = [...this.#runner.inputs].map(([role, counts]) => [role, Object.fromEntries(counts)] as const);
     return {
       ...this.#counts.tally(this.#archive.seen.size),
       events: this.#events,
-      strategies: this.#mix.tally(),
+      strategies: this.#scheduler.tally(),
       situationsMetOnce: this.#archive.countMetOnce(),
       inputs: Object.fromEntries(inputs),
       bounds: this.#bounds.text,
@@ -451,19 +472,19 @@ export class GuidedSearch {
     };
   }
 
-  /** The hashes of the situations that it has met, the oldest first. */
+  /** The hashes of the situations that this search has met, the oldest first. */
   situations(): Uint32Array {
     return Uint32Array.from(this.#archive.seen);
   }
 
-  /** What a later search takes as one of its `corpora`. */
+  /** The corpus as text, which a later search can take as one of its `corpora`. */
   corpus(): string {
     return corpusText(this.#archive, { ...this.#head, runs: this.#head.runs + this.#counts.runs });
   }
 }
 
-/** This lane's share of the scenarios in which the seed takes a rung of the ladder of attacks, the strongest first. */
-function resolveRungs(
+/** With `as: any`, each of the first seeds tries one attack, the strongest first. Returns this lane's share of them. */
+function resolveLadderScenarios(
   { root, registry }: Omit<SearchSubject, 'files'>,
   { lane, lanes = 1 }: SearchOptions,
 ): ResolvedScenario[] {
@@ -473,7 +494,10 @@ function resolveRungs(
   return seeds.filter((seed) => (seed - 1) % lanes === lane % lanes).map((seed) => scenarioOf(resolve(seed)));
 }
 
-/** Lets the slice end that began a task, because whole runs have a watchdog of their own. */
+/**
+ * Awaiting this promise lets the current slice end first. A whole run has its own watchdog, so it must not run under
+ * that of the slice.
+ */
 const outsideOfSlice = (): Promise<void> => Promise.resolve();
 
 /** Whether a scenario has final checks, and states no invariant. */
@@ -481,7 +505,10 @@ function asksOnlyForRecovery({ calls, expect }: ResolvedScenario): boolean {
   return calls?.ending !== undefined && expect.every(({ kind }) => kind !== 'always');
 }
 
-/** What the moves of a path rely on. */
+/**
+ * A digest of the nodes, faults, limits and messages on which stored paths depend. A corpus with another digest is
+ * ignored.
+ */
 function settingOf({ nodes, faults }: ResolvedScenario, { textOfLimits }: Bounds, { registry }: TrialOptions): string {
   const { protocols } = vocabularyOf(registry, Object.keys(nodes));
   const messages = [...protocols.values()].map((protocol) => [

@@ -1,8 +1,9 @@
 /**
- * Divides the work of a search among its *strategies*. One that has lately met more new situations for its work gets
- * more of it, but none ever stops: a new situation is only a hint of a bug. Work is counted in events, not in time.
+ * Divides the work of a search among its strategies, like the power schedule of a fuzzer. A strategy gets more
+ * *energy*, and so more work, if it has lately met more new situations per event than the others. No strategy ever
+ * stops, because a new situation is only a hint of a bug. Work is counted in events, not in time.
  */
-import { mixTuning as tuning } from './tuning.ts';
+import { schedulerTuning as tuning } from './tuning.ts';
 
 /**
  * - `seeds`: whole runs from a cold start, with the faults that a hunt of seeds draws.
@@ -11,28 +12,29 @@ import { mixTuning as tuning } from './tuning.ts';
  * - `branches`: short runs from a checkpoint at a rare situation.
  */
 export const strategies = ['seeds', 'branches', 'dense seeds', 'sweeps'] as const;
+/** The name of one of the `strategies`. */
 export type Strategy = (typeof strategies)[number];
 
 /** What a strategy has done so far. */
 export interface StrategyTally {
   runs: number;
   events: number;
-  /** Those that it met first. The situations of `seeds` are not followed. */
+  /** The situations that this strategy met first. Runs of `seeds` do not measure coverage, so they have none. */
   situations: number;
 }
 
 interface Account {
   readonly strategy: Strategy;
   readonly tally: StrategyTally;
-  /** Its work, each part divided by the weight that it had then. The strategy with the least runs next. */
+  /** The work of each run divided by the strategy's weight at that time, summed. The lowest sum runs next. */
   weighedWork: number;
-  /** Sums in which earlier runs count less and less. */
+  /** The work and the new situations, as decaying sums in which earlier runs count less and less. */
   recentWork: number;
   recentSituations: number;
 }
 
 /** Chooses the strategy of each run, by stride scheduling with changing weights. */
-export class StrategyMix {
+export class StrategyScheduler {
   /** True while short runs show little: no invariant has applied during the faults, or the scenario asks for recovery. */
   prefersWholeRuns = true;
   readonly #accounts: readonly Account[] = strategies.map((strategy) => ({
@@ -50,7 +52,7 @@ export class StrategyMix {
     this.#situations = situations;
   }
 
-  /** The first runs are in the order of `strategies`. */
+  /** Returns the strategy of the next run. The first four runs follow the order of `strategies`. */
   choose(): Strategy {
     return this.#accounts.reduce((least, one) => (one.weighedWork < least.weighedWork ? one : least)).strategy;
   }
@@ -89,8 +91,8 @@ export class StrategyMix {
     const followed = this.#accounts.filter((one) => one.strategy !== 'seeds');
     const sumOf = (key: 'recentWork' | 'recentSituations'): number => followed.reduce((sum, one) => sum + one[key], 0);
     const expected = (sumOf('recentSituations') * recentWork) / sumOf('recentWork');
-    const merit = (recentSituations + tuning.priorSituations) / (expected + tuning.priorSituations);
-    return weight * Math.min(tuning.meritMax, Math.max(1 / tuning.meritMax, merit));
+    const energy = (recentSituations + tuning.priorSituations) / (expected + tuning.priorSituations);
+    return weight * Math.min(tuning.energyMax, Math.max(1 / tuning.energyMax, energy));
   }
 
   tally(): Record<string, StrategyTally> {

@@ -1,8 +1,8 @@
 /**
- * The constants of the guided search, as chosen on the bugs in canaries/published and canaries/small.
+ * The constants of the guided search, as tuned on the bugs in canaries/published and canaries/small.
  *
- * A list holds alternatives: each use draws one item, so an item that appears twice is twice as likely. A *time-out* is
- * the usual delay of the protocol's timers (habits.ts), and the unit of most spans.
+ * A list holds alternatives: each use draws one item, so an item that appears twice is twice as likely. Most durations
+ * are multiples of the *time-out*, which is the usual delay of the protocol's timers (statistics.ts).
  */
 import type { families } from './families.ts';
 
@@ -12,26 +12,28 @@ interface FamilyTuning {
   readonly weight: number;
   /** The exponent of the number of runs that met a situation. Below 1, common situations are chosen more often. */
   readonly runsExponent: number;
-  /** The chance that one of its sequels replaces the chosen situation. */
-  readonly sequelChance: number;
+  /** The chance that one of its follow-ups replaces the chosen situation. */
+  readonly followUpChance: number;
 }
 
 /** The tuning of each family. families.ts says what its situations are. */
 export const familyTuning: Readonly<Record<keyof typeof families, FamilyTuning>> = {
-  step: { weight: 1, runsExponent: 0.5, sequelChance: 0 },
-  story: { weight: 1, runsExponent: 1, sequelChance: 0 },
-  column: { weight: 1, runsExponent: 1, sequelChance: 0 },
-  contrast: { weight: 3, runsExponent: 1, sequelChance: 0 },
-  fact: { weight: 3, runsExponent: 1, sequelChance: 0.3 },
-  hazard: { weight: 5, runsExponent: 0.7, sequelChance: 0.8 },
-  sequel: { weight: 0, runsExponent: 0.8, sequelChance: 0.5 },
+  step: { weight: 1, runsExponent: 0.5, followUpChance: 0 },
+  history: { weight: 1, runsExponent: 1, followUpChance: 0 },
+  column: { weight: 1, runsExponent: 1, followUpChance: 0 },
+  difference: { weight: 3, runsExponent: 1, followUpChance: 0 },
+  fact: { weight: 3, runsExponent: 1, followUpChance: 0.3 },
+  hazard: { weight: 5, runsExponent: 0.7, followUpChance: 0.8 },
+  followUp: { weight: 0, runsExponent: 0.8, followUpChance: 0.5 },
 };
 
 /** Where a branch begins, which faults it gets, and whether it runs to the scenario's end. */
 export const tuning = {
-  /** A situation is mostly skipped once it was chosen more than `triesFree + triesShare × all runs` times. */
-  triesFree: 10,
-  triesShare: 0.04,
+  /**
+   * A situation is mostly skipped once it was chosen more than `timesChosenFree + timesChosenShare × all runs` times.
+   */
+  timesChosenFree: 10,
+  timesChosenShare: 0.04,
   /** The chance that a branch begins at a recent point of its situation, and not at the earliest. */
   recentChance: 0.75,
   /** How much later than the earliest point a recent one may be, as a share of `chaos.until`. */
@@ -40,23 +42,23 @@ export const tuning = {
   fromStartChance: 0.03,
   /** The chance that a branch begins up to one time-out before its point. */
   stepBackChance: 0.2,
-  /** The chance that a branch draws new latencies and dice. */
+  /** The chance that a branch draws new latencies and other random values from its point on. */
   reseedChance: 0.5,
 
-  /** How a branch chooses its faults: by storm.ts, ambush.ts or settling.ts. */
-  styles: ['storm', 'storm', 'ambush', 'ambush', 'settle'],
+  /** How a branch chooses its faults: by random-mutator.ts, targeted-mutator.ts or isolation.ts. */
+  mutatorKinds: ['random', 'random', 'targeted', 'targeted', 'isolate'],
   /** How a branch that begins at a hazard chooses its faults. */
-  stylesAtHazard: ['storm', 'ambush', 'ambush', 'ambush', 'settle', 'settle'],
+  mutatorKindsAtHazard: ['random', 'targeted', 'targeted', 'targeted', 'isolate', 'isolate'],
   /** A step is rare if at most this share of all steps are like it. */
   rareShare: 0.01,
   /** The longest duration of a fault, in time-outs. It lasts at least a third of that. */
   faultTimeouts: [0.05, 0.5, 1.5, 3, 3, 5],
   /** A branch without active faults ends after this many steps in a row that are not rare. */
-  calmStepsMax: 40,
+  commonStepsMax: 40,
 
   /** The share of the events of branches that is spent on running some of them to the scenario's end. */
   tailShare: 0.1,
-  /** Replaces `tailShare` while `StrategyMix.prefersWholeRuns` holds. */
+  /** Replaces `tailShare` while `StrategyScheduler.prefersWholeRuns` holds. */
   wholeTailShare: 0.75,
   /** A branch may run to the end if it met a new situation, or made no progress for this many time-outs. */
   stuckTimeouts: 4,
@@ -65,10 +67,10 @@ export const tuning = {
 } as const;
 
 /** How the strategies share the work of a search (strategies.ts). */
-export const mixTuning = {
+export const schedulerTuning = {
   /**
    * Whole runs find shallow bugs soonest, and branches need many situations to choose from. So the weights move from
-   * `early` to `late`. `whole` applies while `StrategyMix.prefersWholeRuns` holds.
+   * `early` to `late`. `whole` applies while `StrategyScheduler.prefersWholeRuns` holds.
    */
   weights: {
     seeds: { early: 4, late: 2, whole: 4 },
@@ -81,10 +83,12 @@ export const mixTuning = {
   /** The weights also move to the late ones as the number of situations grows through this range. */
   earlySituations: { min: 1_000, max: 3_500 },
   /** The largest factor by which recent new situations raise or lower a strategy's weight. */
-  meritMax: 1.5,
+  energyMax: 1.5,
   /** The share of all work so far that counts as recent. */
   recentShare: 0.25,
-  /** Is added to a strategy's actual and expected new situations, so that a few of them decide nothing. */
+  /**
+   * This prior is added to a strategy's actual and expected new situations, so that a few situations decide nothing.
+   */
   priorSituations: 10,
   /** The fixed cost of a run, in events. */
   eventsPerRun: 30,
@@ -96,7 +100,7 @@ export const denseTuning = {
   lasting: ['100ms..3s', '100ms..3s', '10ms..600ms'],
 } as const;
 
-/** Runs with aimed faults until `chaos.until` (sweep.ts). */
+/** Runs that add faults at steps and messages until `chaos.until` (sweep.ts). */
 export const sweepTuning = {
   /** The chance that a sweep begins at a rare situation, and not at the start. */
   fromPointChance: 0.3,
@@ -124,11 +128,11 @@ export const sweepTuning = {
   chanceMax: 0.6,
 } as const;
 
-/** Branches with many faults (storm.ts). */
-export const stormTuning = {
-  /** The longest duration of a storm, in time-outs. */
+/** Branches with many faults (random-mutator.ts). */
+export const randomTuning = {
+  /** The longest time for which the mutator adds faults, in time-outs. */
   timeoutsMax: 4,
-  /** The chance that a storm has no crashes, which can erase the state that a bug needs. */
+  /** The chance that a branch has no crashes. A crash can erase the state that a bug needs. */
   crashlessChance: 0.35,
   /** The chance of a node fault at a rare step. */
   nodeRates: [0, 0.03, 0.08, 0.2],
@@ -139,15 +143,15 @@ export const stormTuning = {
   /** The chances of a node fault and of a link fault at the first step of the branch. */
   firstNodeRate: 0.6,
   firstLinkRate: 0.35,
-  /** The least rarity of a message. Even the loss of a heartbeat matters, because it begins an election. */
+  /** Every message counts as at least this rare. Even a lost heartbeat matters, because it can begin an election. */
   linkRarityMin: 0.3,
   /** The chance that a recent fault is repeated when its kind of step or message recurs. */
   repeatRates: [0, 0, 0.7],
-  /** The chance that a storm hits single datagrams in place of links. */
+  /** The chance that a branch adds noise, which means faults of single datagrams, in place of faults of links. */
   noiseChance: 0.25,
-  /** The share of datagrams that it then hits. */
+  /** The share of datagrams that get such a fault. */
   noiseShare: 0.3,
-  /** For each fault that is active when the storm begins: the chance that it ends, or else gets another end. */
+  /** For each fault that is active when the branch begins: the chance that it ends, or else gets another end. */
   activeFaults: [
     { endChance: 0, redrawChance: 0 },
     { endChance: 0.3, redrawChance: 0.5 },
@@ -179,18 +183,28 @@ export const stormTuning = {
   quickRestartChances: [0.1, 0.4, 0.9],
 } as const;
 
-/** Branches with few faults, which aim at one step and its messages (ambush.ts). */
-export const ambushTuning = {
+/** Branches with few faults, which aim at one step and its messages (targeted-mutator.ts). */
+export const targetedTuning = {
   /** When the messages arrive. A branch draws one list, and each receiver one item of it. */
-  fates: [['late'], ['never'], ['late', 'never'], ['late', 'never'], ['prompt', 'never'], ['prompt', 'late', 'never']],
-  /** Whether that applies to this step's messages, to later ones of their kind, or to the link. Drawn like `fates`. */
-  covers: [['step'], ['step'], ['step'], ['kind'], ['link'], ['step', 'link']],
+  deliveries: [
+    ['late'],
+    ['never'],
+    ['late', 'never'],
+    ['late', 'never'],
+    ['prompt', 'never'],
+    ['prompt', 'late', 'never'],
+  ],
+  /**
+   * Whether that applies to this step's messages, to later ones of their kind, or to the link. It is drawn like
+   * `deliveries`.
+   */
+  scopes: [['step'], ['step'], ['step'], ['kind'], ['link'], ['step', 'link']],
   /** The longest delay of a late message, in time-outs. */
   lateTimeouts: [0.5, 1, 2.5],
   /** Which further steps get faults: none, those that the messages cause, or similar steps of other nodes. */
-  pursuits: ['none', 'chain', 'chain', 'alike', 'alike'],
+  spreads: ['none', 'chain', 'chain', 'alike', 'alike'],
   /** The most steps that get faults. */
-  attacksMax: 4,
+  targetsMax: 4,
   /** The chance that the node of such a step crashes. */
   crashChances: [0, 0, 0.6, 1],
   /** The chance that it restarts as soon as `chaos` allows. */
@@ -201,20 +215,22 @@ export const ambushTuning = {
   receiverChance: 0.15,
   /** The chance that those two nodes are then cut off from their peers. */
   isolateChance: 0.5,
-  /** The chance that a branch repeats the plan behind one of the latest `repeatedMovesMax` such faults of its path. */
+  /**
+   * The chance that a branch repeats the plan of one of the last `repeatedMutationsMax` targeted faults on its path.
+   */
   repeatChance: 0.35,
-  repeatedMovesMax: 6,
+  repeatedMutationsMax: 6,
   /** The chance that an active fault ends when the branch begins. */
   endChances: [0, 0.5, 1, 1],
   /** The chance that datagrams which an ended fault still delays arrive within a time-out. */
   releaseChances: [0, 0, 0.5],
 } as const;
 
-/** Ending the faults of a branch and cutting off nodes, so that hidden damage shows (settling.ts). */
-export const settlingTuning = {
-  /** The chance that a branch settles after its faults. */
+/** Ending the faults of a branch and cutting off nodes, so that hidden damage shows (isolation.ts). */
+export const isolationTuning = {
+  /** The chance that a branch isolates nodes after its mutator has finished. */
   chance: 0.33,
-  /** The chance that a branch settles as soon as it meets a rare hazard. */
+  /** The chance that a branch isolates nodes as soon as it meets a rare hazard. */
   chanceAtHazard: 0.5,
   /** A hazard is rare if at most this share of all runs meet it. */
   rareHazardShare: 0.1,
@@ -223,31 +239,31 @@ export const settlingTuning = {
   /** The chance that nodes are cut off. */
   cutChance: 0.8,
   /** The chance that these are the nodes which hold the data of a hazard. */
-  keeperChance: 0.8,
+  holderChance: 0.8,
   /** The chance that half of a role is cut off in place of a single node. */
   halfChance: 0.2,
   /** The chance that the other nodes of the role restart in turn meanwhile. */
   restartChance: 0.15,
-  /** Settling may end once properties have had this many observations. */
+  /** The branch may end once properties have had this many further observations. */
   observations: 6,
 } as const;
 
-/** Restarting a node just before a delayed message reaches it (arrival-trap.ts). */
-export const arrivalTuning = {
+/** Restarting a node just before a delayed message reaches it (receiver-restarts.ts). */
+export const receiverRestartTuning = {
   /** The chance that the receiver of a delayed message restarts. */
   chances: [0, 0.3, 1],
   /** The longest time from that restart to the arrival, in time-outs. */
   startUpTimeoutsMax: 0.2,
 } as const;
 
-/** A second fault while a node recovers from a crash (restart-trap.ts). */
-export const restartTuning = {
+/** A second fault while a node recovers from a crash (recovery-faults.ts). */
+export const recoveryTuning = {
   /** The chance that a restarted node gets a second fault. */
   chances: [0, 0, 0, 0.3, 1],
   /** The chance that this fault is a full disk, from the restart on. */
   fullDiskChance: 0.3,
   /** Otherwise, how many of the node's steps may save before the fault. */
-  sparedSaves: [0, 0, 1, 1, 2, 3],
+  skippedSaves: [0, 0, 1, 1, 2, 3],
   /** The chance that it then is a stalled or slow disk, and not a second crash. */
   diskChance: 0.7,
   /** The chance that such a disk is slow, and does not stall. */

@@ -10,15 +10,16 @@ import type { StrategyTally } from './strategies.ts';
 export interface SearchSubject {
   /** The opened file with its overrides (`openScenario`), which resolves without problems. */
   readonly root: SourceNode;
-  /** With the scenario's role files and modules imported. */
+  /** The registry, into which the scenario's role files and modules have been imported. */
   readonly registry: Registry;
   readonly files: ReadonlyMap<string, Uint8Array>;
 }
 
+/** The settings of one search. */
 export interface SearchOptions {
   /** Decides every choice of the search. */
   readonly seed: number;
-  /** Searches with one seed and different lanes make different choices. Counted from 0. */
+  /** The number of this search among parallel ones, from 0. Lanes with the same seed make different choices. */
   readonly lane: number;
   /** How many lanes divide the first seeds of `as: any` among themselves; 1 if left out. */
   readonly lanes?: number | undefined;
@@ -26,21 +27,21 @@ export interface SearchOptions {
   readonly corpora?: readonly string[];
   /** Identifies code and scenario. A corpus of this version is taken as it is; the runs of others are repeated. */
   readonly version?: string;
-  /** Ends the run under way. */
+  /** Ends the current run. */
   readonly signal?: AbortSignal;
 }
 
 /** A failure that has been repeated from a cold start. */
 export interface Find {
-  /** Without `chaos`: its faults are written out, and marked as drawn. */
+  /** The failing scenario. It has no `chaos`: its faults are written out, and marked as drawn. */
   readonly scenario: ResolvedScenario;
   readonly verdict: VerdictClass;
   readonly finding: Finding;
   /** Equal for failures that have the same cause (judge/failure-shape). */
   readonly shape: string;
-  /** The trace hash that `orrery run` prints for it. */
+  /** The trace hash that `orrery run` prints for the scenario. */
   readonly trace: string;
-  /** The number of the run that met it, from 1. */
+  /** The number of the run that first met the failure, from 1. */
   readonly run: number;
 }
 

@@ -15,10 +15,14 @@ import { CallLog, controlsOf, hasExpectedCalls, withCallPostponed } from './expe
 import { healedUs, isDisturbed } from './fault-spans.ts';
 import type { Find } from './types.ts';
 
+/** A run from a cold start to the scenario's end, with its judgement. */
 export interface WholeRun {
   readonly scenario: ResolvedScenario;
   readonly execution: Execution;
-  /** The most severe first. As in a hunt of seeds, a property that stays undecided (`bounded`) is among them. */
+  /**
+   * The findings that count as failures, the most severe first. As in a hunt of seeds, an undecided property
+   * (`bounded`) is one.
+   */
   readonly failures: readonly Finding[];
   /** Whether missing the expectation of this name counts in this run. The hunt reports only these as judged. */
   readonly isHeldTo: (property: string) => boolean;
@@ -26,13 +30,17 @@ export interface WholeRun {
 
 type LoggedRun = WholeRun & { readonly log: CallLog };
 
+/** Which expectations a run must meet. Some hold only under the faults for which the scenario was written. */
 export interface Strictness {
   /**
    * Whether the run has only the faults of the file and its `chaos`. Bounds on measures and `breaks` count only then,
    * and so does the `expect` of a call that a drawn fault has disturbed.
    */
   readonly isAsWritten: boolean;
-  /** The end of the file's own `chaos`. A later call has had the time to recover that its author chose. */
+  /**
+   * The end of the file's own `chaos`. A call after this time is not postponed, since its author chose the time to
+   * recover.
+   */
   readonly calmFromUs?: Micros;
 }
 
@@ -41,8 +49,9 @@ export function causeOf(finding: Finding): string {
   return `${finding.class} ${finding.property} ${failureShape(maskFinding(finding), []).words}`;
 }
 
+/** Makes the cold runs of one search, and the control runs that tell a bug from an effect of the faults. */
 export class WholeRuns {
-  /** The inputs of all its runs. */
+  /** The number of inputs that nodes have handled in all these runs. */
   events = 0;
   readonly #trials: TrialRunner;
   readonly #options: TrialOptions;
@@ -67,7 +76,10 @@ export class WholeRuns {
     }
   }
 
-  /** A run that fails only to make progress is repeated, with all of the scenario's time after its last fault. */
+  /**
+   * Runs a scenario and judges it. If only liveness fails, the run is repeated with more time, because the faults may
+   * just have delayed it.
+   */
   async judge(scenario: ResolvedScenario, strictness: Strictness): Promise<WholeRun> {
     const first = await this.#runWithControls(scenario, strictness);
     const decided = first.failures.filter((finding) => finding.class !== 'bounded' || this.#isOfLiveness(finding));
@@ -82,7 +94,10 @@ export class WholeRuns {
     return verdict === 'stalled' || (verdict !== 'crash' && this.#kinds.get(property) === 'eventually');
   }
 
-  /** Of the calls that missed their `expect`, keeps the first that the faults of a search do not excuse. */
+  /**
+   * Runs a scenario. Of the calls that missed their `expect`, only the first that the search's faults do not explain
+   * counts as a failure.
+   */
   async #runWithControls(scenario: ResolvedScenario, strictness: Strictness): Promise<WholeRun> {
     const run = await this.#run(scenario, strictness, true);
     if (strictness.isAsWritten) return run;
@@ -98,7 +113,7 @@ export class WholeRuns {
         return keepingCall(run, property);
       }
 
-      // The postponed run lacks the later faults, and so what they have broken.
+      // The postponed run lacks the later faults, so it would hide a violation of safety that those faults have caused.
       if (keepingCall(run).failures.some((finding) => !this.#isOfLiveness(finding))) break;
       const later = await this.#run(withCallPostponed(scenario, call), strictness, true);
       if (hasFailed(later, property) && !(await this.#isExcused(later, property))) return keepingCall(later, property);
@@ -129,7 +144,7 @@ export class WholeRuns {
       if (verdict !== 'fail' && verdict !== 'stalled' && verdict !== 'bounded') return false;
       if (!isHeldTo(property)) return false;
       if (this.#finalChecks.has(property)) return true;
-      // A deadline that passed while faults were in force says nothing.
+      // A deadline that passed while drawn faults were active is no evidence of a bug.
       return verdict === 'stalled' || !this.#isOfLiveness(finding) || !isDisturbed(scenario, at, at);
     };
     return { scenario, execution, log, isHeldTo, failures: trialEnd(execution).findings.filter(counts) };
@@ -141,16 +156,20 @@ export class WholeRuns {
     for (const tried of [{ ...scenario, faults }, scenario]) {
       const again = await this.#run(tried, { isAsWritten: true }, false);
       const finding = again.failures.find((one) => causeOf(one) === cause);
-      if (finding !== undefined) return found(again, finding, run);
+      if (finding !== undefined) return createFind(again, finding, run);
     }
     const message =
       'a failed run passed when it was repeated: look for state that is kept between runs, with orrery run --twice';
     const finding: Finding = { class: 'nondeterministic', property: '', at: 0, node: '', event: 0, message, facts: [] };
-    return found({ scenario, execution }, finding, run);
+    return createFind({ scenario, execution }, finding, run);
   }
 }
 
-function found({ scenario, execution }: Pick<WholeRun, 'scenario' | 'execution'>, finding: Finding, run: number): Find {
+function createFind(
+  { scenario, execution }: Pick<WholeRun, 'scenario' | 'execution'>,
+  finding: Finding,
+  run: number,
+): Find {
   const shape = shapeText(failureShape(finding, execution.ancestors(finding.event, shapeDepth)));
   return { scenario, verdict: finding.class, finding, shape, trace: execution.hashes.trace, run };
 }

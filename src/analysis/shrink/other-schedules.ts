@@ -5,7 +5,7 @@
  * walk accepts any change that keeps the failure, and tries removals from each schedule that it reaches.
  */
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import { Choices } from '../search/choices.ts';
+import { Random } from '../search/random.ts';
 import type { FailingRun } from './fairness.ts';
 import { neutralMoves, removingMoves, type Move } from './schedule-moves.ts';
 import { horizonOf } from './shorter-time.ts';
@@ -20,13 +20,13 @@ const entriesOf = ({ faults, reseed }: ResolvedScenario): number => faults.lengt
 
 export async function tryOtherSchedules(smallest: Smallest): Promise<void> {
   const { trials } = smallest;
-  const choices = new Choices(0, 0, 0);
+  const random = new Random(0, 0, 0);
   let best = { scenario: smallest.scenario, step: 0, events: trials.events };
   for (let step = 0; step - best.step < patience.stepsPerEntry * (entriesOf(best.scenario) - entriesMin); step += 1) {
     if (trials.events - best.events > patience.events) break;
     const run = await smallest.observed();
-    const moves = choices.pick([[neutralMoves], [removingMoves], [removingMoves, neutralMoves]]);
-    const { scenario } = moves.reduce((changed, list) => moved(changed, list, choices), run);
+    const moves = random.pick([[neutralMoves], [removingMoves], [removingMoves, neutralMoves]]);
+    const { scenario } = moves.reduce((changed, list) => moved(changed, list, random), run);
     if (scenario === run.scenario || !(await smallest.offer(scenario))) continue;
     if (entriesOf(scenario) >= entriesOf(best.scenario)) continue;
     best = { scenario, step, events: trials.events };
@@ -43,9 +43,9 @@ async function lowerHorizon(smallest: Smallest): Promise<void> {
   trials.horizonUs = Math.min(trials.horizonUs, horizonOf(await smallest.observed(), 0));
 }
 
-function moved(run: FailingRun, moves: readonly Move[], choices: Choices): FailingRun {
+function moved(run: FailingRun, moves: readonly Move[], random: Random): FailingRun {
   if (run.scenario.faults.length === 0) return run;
-  const fault = choices.pick(run.scenario.faults);
-  const move = choices.pick(moves);
-  return { ...run, scenario: move(run, fault, choices) ?? run.scenario };
+  const fault = random.pick(run.scenario.faults);
+  const move = random.pick(moves);
+  return { ...run, scenario: move(run, fault, random) ?? run.scenario };
 }

@@ -6,19 +6,19 @@ import { pow } from '../../kernel/arithmetic.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
-import type { Choices } from '../search/choices.ts';
+import type { Random } from '../search/random.ts';
 import { nodesOf } from '../time-travel/branch.ts';
 import { lastChangeOf, type FailingRun } from './fairness.ts';
 import { covering, mergersOf } from './merged-faults.ts';
 import { earliestOf, lasting, lengthOf, spanning, startingAt, startOf, withoutSpan } from './spans.ts';
 
 /** A span up to a quarter of the time that a run's faults take, of any of six binary orders of magnitude. */
-function someSpanOf(run: FailingRun, choices: Choices): Micros {
-  return choices.between(1, Math.ceil(lastChangeOf(run) / pow(2, choices.between(2, 7))));
+function someSpanOf(run: FailingRun, random: Random): Micros {
+  return random.between(1, Math.ceil(lastChangeOf(run) / pow(2, random.between(2, 7))));
 }
 
 /** Changes the scenario of a run at one of its faults; undefined where the change does not apply. */
-export type Move = (run: FailingRun, fault: Fault, choices: Choices) => ResolvedScenario | undefined;
+export type Move = (run: FailingRun, fault: Fault, random: Random) => ResolvedScenario | undefined;
 
 const replaced = (scenario: ResolvedScenario, changed: Fault): ResolvedScenario => ({
   ...scenario,
@@ -33,37 +33,37 @@ const remove: Move = ({ scenario }, { id }) => ({
   faults: scenario.faults.filter((fault) => fault.id !== id),
 });
 
-const merge: Move = ({ scenario }, { id }, choices) => {
+const merge: Move = ({ scenario }, { id }, random) => {
   const mergers = mergersOf(scenario.faults, id);
-  return mergers.length === 0 ? undefined : { ...scenario, faults: choices.pick(mergers) };
+  return mergers.length === 0 ? undefined : { ...scenario, faults: random.pick(mergers) };
 };
 
 /** Removes a fault, and lets a link fault last through its time. */
-const cover: Move = ({ scenario }, fault, choices) => {
+const cover: Move = ({ scenario }, fault, random) => {
   const faults = scenario.faults.filter((other) => other !== fault);
   const covers = faults.flatMap((other) => (other.effect.kind === 'link' ? (covering(other, fault) ?? []) : []));
-  return covers.length === 0 ? undefined : replaced({ ...scenario, faults }, choices.pick(covers));
+  return covers.length === 0 ? undefined : replaced({ ...scenario, faults }, random.pick(covers));
 };
 
 /** Removes a reseed. The draws before it take its salt, or those after it take theirs. */
-const removeReseed: Move = ({ scenario }, _fault, choices) => {
-  const place = choices.between(0, scenario.reseed.length - 1);
+const removeReseed: Move = ({ scenario }, _fault, random) => {
+  const place = random.between(0, scenario.reseed.length - 1);
   const earlier = scenario.reseed[place - 1];
   const removed = scenario.reseed[place];
   if (removed === undefined) return undefined;
   const reseed = scenario.reseed.toSpliced(place, 1);
-  if (choices.chance(0.5)) return { ...scenario, reseed };
+  if (random.chance(0.5)) return { ...scenario, reseed };
   if (earlier === undefined) return { ...scenario, reseed, salt: removed.salt };
   return { ...scenario, reseed: reseed.with(place - 1, { ...earlier, salt: removed.salt }) };
 };
 
 /** Cuts out a span before a fault, with the faults in it. Other nodes may lead then, so two may change places. */
-const skipAhead: Move = ({ scenario }, fault, choices) => {
+const skipAhead: Move = ({ scenario }, fault, random) => {
   const toUs = earliestOf(fault.trigger);
-  const fromUs = choices.between(0, toUs);
+  const fromUs = random.between(0, toUs);
   const isKept = (atUs: Micros): boolean => atUs < fromUs || atUs >= toUs;
-  const one = choices.pick(nodesOf(scenario));
-  const other = choices.pick(peersOf(one, scenario));
+  const one = random.pick(nodesOf(scenario));
+  const other = random.pick(peersOf(one, scenario));
   const faults = scenario.faults
     .filter(({ trigger }) => isKept(earliestOf(trigger)))
     .map((kept) => (earliestOf(kept.trigger) < toUs ? kept : swapped(kept, one, other)));
@@ -79,31 +79,31 @@ function swapped(fault: Fault, one: NodeId, other: NodeId): Fault {
   return { ...fault, effect: withSelections(fault.effect, selections) ?? fault.effect };
 }
 
-const widen: Move = (run, fault, choices) => {
+const widen: Move = (run, fault, random) => {
   const { scenario } = run;
   const startUs = startOf(fault);
   const lengthUs = lengthOf(fault);
   if (lengthUs === undefined) return undefined;
-  const moreUs = someSpanOf(run, choices);
-  if (startUs === undefined || choices.chance(0.5)) return replaced(scenario, lasting(fault, lengthUs + moreUs));
+  const moreUs = someSpanOf(run, random);
+  if (startUs === undefined || random.chance(0.5)) return replaced(scenario, lasting(fault, lengthUs + moreUs));
   return replaced(scenario, spanning(fault, Math.max(0, startUs - moreUs), startUs + lengthUs));
 };
 
-const shift: Move = (run, fault, choices) => {
+const shift: Move = (run, fault, random) => {
   const { scenario, notes } = run;
   const startUs = startOf(fault) ?? notes.firstHits.get(fault.id);
   if (startUs === undefined || faultKindOf(fault.effect).fromStart === true) return undefined;
-  const byUs = someSpanOf(run, choices) * (choices.chance(0.5) ? -1 : 1);
+  const byUs = someSpanOf(run, random) * (random.chance(0.5) ? -1 : 1);
   return replaced(scenario, startingAt(fault, Math.max(0, startUs + byUs)));
 };
 
 /** Extends a link fault to all kinds of messages or to more nodes, or gives it the harm of another. */
-const broaden: Move = ({ scenario }, fault, choices) => {
+const broaden: Move = ({ scenario }, fault, random) => {
   const { effect } = fault;
   if (effect.kind !== 'link') return undefined;
   const grown = (who: Selection): Selection => {
     if (who.kind === 'state') return who;
-    const peer = choices.pick(peersOf(who.nodes[0]!, scenario));
+    const peer = random.pick(peersOf(who.nodes[0]!, scenario));
     return { ...who, nodes: inIdOrder([...new Set([...who.nodes, peer])]) };
   };
   const { messages: _, ...ofAllKinds } = effect;
@@ -112,17 +112,17 @@ const broaden: Move = ({ scenario }, fault, choices) => {
     ofAllKinds,
     { ...effect, from: grown(effect.from) },
     { ...effect, to: grown(effect.to) },
-    { ...effect, link: choices.pick(harms) },
+    { ...effect, link: random.pick(harms) },
   ];
-  return replaced(scenario, { ...fault, effect: choices.pick(broader) });
+  return replaced(scenario, { ...fault, effect: random.pick(broader) });
 };
 
 const saltsMax = 1_000;
 
 /** Draws latencies and time-outs again, from the start or from a reseed. */
-const redraw: Move = ({ scenario }, _fault, choices) => {
-  const salt = choices.between(0, saltsMax);
-  const place = choices.between(0, scenario.reseed.length);
+const redraw: Move = ({ scenario }, _fault, random) => {
+  const salt = random.between(0, saltsMax);
+  const place = random.between(0, scenario.reseed.length);
   const changed = scenario.reseed[place];
   if (changed === undefined) return { ...scenario, salt };
   return { ...scenario, reseed: scenario.reseed.with(place, { ...changed, salt }) };

@@ -1,19 +1,19 @@
 /** Sweeps, and branches of branches, are ordinary scenarios: a cold run does the same, within the bounds of chaos. */
 import { assert, expect, test } from 'vitest';
 import { Archive } from '../../../src/analysis/search/archive.ts';
-import { ArrivalTrap } from '../../../src/analysis/search/arrival-trap.ts';
 import { boundsOf, type Bounds } from '../../../src/analysis/search/bounds.ts';
-import { Brancher } from '../../../src/analysis/search/brancher.ts';
-import { Choices } from '../../../src/analysis/search/choices.ts';
+import { BranchRunner } from '../../../src/analysis/search/branch-runner.ts';
 import {
   beginOf,
   healedAt,
-  movesBefore,
+  mutationsBefore,
   scenarioTo,
-  type Move,
+  type Mutation,
   type Point,
 } from '../../../src/analysis/search/paths.ts';
-import { openMoves } from '../../../src/analysis/search/schedule.ts';
+import { Random } from '../../../src/analysis/search/random.ts';
+import { ReceiverRestarts } from '../../../src/analysis/search/receiver-restarts.ts';
+import { activeMutations } from '../../../src/analysis/search/schedule.ts';
 import type { SearchSubject } from '../../../src/analysis/search/types.ts';
 import { canBeSaid } from '../../../src/analysis/shrink/trials.ts';
 import { ProgramRunner } from '../../../src/compute/program-runner.ts';
@@ -38,74 +38,74 @@ const usualLimits = {
 };
 type Limits = typeof usualLimits;
 
-/** The keys of `chaos` that a move goes beyond. */
-function excessesOf(move: Move, moves: readonly Move[], limits: Limits, bounds: Bounds): string[] {
-  const { effect } = move.fault;
+/** The keys of `chaos` that a mutation goes beyond. */
+function excessesOf(mutation: Mutation, mutations: readonly Mutation[], limits: Limits, bounds: Bounds): string[] {
+  const { effect } = mutation.fault;
   const link = effect.kind === 'link' ? effect.link : {};
-  const spanUs = endOfFault(move.fault) - beginOf(move);
-  const strikes = moves.filter(({ fault }) => fault.effect.kind !== 'link');
+  const spanUs = endOfFault(mutation.fault) - beginOf(mutation);
+  const strikes = mutations.filter(({ fault }) => fault.effect.kind !== 'link');
   const beside = strikes.filter((other) => {
     const overUs = healedAt(other) + ('restartAfterUs' in other.fault.effect ? limits.recoveryUs : 0);
-    return beginOf(other) <= beginOf(move) && beginOf(move) < overUs;
+    return beginOf(other) <= beginOf(mutation) && beginOf(mutation) < overUs;
   });
   // A link that holds all kinds of messages drops the datagrams among them.
-  const drops = link.hold === true && !('messages' in effect) && bounds.field.transports.has('datagram');
+  const drops = link.hold === true && !('messages' in effect) && bounds.topology.transports.has('datagram');
   const excesses = {
-    until: healedAt(move) > limits.untilUs,
-    atOnce: new Set(beside.map(({ victim }) => bounds.field.ways?.firstOf(victim!) ?? victim)).size > limits.atOnce,
+    until: healedAt(mutation) > limits.untilUs,
+    atOnce: new Set(beside.map(({ victim }) => bounds.topology.ways?.firstOf(victim!) ?? victim)).size > limits.atOnce,
     kinds: bounds.kinds.every(({ name }) => name !== effect.kind),
     strikes: strikes.length > limits.strikesMax,
-    lasting: spanUs > bounds.lastingUs.max || (strikes.includes(move) && spanUs < limits.strikeUsMin),
-    delay: (link.hold === true ? spanUs : delayOf(move.fault)) > limits.delayUsMax,
+    lasting: spanUs > bounds.lastingUs.max || (strikes.includes(mutation) && spanUs < limits.strikeUsMin),
+    delay: (link.hold === true ? spanUs : delayOf(mutation.fault)) > limits.delayUsMax,
     loss: bounds.strength.loss === 0 && (drops || 'loss' in link || 'duplicate' in link),
     break: bounds.strength.break === 0 && 'break' in link,
   };
-  return Object.entries(excesses).flatMap(([key, isBeyond]) => (isBeyond ? `${key}: ${JSON.stringify(move)}` : []));
+  return Object.entries(excesses).flatMap(([key, isBeyond]) => (isBeyond ? `${key}: ${JSON.stringify(mutation)}` : []));
 }
 
 async function setUp({ root, registry, files }: SearchSubject) {
   const bounds = boundsOf(root, registry);
-  const [trials, choices] = [new TrialRunner(), new Choices(1)];
-  const archive = new Archive(choices, bounds.untilUs);
-  const brancher = new Brancher(bounds, choices, archive);
+  const [trials, random] = [new TrialRunner(), new Random(1)];
+  const archive = new Archive(random, bounds.untilUs);
+  const runner = new BranchRunner(bounds, random, archive);
   const machine = trials.machineFor(files, new ProgramRunner(undefined, new AnswersInMemory()));
   const base = bounds.baseOf(1);
   const calls = base.calls && (await ownerFor(base.calls, base, registry, { pure: false }));
-  brancher.addStage(base, { registry, machine, calls });
-  return { bounds, trials, archive, brancher, stage: brancher.stageOf(1)! };
+  runner.addSimulation(base, { registry, machine, calls });
+  return { bounds, trials, archive, runner, simulation: runner.simulationOf(1)! };
 }
 
-/** Returns the most moves of a branch. */
+/** Returns the most mutations of a branch. */
 async function checkBranches(subject: SearchSubject, limits: Limits): Promise<number> {
   const { registry, files } = subject;
-  const { bounds, trials, archive, brancher, stage } = await setUp(subject);
-  let movesMax = 0;
+  const { bounds, trials, archive, runner, simulation } = await setUp(subject);
+  let mutationsMax = 0;
   for (let run = 1; run <= 40; run += 1) {
     const from: Point | undefined = archive.choose();
-    const open = from === undefined ? [] : openMoves(from.path, from.atUs, bounds);
+    const open = from === undefined ? [] : activeMutations(from.path, from.atUs, bounds);
     const path = {
       seed: 1,
       from,
       salt: run % 2 ? run : undefined,
-      moves: open,
+      mutations: open,
       lastNumber: from?.path.lastNumber ?? 0,
     };
-    for (const awaited of run % 14 === 2 ? brancher.sweep(path) : brancher.explore(path)) await awaited;
-    archive.keep(path, stage.progressUs);
-    const point = brancher.point!;
-    const moves = movesBefore(point);
-    movesMax = Math.max(movesMax, moves.length);
-    expect(moves.flatMap((move) => excessesOf(move, moves, limits, bounds))).toEqual([]);
+    for (const awaited of run % 14 === 2 ? runner.sweep(path) : runner.explore(path)) await awaited;
+    archive.keep(path, simulation.progressUs);
+    const point = runner.point!;
+    const mutations = mutationsBefore(point);
+    mutationsMax = Math.max(mutationsMax, mutations.length);
+    expect(mutations.flatMap((mutation) => excessesOf(mutation, mutations, limits, bounds))).toEqual([]);
     if (run % 4 > 0) continue;
-    const scenario = scenarioTo(point, stage.scenario);
+    const scenario = scenarioTo(point, simulation.scenario);
     const cold: Observation[] = [];
     const watch = { observe: (one: Observation) => void cold.push(one) };
     await trials.execute({ ...scenario, virtualTimeMaxUs: point.atUs }, { registry, files, watch });
-    const isCompared = ({ kind, at }: Observation) => stage.judge.kinds.has(kind) && at < point.atUs - 1;
-    expect(stage.observations.filter(isCompared).map(told)).toEqual(cold.filter(isCompared).map(told));
+    const isCompared = ({ kind, at }: Observation) => simulation.judge.kinds.has(kind) && at < point.atUs - 1;
+    expect(simulation.observations.filter(isCompared).map(told)).toEqual(cold.filter(isCompared).map(told));
     expect(canBeSaid(scenario, registry)).toBe(true);
   }
-  return movesMax;
+  return mutationsMax;
 }
 
 test.each([
@@ -157,17 +157,17 @@ expect: [{ sometimes: heard }]
 test('the receiver of a delayed message is up again just before it arrives', async () => {
   const text =
     'name: late\ndraws: 3\nnodes: { chatter: 3 }\nchaos: { until: 3s, atOnce: { chatter: 1 } }\nexpect: [sometimes: heard]';
-  const { brancher } = await setUp(await subjectOfText(text, [chatterOver('datagram', 'datagram')]));
-  const prefix = { seed: 1, from: undefined, salt: undefined, moves: [], lastNumber: 0 };
+  const { runner } = await setUp(await subjectOfText(text, [chatterOver('datagram', 'datagram')]));
+  const prefix = { seed: 1, from: undefined, salt: undefined, mutations: [], lastNumber: 0 };
   const arrivalUs = 1_080_000;
 
   const restarts = Array.from({ length: 12 }).flatMap(() => {
-    const begun = brancher.begin({ ...prefix, from: { path: prefix, atUs: 1_000_000 }, moves: [] }).next();
+    const begun = runner.begin({ ...prefix, from: { path: prefix, atUs: 1_000_000 }, mutations: [] }).next();
     assert(begun.done);
-    const trap = new ArrivalTrap(begun.value);
-    trap.noteDelay('chatter-01', 80_000);
-    trap.stepped();
-    return begun.value.schedule.path.moves;
+    const receiverRestarts = new ReceiverRestarts(begun.value);
+    receiverRestarts.noteDelay('chatter-01', 80_000);
+    receiverRestarts.afterStep();
+    return begun.value.schedule.path.mutations;
   });
 
   expect(new Set(restarts.map(({ victim }) => victim))).toEqual(new Set(['chatter-01']));

@@ -1,10 +1,10 @@
 /** Hazards are recognized from the way in which fields change, under any names. */
 import { expect, test } from 'vitest';
 import { AbstractState } from '../../../src/analysis/search/abstract-state.ts';
-import { hashOfName } from '../../../src/analysis/search/choices.ts';
+import type { WatchedStep } from '../../../src/analysis/search/coverage.ts';
 import { absent, type Field } from '../../../src/analysis/search/fields.ts';
+import { hashOfName } from '../../../src/analysis/search/hashes.ts';
 import { hazardsOf } from '../../../src/analysis/search/hazards.ts';
-import type { WatchedStep } from '../../../src/analysis/search/situations.ts';
 
 const ids = ['peer-00', 'peer-01', 'peer-02'];
 const agreedItems = Array.from({ length: 20 }, (_, index) => ({ era: 100 + index, text: `text ${index}` }));
@@ -13,7 +13,7 @@ const listWith = (era: number, text: string) => [...agreedItems, { era, text }];
 const slotsWith = (era: number, text: string) => ({ ...agreedSlots, 20: { era, text } });
 
 /** Three peers after twenty uneventful rounds. Returns a function that takes a step, and gives its hazards. */
-function peers({ hasMark = true } = {}) {
+function peers({ hasCommitIndex = true } = {}) {
   const role = new AbstractState('peer', ids, new Set(ids), () => 1);
   const states = ids.map(() => ({}));
   const take = (row: number, changes: object, { type = 'Told', said = 0, observed = 0, saves = false } = {}) => {
@@ -37,14 +37,14 @@ function peers({ hasMark = true } = {}) {
       isRestart,
       sender: type === 'Told' ? { role, row: 2 } : undefined,
     });
-    return [...new Set(hazards.map(({ kind, keepers }) => (keepers ? `${kind} [${keepers.join()}]` : kind)))];
+    return [...new Set(hazards.map(({ kind, holders }) => (holders ? `${kind} [${holders.join()}]` : kind)))];
   };
   for (let round = 1; round <= 20; round += 1) {
     const items = agreedItems.slice(0, round);
     const slots = Object.fromEntries(items.entries());
     for (const row of ids.keys()) expect(take(row, { era: 200 + round, items, slots })).toEqual([]);
-    for (const row of ids.keys()) expect(take(row, { done: hasMark ? round : 0 })).toEqual([]);
-    role.echoes.learn('stamp', 200 + round, role.readings[2]!);
+    for (const row of ids.keys()) expect(take(row, { done: hasCommitIndex ? round : 0 })).toEqual([]);
+    role.messageFields.learn('stamp', 200 + round, role.readings[2]!);
   }
   return take;
 }
@@ -98,7 +98,7 @@ test('nodes at the same decision hold different values', () => {
 });
 
 test('a node times out while one peer alone has decided', () => {
-  const take = peers({ hasMark: false });
+  const take = peers({ hasCommitIndex: false });
   take(0, { items: listWith(120, 'a') });
   expect(take(1, { era: 221 }, { type: 'timer' })).toEqual(['lead [0]']);
   take(2, { items: listWith(120, 'a') });

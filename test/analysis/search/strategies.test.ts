@@ -2,20 +2,20 @@
 import { expect, test } from 'vitest';
 import { boundsOf } from '../../../src/analysis/search/bounds.ts';
 import { GuidedSearch } from '../../../src/analysis/search/search.ts';
-import { strategies, StrategyMix, type Strategy } from '../../../src/analysis/search/strategies.ts';
+import { strategies, StrategyScheduler, type Strategy } from '../../../src/analysis/search/strategies.ts';
 import { searchScenario } from '../../../src/testing/search-scenario.ts';
 import { subjectOf, subjectOfText } from './subject.ts';
 import { till } from './till.ts';
 
 /** The runs that each strategy gets of 2,000, if only one meets new situations. */
 function divideRuns(fruitful: Strategy | undefined, prefersWholeRuns = false): Record<string, number> {
-  const mix = new StrategyMix();
-  mix.prefersWholeRuns = prefersWholeRuns;
+  const scheduler = new StrategyScheduler();
+  scheduler.prefersWholeRuns = prefersWholeRuns;
   for (let run = 0; run < 2_000; run += 1) {
-    const strategy = mix.choose();
-    mix.addRun(strategy, 200, strategy === fruitful ? 1 : 0);
+    const strategy = scheduler.choose();
+    scheduler.addRun(strategy, 200, strategy === fruitful ? 1 : 0);
   }
-  return Object.fromEntries(Object.entries(mix.tally()).map(([name, { runs }]) => [name, runs]));
+  return Object.fromEntries(Object.entries(scheduler.tally()).map(([name, { runs }]) => [name, runs]));
 }
 
 test.each(strategies.slice(1))('%s get more work for new situations, and no strategy starves', (strategy) => {

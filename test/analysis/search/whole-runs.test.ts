@@ -2,9 +2,9 @@
 import { protocol, role } from 'orrery';
 import { expect, test } from 'vitest';
 import { boundsOf } from '../../../src/analysis/search/bounds.ts';
-import { Choices } from '../../../src/analysis/search/choices.ts';
 import { deathAfter } from '../../../src/analysis/search/deaths.ts';
 import type { Point } from '../../../src/analysis/search/paths.ts';
+import { Random } from '../../../src/analysis/search/random.ts';
 import { GuidedSearch } from '../../../src/analysis/search/search.ts';
 import { WholeRuns } from '../../../src/analysis/search/whole-runs.ts';
 import { irrelevant, type PropertyOutcome, type Property } from '../../../src/kernel/properties.ts';
@@ -115,11 +115,11 @@ test.each([
   const crashAt = (atUs: number): Point => {
     const effect = { kind: 'kill', who, restartAfterUs: 1e6 } as const;
     const fault = { id: 'kill-1', drawn: true, trigger: { kind: 'time', atUs }, effect } as const;
-    const moves = [{ fault, origin: { occasion: 0, salt: 0 }, victim: 'ticker-01' }];
-    return { path: { seed: 1, from: undefined, salt: undefined, moves, lastNumber: 1 }, atUs: atUs + 1 };
+    const mutations = [{ fault, origin: { eventClass: 0, salt: 0 }, victim: 'ticker-01' }];
+    return { path: { seed: 1, from: undefined, salt: undefined, mutations, lastNumber: 1 }, atUs: atUs + 1 };
   };
-  const [bounds, choices] = [boundsOf(root, registry), new Choices(1)];
-  const deathsAfter = (atUs: number) => [1, 2, 3, 4].flatMap(() => deathAfter(crashAt(atUs), bounds, choices) ?? []);
+  const [bounds, random] = [boundsOf(root, registry), new Random(1)];
+  const deathsAfter = (atUs: number) => [1, 2, 3, 4].flatMap(() => deathAfter(crashAt(atUs), bounds, random) ?? []);
   const death = {
     id: 'kill-2',
     drawn: true,

@@ -1,5 +1,5 @@
 /** The world in which a guided hunt makes its branches, for tests of checkpoints. */
-import { Stage } from '../../../src/analysis/search/stage.ts';
+import { Simulation } from '../../../src/analysis/search/simulation.ts';
 import { ProgramRunner } from '../../../src/compute/program-runner.ts';
 import { AnswersInMemory } from '../../../src/platform/subprocesses/kept-answers.ts';
 import { ownerFor } from '../../../src/run/execute.ts';
@@ -11,8 +11,8 @@ export async function resumeAt({ scenario, registry, files }: ScenarioRun, atUs:
   const machine = new TrialRunner().machineFor(files, new ProgramRunner(undefined, new AnswersInMemory()));
   const calls = scenario.calls && (await ownerFor(scenario.calls, scenario, registry, { pure: false }));
   const observed: string[] = [];
-  const makeStage = (): Stage =>
-    new Stage(scenario, {
+  const makeSimulation = (): Simulation =>
+    new Simulation(scenario, {
       registry,
       machine,
       calls,
@@ -25,11 +25,11 @@ export async function resumeAt({ scenario, registry, files }: ScenarioRun, atUs:
       },
     });
 
-  const [before, after] = [makeStage(), makeStage()];
+  const [before, after] = [makeSimulation(), makeSimulation()];
   before.load(undefined);
   before.world.advance(Infinity, atUs);
   observed.length = 0;
   after.load(before.save());
   after.world.advance(Infinity);
-  return { stage: after, observed };
+  return { simulation: after, observed };
 }

@@ -161,8 +161,8 @@ test('warm starts and branches keep the states of nodes that take no further ste
   await runner.execute(scenario, { registry, files, quick: true });
   expect((await runner.execute(scenario, { registry, files, quick: true })).summary.findings).toEqual(findings);
 
-  const { stage } = await resumeAt(run, 215_000);
-  expect(stage.judge.judge(stage.observations).findings).toEqual(findings);
+  const { simulation } = await resumeAt(run, 215_000);
+  expect(simulation.judge.judge(simulation.observations).findings).toEqual(findings);
 });
 
 test('a guided hunt finds the planted bug, and nothing in its twin', async () => {

@@ -1,4 +1,4 @@
-/** What a protocol usually does, as learned from all runs so far: its common steps, and its time-outs. */
+/** Learns from all runs so far which steps of a protocol are common, and how long its time-outs are. */
 import type { Micros } from '../../kernel/time.ts';
 import { tuning } from './tuning.ts';
 
@@ -9,7 +9,7 @@ export class Frequencies {
   readonly #counts = new Float64Array(slots);
   #total = 0;
 
-  /** Counts one, and returns 1 if it is rare, or less the more common it is. */
+  /** Counts one occurrence of a hash. Returns 1 if the hash is rare, and less the more common it is. */
   rarityOf(hash: number): number {
     this.#total += 1;
     return Math.min(1, (tuning.rareShare * this.#total) / (this.#counts[hash & (slots - 1)]! += 1));
@@ -18,6 +18,7 @@ export class Frequencies {
 
 const timersMax = 64;
 
+/** Estimates how long the protocol takes to notice a fault, from the timers that its nodes set. */
 export class Timeouts {
   readonly #untilUs: Micros;
   readonly #timers = new Map<string, { count: number; sumUs: Micros }>();
@@ -35,8 +36,8 @@ export class Timeouts {
   }
 
   /**
-   * The longest mean delay of a timer that fits several times into the time of faults. A role whose timers are all
-   * alike may count their ticks instead.
+   * The protocol's usual time-out: the longest mean delay of a timer that fits five times into the fault window. If all
+   * timers have similar delays, the role may count their ticks to time out, so the estimate gets a higher minimum.
    */
   get usualUs(): Micros {
     const means = [...this.#timers.values()].map(({ count, sumUs }) => sumUs / count);

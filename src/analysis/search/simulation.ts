@@ -1,4 +1,7 @@
-/** The simulated world of one seed, built once and then set back to checkpoints. It writes no trace. */
+/**
+ * The simulated world of one seed, with its judges. It is built once and then restored from checkpoints, and it writes
+ * no trace.
+ */
 import { SimulatedIdentities } from '../../crypto/simulated-identities.ts';
 import { Evaluation } from '../../judge/evaluate.ts';
 import { recordKinds } from '../../judge/trace-format.ts';
@@ -24,7 +27,8 @@ import type { SimWorldOptions } from '../../simulator/world-options.ts';
 import { SimWorld, type AdvanceResult } from '../../simulator/world.ts';
 import { PartialJudge } from './partial-judge.ts';
 
-export interface SavedStage {
+/** What a checkpoint keeps of a `Simulation`. */
+export interface SavedSimulation {
   readonly world: Value;
   readonly sequence: number;
   readonly observations: readonly Observation[];
@@ -34,7 +38,8 @@ export interface SavedStage {
 /** Why a world has ended. */
 export type EndReason = Extract<AdvanceResult, { kind: 'done' }>['why'];
 
-export interface StageSupplies {
+/** What a `Simulation` needs beside its scenario. The `witness` is told of every step. */
+export interface SimulationOptions {
   readonly registry: Registry;
   readonly machine: Machine;
   readonly calls: SimWorldOptions['calls'];
@@ -42,7 +47,7 @@ export interface StageSupplies {
   readonly witness: Witness;
 }
 
-/** Numbers records as a trace does, and forgets them. */
+/** A trace sink that discards its records, but numbers them as a real trace would. */
 class NoTrace implements TraceSink {
   readonly kinds = recordKinds;
   readonly format = 3;
@@ -64,13 +69,14 @@ class NoTrace implements TraceSink {
 /** A rough estimate of what a checkpoint holds of its own for each node, queued event and observation. */
 const bytesPer = { node: 12_000, event: 600, observation: 60 };
 
-export class Stage {
+/** A world that can be saved and restored, together with the observations that its judges need. */
+export class Simulation {
   readonly scenario: ResolvedScenario;
   readonly world: SimWorld;
   readonly parts: SteeredParts;
   readonly nodes: ReadonlyMap<NodeId, SimNode>;
   readonly judge: PartialJudge;
-  /** Those that `judge` reads, from the start of the run. */
+  /** The observations that `judge` reads, from the start of the run. */
   observations: Observation[] = [];
   /** All observations from the start of the run, for `judgeEnd`. */
   #history: Observation[] = [];
@@ -78,9 +84,9 @@ export class Stage {
   readonly #trace = new NoTrace();
   readonly #blobs: BlobStore;
   readonly #dataBytes: number;
-  #start: SavedStage | undefined;
+  #start: SavedSimulation | undefined;
 
-  constructor(scenario: ResolvedScenario, { registry, machine, calls, carriage, witness }: StageSupplies) {
+  constructor(scenario: ResolvedScenario, { registry, machine, calls, carriage, witness }: SimulationOptions) {
     const { sha256, signatures: scheme } = machine;
     const identities = new SimulatedIdentities({ seed: scenario.seed, sha256, scheme });
     const blobs = (this.#blobs = new BlobStore(sha256));
@@ -121,7 +127,9 @@ export class Stage {
     this.nodes = new Map(this.parts.nodes.map((node) => [node.id, node]));
   }
 
-  /** Judges a run that has reached its end as a cold run would be. `scenario` has the faults that it was given. */
+  /**
+   * Judges a run that has reached its end, in the same way as a cold run. `scenario` must include the run's mutations.
+   */
   judgeEnd(scenario: ResolvedScenario, why: EndReason): Judged {
     const judge = this.#createJudge(scenario);
     for (const observation of this.#history) judge.watcher.observe(observation);
@@ -151,7 +159,7 @@ export class Stage {
     return blobBytes + node * this.nodes.size + event * this.world.pending + observation * this.#history.length;
   }
 
-  save(): SavedStage {
+  save(): SavedSimulation {
     return {
       world: this.world.save(),
       sequence: this.#trace.sequence,
@@ -161,13 +169,13 @@ export class Stage {
   }
 
   /** Goes back to a checkpoint, or to the start. */
-  load(saved: SavedStage | undefined): void {
+  load(saved: SavedSimulation | undefined): void {
     if (this.#start === undefined) {
       this.world.begin();
       this.#start = this.save();
     }
     const { world, sequence, observations, history } = saved ?? this.#start;
-    // A step that threw has not ended.
+    // A step that threw has left its node marked as stepping.
     for (const node of this.parts.nodes) node.stepping = false;
     this.world.load(world);
     this.#trace.sequence = sequence;

@@ -1,19 +1,24 @@
-/** Learns which counts of a role are *marks* in a list: they follow its length from behind, as a commit index does. */
+/** Learns which counters of a role behave like a commit index: they trail the length of a list, and rarely pass it. */
 import { absent, fieldsMax, type Field, type Readings } from './fields.ts';
 
-export type Mark = { readonly count: Field; readonly list: Field };
+/** A counter (`count`) that says how many items of a `list` are committed. */
+export type CommitIndex = { readonly count: Field; readonly list: Field };
 
 const risesMin = 12;
-/** Of the rises of a mark, at most this share pass the end of its list, and at least that share come near it. */
+/**
+ * A commit index passes the end of its list in at most `beyondShareMax` of its rises, and comes within `nearItemsMax`
+ * items of the end in at least `nearShareMin` of them.
+ */
 const beyondShareMax = 0.03;
 const nearShareMin = 0.4;
 const nearItemsMax = 2;
 
-export class Marks {
-  readonly all = new Set<Mark>();
-  readonly #candidates = new Map<number, Mark & { rises: number; beyond: number; near: number }>();
+/** The commit indexes of one role. A counter is in `all` only while the evidence so far supports it. */
+export class CommitIndexes {
+  readonly all = new Set<CommitIndex>();
+  readonly #candidates = new Map<number, CommitIndex & { rises: number; beyond: number; near: number }>();
 
-  /** A count has risen, and its node now has these readings. */
+  /** Updates the evidence for a counter that has just risen. `readings` is the present state of its node. */
   learn(count: Field, fields: readonly Field[], readings: Readings): void {
     if (count.isOfItem || typeof readings[count.index]!.raw !== 'number') return;
     for (const list of fields) {
@@ -37,13 +42,13 @@ export class Marks {
     return false;
   }
 
-  isMarked(field: Field): boolean {
+  hasCommitIndex(field: Field): boolean {
     for (const { list } of this.all) if (list === field) return true;
     return false;
   }
 
-  /** How many items of a list a node has ever counted as settled: the lowest of its marks. */
-  settledOf(field: Field, readings: Readings): number {
+  /** How many items of a list a node has ever committed. If the list has several commit indexes, the lowest counts. */
+  committedOf(field: Field, readings: Readings): number {
     let lowest = Infinity;
     for (const { count, list } of this.all) {
       if (list === field) lowest = Math.min(lowest, (readings[count.index] ?? absent).highest);
