@@ -1,24 +1,54 @@
 /** The aggregator's actions and functions, with the `Draft` that earlier programs pass in place of a step. */
+import * as answering from '../actors/learning/aggregator/answering-clients.ts';
 import * as assessing from '../actors/learning/aggregator/assessing.ts';
 import * as assigning from '../actors/learning/aggregator/assigning-workers.ts';
 import * as bypassing from '../actors/learning/aggregator/bypassing-members.ts';
+import * as closing from '../actors/learning/aggregator/closing-rounds.ts';
 import * as cohort from '../actors/learning/aggregator/cohort.ts';
 import type { AggregatorContext, AggregatorEvent } from '../actors/learning/aggregator/context.ts';
 import * as failures from '../actors/learning/aggregator/failures.ts';
 import * as fetching from '../actors/learning/aggregator/fetching-updates.ts';
 import * as joining from '../actors/learning/aggregator/joining.ts';
 import * as listTasks from '../actors/learning/aggregator/list-tasks.ts';
+import * as making from '../actors/learning/aggregator/making-parts.ts';
 import * as raftMember from '../actors/learning/aggregator/raft-member.ts';
 import * as removing from '../actors/learning/aggregator/removing.ts';
+import * as secureSums from '../actors/learning/aggregator/secure-sums.ts';
+import * as selecting from '../actors/learning/aggregator/selecting.ts';
 import * as serving from '../actors/learning/aggregator/serving-members.ts';
-import { aggregatorHandlers as handlers } from '../actors/learning/aggregator/setup.ts';
-import { storeRaftOutcome, type AggregatorStep } from '../actors/learning/aggregator/step.ts';
+import * as setup from '../actors/learning/aggregator/setup.ts';
+import { actionsOf, storeRaftOutcome, type AggregatorStep } from '../actors/learning/aggregator/step.ts';
+import * as verifying from '../actors/learning/aggregator/verifying.ts';
 import * as deviceReports from '../actors/learning/device-reports.ts';
+import { formerAggregatorNames } from '../actors/learning/former-chart-names.ts';
 import { act, stampOf, type IssuedCommand, type RoleAction } from '../authoring/actors/define.ts';
 import type { StepHandler } from '../authoring/actors/step-actions.ts';
 import type { Dice } from '../kernel/draws.ts';
 import { CopyingStep } from '../kernel/step.ts';
 import type { Micros } from '../kernel/time.ts';
+import { withFormerKeys } from './renamed-handlers.ts';
+
+const renames = formerAggregatorNames.actions;
+const handlers = withFormerKeys(setup.aggregatorHandlers, renames);
+
+/** The setup for a chart of the program's own, which may use the former names of guards and actions. */
+export const aggregatorSetup = () =>
+  setup.aggregatorSetup().extend({
+    guards: withFormerKeys(setup.aggregatorGuards, formerAggregatorNames.guards),
+    actions: actionsOf(handlers),
+  });
+
+export const committeeHandlers = withFormerKeys(raftMember.committeeHandlers, renames);
+export const updateHandlers = withFormerKeys(making.updateHandlers, renames);
+export const exchangeHandlers = withFormerKeys(fetching.exchangeHandlers, renames);
+export const joiningHandlers = withFormerKeys(joining.joiningHandlers, renames);
+export const roundHandlers = withFormerKeys(closing.roundHandlers, renames);
+export const reachabilityHandlers = withFormerKeys(bypassing.reachabilityHandlers, renames);
+export const removalHandlers = withFormerKeys(removing.removalHandlers, renames);
+export const clientHandlers = withFormerKeys(answering.clientHandlers, renames);
+export const selectionHandlers = withFormerKeys(selecting.selectionHandlers, renames);
+export const secureSumHandlers = withFormerKeys(secureSums.secureSumHandlers, renames);
+export const verificationHandlers = withFormerKeys(verifying.verificationHandlers, renames);
 
 export interface Draft {
   context: AggregatorContext;
@@ -77,7 +107,7 @@ export const suspectSilent = withDraft(serving.suspectSilent);
 export const proposeCommand = withDraft(raftMember.proposeCommand);
 export const settle = withDraft(raftMember.applyRaftOutcome);
 export const reportEvaluation = withDraft(assessing.reportEvaluation);
-export const takeCohort = withDraft(cohort.takeCohort);
+export const takeCohort = withDraft(cohort.storeCohort);
 export const waitedUsOf = withDraft(cohort.cohortWaitUsOf);
 export const cutShares = withDraft(assigning.cutMissingShards);
 export const openFor = withDraft(assigning.openRoundFor);
@@ -90,7 +120,7 @@ export const letGoOfUpdates = withDraft(fetching.releaseOldUpdates);
 export const noteFailedWorkers = withDraft(failures.stopIfQuorumIsLost);
 export const refuse = withDraft(failures.refuseUpdate);
 export const stopIfTooManyFailed = withDraft(failures.stopIfTooManyFailed);
-export const takeFailure = withDraft(failures.takeTrainingFailure);
+export const takeFailure = withDraft(failures.handleTrainingFailure);
 export const admitLate = withDraft(joining.admitLateWorkers);
 export const redirect = withDraft(joining.redirectWorker);
 export const refuseSite = withDraft(joining.refuseSite);
@@ -112,8 +142,8 @@ export const bypass = withDraft(bypassing.bypassMember);
 export const hasRoomToBypass = withDraft(bypassing.hasRoomToBypass);
 export const noteStrayHeartbeat = withDraft(bypassing.noteStrayHeartbeat);
 export const noteStrayRequest = withDraft(bypassing.noteStrayRequest);
-export const stepAside = withDraft(bypassing.stepAside);
-export const watchProbe = withDraft(bypassing.stepAsideIfProbeUnanswered);
+export const stepAside = withDraft(bypassing.handOverWorkersAndLead);
+export const watchProbe = withDraft(bypassing.handOverIfProbeUnanswered);
 export const accuse = withDraft(removing.accuseOfEquivocation);
 export const askAgainForRemovals = withDraft(removing.askAgainForRemovals);
 export const askForRemoval = withDraft(removing.askForRemoval);

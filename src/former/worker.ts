@@ -1,12 +1,25 @@
-/** The worker's handlers as earlier programs import them: as actions of a chart, or as functions that return commands. */
+/**
+ * The worker's handlers as earlier programs import them: as actions of a chart, or as functions that return commands.
+ */
+import { formerWorkerNames } from '../actors/learning/former-chart-names.ts';
 import * as presences from '../actors/learning/presence.ts';
+import * as compressing from '../actors/learning/worker/compressing.ts';
 import type { WorkerArguments, WorkerContext, WorkerEvent } from '../actors/learning/worker/context.ts';
 import { heartbeatsPerDeviceReport, reportDevice } from '../actors/learning/worker/joining.ts';
 import * as privacy from '../actors/learning/worker/privacy.ts';
-import { workerActions } from '../actors/learning/worker/setup.ts';
+import { workerActions as presentActions } from '../actors/learning/worker/setup.ts';
 import { WorkerStep } from '../actors/learning/worker/step.ts';
+import * as training from '../actors/learning/worker/training.ts';
 import { act, stampOf, type ActFunction, type Effects, type IssuedCommand } from '../authoring/actors/define.ts';
 import { Step } from '../kernel/step.ts';
+import { withFormerKeys } from './renamed-handlers.ts';
+
+const renames = formerWorkerNames.actions;
+const workerActions = withFormerKeys(presentActions, renames);
+
+export const compressionActions = withFormerKeys(compressing.compressionActions, renames);
+export const privacyActions = withFormerKeys(privacy.privacyActions, renames);
+export const trainingActions = withFormerKeys(training.trainingActions, renames);
 
 type Decide = (given: WorkerArguments) => Effects<WorkerContext>;
 

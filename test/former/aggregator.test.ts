@@ -19,7 +19,7 @@ it('an aggregator that is made of the former actions, and of one that changes a 
     former.settle(draft, restoreMember(agreement, event.records, event.damaged, options, draft.nowUs));
   });
   const actions = Object.fromEntries(Object.entries(former).filter(([, value]) => 'decide' in value));
-  expect(Object.keys(aggregator.machine.implementations.actions)).toEqual(expect.arrayContaining(Object.keys(actions)));
+  expect(Object.keys(actions).filter((name) => !(name in aggregator.machine.implementations.actions))).toEqual([]);
   const today = simulate({ counts, sections });
   const earlier = simulate({ counts, sections, roles: [withActions(aggregator, { ...actions, restoreSeat })] });
   expect(today.of('training-finished')).toHaveLength(1);

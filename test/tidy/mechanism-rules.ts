@@ -83,7 +83,7 @@ const mechanisms: readonly Mechanism[] = [
     home: `${learner}/row-access.ts`,
     exceptions: [
       `${learner}/training.ts`,
-      'src/actors/learning/worker/rounds.ts', // Only on a share of a public data set.
+      'src/actors/learning/worker/plain-round.ts', // Only on a share of a public data set.
       'src/actors/chain/contributor.ts', // Likewise.
       'src/actors/learning/own-roles/job-kinds.ts', // Its section refuses sites, consents and privacy.
     ],

@@ -1,9 +1,13 @@
 /**
  * The aggregator of federated learning. Aggregators form a Raft committee, which commits one model per round.
  *
- * Each member *serves* some of the workers. It sends them the model of the open round, and combines their updates into
- * its *part*. The leader merges the parts of all members and proposes the new model. The other members recompute that
- * model from the leader's *evidence* before they acknowledge it. What has been committed is the *ledger*.
+ * Together the members do what the server does in FedAvg, as a hierarchy of two levels:
+ *
+ * 1. Each member sends the model to the workers that are assigned to it, and sums their updates. It offers that partial
+ *    aggregate, or part, to the leader.
+ * 2. The leader merges the parts into the new model, and proposes the model together with the inputs of the merge.
+ * 3. The other members recompute the model from that evidence before they acknowledge it. Raft then commits the model
+ *    to the replicated state, the ledger, and the next round opens.
  *
  * Read aggregator/chart.ts first: it has the states, and says which file has the code of each. aggregator/context.ts
  * has the data, and aggregator/step.ts shows how to add a message.

@@ -10,8 +10,13 @@ export type Declared =
   /** What is wrong, with the line. */
   | { readonly kind: 'refused'; readonly message: string };
 
-/** Reads such a file; `mutants` are the names of all existing mutants. */
-export function readDeclared(text: string, file: string, mutants: ReadonlySet<string>): Declared {
+/** Reads such a file; `mutants` are the names of all existing mutants, and `presentName` updates a former one. */
+export function readDeclared(
+  text: string,
+  file: string,
+  mutants: ReadonlySet<string>,
+  presentName = (name: string): string => name,
+): Declared {
   const reasons = new Map<string, string>();
   let reason: string[] = [];
   let named = false;
@@ -23,7 +28,7 @@ export function readDeclared(text: string, file: string, mutants: ReadonlySet<st
       reason = named ? [line.slice(1).trim()] : [...reason, line.slice(1).trim()];
       named = false;
     } else {
-      const name = line.trim();
+      const name = presentName(line.trim());
       if (reason.length === 0) {
         return refused('a mutant is declared equivalent without a reason: expected a line with # above it');
       }

@@ -10,7 +10,8 @@ import { honestActions } from '../../support/committee/aggregator-actions.ts';
 import { atMs, fault, inRound, nodes, these } from '../../support/learning/training-stories.ts';
 import { simulate, type Simulation } from '../../support/simulations/simulate.ts';
 
-const { hearCommittee, takeSave, makePart, takeUpdate, proposeRound, beginVerifying, takeVerification } = honestActions;
+const { hearCommittee, confirmRaftSave, makePart, receiveUpdate, proposeRound, beginVerifying, finishVerification } =
+  honestActions;
 
 type Action = RoleAction<AggregatorContext, AggregatorEvent>;
 
@@ -54,7 +55,7 @@ describe.each([1, 3, 5])('with %d aggregators', (count) => {
 
   it('an aggregator that takes whatever comes for the open round is found', () => {
     const role = withActions(aggregator, {
-      takeUpdate: altered(takeUpdate, (honestly, { context, event }) =>
+      receiveUpdate: altered(receiveUpdate, (honestly, { context, event }) =>
         honestly({
           context,
           event:
@@ -85,7 +86,7 @@ describe.each([1, 3, 5])('with %d aggregators', (count) => {
       command.type === 'record' && command.kind === 'worker-admitted' ? [] : [command];
     const role = withActions(aggregator, {
       hearCommittee: saying(hearCommittee, silent),
-      takeSave: saying(takeSave, silent),
+      confirmRaftSave: saying(confirmRaftSave, silent),
     });
     expect(brokenIn({ counts, roles: [role] })).toContain(countedOnce);
   });
@@ -95,7 +96,7 @@ describe.each([1, 3, 5])('with %d aggregators', (count) => {
       command.type === 'save' && command.key.startsWith('log/') && JSON.stringify(command.value).includes('roundClosed')
         ? [{ ...command, value: null }]
         : [command];
-    const altering = { proposeRound, hearCommittee, beginVerifying, takeVerification };
+    const altering = { proposeRound, hearCommittee, beginVerifying, finishVerification };
     const role = withActions(
       aggregator,
       Object.fromEntries(Object.entries(altering).map(([name, honest]) => [name, saying(honest, lost)])),

@@ -18,7 +18,15 @@ import { runChaos } from '../../support/committee/chaos-run.ts';
 import { at, committeeOfFive, fault, inRound, theLeader } from '../../support/learning/training-stories.ts';
 import { simulate, type Simulated, type Simulation } from '../../support/simulations/simulate.ts';
 
-const { beatAsLeader, hearCommittee, takeSave, takeUpdate, proposeRound, takeVerification, lookAround } = honestActions;
+const {
+  beatAsLeader,
+  hearCommittee,
+  confirmRaftSave,
+  receiveUpdate,
+  proposeRound,
+  finishVerification,
+  runPeriodicCheck,
+} = honestActions;
 
 type Action = RoleAction<AggregatorContext, AggregatorEvent>;
 type Run = (seed: number, roles: NonNullable<Simulation['roles']>) => Simulated;
@@ -58,7 +66,7 @@ it('a vote that leaves before its term is on disk is found', () => {
     const vote = commands.find((command) => command.type === 'save' && command.key.startsWith('vote-'));
     if (given.event.type !== 'VoteRequested' || vote?.type !== 'save') return { context, commands };
     const { key, ticket } = vote;
-    const answered = deedOf(takeSave, { context, event: { ...given.event, type: 'saved', key, ticket } });
+    const answered = deedOf(confirmRaftSave, { context, event: { ...given.event, type: 'saved', key, ticket } });
     return {
       context: answered.context,
       commands: [...commands.filter((command) => command !== vote), ...answered.commands],
@@ -78,7 +86,7 @@ it('a vote that leaves before its term is on disk is found', () => {
 });
 
 it('a retransmitted update that is counted twice is found', () => {
-  const countingAgain = altered<AggregatorContext, AggregatorEvent>(takeUpdate, (honestly, { context, event }) => {
+  const countingAgain = altered<AggregatorContext, AggregatorEvent>(receiveUpdate, (honestly, { context, event }) => {
     const deed = honestly({ context, event });
     const row = event.type === 'UpdateSubmitted' ? rowOf(context.workers, event.from) : undefined;
     if (event.type !== 'UpdateSubmitted' || event.message.round !== context.openRound) return deed;
@@ -90,7 +98,7 @@ it('a retransmitted update that is counted twice is found', () => {
   const sections = { training: { retryAfter: '30ms' } };
   expectFound(
     'every counted update was sent for that round by an admitted worker, once',
-    { takeUpdate: countingAgain },
+    { receiveUpdate: countingAgain },
     (seed, roles) => simulate({ seed, counts: committeeOfFive, roles, sections, virtualTimeMaxUs: 20_000_000 }),
   );
 });
@@ -110,7 +118,7 @@ it('a takeover that forgets an update is found', () => {
       );
       return { ...deed, context: { ...deed.context, workers } };
     });
-  const honest = { hearCommittee, takeSave, takeVerification, beatAsLeader, lookAround };
+  const honest = { hearCommittee, confirmRaftSave, finishVerification, beatAsLeader, runPeriodicCheck };
   const actions = Object.fromEntries(Object.entries(honest).map(([name, action]) => [name, forgetting(action)]));
   expectFound('a round that closes before its time counts every worker that is not suspected', actions, chaos);
 });

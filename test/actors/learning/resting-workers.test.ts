@@ -152,11 +152,11 @@ describe('a planted bug is found', () => {
   it('not where none is planted', () => expect(findingsOf([])).toEqual([]));
 
   it('in an aggregator that goes on excusing a worker that it has selected', () => {
-    const lookAround = altered(honestActions.lookAround, (honestly, { context, event }) => {
+    const runPeriodicCheck = altered(honestActions.runPeriodicCheck, (honestly, { context, event }) => {
       const rows = context.workers.rows.map((row) => (row.node === rester ? { ...row, isExcused: true } : row));
       return honestly({ context: { ...context, workers: { rows, place: context.workers.place } }, event });
     });
-    expect(findingsOf([withActions(aggregator, { lookAround })])).toEqual(['training finished']);
+    expect(findingsOf([withActions(aggregator, { runPeriodicCheck })])).toEqual(['training finished']);
   });
 });
 

@@ -1,7 +1,7 @@
 /** Whole trainings with secure sums: what they compute, and what they reveal when nodes fail. */
 import { describe, expect, test } from 'vitest';
 import { splitView } from '../../../src/actors/learning/adversaries/split-view.ts';
-import { isAwaitedAnswer } from '../../../src/actors/learning/aggregator/secure-sums.ts';
+import { isAwaitedSumAnswer } from '../../../src/actors/learning/aggregator/secure-sums.ts';
 import { worker } from '../../../src/actors/learning/worker.ts';
 import { defineAdversary, type AdversaryDefinition } from '../../../src/authoring/actors/adversaries/define.ts';
 import type { ValueMap } from '../../../src/kernel/codec.ts';
@@ -261,7 +261,7 @@ test.each(['SumAnswered', 'SumDeclined'])(
     const serving = { ...place, asked: { 'worker-00': {}, 'worker-01': {}, 'worker-02': {} } };
     const context = { summing: { serving, answers: { 'worker-01': {} }, declined: { 'worker-02': 'no' } } };
     const takes = (from: string, other = {}) =>
-      isAwaitedAnswer({ context, event: { type, from, message: { ...place, ...other } } } as never);
+      isAwaitedSumAnswer({ context, event: { type, from, message: { ...place, ...other } } } as never);
     expect(['worker-00', 'worker-01', 'worker-02', 'worker-03'].map((from) => takes(from))).toEqual([
       true,
       false,

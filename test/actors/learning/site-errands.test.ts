@@ -30,7 +30,7 @@ const inRound = (record: string, round: number): object => ({ record, where: { r
 
 /** worker-03 sends this report in place of its own. */
 const lying = (report: ValueMap): RoleAction<WorkerContext, WorkerEvent> =>
-  altered(workerActions.takeFigures, (honestly, given) => {
+  altered(workerActions.reportSiteMetrics, (honestly, given) => {
     const { context, commands } = honestly(given);
     if (context.presence.self !== 'worker-03') return { context, commands };
     return {
@@ -58,7 +58,7 @@ describe('the evaluation by sites', () => {
     [{ samples: 5, accuracy: 7 }, 'its accuracy is 7'],
     [{ samples: 5, metrics: { auc: 1e300 } }, 'its auc is 1e+300'],
   ])('goes on without %j, and names the site', async (test, why) => {
-    const roles = [withActions(worker, { takeFigures: lying({ test }) })];
+    const roles = [withActions(worker, { reportSiteMetrics: lying({ test }) })];
     const story = await new HospitalProject({ rounds: 1 }).simulate({ roles });
     expect(story.of('round-evaluated')).toMatchObject([{ sites: 3, samples: 60 }]);
     expect(story.of('figures-refused')).toMatchObject([{ worker: 'worker-03', warning: expect.stringContaining(why) }]);
@@ -66,7 +66,7 @@ describe('the evaluation by sites', () => {
 
   it('takes odd names as text', async () => {
     const metrics = { 10: 1, 2: 2, constructor: 3, blob: 4, bytes: 5, 'f1 @0.5': 6 };
-    const roles = [withActions(worker, { takeFigures: lying({ test: { samples: 5, metrics } }) })];
+    const roles = [withActions(worker, { reportSiteMetrics: lying({ test: { samples: 5, metrics } }) })];
     const story = await new HospitalProject({ rounds: 1 }).simulate({ roles });
     expect(story.findings).toEqual([]);
     expect(story.measures).toMatchObject({ 'metrics.10': 1, 'metrics.constructor': 3, 'metrics.f1 @0.5': 6 });
@@ -143,11 +143,13 @@ describe('the last model', () => {
   });
 
   it('is told from the model before it', async () => {
-    const giveModel = altered(honestActions.giveModel, (honestly, { context, event }) => {
+    const sendModelToSite = altered(honestActions.sendModelToSite, (honestly, { context, event }) => {
       const ledger = { ...context.ledger, model: context.ledger.modelBefore };
       return { commands: honestly({ context: { ...context, ledger }, event }).commands };
     });
-    const { findings } = await new HospitalProject().simulate({ roles: [withActions(aggregator, { giveModel })] });
+    const { findings } = await new HospitalProject().simulate({
+      roles: [withActions(aggregator, { sendModelToSite })],
+    });
     expect(findings.map(({ property }) => property)).toContain('sites receive only the final model');
   });
 });

@@ -30,7 +30,7 @@ limits: { virtualTime: 30s }
 
 /** An aggregator that takes whatever comes for the open round. */
 const forgiving = withActions(aggregator, {
-  takeUpdate: altered(honestActions.takeUpdate, (honestly, { context, event }) =>
+  receiveUpdate: altered(honestActions.receiveUpdate, (honestly, { context, event }) =>
     honestly({
       context,
       event:

@@ -27,7 +27,7 @@ function undeclared(mutants: readonly Mutant[]): readonly Mutant[] {
   const file = join(import.meta.dirname, 'aggregator-equivalent.txt');
   const declared = readDeclared(readFileSync(file, 'utf8'), file, new Set(mutants.map(({ name }) => name)));
   if (declared.kind === 'refused') throw new Error(declared.message);
-  return mutants.filter(({ name }) => !declared.reasons.has(name) && !/isListing|onlyEvaluationFailed/u.test(name));
+  return mutants.filter(({ name }) => !declared.reasons.has(name) && !/isListTask|onlyEvaluationFailed/u.test(name));
 }
 
 it('scenarios of this folder kill nine of ten mutants of the aggregator, and nearly all that a run comes to', async () => {

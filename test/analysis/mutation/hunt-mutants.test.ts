@@ -61,9 +61,9 @@ describe('a hunt of mutants', () => {
         killing?.seed ?? null,
       ]),
     ).toEqual([
-      ['worker: guard forced false: work.storing → work.resting on saved if isShard', true, 'stalled', 1],
+      ['worker: guard forced false: work.storing → work.resting on saved if isShardSave', true, 'stalled', 1],
       [
-        'worker: guard forced true: work.submitting → work.resting on UpdateReceived if isReceiptOfRound',
+        'worker: guard forced true: work.submitting → work.resting on UpdateReceived if acknowledgesUpdate',
         false,
         null,
         null,

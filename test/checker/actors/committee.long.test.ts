@@ -13,7 +13,7 @@ import { honestActions } from '../../support/committee/aggregator-actions.ts';
 import { smallCommittee } from './committee-system.ts';
 import { exploreSystem } from './explored.ts';
 
-const { takeUpdate } = honestActions;
+const { receiveUpdate } = honestActions;
 
 const statesMax = 2_000_000;
 
@@ -32,7 +32,7 @@ describe('one round of the smallest committee', () => {
   });
 
   it('shows that a repeated update is counted twice, where that is planted', () => {
-    const countingAgain = altered<AggregatorContext, AggregatorEvent>(takeUpdate, (honestly, { context, event }) => {
+    const countingAgain = altered<AggregatorContext, AggregatorEvent>(receiveUpdate, (honestly, { context, event }) => {
       const deed = honestly({ context, event });
       const row = event.type === 'UpdateSubmitted' ? rowOf(context.workers, event.from) : undefined;
       if (event.type !== 'UpdateSubmitted' || event.message.round !== context.openRound) return deed;
@@ -40,7 +40,7 @@ describe('one round of the smallest committee', () => {
       const { rows, place } = deed.context.workers;
       return { ...deed, context: { ...deed.context, workers: { rows: [...rows, row], place } } };
     });
-    const planted = withActions(aggregator, { takeUpdate: countingAgain });
+    const planted = withActions(aggregator, { receiveUpdate: countingAgain });
     const explored = exploreSystem(smallCommittee({ budgets: { firings: 2 } }, [planted]), { statesMax });
     expect(explored.end).toBe('violation');
     expect([...explored.found.keys()]).toContain(

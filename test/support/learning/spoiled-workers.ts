@@ -50,11 +50,11 @@ export function workersThatSpoil(spoiled: readonly NodeId[], { value, extraBytes
       ],
     };
   });
-  const isTrainingOfRound = ({ context, event }: Step): boolean =>
+  const isTrainingTask = ({ context, event }: Step): boolean =>
     (event.type === 'computed' || event.type === 'computeFailed') &&
     [trainTaskName, spoil.name].includes(event.task) &&
     event.key === `round-${context.round}`;
-  return withActions({ ...worker, tasks: [...worker.tasks, spoil] }, { train: planted }, { isTrainingOfRound });
+  return withActions({ ...worker, tasks: [...worker.tasks, spoil] }, { train: planted }, { isTrainingTask });
 }
 
 /** What a worker is about to say when it submits: a frame to its server and, if it has one, to its witness. */
@@ -68,11 +68,11 @@ export function workersThatSay(
     context: WorkerContext,
   ) => readonly { readonly to: NodeId; readonly message: Message }[],
 ): RoleDefinition {
-  const planted = altered(workerActions.submit, (honestly, given) => {
+  const planted = altered(workerActions.submitUpdate, (honestly, given) => {
     const deed = honestly(given);
     if (!lying.includes(given.context.presence.self)) return deed;
     const said = instead(deed.commands as readonly Saying[], deed.context);
     return { context: deed.context, commands: said.map((one): IssuedCommand => ({ type: 'send', ...one })) };
   });
-  return withActions(worker, { submit: planted });
+  return withActions(worker, { submitUpdate: planted });
 }

@@ -31,29 +31,32 @@ import { firstWeightsTaskName } from './verifying.ts';
 
 type ClientRequest = EventOf<'TrainingRequested' | 'TrainingFollowed' | 'StopRequested'>;
 
-function addFollower(step: AggregatorStep, node: NodeId): void {
+function addSubscriber(step: AggregatorStep, node: NodeId): void {
   const { followers } = step.state;
   if (!followers.includes(node)) step.set({ followers: inIdOrder([...followers, node]) });
 }
 
-function sendToFollowers(step: AggregatorStep, message: AggregatorMessage): void {
+function sendToSubscribers(step: AggregatorStep, message: AggregatorMessage): void {
   for (const client of step.state.followers) step.send(client, message);
 }
 
-/** A client asked before there is a model: it is answered once the training has begun. */
-function noteFollower(step: AggregatorStep, { from }: EventOf<'TrainingRequested' | 'TrainingFollowed'>): void {
-  addFollower(step, from);
+/** Subscribes a client that asks before there is a model. `announceStart` answers it once the training has begun. */
+function subscribeClient(step: AggregatorStep, { from }: EventOf<'TrainingRequested' | 'TrainingFollowed'>): void {
+  addSubscriber(step, from);
 }
 
 /** Subscribes a client that asks while the training runs, and tells it the current round. */
-function welcomeFollower(step: AggregatorStep, event: EventOf<'TrainingRequested' | 'TrainingFollowed'>): void {
-  addFollower(step, event.from);
+function subscribeAndAnswerClient(
+  step: AggregatorStep,
+  event: EventOf<'TrainingRequested' | 'TrainingFollowed'>,
+): void {
+  addSubscriber(step, event.from);
   const attempt = event.type === 'TrainingRequested' ? event.message.attempt : event.message.sequence;
   step.send(event.from, { kind: 'TrainingStarted', attempt, round: step.state.ledger.round });
 }
 
 /** Redirects a client to the member that leads. */
-function sendToLeader(step: AggregatorStep, event: ClientRequest): void {
+function redirectToLeader(step: AggregatorStep, event: ClientRequest): void {
   const { leader, self } = step.state.agreement;
   if (leader !== null && leader !== self) {
     step.send(event.from, { kind: 'Redirected', to: leader });
@@ -63,10 +66,10 @@ function sendToLeader(step: AggregatorStep, event: ClientRequest): void {
   }
 }
 
-/** The first model is committed: tells all clients that asked so far. */
-function tellStarted(step: AggregatorStep): void {
+/** Tells the subscribed clients that the training has begun, once the initial model is committed. */
+function announceStart(step: AggregatorStep): void {
   step.observe('training-started', { rounds: step.state.options.rounds });
-  sendToFollowers(step, { kind: 'TrainingStarted', attempt: 0, round: step.state.ledger.round });
+  sendToSubscribers(step, { kind: 'TrainingStarted', attempt: 0, round: step.state.ledger.round });
 }
 
 // Evaluations run concurrently with the next round, since no decision depends on their results.
@@ -78,7 +81,7 @@ export const evaluationIsDue = ({ context }: AggregatorArguments): boolean =>
   context.ledger.round > context.evaluated &&
   context.evaluating === 0;
 
-function evaluate(step: AggregatorStep): void {
+function evaluateModel(step: AggregatorStep): void {
   const { ledger, options } = step.state;
   const { model, test, seed } = options;
   step.set({ evaluating: ledger.round });
@@ -87,13 +90,13 @@ function evaluate(step: AggregatorStep): void {
   step.compute(evaluateTaskName, `evaluate-${ledger.round}`, input);
 }
 
-export const isEvaluation = ({ event }: AggregatorArguments): boolean =>
+export const isEvaluationTask = ({ event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') &&
   event.task === evaluateTaskName &&
   event.key.startsWith('evaluate-');
 
 /** Reports the end of an evaluation. If only the device failed, the newest model is evaluated after a pause. */
-function reportRound(step: AggregatorStep, event: EventOf<'computed' | 'computeFailed'>): void {
+function finishEvaluation(step: AggregatorStep, event: EventOf<'computed' | 'computeFailed'>): void {
   assert(event.task === evaluateTaskName, 'the finished task is not an evaluation');
   const { evaluating: round, evaluated } = step.state;
   const mayTryAgain = event.type === 'computeFailed' && event.reason === deviceFailed;
@@ -104,7 +107,7 @@ function reportRound(step: AggregatorStep, event: EventOf<'computed' | 'computeF
   reportEvaluation(step, round, event.result as RoundEvaluation);
 }
 
-export const lastIsEvaluated = ({ context }: AggregatorArguments): boolean =>
+export const isFinalModelEvaluated = ({ context }: AggregatorArguments): boolean =>
   context.options.sites !== undefined || context.evaluated >= context.ledger.round;
 
 // The end.
@@ -125,42 +128,42 @@ const stoppedMessage = (context: AggregatorContext) =>
     ...defined({ result: finishedModelOf(context) }),
   }) as const;
 
-function tellAllFinished(step: AggregatorStep): void {
+function announceFinish(step: AggregatorStep): void {
   const message = finishedMessage(step.state);
   const { ledger, options } = step.state;
   const { earlyEnd } = ledger;
   const early = earlyEnd === undefined ? {} : { reason: describeEarlyStop(earlyEnd, options.earlyStopping) };
   step.observe('training-finished', { rounds: message.rounds, weights: message.model.blob, ...early });
-  sendToFollowers(step, message);
+  sendToSubscribers(step, message);
 }
 
-/** Answers a client that asks after the end, or that has missed the news. */
-function tellFinished(step: AggregatorStep, { from }: ClientRequest): void {
+/** Answers a client that asks after the training has finished, or that has missed the announcement. */
+function replyFinished(step: AggregatorStep, { from }: ClientRequest): void {
   step.send(from, finishedMessage(step.state));
 }
 
-function tellAllStopped(step: AggregatorStep): void {
+function announceStop(step: AggregatorStep): void {
   const message = stoppedMessage(step.state);
   step.observe('training-stopped', { round: message.round, reason: message.reason });
-  sendToFollowers(step, message);
+  sendToSubscribers(step, message);
 }
 
-function tellStopped(step: AggregatorStep, { from }: ClientRequest): void {
+function replyStopped(step: AggregatorStep, { from }: ClientRequest): void {
   step.send(from, stoppedMessage(step.state));
 }
 
 /** Remembers a stop request until the training can be stopped. */
-function noteStop(step: AggregatorStep, { from }: EventOf<'StopRequested'>): void {
+function recordStopRequest(step: AggregatorStep, { from }: EventOf<'StopRequested'>): void {
   if (parseNodeId(from)?.role !== 'client') return step.reject('foreignStop', from);
-  addFollower(step, from);
+  addSubscriber(step, from);
   step.set({ stopReason: describeRequestedStop(from) });
 }
 
 /**
- * An essential task failed. A refusal would recur, so the training stops. After a device failure the leader steps down
- * instead, since another member's device may work.
+ * Handles the failure of a task that the leader needs. If the device failed, the leader steps down, since another
+ * member's device may work. Any other failure would recur, so the training stops.
  */
-function noteFailure(step: AggregatorStep, { task, key, reason }: EventOf<'computeFailed'>): void {
+function stopOrStepDown(step: AggregatorStep, { task, key, reason }: EventOf<'computeFailed'>): void {
   const { merging, drawing, agreement } = step.state;
   const isAwaited = merging === null ? task === firstWeightsTaskName || key === drawing?.key : key === merging.key;
   assert(isAwaited, 'the failed task is not the one that the leader waits for');
@@ -172,24 +175,24 @@ function noteFailure(step: AggregatorStep, { task, key, reason }: EventOf<'compu
   step.observe('task-failed', { task, reason });
 }
 
-/** A merge whose total is not the sum of its parts shows a bug in the leader itself. */
-function noteWrongMerge(step: AggregatorStep): void {
+/** Stops the training after a merge whose total is not the sum of its parts, which shows a bug in the leader itself. */
+function stopForWrongMerge(step: AggregatorStep): void {
   step.set({ stopReason: 'the total of a merge was not the sum of its parts', merging: null });
   step.observe('task-failed', { task: 'learning/merge-sums', reason: 'the total is not the sum of its parts' });
 }
 
 export const clientHandlers = {
-  noteFollower,
-  welcomeFollower,
-  sendToLeader,
-  tellStarted,
-  evaluate,
-  reportRound,
-  tellAllFinished,
-  tellFinished,
-  tellAllStopped,
-  tellStopped,
-  noteStop,
-  noteFailure,
-  noteWrongMerge,
+  subscribeClient,
+  subscribeAndAnswerClient,
+  redirectToLeader,
+  announceStart,
+  evaluateModel,
+  finishEvaluation,
+  announceFinish,
+  replyFinished,
+  announceStop,
+  replyStopped,
+  recordStopRequest,
+  stopOrStepDown,
+  stopForWrongMerge,
 };

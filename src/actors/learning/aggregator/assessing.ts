@@ -30,7 +30,7 @@ const lacksEvaluation = ({ options }: AggregatorContext, { loss }: MergeResult):
 const lacksHistory = ({ options }: AggregatorContext, { history }: MergeResult): boolean =>
   selectionNeedsMetrics(options) && history === undefined;
 
-export const assessmentIsDue = ({ context, event }: AggregatorArguments): boolean => {
+export const mergeNeedsMetrics = ({ context, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
   const merged = mergeResultWith(context, event.result);
   return lacksEvaluation(context, merged) || lacksHistory(context, merged);
@@ -40,7 +40,7 @@ export const assessmentIsDue = ({ context, event }: AggregatorArguments): boolea
  * Starts the next task that a merged round needs, under the key of the merge. The evaluation comes last, because a
  * round can close without it.
  */
-export function assessMerge(step: AggregatorStep, { result }: EventOf<'computed'>): void {
+export function computeMergeMetrics(step: AggregatorStep, { result }: EventOf<'computed'>): void {
   const { ledger, options } = step.state;
   const { model, test, seed } = options;
   const merging = present(step.state.merging, 'the merge that is assessed');

@@ -35,7 +35,7 @@ import {
   workerSearch,
   workerUpdate,
 } from './attendance.ts';
-import { callSelectedWorkers, withoutExcuse, withRestingFlag, withRestingFlags } from './cohort.ts';
+import { requestHeartbeatsOfSelected, withHeartbeatsExpected, withRestingFlag, withRestingFlags } from './cohort.ts';
 import { isLarge, isOver, leads, type AggregatorContext } from './context.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
@@ -191,7 +191,7 @@ function divisionOf(ledger: CheckpointState, among: number): readonly NodeId[] {
 const cutKey = (worker: NodeId, attempt: number): string => `${worker}/${attempt}`;
 export const workerOfCut = (key: string): NodeId => key.slice(0, key.indexOf('/'));
 
-/** Changes the workers that still have something of an earlier round. */
+/** Changes the rows of the workers that still hold an update, a failure or a signed frame of an earlier round. */
 const updateUsedWorkers = workerUpdate(
   ({ update, failure, previous }) => update !== null || failure !== null || previous !== null,
 );
@@ -223,7 +223,7 @@ export function openNextRound(step: AggregatorStep): void {
     step.set({ unobservedRound: null });
     step.observe('round-opened', { round });
   }
-  callSelectedWorkers(step);
+  requestHeartbeatsOfSelected(step);
   for (const row of listAwaited(step.state.workers)) {
     const told = sendOpenRound(step, row, false);
     if (told !== undefined) step.set({ workers: withWorker(step.state.workers, told) });
@@ -276,14 +276,17 @@ export function withKnownRound(row: ServedWorker, round: number, nowUs: Micros):
   return { ...row, knownRound: round, pace: hasArrived ? paceAfter(pace, opened, nowUs) : pace };
 }
 
-/** A link went down or refused a frame: transfers in flight to that node may be resent, and it must be heard again. */
-export function noteLostLink(step: AggregatorStep, event: EventOf<'linkDown' | 'sendRefused'>): void {
+/**
+ * Handles a link to a worker that went down or refused a frame. Whatever was in flight to that worker may be resent,
+ * and its heartbeats are expected again.
+ */
+export function handleLostLink(step: AggregatorStep, event: EventOf<'linkDown' | 'sendRefused'>): void {
   const node = event.type === 'linkDown' ? event.peer : event.to;
   const row = findWorker(step.state.workers, node);
   if (row === undefined) return;
   step.set({
     workers: withWorker(step.state.workers, {
-      ...withoutExcuse(step, row),
+      ...withHeartbeatsExpected(step, row),
       given: null,
       opened: lostWithLink(row.opened),
     }),

@@ -70,13 +70,13 @@ export function workerUpdate(
 /** Whether the open round waits for any of these workers. */
 export const awaitsAny: (workers: Workers) => boolean = workerSearch(isAwaitedInRound);
 
-type DeliveringWorker = ServedWorker & { readonly update: TakenUpdate };
+type WorkerWithUpdate = ServedWorker & { readonly update: TakenUpdate };
 
-export const hasUpdate = (row: ServedWorker): row is DeliveringWorker =>
+export const hasUpdate = (row: ServedWorker): row is WorkerWithUpdate =>
   row.update !== null && row.update !== 'refused';
 
 /** The workers whose updates were accepted in the open round. */
-export const listDelivering = workerFilter(hasUpdate) as (workers: Workers) => readonly DeliveringWorker[];
+export const listWorkersWithUpdate = workerFilter(hasUpdate) as (workers: Workers) => readonly WorkerWithUpdate[];
 
 /** Makes the search for a worker whose accepted update is missing from a part's list of `counted` updates. */
 const searchForUncounted = memoizeByIdentity((counted: readonly CountedUpdate[]) => {
@@ -88,6 +88,6 @@ const searchForUncounted = memoizeByIdentity((counted: readonly CountedUpdate[])
  * Whether a part includes every accepted update. A part lacks the update of a worker that was admitted, or that
  * returned, after the part was made.
  */
-export function countsAllTaken(workers: Workers, counted: readonly CountedUpdate[]): boolean {
+export function includesAllUpdates(workers: Workers, counted: readonly CountedUpdate[]): boolean {
   return !searchForUncounted(counted)(workers);
 }

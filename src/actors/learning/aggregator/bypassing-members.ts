@@ -24,19 +24,19 @@ import type { AggregatorStep, EventOf } from './step.ts';
  * node cannot disturb every round.
  */
 const strandedAfterUs: Micros = 10_000_000;
-/** A node that has not asked for this long starts afresh. */
+/** A node's requests are forgotten once it has not asked for this long. */
 const forgottenAfterUs: Micros = 240_000_000;
 const probeTimeoutUs: Micros = 5_000_000;
 /** Nodes turn to another member after this many attempts. */
 const attemptsPerMember = 4;
-/** Election time-outs for which a leader that stepped aside does not stand, so that another member wins. */
+/** A leader that has handed over does not stand for election for this many time-outs, so that another member wins. */
 const abstainedTimeouts = 5;
-/** A bypassed member gives its place to another one no sooner than this. */
+/** A member stays bypassed for at least this long before it serves again so that another one can be bypassed. */
 const bypassedUsMin: Micros = 20_000_000;
 
-// As the member that a node turns to.
+// What a member does when it gets the requests of another member's node.
 
-/** Notes the heartbeat of another member's worker, which names the newest round that it got. */
+/** Tracks a selected worker of another member if its heartbeat shows that it has not received the open round. */
 export function noteStrayHeartbeat(step: AggregatorStep, worker: NodeId, round: number): void {
   if (round < step.state.openRound && isSelected(step.state, worker)) trackAndReportStray(step, worker, round);
 }
@@ -63,15 +63,15 @@ function trackAndReportStray(step: AggregatorStep, node: NodeId, round: number):
   if (isStranded) step.send(member, { kind: 'NodeStranded', node });
 }
 
-/** How long the model may take to reach a worker, judged by one of this member's own. */
+/** How long the model may take to reach a worker, estimated from the link to one of this member's own workers. */
 function transferUsOf({ ledger, workers }: AggregatorContext): Micros {
   return retransmissionTimeoutUs({ bytes: ledger.model?.bytes ?? 0, tries: 1 }, workers.rows[0]?.pace ?? null, 0);
 }
 
-// As the member that a node cannot reach.
+// What a member does when a node cannot reach it.
 
 /** Another member reports that a node cannot reach this one. Probes that node, unless a probe is under way. */
-function takeStranded(step: AggregatorStep, { from, message }: EventOf<'NodeStranded'>): void {
+function probeStrandedNode(step: AggregatorStep, { from, message }: EventOf<'NodeStranded'>): void {
   if (!acceptMember(step, from)) return;
   const { node } = message;
   if (step.state.probe) return;
@@ -79,20 +79,20 @@ function takeStranded(step: AggregatorStep, { from, message }: EventOf<'NodeStra
   step.send(node, { kind: 'ReachProbed' });
 }
 
-function takeProbeAnswer(step: AggregatorStep, { from }: EventOf<'ReachConfirmed'>): void {
+function endProbe(step: AggregatorStep, { from }: EventOf<'ReachConfirmed'>): void {
   if (from === step.state.probe?.node) step.set({ probe: null });
 }
 
-export function stepAsideIfProbeUnanswered(step: AggregatorStep): void {
+export function handOverIfProbeUnanswered(step: AggregatorStep): void {
   const { probe } = step.state;
   if (!probe || step.mono - probe.sentUs < probeTimeoutUs) return;
   step.set({ probe: null });
-  if (parseNodeId(probe.node)?.role === 'worker') stepAside(step);
+  if (parseNodeId(probe.node)?.role === 'worker') handOverWorkersAndLead(step);
   else handOverLead(step);
 }
 
 /** Hands this member's workers and its lead to the others, unless too many members have just done the same. */
-export function stepAside(step: AggregatorStep): void {
+export function handOverWorkersAndLead(step: AggregatorStep): void {
   const { self, members } = step.state.agreement;
   if (!bypassMember(step, self)) return;
   for (const member of members) if (member !== self) step.send(member, { kind: 'ServingDeclined' });
@@ -106,13 +106,13 @@ function handOverLead(step: AggregatorStep): void {
   applyRaftOutcome(step, giveUpLead(agreement, 'unreachable'));
 }
 
-// As any member.
+// What every member does to bypass one.
 
-function takeDecline(step: AggregatorStep, { from }: EventOf<'ServingDeclined'>): void {
+function bypassDecliningMember(step: AggregatorStep, { from }: EventOf<'ServingDeclined'>): void {
   if (acceptMember(step, from)) bypassMember(step, from);
 }
 
-/** Whether at least half of the members would still serve. */
+/** Whether at least half of the members would still serve workers if this node were bypassed. */
 export function hasRoomToBypass(step: AggregatorStep, node: NodeId): boolean {
   const others = bypassedMembers(step).filter((member) => member.node !== node);
   return others.length < Math.floor(step.state.agreement.members.length / 2);
@@ -138,11 +138,11 @@ export function bypassMember(step: AggregatorStep, node: NodeId): boolean {
   return true;
 }
 
-/** Rejects a sender that is no member. */
+/** Returns whether the sender is a member of the committee, and rejects its message if it is not. */
 function acceptMember(step: AggregatorStep, from: NodeId): boolean {
   const isMember = step.state.agreement.members.includes(from);
   if (!isMember) step.reject('foreignMember', from);
   return isMember;
 }
 
-export const reachabilityHandlers = { takeStranded, takeProbeAnswer, takeDecline };
+export const reachabilityHandlers = { probeStrandedNode, endProbe, bypassDecliningMember };

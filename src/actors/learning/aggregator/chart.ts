@@ -20,8 +20,10 @@
  * - Members fetch updates from each other (fetching-updates.ts), and ask sites to evaluate (site-requests.ts).
  * - Tasks write and read long lists of workers (list-tasks.ts).
  */
+import { acceptFormerNames } from '../../../authoring/actors/chart/former-names.ts';
 import type { ChartAgreement } from '../../../authoring/actors/role-definition.ts';
 import { diskRegion, seatRegion } from '../../raft/seat.ts';
+import { formerAggregatorNames } from '../former-chart-names.ts';
 import { presenceRegion } from '../presence.ts';
 import {
   firstAggregatorContext,
@@ -39,10 +41,10 @@ const verifyRegion = {
   states: {
     idle: { always: { guard: 'hasEntryToVerify', target: 'verifying', actions: 'beginVerifying' } },
     verifying: {
-      always: { guard: 'nothingIsVerified', target: 'idle' },
+      always: { guard: 'noVerificationInProgress', target: 'idle' },
       on: {
-        computed: { guard: 'isVerification', actions: 'takeVerification' },
-        computeFailed: { guard: 'isVerification', target: 'pausing', actions: 'failVerification' },
+        computed: { guard: 'isVerificationTask', actions: 'finishVerification' },
+        computeFailed: { guard: 'isVerificationTask', target: 'pausing', actions: 'handleFailedVerification' },
       },
     },
     pausing: { after: { computeAgain: 'idle' } },
@@ -54,10 +56,10 @@ const serveRegion = {
   states: {
     collecting: { always: { guard: 'partIsDue', target: 'summing', actions: 'makePart' } },
     summing: {
-      always: { guard: 'nothingIsMade', target: 'collecting' },
+      always: { guard: 'noPartInProgress', target: 'collecting' },
       on: {
-        computed: { guard: 'isPart', actions: 'takePart' },
-        computeFailed: { guard: 'isPart', target: 'pausing', actions: 'giveUpPart' },
+        computed: { guard: 'isPartTask', actions: 'offerComputedPart' },
+        computeFailed: { guard: 'isPartTask', target: 'pausing', actions: 'handleFailedPartTask' },
       },
     },
     pausing: { after: { computeAgain: 'collecting' } },
@@ -66,223 +68,232 @@ const serveRegion = {
 
 const watchRegion = {
   initial: 'watching',
-  states: { watching: { after: { watchEvery: { target: 'watching', reenter: true, actions: 'lookAround' } } } },
+  states: { watching: { after: { watchEvery: { target: 'watching', reenter: true, actions: 'runPeriodicCheck' } } } },
 } as const;
 
 const evaluateRegion = {
   initial: 'idle',
   states: {
-    idle: { always: { guard: 'evaluationIsDue', target: 'evaluating', actions: 'evaluate' } },
+    idle: { always: { guard: 'evaluationIsDue', target: 'evaluating', actions: 'evaluateModel' } },
     evaluating: {
       on: {
-        computed: { guard: 'isEvaluation', target: 'idle', actions: 'reportRound' },
-        computeFailed: { guard: 'isEvaluation', target: 'pausing', actions: 'reportRound' },
+        computed: { guard: 'isEvaluationTask', target: 'idle', actions: 'finishEvaluation' },
+        computeFailed: { guard: 'isEvaluationTask', target: 'pausing', actions: 'finishEvaluation' },
       },
     },
     pausing: { after: { computeAgain: 'idle' } },
   },
 } as const;
 
-/** The transitions for a client's requests during the training. `Follower` means such a client, not a Raft role. */
-const welcome = {
-  TrainingRequested: { actions: 'welcomeFollower' },
-  TrainingFollowed: { actions: 'welcomeFollower' },
-  StopRequested: { actions: 'noteStop' },
+/** The transitions for a client's requests during the training. */
+const onClientRequest = {
+  TrainingRequested: { actions: 'subscribeAndAnswerClient' },
+  TrainingFollowed: { actions: 'subscribeAndAnswerClient' },
+  StopRequested: { actions: 'recordStopRequest' },
 } as const;
 
 /** The transitions for a client's requests before the training has begun. They are answered once it has. */
-const notedUntilBegun = {
-  TrainingRequested: { actions: 'noteFollower' },
-  TrainingFollowed: { actions: 'noteFollower' },
+const onClientRequestBeforeStart = {
+  TrainingRequested: { actions: 'subscribeClient' },
+  TrainingFollowed: { actions: 'subscribeClient' },
 } as const;
 
-/** Chooses the next state from the committed state. */
-const next = [
+/** Chooses the leader's next state from what the committee has committed. */
+const toNextState = [
   { guard: 'sitesMustEvaluate', target: 'awaitingSites' },
   { guard: 'deliveryIsDue', target: 'delivering' },
   { guard: 'isStopped', target: 'stopped' },
-  { guard: 'isFinished', target: 'evaluatingLast' },
-  { guard: 'stopIsAsked', target: 'stopping' },
-  { guard: 'somebodyTakesPart', target: 'collecting' },
+  { guard: 'hasFinishedRounds', target: 'evaluatingLast' },
+  { guard: 'shouldStop', target: 'stopping' },
+  { guard: 'hasParticipants', target: 'collecting' },
   { guard: 'hasBegun', target: 'gathering' },
   { target: 'dormant' },
 ] as const;
 
-const awaitedAnswer = {
-  guard: 'isAwaitedAnswer',
+const onSumAnswer = {
+  guard: 'isAwaitedSumAnswer',
   target: 'summingSecurely',
   reenter: true,
-  actions: 'takeAnswer',
+  actions: 'receiveSumAnswer',
 } as const;
 
 /** The states of a leader. A plain round passes through `collecting`, `merging`, `replicating` and `choosing`. */
 const leading = {
   /** A new leader knows what earlier terms have committed only once its whole log is committed (Raft, §8). */
-  settling: { on: notedUntilBegun, always: { guard: 'isSettled', target: 'choosing' } },
-  /** Reports the sites' newest committed evaluation unless this member has done so, and chooses the next state. */
-  choosing: { entry: 'reportPooled', always: next },
+  settling: { on: onClientRequestBeforeStart, always: { guard: 'isLogCommitted', target: 'choosing' } },
+  /** The leader reports the sites' newest committed evaluation if it has not yet, and chooses the next state. */
+  choosing: { entry: 'reportSiteEvaluation', always: toNextState },
   /** Sites evaluate the newest model. Unless workers are selected, they train on it meanwhile. */
   awaitingSites: {
-    on: welcome,
+    on: onClientRequest,
     always: { guard: 'sitesHaveReported', target: 'committingEvaluation' },
     after: {
       roundTimeout: [
-        { guard: 'workContinues', target: 'awaitingSites', reenter: true },
+        { guard: 'workersStillCompute', target: 'awaitingSites', reenter: true },
         { target: 'committingEvaluation' },
       ],
     },
   },
   committingEvaluation: {
     entry: 'proposeEvaluation',
-    on: welcome,
+    on: onClientRequest,
     always: { guard: 'evaluationIsCommitted', target: 'choosing' },
   },
-  /** Clients hear of the end only when the sites have the model. */
+  /** The leader delivers the final model to the sites before it tells the clients that the training has ended. */
   delivering: {
-    on: welcome,
+    on: onClientRequest,
     always: { guard: 'sitesHaveReported', target: 'choosing', actions: 'endDelivery' },
     after: {
       roundTimeout: [
-        { guard: 'comparisonContinues', target: 'delivering', reenter: true },
+        { guard: 'sitesStillCompare', target: 'delivering', reenter: true },
         { target: 'choosing', actions: 'endDelivery' },
       ],
     },
   },
-  /** Nothing begins before a client asks. */
+  /** The training begins only when a client asks for it. */
   dormant: {
     on: {
-      TrainingRequested: { target: 'initializing', actions: 'noteFollower' },
-      TrainingFollowed: { target: 'initializing', actions: 'noteFollower' },
+      TrainingRequested: { target: 'initializing', actions: 'subscribeClient' },
+      TrainingFollowed: { target: 'initializing', actions: 'subscribeClient' },
     },
   },
   initializing: {
-    entry: 'computeFirstWeights',
+    entry: 'computeInitialModel',
     on: {
-      ...notedUntilBegun,
-      computed: { guard: 'isFirstWeights', target: 'beginning', actions: 'proposeBeginning' },
-      computeFailed: { guard: 'isFirstWeights', target: 'givingUp', actions: 'noteFailure' },
+      ...onClientRequestBeforeStart,
+      computed: { guard: 'isInitialModelTask', target: 'beginning', actions: 'proposeInitialModel' },
+      computeFailed: { guard: 'isInitialModelTask', target: 'givingUp', actions: 'stopOrStepDown' },
     },
   },
-  beginning: { on: notedUntilBegun, always: { guard: 'hasBegun', target: 'gathering', actions: 'tellStarted' } },
+  beginning: {
+    on: onClientRequestBeforeStart,
+    always: { guard: 'hasBegun', target: 'gathering', actions: 'announceStart' },
+  },
   /** The leader waits for all workers to ask to join, so that the data is divided among all of them. */
   gathering: {
-    on: welcome,
+    on: onClientRequest,
     always: [
-      { guard: 'stopIsAsked', target: 'stopping' },
-      { guard: 'everybodyApplied', target: 'admitting' },
+      { guard: 'shouldStop', target: 'stopping' },
+      { guard: 'allWorkersAskedToJoin', target: 'admitting' },
     ],
     after: { joinTimeout: { target: 'shorthanded' } },
   },
-  /** Some workers did not come in time, so a quorum of them is now enough to begin. */
+  /** Some workers did not ask to join in time, so a quorum of the workers is now enough to begin. */
   shorthanded: {
-    entry: ['noteAbandoned', 'noteAbsentSites'],
-    on: welcome,
+    entry: ['stopIfAllWorkersLeft', 'warnOfAbsentSites'],
+    on: onClientRequest,
     always: [
-      { guard: 'stopIsAsked', target: 'stopping' },
-      { guard: 'enoughApplied', target: 'admitting' },
+      { guard: 'shouldStop', target: 'stopping' },
+      { guard: 'enoughWorkersAskedToJoin', target: 'admitting' },
     ],
   },
-  admitting: { entry: 'admitApplicants', on: welcome, always: { guard: 'somebodyTakesPart', target: 'collecting' } },
+  admitting: {
+    entry: 'admitJoiningWorkers',
+    on: onClientRequest,
+    always: { guard: 'hasParticipants', target: 'collecting' },
+  },
   /** A round is open, and the leader waits for a complete part from each serving member. */
   collecting: {
-    on: welcome,
+    on: onClientRequest,
     always: [
-      { guard: 'stopIsAsked', target: 'stopping' },
-      { guard: 'sumIsDue', target: 'summingSecurely', actions: 'beginSum' },
+      { guard: 'shouldStop', target: 'stopping' },
+      { guard: 'secureSumIsDue', target: 'summingSecurely', actions: 'beginSecureSum' },
       { guard: 'roundIsComplete', target: 'merging' },
       { guard: 'selectionIsDue', target: 'selecting' },
     ],
-    after: { roundTimeout: [{ guard: 'workContinues', target: 'collecting', reenter: true }, { target: 'overdue' }] },
+    after: {
+      roundTimeout: [{ guard: 'workersStillCompute', target: 'collecting', reenter: true }, { target: 'overdue' }],
+    },
   },
   /** The round has timed out, so the leader asks the members for the updates that they have so far. */
   overdue: {
     entry: 'requestParts',
-    on: welcome,
+    on: onClientRequest,
     always: [
-      { guard: 'stopIsAsked', target: 'stopping' },
-      { guard: 'overdueSumIsDue', target: 'summingSecurely', actions: 'beginSum' },
+      { guard: 'shouldStop', target: 'stopping' },
+      { guard: 'secureSumIsDueAfterTimeout', target: 'summingSecurely', actions: 'beginSecureSum' },
       { guard: 'roundIsComplete', target: 'merging' },
-      { guard: 'requestIsAnswered', target: 'merging' },
+      { guard: 'partRequestIsAnswered', target: 'merging' },
       { guard: 'replacementsAreDue', target: 'selecting' },
     ],
     after: { requestAgain: { target: 'overdue', reenter: true } },
   },
   selecting: {
-    entry: 'select',
+    entry: 'selectWorkers',
     on: {
-      ...welcome,
+      ...onClientRequest,
       computed: [
-        { guard: 'drawFoundWorkers', target: 'replicating', actions: 'proposeSelection' },
-        { guard: 'isDraw', target: 'lackingWorkers', actions: 'noteFruitlessDraw' },
+        { guard: 'selectedEnoughWorkers', target: 'replicating', actions: 'proposeSelection' },
+        { guard: 'isSelectionTask', target: 'lackingWorkers', actions: 'handleTooFewSelected' },
       ],
-      computeFailed: { guard: 'isDraw', target: 'givingUp', actions: 'noteFailure' },
+      computeFailed: { guard: 'isSelectionTask', target: 'givingUp', actions: 'stopOrStepDown' },
     },
   },
   /** Workers exchange keys before a round, or help to unmask its sum. Each answer restarts the time-out. */
   summingSecurely: {
     on: {
-      ...welcome,
-      SumAnswered: awaitedAnswer,
-      SumDeclined: awaitedAnswer,
-      vaultDone: { actions: 'takeProgress' },
-      vaultRefused: { actions: 'takeProgress' },
+      ...onClientRequest,
+      SumAnswered: onSumAnswer,
+      SumDeclined: onSumAnswer,
+      vaultDone: { actions: 'continueSecureSum' },
+      vaultRefused: { actions: 'continueSecureSum' },
     },
     always: [
-      { guard: 'stopIsAsked', target: 'stopping' },
+      { guard: 'shouldStop', target: 'stopping' },
       { guard: 'sumIsUnmasked', target: 'merging' },
       { guard: 'sumIsProposed', target: 'replicating' },
-      { guard: 'nothingIsSummed', target: 'lackingWorkers' },
+      { guard: 'noSecureSumInProgress', target: 'lackingWorkers' },
     ],
-    after: { stepTimeout: { target: 'summingSecurely', reenter: true, actions: 'timeOutStep' } },
+    after: { stepTimeout: { target: 'summingSecurely', reenter: true, actions: 'handleSumStepTimeout' } },
   },
-  /** No more workers can be selected now: some may become available, or missing ones may still deliver. */
-  lackingWorkers: { on: welcome, after: { selectAgain: 'collecting' } },
+  /** No further worker can be selected now. The leader waits for one to become available, or for a straggler. */
+  lackingWorkers: { on: onClientRequest, after: { selectAgain: 'collecting' } },
   merging: {
     entry: 'merge',
     on: {
-      ...welcome,
+      ...onClientRequest,
       computed: [
-        { guard: 'firstMergeIsEmpty', target: 'stopping', actions: 'noteEmptyMerge' },
-        { guard: 'assessmentIsDue', actions: 'assess' },
-        { guard: 'mergeAddsUp', target: 'replicating', actions: 'proposeRound' },
-        { guard: 'isMerge', target: 'stopping', actions: 'noteWrongMerge' },
+        { guard: 'firstMergeIsEmpty', target: 'stopping', actions: 'stopForEmptyMerge' },
+        { guard: 'mergeNeedsMetrics', actions: 'computeMergeMetrics' },
+        { guard: 'mergeMatchesParts', target: 'replicating', actions: 'proposeRound' },
+        { guard: 'isMergeTask', target: 'stopping', actions: 'stopForWrongMerge' },
       ],
       computeFailed: [
         { guard: 'onlyEvaluationFailed', target: 'replicating', actions: 'proposeRound' },
-        { guard: 'isMerge', target: 'givingUp', actions: 'noteFailure' },
+        { guard: 'isMergeTask', target: 'givingUp', actions: 'stopOrStepDown' },
       ],
     },
   },
   /**
-   * An essential task failed. This state is transient: a permanent failure stops the training; otherwise the member has
-   * stepped down.
+   * A task that the round needs has failed. The leader leaves this state in the same step: it stops the training if the
+   * failure would recur, and has stepped down otherwise.
    */
-  givingUp: { always: { guard: 'stopIsAsked', target: 'stopping' } },
+  givingUp: { always: { guard: 'shouldStop', target: 'stopping' } },
   /** The leader waits until the committee has committed its proposal. */
-  replicating: { on: welcome, always: { guard: 'nothingIsProposed', target: 'choosing' } },
-  evaluatingLast: { on: welcome, always: { guard: 'lastIsEvaluated', target: 'finished' } },
+  replicating: { on: onClientRequest, always: { guard: 'noProposalPending', target: 'choosing' } },
+  evaluatingLast: { on: onClientRequest, always: { guard: 'isFinalModelEvaluated', target: 'finished' } },
   finished: {
-    entry: 'tellAllFinished',
+    entry: 'announceFinish',
     on: {
-      TrainingRequested: { actions: 'tellFinished' },
-      TrainingFollowed: { actions: 'tellFinished' },
-      StopRequested: { actions: 'tellFinished' },
+      TrainingRequested: { actions: 'replyFinished' },
+      TrainingFollowed: { actions: 'replyFinished' },
+      StopRequested: { actions: 'replyFinished' },
     },
   },
   stopping: {
     entry: 'proposeStop',
-    on: welcome,
+    on: onClientRequest,
     always: [
       { guard: 'deliveryIsDue', target: 'delivering' },
       { guard: 'isStopped', target: 'stopped' },
     ],
   },
   stopped: {
-    entry: 'tellAllStopped',
+    entry: 'announceStop',
     on: {
-      TrainingRequested: { actions: 'tellStopped' },
-      TrainingFollowed: { actions: 'tellStopped' },
-      StopRequested: { actions: 'tellStopped' },
+      TrainingRequested: { actions: 'replyStopped' },
+      TrainingFollowed: { actions: 'replyStopped' },
+      StopRequested: { actions: 'replyStopped' },
     },
   },
 } as const;
@@ -293,9 +304,9 @@ const leadRegion = {
     /** Another member leads, or none does. */
     elsewhere: {
       on: {
-        TrainingRequested: { actions: 'sendToLeader' },
-        TrainingFollowed: { actions: 'sendToLeader' },
-        StopRequested: { actions: 'sendToLeader' },
+        TrainingRequested: { actions: 'redirectToLeader' },
+        TrainingFollowed: { actions: 'redirectToLeader' },
+        StopRequested: { actions: 'redirectToLeader' },
       },
       always: { guard: 'leadsNow', target: 'here' },
     },
@@ -303,43 +314,44 @@ const leadRegion = {
   },
 } as const;
 
+/** Makes the chart. As in the worker's (../worker/chart.ts), only its guards and actions can be renamed. */
 export function aggregatorChart() {
-  return aggregatorSetup().createMachine({
+  const machine = aggregatorSetup().createMachine({
     id: 'aggregator',
     type: 'parallel',
     context: ({ input }) => firstAggregatorContext(input),
     on: {
       ...siteTransitions,
-      JoinRequested: { actions: ['takeApplicant', 'forgetReceipt'] },
-      JoinConfirmed: { actions: 'takeConfirmation' },
-      HeartbeatSent: { actions: 'hearHeartbeat' },
-      WorkerLeft: { actions: 'letGo' },
+      JoinRequested: { actions: ['handleJoinRequest', 'forgetModelDelivery'] },
+      JoinConfirmed: { actions: 'handleJoinConfirmation' },
+      HeartbeatSent: { actions: 'handleHeartbeat' },
+      WorkerLeft: { actions: 'removeWorker' },
       DeviceReported: { actions: 'takeDeviceReport' },
-      UpdateSubmitted: { actions: 'takeUpdate' },
-      UpdateClaimed: { actions: 'takeClaim' },
-      ClaimReported: { actions: 'takeReport' },
-      PartRequested: { actions: 'noteRequest' },
-      PartOffered: { actions: 'takeOffer' },
-      UpdatesRequested: { actions: 'giveUpdates' },
-      UpdatesSent: { actions: 'takeUpdates' },
-      RemovalRequested: { actions: 'takeRemoval' },
-      NodeStranded: { actions: 'takeStranded' },
-      ReachConfirmed: { actions: 'takeProbeAnswer' },
-      ServingDeclined: { actions: 'takeDecline' },
-      SumAnswered: { actions: 'noteLateAnswer' },
-      SumDeclined: { actions: 'noteLateAnswer' },
+      UpdateSubmitted: { actions: 'receiveUpdate' },
+      UpdateClaimed: { actions: 'receiveWitnessClaim' },
+      ClaimReported: { actions: 'handleMismatchReport' },
+      PartRequested: { actions: 'recordPartRequest' },
+      PartOffered: { actions: 'receivePart' },
+      UpdatesRequested: { actions: 'sendRequestedUpdates' },
+      UpdatesSent: { actions: 'receiveFetchedUpdates' },
+      RemovalRequested: { actions: 'handleRemovalRequest' },
+      NodeStranded: { actions: 'probeStrandedNode' },
+      ReachConfirmed: { actions: 'endProbe' },
+      ServingDeclined: { actions: 'bypassDecliningMember' },
+      SumAnswered: { actions: 'recordLateSumAnswer' },
+      SumDeclined: { actions: 'recordLateSumAnswer' },
       rosterChanged: { actions: 'followRoster' },
-      linkDown: { actions: 'noteLostLink' },
-      sendRefused: { actions: 'noteLostLink' },
-      saved: { guard: 'isCommitteeSave', actions: 'takeSave' },
+      linkDown: { actions: 'handleLostLink' },
+      sendRefused: { actions: 'handleLostLink' },
+      saved: { guard: 'isCommitteeSave', actions: 'confirmRaftSave' },
       computed: [
         // A task has cut workers' shards out of the data set, or has written or read a long list of workers.
-        { guard: 'isCutEvent', actions: 'takeShare' },
-        { guard: 'isListing', actions: 'takeList' },
+        { guard: 'isShardTask', actions: 'distributeShards' },
+        { guard: 'isListTask', actions: 'applyListResult' },
       ],
       computeFailed: [
-        { guard: 'isCutEvent', actions: 'noteUncut' },
-        { guard: 'isListing', actions: 'noteUnlisted' },
+        { guard: 'isShardTask', actions: 'handleFailedShardTask' },
+        { guard: 'isListTask', actions: 'handleFailedListTask' },
       ],
     },
     states: {
@@ -353,6 +365,7 @@ export function aggregatorChart() {
       lead: leadRegion,
     },
   });
+  return acceptFormerNames(machine, formerAggregatorNames);
 }
 
 /** The active state of each region that the invariants below compare with the context. */
@@ -382,7 +395,7 @@ const onceBegun: ReadonlySet<string> = new Set([
 /** States of a leader whose training has no model yet. */
 const untilBegun: ReadonlySet<string> = new Set(['dormant', 'initializing', 'beginning']);
 
-/** States of a leader that waits for others, and stops at once when that is asked. */
+/** States in which a leader waits for other nodes, and which it leaves at once if the training must stop. */
 const waiting: ReadonlySet<string> = new Set(['gathering', 'shorthanded', 'collecting', 'overdue']);
 
 const agreement = (name: string, holds: (regions: Regions, context: AggregatorContext) => boolean): ChartAgreement => ({

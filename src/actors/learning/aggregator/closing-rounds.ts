@@ -26,7 +26,7 @@ import { withRow } from '../roster.ts';
 import { evaluateTaskName, roundFindingsOf, mergeResultWith } from './assessing.ts';
 import {
   clipOf,
-  fewestMasked,
+  secureSumWorkersMin,
   hasAllRounds,
   isOver,
   leads,
@@ -41,32 +41,32 @@ import {
 import { listRoundSites, totalSpending } from './contributions.ts';
 import { stopIfQuorumIsLost } from './failures.ts';
 import { fetchUpdates, heldUpdates } from './fetching-updates.ts';
-import { enoughApplied } from './joining.ts';
-import { isUnread, readParts } from './list-tasks.ts';
+import { enoughWorkersAskedToJoin } from './joining.ts';
+import { hasUnreadList, readParts } from './list-tasks.ts';
 import { isProposed, proposeCommand } from './raft-member.ts';
 import { compareClaims } from './removing.ts';
 import { offeredParts, currentPartScope } from './serving-members.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
-import { expectedAtSites, firstWeightsTaskName, mergeTaskName, totalsFields } from './verifying.ts';
+import { expectedUpdatesPerGroup, firstWeightsTaskName, mergeTaskName, totalsFields } from './verifying.ts';
 
 export const mergeSumsTaskName = 'learning/merge-sums';
 
-// The beginning.
+// The initial model.
 
 /** Keys of the task that computes the first model begin with this. */
 const firstWeightsKeyPrefix = 'begin-';
 
-function computeFirstWeights(step: AggregatorStep): void {
+function computeInitialModel(step: AggregatorStep): void {
   const attempts = step.state.attempts + 1;
   const { model, seed, start } = step.state.options;
   step.set({ attempts });
   step.compute(firstWeightsTaskName, `${firstWeightsKeyPrefix}${attempts}`, { model, seed, start });
 }
 
-export const isFirstWeights = ({ event }: AggregatorArguments): boolean =>
+export const isInitialModelTask = ({ event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key.startsWith(firstWeightsKeyPrefix);
 
-function proposeBeginning(step: AggregatorStep, { result }: EventOf<'computed'>): void {
+function proposeInitialModel(step: AggregatorStep, { result }: EventOf<'computed'>): void {
   const { weights } = result as unknown as { weights: BlobRef };
   const model = { digest: weights.blob, bytes: weights.bytes };
   const resumed = step.state.options.resumed as TrainingContinuation | undefined;
@@ -74,7 +74,7 @@ function proposeBeginning(step: AggregatorStep, { result }: EventOf<'computed'>)
 }
 
 /** Whether this leader's whole log is committed, so that it knows everything that earlier terms committed. */
-export const isSettled = ({ context }: AggregatorArguments): boolean => {
+export const isLogCommitted = ({ context }: AggregatorArguments): boolean => {
   const { agreement, ledger } = context;
   const last = agreement.log.at(-1);
   return last === undefined || (ledger.index >= last.index && last.term === agreement.term);
@@ -92,7 +92,7 @@ export const { leadsNow, leadsNoMore } = seat;
  * workers (`bulletin`). A part for the next round is kept too: a member that learned of the last commit before this
  * leader did may be one round ahead, and offers each part only once.
  */
-function takeOffer(step: AggregatorStep, { from, message }: EventOf<'PartOffered'>): void {
+function receivePart(step: AggregatorStep, { from, message }: EventOf<'PartOffered'>): void {
   if (!step.state.agreement.members.includes(from)) return step.reject('foreignMember', from);
   if (!leads(step.state)) return;
   const part: OfferedPart = { node: from, ...message };
@@ -106,7 +106,7 @@ function takeOffer(step: AggregatorStep, { from, message }: EventOf<'PartOffered
   fetchUpdates(step);
 }
 
-/** Whose updates are in a part, and their digests. */
+/** Lists the workers whose updates are in a part, each with the digest of its update. */
 const updatesIn = ({ counted }: OfferedPart): readonly { readonly worker: NodeId; readonly update: string }[] =>
   counted.map(({ worker, digest }) => ({ worker, update: digest }));
 
@@ -117,13 +117,13 @@ export const updateCountOf = (parts: readonly OfferedPart[]): number =>
 export function partsHaveQuorum(context: AggregatorContext, parts: readonly OfferedPart[]): boolean {
   const { ledger, options } = context;
   const counted = updateCountOf(parts);
-  if (counted < fewestMasked(context)) return false;
+  if (counted < secureSumWorkersMin(context)) return false;
   return (
     hasQuorum(counted, quorumBaseOf(ledger), options.quorum) && refusalOf(options.aggregate, counted) === undefined
   );
 }
 
-/** The updates of parts, for a rule that is not a sum; undefined while one is on its way. */
+/** The single updates in these parts, as a robust rule needs them; undefined while one is still being fetched. */
 function updatesOf(context: AggregatorContext, parts: readonly OfferedPart[]): readonly WeighedUpdateRef[] | undefined {
   return heldUpdates(
     context,
@@ -133,11 +133,11 @@ function updatesOf(context: AggregatorContext, parts: readonly OfferedPart[]): r
 
 /** Whether these parts can be merged now. */
 function canMerge(context: AggregatorContext, parts: readonly OfferedPart[]): boolean {
-  if (parts.some(isUnread)) return false;
+  if (parts.some(hasUnreadList)) return false;
   return partsHaveQuorum(context, parts) && (!needsEachUpdate(context) || updatesOf(context, parts) !== undefined);
 }
 
-/** Whether every serving member has offered a complete part, and together they are enough. */
+/** Whether every serving member has offered a complete part, and the parts can be merged. */
 export const roundIsComplete = ({ context }: AggregatorArguments): boolean => {
   if (context.ledger.stopReason !== null || context.stopReason !== null) return false;
   const { serving } = context.agreement.bulletin;
@@ -152,8 +152,8 @@ export const requestsAwaitedMax = 3;
 export const allHaveAnswered = ({ requests, agreement }: AggregatorContext, parts: readonly OfferedPart[]): boolean =>
   parts.filter(({ complete, attempt }) => complete || attempt >= requests).length === agreement.bulletin.serving.length;
 
-/** Whether all members that can answer the newest request have done so, and their parts together are enough. */
-export const requestIsAnswered = ({ context }: AggregatorArguments): boolean => {
+/** Whether all members that can answer the newest request have done so, and their parts can be merged. */
+export const partRequestIsAnswered = ({ context }: AggregatorArguments): boolean => {
   const parts = offeredParts(context);
   return (allHaveAnswered(context, parts) || context.requests > requestsAwaitedMax) && canMerge(context, parts);
 };
@@ -166,7 +166,7 @@ export function whyTooFewAreLeft({ ledger, options }: AggregatorContext): string
   return hadNoData ? noData : refusalOf(options.aggregate, countTakingPart(ledger));
 }
 
-/** The round has timed out: requests parts, complete or not. */
+/** After the round's time-out, asks each serving member for a part of the updates that it has so far. */
 function requestParts(step: AggregatorStep): void {
   const { agreement, ledger, openRound, overdue } = step.state;
   const attempt = step.state.requests + 1;
@@ -204,7 +204,7 @@ function merge(step: AggregatorStep): void {
       kind: 'totals',
       totals: totals.map(({ total }) => total),
       exposed,
-      ...defined({ clip: clipOf(context), expected: expectedAtSites(context) }),
+      ...defined({ clip: clipOf(context), expected: expectedUpdatesPerGroup(context) }),
     } as const;
     step.set({ summing: null, merging: { key, parts, evidence } });
     const input = { ...common, before: ledger.modelBefore, ...totalsFields(context, evidence) };
@@ -225,7 +225,7 @@ function merge(step: AggregatorStep): void {
   }
 }
 
-/** The parts without the updates of groups that stayed masked. */
+/** Removes from the parts the updates of those groups that could not be unmasked. */
 function unmaskedParts({ parts, totals = [] }: SecureSumState): readonly OfferedPart[] {
   const unmasked = new Set(totals.flatMap(({ survivors }) => survivors));
   return parts.map((part) => {
@@ -236,7 +236,7 @@ function unmaskedParts({ parts, totals = [] }: SecureSumState): readonly Offered
 
 const mergeKey = (round: number, attempts: number): string => `round-${round}-${attempts}`;
 
-export const isMerge = ({ context, event }: AggregatorArguments): boolean =>
+export const isMergeTask = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.merging?.key;
 
 /** Proposes the merged model, with the evidence from which the other members recompute it. */
@@ -295,7 +295,7 @@ function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Merge
 }
 
 /** Whether the total that was computed is the sum of the parts that were offered. */
-export const mergeAddsUp = ({ context, event }: AggregatorArguments): boolean => {
+export const mergeMatchesParts = ({ context, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computed' || context.merging === null || event.key !== context.merging.key) return false;
   return addsUp(context.merging.parts, mergeResultWith(context, event.result));
 };
@@ -311,7 +311,7 @@ export const onlyEvaluationFailed = ({ context: { merging }, event }: Aggregator
 };
 
 /** Whether no proposal to begin or stop the training, close a round or select workers still awaits its commit. */
-export const nothingIsProposed = ({ context }: AggregatorArguments): boolean =>
+export const noProposalPending = ({ context }: AggregatorArguments): boolean =>
   !isProposed(
     context,
     ({ kind }) =>
@@ -320,7 +320,7 @@ export const nothingIsProposed = ({ context }: AggregatorArguments): boolean =>
 
 // The end.
 
-/** Whether the open round has no time-out, and all workers that took part in it have left: it would never end. */
+/** Whether the open round would never end, because it has no time-out and all of its workers have left. */
 function isAbandoned(context: AggregatorContext): boolean {
   const { ledger, options, openRound } = context;
   if (options.roundTimeout !== null || openRound !== ledger.round + 1 || ledger.workers.length === 0) return false;
@@ -328,9 +328,9 @@ function isAbandoned(context: AggregatorContext): boolean {
 }
 
 /**
- * Whether the training is to end before its last round: a client asked, no progress is possible, or no worker is left.
+ * Whether the training must stop early, because a client asked, no progress is possible, or no worker is left.
  */
-export const stopIsAsked = ({ context }: AggregatorArguments): boolean =>
+export const shouldStop = ({ context }: AggregatorArguments): boolean =>
   (context.stopReason !== null || isAbandoned(context)) && !isOver(context);
 
 function proposeStop(step: AggregatorStep): void {
@@ -345,22 +345,25 @@ function proposeStop(step: AggregatorStep): void {
   });
 }
 
-/** Stops the training if all its workers have left and too few have come since. A new training keeps waiting. */
-function noteAbandoned(step: AggregatorStep): void {
+/**
+ * Stops the training if all its workers have left and too few have joined since. A training that has admitted no worker
+ * yet keeps waiting.
+ */
+function stopIfAllWorkersLeft(step: AggregatorStep): void {
   const { ledger } = step.state;
   const everybodyLeft = ledger.workers.length > 0 && countTakingPart(ledger) === 0;
-  if (!everybodyLeft || enoughApplied({ context: step.state })) return;
+  if (!everybodyLeft || enoughWorkersAskedToJoin({ context: step.state })) return;
   const reason = 'everybody who took part has left, and too few have come since';
   step.set({ stopReason: whyTooFewAreLeft(step.state) === noData ? noData : reason });
 }
 
 export const roundHandlers = {
-  computeFirstWeights,
-  proposeBeginning,
-  takeOffer,
+  computeInitialModel,
+  proposeInitialModel,
+  receivePart,
   requestParts,
   merge,
   proposeRound,
   proposeStop,
-  noteAbandoned,
+  stopIfAllWorkersLeft,
 };

@@ -33,7 +33,7 @@ export function isNewestDraw({ ledger }: AggregatorContext, known: DrawOfRound |
 export const knowsCohort = (context: AggregatorContext): boolean =>
   context.options.selection === undefined || isNewestDraw(context, context.cohort);
 
-/** Whether the open round is known to want an update of this worker. */
+/** Whether this member knows that the worker is selected for the open round. Without selection, every worker is. */
 export const isSelected = ({ options, cohort, ledger }: AggregatorContext, worker: NodeId): boolean =>
   options.selection === undefined || (cohort?.round === ledger.round + 1 && setOf(cohort.workers).has(worker));
 
@@ -62,7 +62,7 @@ export function withRestingFlags(
 }
 
 /** Stores the workers of a draw once their list has been read, and marks all others as resting. */
-export function takeCohort(step: AggregatorStep, { round, draw }: DrawOfRound, workers: readonly NodeId[]): void {
+export function storeCohort(step: AggregatorStep, { round, draw }: DrawOfRound, workers: readonly NodeId[]): void {
   const { cohort } = step.state;
   step.set({
     readingCohort: null,
@@ -76,7 +76,7 @@ export function takeCohort(step: AggregatorStep, { round, draw }: DrawOfRound, w
 export const cohortWaitUsOf = ({ state, mono }: AggregatorStep): number =>
   Math.round(mono - (state.cohort?.sinceUs ?? mono));
 
-// Silence at rest.
+// Pausing the heartbeats of workers that are not selected.
 
 /** Answers the heartbeat of a worker that no round needs now. `round` is the newest round that the worker knows. */
 export function grantRest(step: AggregatorStep, worker: NodeId, round: number): void {
@@ -90,32 +90,34 @@ export function grantRest(step: AggregatorStep, worker: NodeId, round: number): 
   step.set({ workers: withWorker(workers, { ...row, isExcused: true }) });
 }
 
-/** The row of a worker whose heartbeats are expected from now on, if they were not. */
-export function withoutExcuse({ state, mono }: AggregatorStep, row: ServedWorker): ServedWorker {
+/** Returns a worker's row with its permission to be silent withdrawn, so that the failure detector watches it again. */
+export function withHeartbeatsExpected({ state, mono }: AggregatorStep, row: ServedWorker): ServedWorker {
   if (row.isExcused !== true) return row;
   return { ...row, isExcused: false, pulse: firstPulse(mono, state.options.heartbeatEvery ?? 1) };
 }
 
 /** Lists the selected workers that have not delivered an update in the open round, and that are not leaving. */
-const listOwing = workerFilter(
+const listSelectedWithoutUpdate = workerFilter(
   ({ resting, update, leaving }) => resting !== true && update === null && leaving === null,
 );
 
 /** A selected worker that stays silent is asked again after this many periods of heartbeats. */
-const periodsBetweenCalls = 2;
+const periodsBetweenRequests = 2;
 
 /**
  * Asks the selected workers that are silent for heartbeats. The requests precede the round's models, because a model
  * may take longer to arrive than a worker may be silent.
  */
-export function callSelectedWorkers(step: AggregatorStep): void {
+export function requestHeartbeatsOfSelected(step: AggregatorStep): void {
   const { options, workers, openRound } = step.state;
   if (!restsSilently(options) || options.heartbeatEvery === null) return;
-  for (const row of listOwing(workers)) {
+  for (const row of listSelectedWithoutUpdate(workers)) {
     const latestUs = Math.max(row.pulse.heardUs, row.calledUs ?? 0);
-    const isOverdue = step.mono - latestUs >= periodsBetweenCalls * options.heartbeatEvery;
+    const isOverdue = step.mono - latestUs >= periodsBetweenRequests * options.heartbeatEvery;
     if (row.isExcused !== true && !isOverdue) continue;
     step.send(row.node, { kind: 'HeartbeatRequested', round: openRound });
-    step.set({ workers: withWorker(step.state.workers, { ...withoutExcuse(step, row), calledUs: step.mono }) });
+    step.set({
+      workers: withWorker(step.state.workers, { ...withHeartbeatsExpected(step, row), calledUs: step.mono }),
+    });
   }
 }

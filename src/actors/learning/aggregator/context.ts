@@ -6,7 +6,7 @@
  * admitted workers, and the end of the training. The updates of an open round are held in memory. A worker keeps its
  * update until the next round opens, so an aggregator that takes the worker over can ask for the update again.
  *
- * Traces and checkpoints contain the keys of the context, so the keys cannot be renamed.
+ * Users' programs read the keys of the context, and stored runs contain them, so the keys cannot be renamed.
  */
 import type { GuardArguments, RoleEvent } from '../../../authoring/actors/define.ts';
 import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
@@ -56,7 +56,10 @@ import type { SiteContext } from './site-context.ts';
 export type JoiningWorker = { readonly node: NodeId; readonly attempt: number };
 /** Another member, as the leader's failure detector sees it. */
 export type WatchedMember = { readonly node: NodeId; readonly pulse: HeartbeatStatistics; readonly suspected: boolean };
-/** A node that keeps asking here although `member` should answer it. `round` is the newest that the node knows. */
+/**
+ * A node that keeps sending its requests to this member, although `member` should answer them. `round` is the newest
+ * round that the node knows.
+ */
 export type Stray = {
   readonly node: NodeId;
   readonly member: NodeId;
@@ -66,7 +69,7 @@ export type Stray = {
   /** The time from `sinceUs` until the node is reported. */
   readonly waitUs: Micros;
 };
-/** A member that serves no workers, because it did not reach them. */
+/** A member whose workers were assigned to other members, because it could not reach them. */
 export type BypassedMember = { readonly node: NodeId; readonly sinceUs: Micros };
 /** The signed digest of a worker's update, which the worker has sent to this member as its witness. */
 export type WitnessClaim = { readonly node: NodeId; readonly round: number; readonly frame: SignedFrame };
@@ -93,11 +96,11 @@ export type MergeResult = ServerState & {
 };
 /** The secure sum that a leader is running (secure-sums.ts). */
 export type SecureSumState = {
-  /** The parts that are being unmasked, and then their totals. `ruleWithout` explains `exposed`. */
+  /** The parts that are being unmasked, and then their totals. `ruleForRemainingGroups` explains `exposed`. */
   readonly parts: readonly OfferedPart[];
   readonly totals?: readonly UnmaskedTotal[];
   readonly exposed?: number;
-  /** The number of workers of which the quorum is a share. */
+  /** The number of workers that were invited to the sum. The quorum is a fraction of this number. */
   readonly invited: number;
   /** The step of the protocol that is under way; null before the first. The next fields track its requests. */
   readonly serving: Serving | null;
@@ -138,7 +141,10 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly declaredWorkers: number;
   /** In a submitted training, the nodes that have declined it. */
   readonly decliners?: readonly NodeId[];
-  /** Where the roster can change, `declaredWorkers` follows it, and this is the scenario's number. */
+  /**
+   * The scenario's number of workers. It is set once the roster changes, because `declaredWorkers` then follows the
+   * roster.
+   */
   readonly foundingWorkers?: number;
   readonly removedWorkers?: readonly NodeId[];
   /** This member's Raft state. Its `bulletin` is the leader's list of the members that serve workers. */
@@ -161,7 +167,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly offered: OfferedPart | null;
   /** Every part that this member offered for the open round, since the leader may have merged an earlier one. */
   readonly offers: readonly { readonly round: number; readonly samples: number; readonly fingerprint: number }[];
-  /** The leader's newest request for a part, complete or not. */
+  /** The leader's newest request for a part, which this member answers even if some updates are missing. */
   readonly requested: { readonly term: number; readonly round: number; readonly attempt: number };
   /** The part that a task is making, and the request that it answers; null while no part is being made. */
   readonly making: {
@@ -191,7 +197,10 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   /** Only where lists are blobs: the checkpoints whose lists of workers are being written and read. */
   readonly writing?: ListedCheckpoint | null;
   readonly reading?: ListedCheckpoint | null;
-  /** Only if `isLarge`: trees in place of `claims` and `applicants`, which stay flat because users' code reads them. */
+  /**
+   * If `isLarge`, these trees replace `claims` and `applicants`. Those two stay flat tables because users' code reads
+   * them.
+   */
   readonly manyClaims?: RosterTree<WitnessClaim>;
   readonly manyApplicants?: RosterTree<JoiningWorker>;
   /** Only with selection: the workers of the draw that was read last, and when its round's first draw was read. */
@@ -221,7 +230,9 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly failedSums?: number;
   /** Attempts in the open round that failed before masking, although enough workers sent keys. */
   readonly failedAttempts?: number;
+  /** The workers that have asked to join, and whose admission the leader has yet to propose. */
   readonly applicants: NodeTable<JoiningWorker>;
+  /** The other members, as the leader's failure detector sees them. */
   readonly watched: NodeTable<WatchedMember>;
   readonly parts: NodeTable<OfferedPart>;
   /** Counts requests for parts in one round. */
@@ -232,10 +243,10 @@ export interface AggregatorContext extends WithPresence, SiteContext {
     readonly key: string;
     readonly parts: readonly OfferedPart[];
     readonly merged?: MergeResult;
-    /** Of a secure sum, whose evidence does not follow from the parts. */
+    /** Only a secure sum sets this field, because its evidence cannot be derived from the parts. */
     readonly evidence?: MergeEvidence;
   } | null;
-  /** Clients that want to hear of rounds and of the end. */
+  /** The clients that have subscribed to reports of the rounds and of the end. They are not Raft's followers. */
   readonly followers: readonly NodeId[];
   /** The round whose model is being evaluated; 0 while none is. */
   readonly evaluating: number;
@@ -244,7 +255,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly failedSaves: number;
   /** When this node last checked for silent nodes; null before the first check. */
   readonly checkedUs: Micros | null;
-  /** Why the training is to end before its last round; null while it is not. */
+  /** Why the training must stop before its last round; null if it need not stop. */
   readonly stopReason: string | null;
 }
 
@@ -306,7 +317,7 @@ export const seat = seatGuards<AggregatorContext>(({ agreement }) => agreement);
 
 /** Whether this member leads the committee. */
 export const leads = ({ agreement }: AggregatorContext): boolean => agreement.standing === 'leader';
-/** Whether the training has more workers than a frame can name. */
+/** Whether the training has so many workers that a list of them does not fit into one message. */
 export const isLarge = ({ declaredWorkers }: AggregatorContext): boolean => listsAreBlobs(declaredWorkers);
 /** Whether the last round is committed. */
 export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
@@ -330,13 +341,16 @@ export const needsEachUpdate = (context: AggregatorContext): boolean =>
   (context.options.aggregate.name !== 'mean' || mergesAlone(context)) &&
   context.options.secureAggregation === undefined;
 /** The fewest workers with which enough groups of a secure sum reach their threshold; 0 without secure sums. */
-export const fewestMasked = ({ options: { secureAggregation, aggregate } }: AggregatorContext): number =>
+export const secureSumWorkersMin = ({ options: { secureAggregation, aggregate } }: AggregatorContext): number =>
   secureAggregation === undefined ? 0 : secureAggregation.threshold * leastUpdates(aggregate);
 /**
  * The aggregation rule for the remaining groups of a secure sum. Each `exposed` group had a wrong vector or share, and
  * so held a Byzantine worker whom the rule need no longer tolerate.
  */
-export const ruleWithout = ({ options: { aggregate } }: AggregatorContext, exposed: number): AggregationRule =>
+export const ruleForRemainingGroups = (
+  { options: { aggregate } }: AggregatorContext,
+  exposed: number,
+): AggregationRule =>
   aggregate.name === 'mean' ? aggregate : { ...aggregate, byzantine: Math.max(0, aggregate.byzantine - exposed) };
 /** The clipping norm of the open round under DP-FedAvg. */
 export function clipOf({ options: { privacy }, ledger }: AggregatorContext): number | undefined {

@@ -58,7 +58,10 @@ export function totalSpending(
   return joinSpending([hasLearned || ledger.stepsCharged !== undefined ? ledger : undefined, spending, ...stating]);
 }
 
-/** Whether no site has contributed so far. A model that has moved before may stand still because it converged. */
+/**
+ * Whether the merge shows that no site has ever contributed. Only a model that has never changed shows this, because
+ * any other may have converged.
+ */
 export function firstMergeIsEmpty({ context, event }: AggregatorArguments): boolean {
   if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
   const { ledger, options } = context;
@@ -69,7 +72,7 @@ export function firstMergeIsEmpty({ context, event }: AggregatorArguments): bool
 }
 
 /** Stops the training, as happens without secure sums when every site fails. */
-export function noteEmptyMerge(step: AggregatorStep): void {
+export function stopForEmptyMerge(step: AggregatorStep): void {
   const stopReason = "no site contributed: the masked updates add up to zero, as when every site's training fails";
   step.set({ stopReason: `${stopReason} (their own logs say why)`, merging: null });
 }

@@ -7,7 +7,7 @@ import { listRosterRows } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
 import { findWorker } from './attendance.ts';
 import { applicantsOf, isOver, leads, type AggregatorContext } from './context.ts';
-import { awaitedIn } from './secure-sums.ts';
+import { listAwaitedWorkers } from './secure-sums.ts';
 import { offeredParts } from './serving-members.ts';
 import { awaitedSites, siteRequestOf, isSameSiteRequest } from './site-requests.ts';
 
@@ -51,7 +51,7 @@ function describeAwaited(context: AggregatorContext): string | undefined {
 
   const awaited =
     countTakingPart(context.ledger) === 0
-      ? describeMissingApplicants(context)
+      ? describeMissingJoins(context)
       : (describeMissingAnswers(context) ?? describeMissingUpdates(context) ?? describeMissingParts(context));
   return awaited && `round ${round + 1} waits for ${awaited}`;
 }
@@ -93,7 +93,7 @@ function describeSiteWait(context: AggregatorContext): string | undefined {
   return sites && `round ${round} waits for ${sites} to ${purpose === 'keep' ? 'receive' : 'evaluate'} its model`;
 }
 
-function describeMissingApplicants(context: AggregatorContext): string | undefined {
+function describeMissingJoins(context: AggregatorContext): string | undefined {
   if (!leads(context)) return undefined;
   const { publicKeys, decliners = [], removedWorkers = [] } = context;
   const applicants = listRosterRows(applicantsOf(context)).map(({ node }) => node);
@@ -107,7 +107,7 @@ function describeMissingAnswers(context: AggregatorContext): string | undefined 
   if (!leads(context)) return undefined;
   const { summing, ledger, absent = [] } = context;
   const withoutKeys = openSelection(ledger) === undefined ? absent : [];
-  const workers = listNodes(context, summing ? awaitedIn(summing) : withoutKeys);
+  const workers = listNodes(context, summing ? listAwaitedWorkers(summing) : withoutKeys);
   return workers && `${workers} in the step "${summing?.serving?.step ?? 'keys'}" of its secure sum`;
 }
 

@@ -36,12 +36,12 @@ export function refuseUpdate(
 }
 
 /** A worker reports that its training for the open round has failed, so the round stops waiting for it. */
-export function takeTrainingFailure(step: AggregatorStep, row: ServedWorker, round: number, failure: string): void {
+export function handleTrainingFailure(step: AggregatorStep, row: ServedWorker, round: number, failure: string): void {
   if (round !== step.state.openRound || row.update !== null || row.resting === true) return;
   refuseUpdate(step, row.node, 'failedTraining', { failure });
 }
 
-/** Stops the training where so many workers cannot deliver that no round closes any more. */
+/** Stops the training if so many workers have failed that no round can reach its quorum any more. */
 export function stopIfQuorumIsLost(step: AggregatorStep): void {
   const { ledger, options } = step.state;
   // Selected workers that fail are replaced for as long as there are others (selecting.ts).

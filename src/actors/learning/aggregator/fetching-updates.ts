@@ -118,7 +118,7 @@ export function fetchUpdates(step: AggregatorStep): void {
   for (const row of step.state.fetches.rows) if (row.attempt === 0) sendFetch(step, row);
 }
 
-/** Sends a request that was put together in this step. */
+/** Sends a request whose digests `fetchUpdates` has just collected. */
 function sendFetch(step: AggregatorStep, row: UpdateFetch): void {
   const attempt = step.state.attempts + 1;
   step.set({ attempts: attempt, fetches: withRow(step.state.fetches, { ...row, attempt }) });
@@ -126,15 +126,17 @@ function sendFetch(step: AggregatorStep, row: UpdateFetch): void {
 }
 
 /** Sends another member those of the requested updates that this member holds. */
-function giveUpdates(step: AggregatorStep, { from, message }: EventOf<'UpdatesRequested'>): void {
+function sendRequestedUpdates(step: AggregatorStep, { from, message }: EventOf<'UpdatesRequested'>): void {
   if (!isPeer(step.state.agreement, from)) return step.reject('foreignMember', from);
   const { round, attempt, digests } = message;
   const updates = step.state.held.map(({ update }) => update).filter(({ blob }) => digests.includes(blob));
   step.send(from, { kind: 'UpdatesSent', round, attempt, updates });
 }
 
-/** Takes the answer to this member's request. Updates that the answer lacks must come from another member. */
-function takeUpdates(step: AggregatorStep, { from, message }: EventOf<'UpdatesSent'>): void {
+/**
+ * Stores the updates that answer this member's request. Updates that the answer lacks must come from another member.
+ */
+function receiveFetchedUpdates(step: AggregatorStep, { from, message }: EventOf<'UpdatesSent'>): void {
   const row = rowOf(step.state.fetches, from);
   if (row === undefined || row.attempt !== message.attempt) return step.reject('unaskedUpdates', from);
   step.set({ fetches: withoutRow(step.state.fetches, from) });
@@ -142,12 +144,12 @@ function takeUpdates(step: AggregatorStep, { from, message }: EventOf<'UpdatesSe
   for (const update of message.updates) {
     if (row.digests.includes(update.blob) && update.bytes === updateBytes) holdUpdate(step, row.round, update);
   }
-  noteLacking(step, row);
+  recordMissingUpdates(step, row);
   fetchUpdates(step);
 }
 
 /** Notes which updates a peer did not send, so that it is not asked for them before the next periodic check. */
-function noteLacking(step: AggregatorStep, { node, digests }: UpdateFetch): void {
+function recordMissingUpdates(step: AggregatorStep, { node, digests }: UpdateFetch): void {
   const missing = digests.filter((digest) => !byDigest(step.state.held).has(digest));
   if (missing.length > 0) {
     step.set({ lacking: [...step.state.lacking, ...missing.map((digest) => ({ node, digest }))] });
@@ -161,9 +163,9 @@ export function retryFetches(step: AggregatorStep): void {
   if (lacking.length > 0) step.set({ lacking: [] });
   for (const row of fetches.rows.filter(isLost)) {
     step.set({ fetches: withoutRow(step.state.fetches, row.node) });
-    noteLacking(step, row);
+    recordMissingUpdates(step, row);
   }
   fetchUpdates(step);
 }
 
-export const exchangeHandlers = { giveUpdates, takeUpdates };
+export const exchangeHandlers = { sendRequestedUpdates, receiveFetchedUpdates };

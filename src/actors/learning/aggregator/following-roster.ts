@@ -26,14 +26,14 @@ export function followRoster(step: AggregatorStep, event: EventOf<'rosterChanged
 function followWorkers(step: AggregatorStep, { nodes, removed, publicKeys }: RosterChanged): void {
   const { declaredWorkers, foundingWorkers = declaredWorkers, decliners = [], ledger } = step.state;
   const removedWorkers = removed.filter(isWorker);
-  // A founder that has yet to redeem its invitation is awaited, although the roster lacks it.
+  // The scenario's workers are expected even before they redeem their invitations and so enter the roster.
   const listed = Math.max(nodes.filter(isWorker).length, foundingWorkers - removedWorkers.length);
   // A worker that declined only after its admission has joined, so it stays among the expected workers.
   const declining = decliners.filter(
     (node) => isWorker(node) && nodes.includes(node) && admissionOf(ledger, node) === undefined,
   );
   const expected = Math.max(1, listed - declining.length);
-  // The number of founders has fixed whether lists of workers travel as blobs, and that must not change.
+  // The scenario's number of workers has fixed whether lists of workers travel as blobs, and that must not change.
   const keepsVersion = listsAreBlobs(expected) === listsAreBlobs(foundingWorkers);
   step.set({
     publicKeys,

@@ -41,35 +41,35 @@ import {
   type AggregatorContext,
   type JoiningWorker,
 } from './context.ts';
-import { takeTrainingFailure } from './failures.ts';
+import { handleTrainingFailure } from './failures.ts';
 import { ledgerLags } from './list-tasks.ts';
 import { proposeCommand } from './raft-member.ts';
 import { askForRemoval } from './removing.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
-/** Replaces what is known of a served worker. */
+/** Replaces the row of a worker that this member serves. */
 export function setWorker(step: AggregatorStep, row: ServedWorker): void {
   step.set({ workers: withWorker(step.state.workers, row) });
 }
 
 // Requests.
 
-/** A worker asks to take part. It may ask again and again, and after a restart. */
-function takeApplicant(step: AggregatorStep, { from, message }: EventOf<'JoinRequested'>): void {
+/** Handles a worker's request to join. A worker repeats the request until it is answered, and after each restart. */
+function handleJoinRequest(step: AggregatorStep, { from, message }: EventOf<'JoinRequested'>): void {
   if (parseNodeId(from)?.role !== 'worker') return step.reject('foreignApplicant', from);
   const row = findWorker(step.state.workers, from);
-  if (row !== undefined) return answerApplicant(step, row, message);
+  if (row !== undefined) return answerJoinRequest(step, row, message);
   if (step.state.ledger.model !== null) noteStrayRequest(step, from, message.attempt);
   const admitted = admissionOf(step.state.ledger, from);
-  if (admitted === undefined || admitted.removed === 'left') return registerApplicant(step, from, message);
+  if (admitted === undefined || admitted.removed === 'left') return registerJoiningWorker(step, from, message);
   if (admitted.removed === 'emptyShare') return sendEmptyShard(step, from, message.attempt);
   if (admitted.removed !== '') step.reject('foreignApplicant', from);
   else redirectWorker(step, from);
 }
 
-/** Answers a worker that this aggregator serves with its shard, now or once that is computed. */
-function answerApplicant(step: AggregatorStep, row: ServedWorker, { attempt, holding }: JoinRequested): void {
-  // A restarted worker has forgotten the open round, so it may be sent again at once.
+/** Sends a worker that this aggregator serves its shard, either now or once the shard is computed. */
+function answerJoinRequest(step: AggregatorStep, row: ServedWorker, { attempt, holding }: JoinRequested): void {
+  // A restarted worker has forgotten the open round, so the round may be sent to it again at once.
   setWorker(step, { ...row, asked: { attempt, holding }, opened: null, knownRound: 0, holds: false });
   sendShard(step, row.node);
 }
@@ -97,7 +97,7 @@ function sendEmptyShard(step: AggregatorStep, worker: NodeId, attempt: number): 
 }
 
 /** Handles a worker that no member serves yet. The leader registers it, and other members redirect it. */
-function registerApplicant(step: AggregatorStep, from: NodeId, { attempt }: JoinRequested): void {
+function registerJoiningWorker(step: AggregatorStep, from: NodeId, { attempt }: JoinRequested): void {
   if (!leads(step.state)) return redirectWorker(step, from);
   const applicant = { node: from, attempt };
   if (isLarge(step.state)) return step.set({ manyApplicants: putRow(applicantsOf(step.state), applicant) });
@@ -116,7 +116,7 @@ export function admitLateWorkers(step: AggregatorStep): void {
   const hasBegun =
     countTakingPart(ledger) > 0 || removedWorkers.some((node) => admissionOf(ledger, node) !== undefined);
   if (leads(context) && rowCountOf(applicantsOf(context)) > 0 && hasBegun && !ledgerLags(context)) {
-    admitApplicants(step);
+    admitJoiningWorkers(step);
   }
 }
 
@@ -133,8 +133,8 @@ export function redirectWorker(step: AggregatorStep, from: NodeId): void {
 
 // Admission.
 
-/** Proposes that all applicants take part, in as few log entries as possible. */
-function admitApplicants(step: AggregatorStep): void {
+/** Proposes the admission of all workers that have asked to join, in as few log entries as possible. */
+function admitJoiningWorkers(step: AggregatorStep): void {
   const { ledger } = step.state;
   const applicants = applicantsOf(step.state);
   const proposed = new Set(proposedWorkers(step.state));
@@ -150,42 +150,42 @@ function admitApplicants(step: AggregatorStep): void {
   }
 }
 
-/** Workers in commands that are proposed and not committed yet. */
+/** The workers whose admission is proposed but not committed yet. */
 function proposedWorkers({ agreement, ledger }: AggregatorContext): readonly NodeId[] {
   return agreement.log.flatMap(({ index, decree }) =>
     index > ledger.index && decree.kind === 'workersAdmitted' ? decree.workers : [],
   );
 }
 
-/** Whether this many workers are a quorum of all, and enough for the aggregation rule. */
+/** Whether this many workers are a quorum of the declared workers, and enough for the aggregation rule. */
 const areEnoughToBegin = (count: number, { options, declaredWorkers }: AggregatorContext): boolean =>
   count >= countQuorum(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
 
-export const everybodyApplied = ({ context }: AggregatorArguments): boolean =>
+export const allWorkersAskedToJoin = ({ context }: AggregatorArguments): boolean =>
   rowCountOf(applicantsOf(context)) >= context.declaredWorkers;
-export const enoughApplied = ({ context }: Pick<AggregatorArguments, 'context'>): boolean =>
+export const enoughWorkersAskedToJoin = ({ context }: Pick<AggregatorArguments, 'context'>): boolean =>
   areEnoughToBegin(rowCountOf(applicantsOf(context)), context);
-export const somebodyTakesPart = ({ context }: AggregatorArguments): boolean => countTakingPart(context.ledger) > 0;
+export const hasParticipants = ({ context }: AggregatorArguments): boolean => countTakingPart(context.ledger) > 0;
 
 // Shards.
 
-const isCut = (task: string): boolean => task === cutTaskName || task === cutManyTaskName;
+const cutsShards = (task: string): boolean => task === cutTaskName || task === cutManyTaskName;
 
-export const isCutEvent = ({ event }: AggregatorArguments): boolean =>
-  (event.type === 'computed' || event.type === 'computeFailed') && isCut(event.task);
+export const isShardTask = ({ event }: AggregatorArguments): boolean =>
+  (event.type === 'computed' || event.type === 'computeFailed') && cutsShards(event.task);
 
-type Share = Pick<ServedWorker, 'shard' | 'samples'>;
-type Shares = { readonly shares: readonly (Share & { readonly worker: NodeId })[] };
+type CutShard = Pick<ServedWorker, 'shard' | 'samples'>;
+type CutShards = { readonly shares: readonly (CutShard & { readonly worker: NodeId })[] };
 
 /** Hands the shards that a task has cut to their workers, and starts to cut the next ones. */
-function takeShare(step: AggregatorStep, { task, result, key }: EventOf<'computed'>): void {
+function distributeShards(step: AggregatorStep, { task, result, key }: EventOf<'computed'>): void {
   if (task === cutManyTaskName) {
-    for (const share of (result as Shares).shares) assignShard(step, share.worker, share);
-  } else assignShard(step, workerOfCut(key), result as Share);
+    for (const share of (result as CutShards).shares) assignShard(step, share.worker, share);
+  } else assignShard(step, workerOfCut(key), result as CutShard);
   cutMissingShards(step);
 }
 
-function assignShard(step: AggregatorStep, worker: NodeId, { shard, samples }: Share): void {
+function assignShard(step: AggregatorStep, worker: NodeId, { shard, samples }: CutShard): void {
   const row = findWorker(step.state.workers, worker);
   if (row === undefined || row.cut !== 'underWay') return;
   const { enrolledWeights, sites, samplesEach = sites?.samplesMax ?? samples, consent } = step.state.options;
@@ -194,38 +194,38 @@ function assignShard(step: AggregatorStep, worker: NodeId, { shard, samples }: S
   // A worker with enrolled rows does not train on its share of the public data.
   if (samples === 0 && consent?.rows !== 'enrolled') {
     sendEmptyShard(step, worker, row.asked?.attempt ?? 0);
-    dismissWorker(step, worker);
+    removeWorkerWithoutData(step, worker);
   } else {
     sendShard(step, worker);
     openRoundFor(step, worker);
   }
 }
 
-/** A worker has nothing to train on: no round waits for it from now on, and the committee is asked to remove it. */
-function dismissWorker(step: AggregatorStep, worker: NodeId): void {
+/** Asks the committee to remove a worker that has nothing to train on. No round waits for that worker any more. */
+function removeWorkerWithoutData(step: AggregatorStep, worker: NodeId): void {
   step.observe('share-empty', { worker });
   askForRemoval(step, worker, 'emptyShare', []);
 }
 
 /**
- * Computing a shard failed. After a device failure, the next `lookAround` retries it. Any other failure would recur on
- * the same data, so the worker has nothing to train on.
+ * Handles a failed task that should have computed shards. After a device failure, the next periodic check retries the
+ * task. Any other failure would recur on the same data, so the workers of those shards are removed.
  */
-function noteUncut(step: AggregatorStep, { task, key, reason }: EventOf<'computeFailed'>): void {
-  assert(isCut(task), 'the failed task does not cut a shard');
+function handleFailedShardTask(step: AggregatorStep, { task, key, reason }: EventOf<'computeFailed'>): void {
+  assert(cutsShards(task), 'the failed task does not cut a shard');
   const owners =
     task === cutTaskName ? [workerOfCut(key)] : step.state.workers.rows.filter(isBeingCut).map(({ node }) => node);
   for (const worker of owners) {
     step.observe('task-failed', { task, worker, reason });
     const row = findWorker(step.state.workers, worker);
-    if (reason !== deviceFailed) dismissWorker(step, worker);
+    if (reason !== deviceFailed) removeWorkerWithoutData(step, worker);
     else if (row?.cut === 'underWay') setWorker(step, { ...row, cut: 'wanted' });
   }
   if (reason !== deviceFailed) cutMissingShards(step);
 }
 
 /** A worker confirms that its shard is on its disk, so it can be sent the open round. */
-function takeConfirmation(step: AggregatorStep, { from }: EventOf<'JoinConfirmed'>): void {
+function handleJoinConfirmation(step: AggregatorStep, { from }: EventOf<'JoinConfirmed'>): void {
   const row = findWorker(step.state.workers, from);
   if (row === undefined) return redirectWorker(step, from);
   const { given, pace } = row;
@@ -257,11 +257,11 @@ function clearSuspicion(step: AggregatorStep, row: ServedWorker): ServedWorker {
 }
 
 /** Handles a worker's heartbeat, whose round numbers show whether it has received the open round. */
-function hearHeartbeat(step: AggregatorStep, { from, message }: EventOf<'HeartbeatSent'>): void {
+function handleHeartbeat(step: AggregatorStep, { from, message }: EventOf<'HeartbeatSent'>): void {
   const row = findWorker(step.state.workers, from);
-  if (row === undefined) return answerStranger(step, from, message.round);
+  if (row === undefined) return answerUnservedWorker(step, from, message.round);
   const { openRound } = step.state;
-  if (message.failure !== undefined) return takeTrainingFailure(step, row, message.round, message.failure);
+  if (message.failure !== undefined) return handleTrainingFailure(step, row, message.round, message.failure);
   // A worker sends heartbeats only once its shard is on its disk.
   const heard = clearSuspicion(step, { ...row, holds: true, pulse: recordHeartbeat(row.pulse, step.mono) });
   setWorker(step, withKnownRound(heard, message.round, step.mono));
@@ -270,7 +270,7 @@ function hearHeartbeat(step: AggregatorStep, { from, message }: EventOf<'Heartbe
 }
 
 /** Answers the heartbeat of a worker that another member serves, or that is not admitted. */
-function answerStranger(step: AggregatorStep, from: NodeId, round: number): void {
+function answerUnservedWorker(step: AggregatorStep, from: NodeId, round: number): void {
   const admitted = admissionOf(step.state.ledger, from);
   if (admitted !== undefined && admitted.removed === '') {
     noteStrayHeartbeat(step, from, round);
@@ -289,8 +289,8 @@ export function refuseSite(step: AggregatorStep, worker: NodeId, reason: string)
   askForRemoval(step, worker, 'left', []);
 }
 
-/** A worker leaves gracefully: it is no longer awaited, and the committee is asked to remove it. */
-function letGo(step: AggregatorStep, { from, message }: EventOf<'WorkerLeft'>): void {
+/** Asks the committee to remove a worker that has announced its departure. No round waits for that worker any more. */
+function removeWorker(step: AggregatorStep, { from, message }: EventOf<'WorkerLeft'>): void {
   if (findWorker(step.state.workers, from) === undefined) return;
   if (message.reason !== undefined) return refuseSite(step, from, message.reason);
   step.observe('worker-left', { worker: from });
@@ -298,11 +298,11 @@ function letGo(step: AggregatorStep, { from, message }: EventOf<'WorkerLeft'>): 
 }
 
 export const joiningHandlers = {
-  takeApplicant,
-  admitApplicants,
-  takeShare,
-  noteUncut,
-  takeConfirmation,
-  hearHeartbeat,
-  letGo,
+  handleJoinRequest,
+  admitJoiningWorkers,
+  distributeShards,
+  handleFailedShardTask,
+  handleJoinConfirmation,
+  handleHeartbeat,
+  removeWorker,
 };

@@ -16,7 +16,7 @@ import { saveCheckpoint } from '../../../protocols/learning/round-commit/committ
 import type { AdmittedWorker, CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import { admittedLists, countedLists, selectedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';
 import { withoutRow, withRow } from '../roster.ts';
-import { isNewestDraw, takeCohort } from './cohort.ts';
+import { isNewestDraw, storeCohort } from './cohort.ts';
 import type { AggregatorArguments, AggregatorContext, OfferedPart } from './context.ts';
 import { storeRaftOutcome, type AggregatorStep, type EventOf } from './step.ts';
 
@@ -72,18 +72,18 @@ export function readCohort(step: AggregatorStep): void {
 }
 
 /** Whether a part's list has yet to be read. A part without updates names no list, so no list is ever empty. */
-export const isUnread = (part: OfferedPart): part is OfferedPart & { readonly list: BlobRef } =>
+export const hasUnreadList = (part: OfferedPart): part is OfferedPart & { readonly list: BlobRef } =>
   part.list !== undefined && part.counted.length === 0;
 
 export function readParts(step: AggregatorStep): void {
   for (const part of step.state.parts.rows) {
-    if (!isUnread(part) || typeof part.reading === 'string') continue;
+    if (!hasUnreadList(part) || typeof part.reading === 'string') continue;
     const reading = startListTask(step, countedLists.read, { lists: [part.list], only: null });
     step.set({ parts: withRow(step.state.parts, { ...part, reading }) });
   }
 }
 
-export const isListing = ({ event }: AggregatorArguments): boolean =>
+export const isListTask = ({ event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key.startsWith(listKeyPrefix);
 
 /** Stores the result of a task, unless a newer part or checkpoint has replaced the one that it was for. */
@@ -95,7 +95,7 @@ export function storeListResult(step: AggregatorStep, key: string, result: Value
     step.set({ parts: withRow(parts, { ...part, counted: rows }) });
   } else if (readingCohort?.key === key) {
     const { rows } = result as { readonly rows: readonly { readonly worker: NodeId }[] };
-    takeCohort(
+    storeCohort(
       step,
       readingCohort,
       rows.map(({ worker }) => worker),
@@ -114,10 +114,10 @@ export function storeListResult(step: AggregatorStep, key: string, result: Value
 }
 
 /**
- * A list task failed. Only a device failure is retried; otherwise the part is dropped, or the checkpoint or cohort is
- * not read again.
+ * Handles a failed task of this file. After a device failure the task is retried. Otherwise the part is dropped, or the
+ * checkpoint or cohort is not read again.
  */
-export function noteUnlisted(step: AggregatorStep, { task, key, reason }: EventOf<'computeFailed'>): void {
+export function handleFailedListTask(step: AggregatorStep, { task, key, reason }: EventOf<'computeFailed'>): void {
   const { writing, reading, readingCohort, parts } = step.state;
   const mayTryAgain = reason === deviceFailed;
   step.observe('task-failed', { task, reason });

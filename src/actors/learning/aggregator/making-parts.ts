@@ -1,6 +1,6 @@
 /**
- * How an aggregator accepts the updates of its own workers, combines them into one part, and offers that part to the
- * leader. This is the chart's region `serve`.
+ * How an aggregator accepts the updates of its own workers, combines them into a partial aggregate (a part), and
+ * offers that part to the leader. This is the chart's region `serve`.
  *
  * For a mean, a part holds the sum of the updates. For a rule that compares updates, it only lists their digests. A
  * part belongs to one term and one version of the list of serving members, so that no worker can be in two parts that
@@ -32,7 +32,7 @@ import {
 } from '../../../protocols/learning/work-sharing/rules.ts';
 import { withRow } from '../roster.ts';
 import { withKnownRound } from './assigning-workers.ts';
-import { awaitsAny, countsAllTaken, findWorker, listDelivering } from './attendance.ts';
+import { awaitsAny, includesAllUpdates, findWorker, listWorkersWithUpdate } from './attendance.ts';
 import { knowsCohort, cohortWaitUsOf } from './cohort.ts';
 import {
   isLarge,
@@ -57,7 +57,7 @@ export const inspectTaskName = 'learning/inspect-updates';
 // Updates.
 
 /** Counts a worker's update in the open round, or rejects it with a reason. */
-function takeUpdate(step: AggregatorStep, { from, message, signed }: EventOf<'UpdateSubmitted'>): void {
+function receiveUpdate(step: AggregatorStep, { from, message, signed }: EventOf<'UpdateSubmitted'>): void {
   const row = findWorker(step.state.workers, from);
   const fault = faultOfUpdate(message, row, awaitedRound(step.state), expectedUpdateBytes(step.state));
   const { options } = step.state;
@@ -105,7 +105,7 @@ function countUpdate(step: AggregatorStep, row: ServedWorker, message: UpdateSub
 
 // The part.
 
-/** Whether the part that was offered last is what the leader wants now. */
+/** Whether the part that was offered last still answers the leader, so that no new part is needed. */
 function isOfferCurrent(context: AggregatorContext): boolean {
   const { offered, agreement, openRound, requested } = context;
   if (offered === null || offered.term !== agreement.term || offered.version !== agreement.bulletin.version) {
@@ -115,7 +115,7 @@ function isOfferCurrent(context: AggregatorContext): boolean {
   const isRequestedAgain =
     requested.term === agreement.term && requested.round === openRound && requested.attempt > offered.attempt;
   if (isRequestedAgain) return false;
-  const holdsAll = offered.complete && countsAllTaken(context.workers, offered.counted);
+  const holdsAll = offered.complete && includesAllUpdates(context.workers, offered.counted);
   // While updates are still awaited, only a new request calls for a new part.
   return holdsAll || !awaitsNoWorker(context);
 }
@@ -153,7 +153,7 @@ function holdsSameUpdates(
   if (part.term !== agreement.term || part.version !== agreement.bulletin.version || part.round !== openRound) {
     return false;
   }
-  return part.counted.length === count && countsAllTaken(workers, part.counted);
+  return part.counted.length === count && includesAllUpdates(workers, part.counted);
 }
 
 /** Starts the task that makes a part of the accepted updates. An empty or unchanged part is offered at once. */
@@ -165,7 +165,7 @@ function makePart(step: AggregatorStep): void {
   const attempt = requested.term === term && requested.round === round ? requested.attempt : 0;
   const making = { key: `part-${round}-${attempts}`, term, version: bulletin.version, round, attempt };
   step.set({ attempts, making });
-  const updates = listDelivering(context.workers).map(({ node, update: taken }) => ({
+  const updates = listWorkersWithUpdate(context.workers).map(({ node, update: taken }) => ({
     worker: node,
     update: taken.update,
     samples: taken.samples,
@@ -186,12 +186,12 @@ function makePart(step: AggregatorStep): void {
   step.compute(task, making.key, { ...form, seed: options.seed, round, updates });
 }
 
-export const isPart = ({ context, event }: AggregatorArguments): boolean =>
+export const isPartTask = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.making?.key;
-export const nothingIsMade = ({ context }: AggregatorArguments): boolean => context.making === null;
+export const noPartInProgress = ({ context }: AggregatorArguments): boolean => context.making === null;
 
 /** Offers the part that a task has made. In a large training, a second task first writes its list of updates. */
-function takePart(step: AggregatorStep, { result }: EventOf<'computed'>): void {
+function offerComputedPart(step: AggregatorStep, { result }: EventOf<'computed'>): void {
   const making = present(step.state.making, 'what a part is made for');
   if (making.summed !== undefined) {
     return offerPart(step, making.summed, (result as { readonly list: BlobRef }).list);
@@ -205,23 +205,23 @@ function takePart(step: AggregatorStep, { result }: EventOf<'computed'>): void {
 /** The updates that these workers have in the open round. */
 function updatesOf({ workers }: AggregatorContext, counted: readonly NodeId[]): readonly CountedUpdate[] {
   const inSum = new Set(counted);
-  return listDelivering(workers)
+  return listWorkersWithUpdate(workers)
     .filter(({ node }) => inSum.has(node))
     .map(({ node, update: taken }) => ({ worker: node, digest: taken.update.blob, samples: taken.samples }));
 }
 
 /**
- * Making a part failed. A device failure is retried; otherwise the updates that the task was given are refused, so
- * that the round continues without them. Updates that have arrived since, or in a later round, go into the next part.
+ * Handles a failed task that should have made a part. After a device failure the task is retried. Otherwise the updates
+ * that it was given are refused, so that the round continues without them. Later updates go into the next part.
  */
-function giveUpPart(step: AggregatorStep, { key, task, reason }: EventOf<'computeFailed'>): void {
+function handleFailedPartTask(step: AggregatorStep, { key, task, reason }: EventOf<'computeFailed'>): void {
   const { workers, openRound } = step.state;
   const making = present(step.state.making, 'the part that could not be made');
   assert(key === making.key, 'the failed task is not the one that makes the part');
   step.set({ making: null });
   step.observe('task-failed', { task, round: making.round, reason });
   if (reason === deviceFailed || making.round !== openRound) return;
-  const delivering = listDelivering(workers).map(({ node }) => node);
+  const delivering = listWorkersWithUpdate(workers).map(({ node }) => node);
   const given = new Set(making.workers ?? delivering);
   for (const node of delivering) if (given.has(node)) refuseUpdate(step, node, 'uncountableUpdate');
 }
@@ -258,7 +258,7 @@ function offerPart(
   // The sum still contains the update of a worker that was refused meanwhile, so another sum is made without it.
   const taken = updatesOf(step.state, counted);
   if (taken.length < counted.length) return;
-  const complete = awaitsNoWorker(step.state) && listDelivering(step.state.workers).length === taken.length;
+  const complete = awaitsNoWorker(step.state) && listWorkersWithUpdate(step.state.workers).length === taken.length;
   const part: PartOffered = {
     kind: 'PartOffered',
     term,
@@ -291,10 +291,10 @@ function offerPart(
 }
 
 /** Notes the leader's request for the updates received so far, which makes `partIsDue` true. */
-function noteRequest(step: AggregatorStep, { from, message }: EventOf<'PartRequested'>): void {
+function recordPartRequest(step: AggregatorStep, { from, message }: EventOf<'PartRequested'>): void {
   if (from !== step.state.agreement.leader) return;
   const { term, round, attempt } = message;
   step.set({ requested: { term, round, attempt } });
 }
 
-export const updateHandlers = { takeUpdate, makePart, takePart, giveUpPart, noteRequest };
+export const updateHandlers = { receiveUpdate, makePart, offerComputedPart, handleFailedPartTask, recordPartRequest };

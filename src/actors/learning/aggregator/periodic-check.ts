@@ -15,7 +15,7 @@ import type { ServedWorker } from '../../../protocols/learning/work-sharing/rule
 import { mapRows } from '../roster.ts';
 import { cutMissingShards, openNextRound, reassignWorkers } from './assigning-workers.ts';
 import { workerFilter, workerUpdate } from './attendance.ts';
-import { stepAsideIfProbeUnanswered } from './bypassing-members.ts';
+import { handOverIfProbeUnanswered } from './bypassing-members.ts';
 import { isLarge, type AggregatorContext } from './context.ts';
 import { retryFetches, heldUpdates } from './fetching-updates.ts';
 import { dropRemovedWorkers } from './following-roster.ts';
@@ -39,8 +39,8 @@ const isWatched = ({ leaving, suspected, isExcused }: ServedWorker): boolean =>
 const listWatched = workerFilter(isWatched);
 const updateUnexcused = workerUpdate(({ isExcused }) => isExcused !== true);
 
-/** Time during which this node itself was paused does not count as other nodes' silence. */
-function forgiveOwnPause(step: AggregatorStep): void {
+/** Keeps the time during which this node itself was paused from counting as the silence of other nodes. */
+function discountOwnPause(step: AggregatorStep): void {
   const { checkedUs, workers, watched } = step.state;
   const pausedUs = checkedUs === null ? 0 : watcherPauseUs(checkedUs, step.mono, watchEveryUs(step.state));
   step.set({ checkedUs: step.mono });
@@ -72,9 +72,9 @@ function dropUnverifiable(step: AggregatorStep): void {
 }
 
 /** Runs the periodic check. */
-export function lookAround(step: AggregatorStep): void {
-  forgiveOwnPause(step);
-  stepAsideIfProbeUnanswered(step);
+export function runPeriodicCheck(step: AggregatorStep): void {
+  discountOwnPause(step);
+  handOverIfProbeUnanswered(step);
   watchWorkers(step);
   const before = step.state;
   watchMembers(step);
@@ -88,10 +88,10 @@ export function lookAround(step: AggregatorStep): void {
   readCohort(step);
   dropUnverifiable(step);
   retryFetches(step);
-  if (isLarge(step.state)) tendLargeTraining(step);
+  if (isLarge(step.state)) checkLargeTraining(step);
 }
 
-function tendLargeTraining(step: AggregatorStep): void {
+function checkLargeTraining(step: AggregatorStep): void {
   admitLateWorkers(step);
   readCheckpointList(step);
   readParts(step);

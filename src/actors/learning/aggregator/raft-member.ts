@@ -49,7 +49,7 @@ import {
 import { fetchUpdates, releaseOldUpdates } from './fetching-updates.ts';
 import { ledgerLags, storeListResult, readCheckpointList, readCohort, writeCheckpointList } from './list-tasks.ts';
 import { beginLeading, endLeading, followMembers, noteMemberReply, prepareNextRound } from './serving-members.ts';
-import { noteEvaluation, warnOfMissedUpdates, announceSiteRequest } from './site-requests.ts';
+import { observeCommittedEvaluation, warnOfMissedUpdates, announceSiteRequest } from './site-requests.ts';
 import { storeRaftOutcome, type AggregatorStep, type EventOf } from './step.ts';
 
 /** The sum of a round's updates stays in the log until the next checkpoint if it is smaller than this. */
@@ -70,7 +70,7 @@ function followCommits(step: AggregatorStep, before: AggregatorContext): void {
   readCohort(step);
   reassignWorkers(step, before);
   // If nothing changed, this only resends overdue messages, which a large training leaves to heartbeats and to
-  // `lookAround`.
+  // the periodic check.
   const { ledger, workers } = step.state;
   if (!isLarge(before) || ledger !== before.ledger || workers !== before.workers) openNextRound(step);
   announceSiteRequest(step);
@@ -113,7 +113,7 @@ function applyCommittedEntry(step: AggregatorStep, entry: CommitteeEntry): void 
   step.set({ ledger });
   observeClosedRound(step, entry, before);
   observeWorkerChanges(step, before);
-  if (ledger.evaluation !== before.evaluation) noteEvaluation(step);
+  if (ledger.evaluation !== before.evaluation) observeCommittedEvaluation(step);
   if (entry.decree.kind === 'roundClosed' && ledger.round > before.round) finishRound(step);
   releaseTotal(step, entry);
 }
@@ -205,6 +205,7 @@ function standForElection(step: AggregatorStep): void {
   if (step.mono >= abstainsUntilUs) applyRaftOutcome(step, electionTimedOut(agreement));
 }
 
+/** Asks the other members for their terms and logs, which a member that may have lost its records needs to rejoin. */
 function askWhereAllStand(step: AggregatorStep): void {
   applyRaftOutcome(step, askStandings(step.state.agreement));
 }
@@ -212,6 +213,7 @@ function askWhereAllStand(step: AggregatorStep): void {
 /** The chance per heartbeat that a leader steps down under buggify. It is low because heartbeats are frequent. */
 const givingUpChance = 0.01;
 
+/** Sends the leader's Raft heartbeats. */
 function beatAsLeader(step: AggregatorStep): void {
   if (buggify(step.dice, 'lead given up', givingUpChance)) {
     return applyRaftOutcome(step, giveUpLead(step.state.agreement, 'buggify'));
@@ -220,12 +222,13 @@ function beatAsLeader(step: AggregatorStep): void {
   applyRaftOutcome(step, heartbeatDue(agreement, committee, step.mono));
 }
 
-function takeSave(step: AggregatorStep, { key, ticket }: EventOf<'saved'>): void {
+/** Tells Raft that one of its records has reached the disk. */
+function confirmRaftSave(step: AggregatorStep, { key, ticket }: EventOf<'saved'>): void {
   applyRaftOutcome(step, takeSaved(step.state.agreement, key, ticket, step.mono));
 }
 
 /** A task has written or read a list of workers, so entries that waited for the list can be applied. */
-function takeList(step: AggregatorStep, { key, result }: EventOf<'computed'>): void {
+function applyListResult(step: AggregatorStep, { key, result }: EventOf<'computed'>): void {
   const before = step.state;
   storeListResult(step, key, result);
   followCommits(step, before);
@@ -257,8 +260,8 @@ export const committeeHandlers = {
   standForElection,
   askWhereAllStand,
   beatAsLeader,
-  takeSave,
-  takeList,
+  confirmRaftSave,
+  applyListResult,
   noteFailedSave,
   tryToSaveAgain,
 };

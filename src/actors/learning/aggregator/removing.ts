@@ -1,5 +1,5 @@
 /**
- * Removes workers that have left, that have no data, or that equivocate: tell two aggregators of different updates.
+ * Removes workers that have left, that have no data, or that equivocate by reporting different updates for one round.
  *
  * The member that serves a worker asks the leader for the removal until the committee has committed it.
  *
@@ -28,7 +28,7 @@ import type { AggregatorStep, EventOf } from './step.ts';
 
 type Reason = RemovalRequested['reason'];
 
-/** Asks the committee to remove a worker; repeated by `askAgainForRemovals` until it has. */
+/** Asks the committee to remove a worker. `askAgainForRemovals` repeats the request until the removal is committed. */
 export function askForRemoval(
   step: AggregatorStep,
   worker: NodeId,
@@ -93,8 +93,10 @@ export function accuseOfEquivocation(step: AggregatorStep, worker: NodeId, frame
   askForRemoval(step, worker, 'equivocation', frames);
 }
 
-/** A member asks this leader to remove a worker. An accusation counts only with its proof. */
-function takeRemoval(step: AggregatorStep, { from, message }: EventOf<'RemovalRequested'>): void {
+/**
+ * Handles a member's request to remove a worker. The leader accepts an accusation of equivocation only with its proof.
+ */
+function handleRemovalRequest(step: AggregatorStep, { from, message }: EventOf<'RemovalRequested'>): void {
   if (!leads(step.state)) return;
   const { worker, reason, proof } = message;
   const isUnproven = reason === 'equivocation' && !provesEquivocation(step.state, worker, proof);
@@ -103,10 +105,10 @@ function takeRemoval(step: AggregatorStep, { from, message }: EventOf<'RemovalRe
   else proposeRemoval(step, worker, reason);
 }
 
-// As a witness, and as the server of a worker that has one.
+// Detecting equivocation, as a worker's witness or as the member that serves the worker.
 
 /** Handles a worker's claim to its witness about the update that it sent to another aggregator. */
-function takeClaim(step: AggregatorStep, { from, message, signed }: EventOf<'UpdateClaimed'>): void {
+function receiveWitnessClaim(step: AggregatorStep, { from, message, signed }: EventOf<'UpdateClaimed'>): void {
   if (!takesPart(step.state.ledger, from)) return step.reject('foreignClaim', from);
   // Another member may be one round ahead of this one, but no more.
   const newest = step.state.ledger.round + 2;
@@ -132,8 +134,8 @@ export function accuseIfContradicted(step: AggregatorStep, worker: NodeId, frame
   if (other !== undefined) accuseOfEquivocation(step, worker, [other, frame]);
 }
 
-/** A witness reports a digest that differs from that of the update counted here. */
-function takeReport(step: AggregatorStep, { from, message }: EventOf<'ClaimReported'>): void {
+/** Handles a witness's report that a worker claimed another update than the one that this member counted. */
+function handleMismatchReport(step: AggregatorStep, { from, message }: EventOf<'ClaimReported'>): void {
   const { worker, claim } = message;
   if (!step.state.agreement.members.includes(from)) return step.reject('foreignMember', from);
   if (claim.from === worker && statementOf(claim) !== undefined) accuseIfContradicted(step, worker, claim);
@@ -147,7 +149,7 @@ function countedBy(evidence: MergeEvidence): readonly Counted[] {
   return evidence.kind === 'sums' ? evidence.counted : evidence.updates;
 }
 
-/** As a witness: checks that the digests which workers claimed match those in the evidence. */
+/** Checks that the digests which workers sent to this member, their witness, match those in the evidence. */
 export function compareClaims(step: AggregatorStep, round: number, evidence: MergeEvidence): void {
   for (const counted of countedBy(evidence)) reportClaimIfMismatched(step, round, counted);
 }
@@ -183,4 +185,4 @@ function compareLateClaim(step: AggregatorStep, worker: NodeId, round: number): 
   if (counted !== undefined) reportClaimIfMismatched(step, round, counted);
 }
 
-export const removalHandlers = { takeRemoval, takeClaim, takeReport };
+export const removalHandlers = { handleRemovalRequest, receiveWitnessClaim, handleMismatchReport };

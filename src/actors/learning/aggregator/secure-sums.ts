@@ -36,12 +36,12 @@ import { unitField } from '../../../protocols/learning/training/site-options.ts'
 import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
 import { hasQuorum, whyNoQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
 import { membersOfWorker } from './assigning-workers.ts';
-import { bypassMember, hasRoomToBypass, stepAside } from './bypassing-members.ts';
-import { partsHaveQuorum, nothingIsProposed, requestIsAnswered, roundIsComplete } from './closing-rounds.ts';
+import { bypassMember, hasRoomToBypass, handOverWorkersAndLead } from './bypassing-members.ts';
+import { partsHaveQuorum, noProposalPending, partRequestIsAnswered, roundIsComplete } from './closing-rounds.ts';
 import {
   clipOf,
-  fewestMasked,
-  ruleWithout,
+  secureSumWorkersMin,
+  ruleForRemainingGroups,
   type AggregatorArguments,
   type AggregatorContext,
   type SecureSumState,
@@ -57,11 +57,14 @@ import type { AggregatorStep, EventOf } from './step.ts';
  * the lead.
  */
 const bytesInFlightMax = 786_432;
-/** How often a step is asked for while too few have answered, and how often keys are exchanged in vain. */
+/**
+ * Limits how often the leader sends a step's requests while too few workers have answered, and how many attempts of a
+ * round may fail after the exchange of keys.
+ */
 const triesMax = 3;
 /** Rounds in a row that may fail before the training stops. */
 const failuresMax = 5;
-/** Attempts are ordered by the leader's term first. */
+/** An attempt's number is the term times this, plus a counter, so a later leader's attempts have higher numbers. */
 const attemptsPerTerm = 4_294_967_296;
 
 const optionsOf = ({ options }: AggregatorContext): SecureSumOptions =>
@@ -72,19 +75,21 @@ const updateSum = (step: AggregatorStep, fields: Partial<SecureSumState>): void 
 const poissonRateOf = ({ options: { privacy } }: AggregatorContext): number =>
   privacy?.mechanism === 'dp-fedavg' ? privacy.samplingRate : 1;
 
-/** Whether `beginSum` has work: to exchange keys, to unmask complete parts, or to give up parts without a quorum. */
-export const sumIsDue = (now: AggregatorArguments): boolean =>
+/**
+ * Whether `beginSecureSum` has work: to exchange keys, to unmask complete parts, or to give up parts without a quorum.
+ */
+export const secureSumIsDue = (now: AggregatorArguments): boolean =>
   now.context.options.secureAggregation !== undefined && (roundIsComplete(now) || selectionIsDue(now));
-export const overdueSumIsDue = (now: AggregatorArguments): boolean =>
-  now.context.options.secureAggregation !== undefined && (sumIsDue(now) || requestIsAnswered(now));
+export const secureSumIsDueAfterTimeout = (now: AggregatorArguments): boolean =>
+  now.context.options.secureAggregation !== undefined && (secureSumIsDue(now) || partRequestIsAnswered(now));
 
 export const sumIsUnmasked = ({ context }: AggregatorArguments): boolean => context.summing?.totals !== undefined;
 export const sumIsProposed = (now: AggregatorArguments): boolean =>
-  now.context.summing === null && !nothingIsProposed(now);
-export const nothingIsSummed = ({ context }: AggregatorArguments): boolean => context.summing === null;
+  now.context.summing === null && !noProposalPending(now);
+export const noSecureSumInProgress = ({ context }: AggregatorArguments): boolean => context.summing === null;
 
 /** Begins the exchange of keys if the round has no selection yet, and otherwise the unmasking of its parts. */
-function beginSum(step: AggregatorStep): void {
+function beginSecureSum(step: AggregatorStep): void {
   const context = step.state;
   const parts = offeredParts(context);
   const transcript = openSelection(context.ledger)?.sum;
@@ -94,11 +99,11 @@ function beginSum(step: AggregatorStep): void {
   });
   if (transcript === undefined) return inviteToSum(step);
   if (!partsHaveQuorum(context, parts)) {
-    if (retryWithoutMember(step, emptyHandedMember(context))) return;
+    if (retryWithoutMember(step, findMemberWithoutUpdates(context))) return;
     const failed = parts.flatMap((part) => part.failed ?? []);
     // Stop as a training without masks would. Further rounds would only spend the other sites' privacy budgets.
     const stopReason = hasFullResult(context.options)
-      ? whyUnable(context, countTakingPart(context.ledger), failed)
+      ? whyTooManyFailed(context, countTakingPart(context.ledger), failed)
       : undefined;
     if (stopReason !== undefined && failed.length > 0) return step.set({ summing: null, stopReason });
     return skipRound(step, whyTooFew(context, invited, failed));
@@ -109,9 +114,9 @@ function beginSum(step: AggregatorStep): void {
 }
 
 /**
- * A member that heard from none of its workers, although they have just exchanged keys and other members heard theirs.
+ * Finds a member that got no update, although its workers have just exchanged keys and other members got updates.
  */
-function emptyHandedMember(context: AggregatorContext): NodeId | undefined {
+function findMemberWithoutUpdates(context: AggregatorContext): NodeId | undefined {
   const parts = offeredParts(context);
   if (parts.every(({ counted }) => counted.length === 0)) return undefined;
   const servers = new Set(context.cohort?.workers.map((worker) => membersOfWorker(context, worker)?.server));
@@ -120,9 +125,9 @@ function emptyHandedMember(context: AggregatorContext): NodeId | undefined {
 
 /** Retries the sum without a member that may be cut off from the workers. Returns whether it does. */
 function retryWithoutMember(step: AggregatorStep, member: NodeId | undefined): boolean {
-  // Dead workers look the same, so the search ends when no further member can be spared.
+  // Dead workers cause the same symptom, so the leader stops retrying when no further member may be bypassed.
   if (member === undefined || !hasRoomToBypass(step, member)) return false;
-  if (member === step.state.agreement.self) stepAside(step);
+  if (member === step.state.agreement.self) handOverWorkersAndLead(step);
   else bypassMember(step, member);
   step.set({ summing: null });
   return true;
@@ -155,8 +160,8 @@ function inviteToSum(step: AggregatorStep): void {
 
 // One step of the secure sum, in which the leader asks each worker once.
 
-/** The workers that have yet to answer the step, in no certain order. */
-export const awaitedIn = ({ serving, answers, declined }: SecureSumState): NodeId[] =>
+/** The workers that have yet to answer the step, in no particular order. */
+export const listAwaitedWorkers = ({ serving, answers, declined }: SecureSumState): NodeId[] =>
   Object.keys(serving?.asked ?? {}).filter((worker) => !(worker in answers) && !(worker in declined));
 
 function beginSumStep(step: AggregatorStep, serving: Serving): void {
@@ -187,11 +192,12 @@ function sendRequests(step: AggregatorStep): void {
   updateSum(step, { unsent: unsent.slice(count), inFlight: [...inFlight, ...unsent.slice(0, count)] });
 }
 
-/** Before masking, the workers that are left must also make the round's quorum. */
+/** Whether this many workers reach the threshold. Before they have masked, they must also be a quorum of the round. */
 function areEnough(context: AggregatorContext, count: number): boolean {
   const isMasked = openSelection(context.ledger) !== undefined;
   return (
-    count >= fewestMasked(context) && (isMasked || hasQuorum(count, summingOf(context).invited, context.options.quorum))
+    count >= secureSumWorkersMin(context) &&
+    (isMasked || hasQuorum(count, summingOf(context).invited, context.options.quorum))
   );
 }
 
@@ -200,7 +206,7 @@ function endSumStep(step: AggregatorStep): void {
   const summing = summingOf(context);
   const { answers } = summing;
   const serving = present(summing.serving, 'the step of a sum');
-  if (serving.step === 'keys') step.set({ absent: inIdOrder(awaitedIn(summing)) });
+  if (serving.step === 'keys') step.set({ absent: inIdOrder(listAwaitedWorkers(summing)) });
   if (!areEnough(context, Object.keys(answers).length)) return abandonSum(step);
   updateSum(step, { hadKeys: true });
   const isWeighted = context.options.privacy?.mechanism !== 'dp-fedavg';
@@ -208,7 +214,7 @@ function endSumStep(step: AggregatorStep): void {
   step.vault('sum', finishStep.call(closing));
 }
 
-export const isAwaitedAnswer = ({ context: { summing }, event }: AggregatorArguments): boolean => {
+export const isAwaitedSumAnswer = ({ context: { summing }, event }: AggregatorArguments): boolean => {
   if ((event.type !== 'SumAnswered' && event.type !== 'SumDeclined') || !summing?.serving) return false;
   const { from, message } = event;
   const { serving, answers, declined } = summing;
@@ -217,7 +223,7 @@ export const isAwaitedAnswer = ({ context: { summing }, event }: AggregatorArgum
   return isOfStep && from in serving.asked && !(from in answers) && !(from in declined);
 };
 
-function takeAnswer(step: AggregatorStep, { from, message }: EventOf<'SumAnswered' | 'SumDeclined'>): void {
+function receiveSumAnswer(step: AggregatorStep, { from, message }: EventOf<'SumAnswered' | 'SumDeclined'>): void {
   const { answers, declined, inFlight, unsent } = summingOf(step.state);
   updateSum(step, {
     ...(message.kind === 'SumAnswered' && { answers: { ...answers, [from]: message.body } }),
@@ -227,15 +233,15 @@ function takeAnswer(step: AggregatorStep, { from, message }: EventOf<'SumAnswere
   });
   sendRequests(step);
   const context = step.state;
-  const awaited = awaitedIn(summingOf(context));
+  const awaited = listAwaitedWorkers(summingOf(context));
   // Workers that missed the last exchange of keys are not awaited, or a dead one would cost every round a time-out.
   const awaitsOnlyAbsent = message.step === 'keys' && awaited.every((worker) => context.absent?.includes(worker));
   const mayEndEarly = awaitsOnlyAbsent && areEnough(context, Object.keys(summingOf(context).answers).length);
   if (awaited.length === 0 || mayEndEarly) endSumStep(step);
 }
 
-/** A worker that answers too late is waited for in the next sum. */
-function noteLateAnswer(step: AggregatorStep, { from }: EventOf<'SumAnswered' | 'SumDeclined'>): void {
+/** Records that a worker which answered too late is alive, so that the next sum waits for it again. */
+function recordLateSumAnswer(step: AggregatorStep, { from }: EventOf<'SumAnswered' | 'SumDeclined'>): void {
   const { absent } = step.state;
   if (absent?.includes(from) === true) {
     step.set({ absent: absent.filter((worker) => worker !== from) });
@@ -243,7 +249,7 @@ function noteLateAnswer(step: AggregatorStep, { from }: EventOf<'SumAnswered' | 
 }
 
 /** No answer has come for `stepTimeout`. Ends the sum's step if waiting is pointless, and otherwise asks again. */
-function timeOutStep(step: AggregatorStep): void {
+function handleSumStepTimeout(step: AggregatorStep): void {
   const summing = summingOf(step.state);
   const { unsent, answers, declined, tries } = summing;
   const isUnheard = unsent.length === 0 && tries >= triesMax && Object.keys({ ...answers, ...declined }).length === 0;
@@ -252,18 +258,18 @@ function timeOutStep(step: AggregatorStep): void {
     return endSumStep(step);
   }
   if (unsent.length > 0) updateSum(step, { inFlight: [] });
-  else updateSum(step, { inFlight: [], unsent: inIdOrder(awaitedIn(summing)), tries: tries + 1 });
+  else updateSum(step, { inFlight: [], unsent: inIdOrder(listAwaitedWorkers(summing)), tries: tries + 1 });
   sendRequests(step);
 }
 
 // The end of a step of the secure sum.
 
 /** Continues the sum with what the vault has computed. A refusal of the vault counts as too few workers. */
-function takeProgress(step: AggregatorStep, event: EventOf<'vaultDone' | 'vaultRefused'>): void {
+function continueSecureSum(step: AggregatorStep, event: EventOf<'vaultDone' | 'vaultRefused'>): void {
   const progress = (event.type === 'vaultDone' ? event.results[0] : { kind: 'belowThreshold' }) as SumProgress;
   if (progress.kind === 'serving') beginSumStep(step, progress.serving);
   else if (progress.kind === 'prepared') proposeCohort(step, progress.transcript, progress.list, progress.count);
-  else if (progress.kind === 'unmasked') takeTotals(step, progress);
+  else if (progress.kind === 'unmasked') handleUnmaskedTotals(step, progress);
   else abandonSum(step);
 }
 
@@ -276,7 +282,7 @@ function proposeCohort(step: AggregatorStep, sum: BlobRef, list: BlobRef, count:
   proposeCommand(step, { kind: 'workersSelected', selection: { round, draw: 1, size, count, list, atUs: 0, sum } });
 }
 
-function takeTotals(
+function handleUnmaskedTotals(
   step: AggregatorStep,
   { totals, misfits, spoilt }: Extract<SumProgress, { kind: 'unmasked' }>,
 ): void {
@@ -284,7 +290,7 @@ function takeTotals(
   const revealers = Object.keys(summingOf(step.state).answers).length;
   step.observe('sum-unmasked', { round, groups: totals.length, misfits, spoilt, cohort, revealers });
   const exposed = misfits + spoilt;
-  const refusal = refusalOf(ruleWithout(step.state, exposed), totals.length, 'Byzantine worker');
+  const refusal = refusalOf(ruleForRemainingGroups(step.state, exposed), totals.length, 'Byzantine worker');
   if (refusal === undefined) {
     step.set({ failedSums: 0 });
     return updateSum(step, { totals, exposed });
@@ -296,14 +302,23 @@ function takeTotals(
   skipRound(step, `too few groups reached the threshold, for ${refusal}`);
 }
 
-/** Why so many failures leave too few of these workers for good; undefined if they do not. */
-function whyUnable(context: AggregatorContext, admitted: number, failed: readonly FailedWorkers[]): string | undefined {
+/** Why no round can succeed any more after these workers have failed; undefined if a round still can. */
+function whyTooManyFailed(
+  context: AggregatorContext,
+  admitted: number,
+  failed: readonly FailedWorkers[],
+): string | undefined {
   const { quorum: share, byzantine } = context.options;
-  return whyNoQuorum(failed, { admitted, share, byzantine, canServe: (count) => count >= fewestMasked(context) });
+  return whyNoQuorum(failed, {
+    admitted,
+    share,
+    byzantine,
+    canServe: (count) => count >= secureSumWorkersMin(context),
+  });
 }
 
 const whyTooFew = (context: AggregatorContext, invited: number, failed: readonly FailedWorkers[]): string =>
-  whyUnable(context, invited, failed) ??
+  whyTooManyFailed(context, invited, failed) ??
   `too few of ${invited} workers stayed for the quorum and the threshold of ${optionsOf(context).threshold}, so nothing is revealed`;
 
 /**
@@ -316,7 +331,7 @@ function abandonSum(step: AggregatorStep): void {
   const { invited, declined, serving, hadKeys = false } = summingOf(context);
   const failed = inIdOrder(Object.keys(declined)).map((worker) => ({ workers: 1, reason: declined[worker]! }));
   const admitted = countTakingPart(ledger);
-  if (admitted < fewestMasked(context) && ledger.workers.length >= declaredWorkers) {
+  if (admitted < secureSumWorkersMin(context) && ledger.workers.length >= declaredWorkers) {
     const needed = `${leastUpdates(options.aggregate)} × the threshold of ${optionsOf(context).threshold}`;
     return step.set({ summing: null, stopReason: `${admitted} workers are left, and a round needs ${needed}` });
   }
@@ -330,14 +345,14 @@ function abandonSum(step: AggregatorStep): void {
   if (isSampled || isStuck || openSelection(ledger) !== undefined) {
     return skipRound(step, whyTooFew(context, invited, failed));
   }
-  const reason = serving?.step === 'keys' ? whyUnable(context, invited, failed) : undefined;
+  const reason = serving?.step === 'keys' ? whyTooManyFailed(context, invited, failed) : undefined;
   if (reason === undefined) {
     step.observe('sum-postponed', { round: ledger.round + 1, reason: whyTooFew(context, invited, []) });
   }
   step.set({ summing: null, failedAttempts: failedAttempts + Number(hadKeys), ...defined({ stopReason: reason }) });
 }
 
-/** Closes the open round with the model and state as they are. */
+/** Closes the open round without changing the model or the strategy's state. */
 function skipRound(step: AggregatorStep, reason: string, isFailure: boolean = true): void {
   const { ledger, options, failedSums = 0 } = step.state;
   const round = ledger.round + 1;
@@ -370,4 +385,10 @@ function skipRound(step: AggregatorStep, reason: string, isFailure: boolean = tr
   proposeCommand(step, closed, { kind: 'model', model, ...server }, model, server);
 }
 
-export const secureSumHandlers = { beginSum, takeAnswer, noteLateAnswer, timeOutStep, takeProgress };
+export const secureSumHandlers = {
+  beginSecureSum,
+  receiveSumAnswer,
+  recordLateSumAnswer,
+  handleSumStepTimeout,
+  continueSecureSum,
+};

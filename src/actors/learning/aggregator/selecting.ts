@@ -28,12 +28,12 @@ import {
 } from './closing-rounds.ts';
 import type { AggregatorArguments } from './context.ts';
 import { stopIfTooManyFailed } from './failures.ts';
-import { isUnread } from './list-tasks.ts';
+import { hasUnreadList } from './list-tasks.ts';
 import { isProposed, proposeCommand } from './raft-member.ts';
 import { offeredParts } from './serving-members.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
-/** Whether the open round has no workers yet, or waits for none of them and lacks a quorum. */
+/** Whether workers must be selected: the open round has none yet, or it lacks a quorum and awaits no further update. */
 export const selectionIsDue = ({ context }: AggregatorArguments): boolean => {
   const { options, ledger, agreement } = context;
   if (options.selection === undefined) return false;
@@ -42,11 +42,11 @@ export const selectionIsDue = ({ context }: AggregatorArguments): boolean => {
   if (openSelection(ledger) === undefined) return true;
   const parts = offeredParts(context);
   const allAreIn =
-    parts.length === agreement.bulletin.serving.length && parts.every((part) => part.complete && !isUnread(part));
+    parts.length === agreement.bulletin.serving.length && parts.every((part) => part.complete && !hasUnreadList(part));
   return allAreIn && !partsHaveQuorum(context, parts);
 };
 
-/** Like `selectionIsDue`, after the round's time-out: the members' updates do not make a quorum. */
+/** Whether stragglers must be replaced, because the updates that arrived before the time-out are no quorum. */
 export const replacementsAreDue = (now: AggregatorArguments): boolean => {
   const { context } = now;
   // No worker can join a secure sum once its keys are exchanged.
@@ -56,11 +56,11 @@ export const replacementsAreDue = (now: AggregatorArguments): boolean => {
   const parts = offeredParts(context);
   const earlierRequests = drawing?.term === agreement.term && drawing.round === ledger.round + 1 ? drawing.requests : 0;
   const hasWaited = allHaveAnswered(context, parts) || requests - earlierRequests > requestsAwaitedMax;
-  return hasWaited && !parts.some(isUnread) && !partsHaveQuorum(context, parts);
+  return hasWaited && !parts.some(hasUnreadList) && !partsHaveQuorum(context, parts);
 };
 
 /** Starts the task that draws the round's workers, or further workers if the round has a selection already. */
-function select(step: AggregatorStep): void {
+function selectWorkers(step: AggregatorStep): void {
   const context = step.state;
   const { options, ledger, requests, firstSelectionUs = step.mono } = context;
   const { term } = context.agreement;
@@ -86,12 +86,12 @@ function select(step: AggregatorStep): void {
   step.compute(selectTask.name, key, input);
 }
 
-export const isDraw = ({ context, event }: AggregatorArguments): boolean =>
+export const isSelectionTask = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.drawing?.key;
 
 /** Whether a draw found workers, and enough of them for the aggregation rule. */
-export const drawFoundWorkers = ({ context, event }: AggregatorArguments): boolean => {
-  if (event.type !== 'computed' || !isDraw({ context, event })) return false;
+export const selectedEnoughWorkers = ({ context, event }: AggregatorArguments): boolean => {
+  if (event.type !== 'computed' || !isSelectionTask({ context, event })) return false;
   const { added, count } = event.result as DrawnWorkers;
   return added > 0 && count >= leastUpdates(context.options.aggregate);
 };
@@ -104,7 +104,7 @@ function proposeSelection(step: AggregatorStep, { result }: EventOf<'computed'>)
 }
 
 /** A draw found too few workers. The round waits for more, or the training stops if waiting cannot help. */
-function noteFruitlessDraw(step: AggregatorStep, { result }: EventOf<'computed'>): void {
+function handleTooFewSelected(step: AggregatorStep, { result }: EventOf<'computed'>): void {
   const { count, added, away } = result as DrawnWorkers;
   const { ledger, options, stopReason } = step.state;
   step.observe('selection-delayed', { round: ledger.round + 1, available: added, away });
@@ -121,4 +121,4 @@ function noteFruitlessDraw(step: AggregatorStep, { result }: EventOf<'computed'>
   }
 }
 
-export const selectionHandlers = { select, proposeSelection, noteFruitlessDraw };
+export const selectionHandlers = { selectWorkers, proposeSelection, handleTooFewSelected };

@@ -64,7 +64,10 @@ export function endLeading(step: AggregatorStep): void {
   if (step.state.summing !== undefined) step.set({ summing: null });
 }
 
-/** Drops the parts of the committed round, but not early parts of the next. Members that are back serve again. */
+/**
+ * Drops the parts of the committed round, but not early parts of the next. Members that have returned serve workers
+ * again.
+ */
 export function prepareNextRound(step: AggregatorStep): void {
   const { parts, ledger } = step.state;
   const early = parts.rows.filter(({ round }) => round > ledger.round);
@@ -123,7 +126,7 @@ export function watchMembers(step: AggregatorStep): void {
   if (silent.some((node) => context.agreement.bulletin.serving.includes(node))) publishServing(step);
 }
 
-/** Makes the test of whether a worker or member has been silent for too long by now. */
+/** Returns the failure detector's test, which tells whether a worker or member has been silent for too long. */
 export function silenceTestOf({ state, mono }: AggregatorStep): (row: Pick<WatchedMember, 'pulse'>) => boolean {
   const { suspectAt, deviationMin: deviationMinUs } = state.options;
   const rule = suspectAt === null ? {} : { suspicion: { suspectAt, deviationMinUs } };
@@ -151,6 +154,9 @@ export const currentPartScope = ({ agreement, ledger }: AggregatorContext) => ({
   serving: agreement.bulletin.serving,
 });
 
-/** The parts that count now. A part of an earlier draw does not, since it lacks the workers drawn later. */
+/**
+ * The parts that may be merged now. A part of an earlier selection is left out, since it lacks the workers that were
+ * selected later.
+ */
 export const offeredParts = (context: AggregatorContext): readonly OfferedPart[] =>
   partsNow(context.parts.rows, currentPartScope(context)).filter(({ draw }) => draw === context.ledger.selection?.draw);

@@ -4,56 +4,69 @@ import { perhapsSooner, periodMs, retryDelayMs } from '../../../authoring/actors
 import { seatDelays } from '../../raft/seat.ts';
 import { takeDeviceReport } from '../device-reports.ts';
 import { presenceDelays } from '../presence.ts';
-import { clientHandlers, evaluationIsDue, isEvaluation, lastIsEvaluated } from './answering-clients.ts';
-import { assessmentIsDue, assessMerge } from './assessing.ts';
-import { noteLostLink } from './assigning-workers.ts';
+import { clientHandlers, evaluationIsDue, isEvaluationTask, isFinalModelEvaluated } from './answering-clients.ts';
+import { mergeNeedsMetrics, computeMergeMetrics } from './assessing.ts';
+import { handleLostLink } from './assigning-workers.ts';
 import { reachabilityHandlers } from './bypassing-members.ts';
 import {
   hasBegun,
   hasFinishedRounds,
-  isFirstWeights,
-  isMerge,
-  isSettled,
+  isInitialModelTask,
+  isMergeTask,
+  isLogCommitted,
   isStopped,
   leadsNoMore,
   leadsNow,
-  mergeAddsUp,
-  nothingIsProposed,
+  mergeMatchesParts,
+  noProposalPending,
   onlyEvaluationFailed,
-  requestIsAnswered,
+  partRequestIsAnswered,
   roundHandlers,
   roundIsComplete,
-  stopIsAsked,
+  shouldStop,
 } from './closing-rounds.ts';
 import type { AggregatorContext, AggregatorEvent } from './context.ts';
-import { noteEmptyMerge } from './contributions.ts';
+import { stopForEmptyMerge } from './contributions.ts';
 import { exchangeHandlers } from './fetching-updates.ts';
 import { followRoster } from './following-roster.ts';
-import { enoughApplied, everybodyApplied, isCutEvent, joiningHandlers, somebodyTakesPart } from './joining.ts';
-import { isListing, noteUnlisted } from './list-tasks.ts';
-import { isPart, nothingIsMade, partIsDue, updateHandlers } from './making-parts.ts';
-import { lookAround, watchEveryUs } from './periodic-check.ts';
+import {
+  enoughWorkersAskedToJoin,
+  allWorkersAskedToJoin,
+  isShardTask,
+  joiningHandlers,
+  hasParticipants,
+} from './joining.ts';
+import { isListTask, handleFailedListTask } from './list-tasks.ts';
+import { isPartTask, noPartInProgress, partIsDue, updateHandlers } from './making-parts.ts';
+import { runPeriodicCheck, watchEveryUs } from './periodic-check.ts';
 import { committeeHandlers, isCommitteeSave, restartsElectionWait, stands } from './raft-member.ts';
 import { removalHandlers } from './removing.ts';
 import {
-  isAwaitedAnswer,
-  nothingIsSummed,
-  overdueSumIsDue,
+  isAwaitedSumAnswer,
+  noSecureSumInProgress,
+  secureSumIsDueAfterTimeout,
   secureSumHandlers,
-  sumIsDue,
+  secureSumIsDue,
   sumIsProposed,
   sumIsUnmasked,
 } from './secure-sums.ts';
-import { drawFoundWorkers, isDraw, replacementsAreDue, selectionHandlers, selectionIsDue } from './selecting.ts';
+import {
+  selectedEnoughWorkers,
+  isSelectionTask,
+  replacementsAreDue,
+  selectionHandlers,
+  selectionIsDue,
+} from './selecting.ts';
 import { siteGuards, siteLeaderHandlers } from './site-leading.ts';
 import { siteRequestHandlers } from './site-requests.ts';
 import { actionsOf } from './step.ts';
-import { hasEntryToVerify, isVerification, nothingIsVerified, verificationHandlers } from './verifying.ts';
+import { hasEntryToVerify, isVerificationTask, noVerificationInProgress, verificationHandlers } from './verifying.ts';
 
-/** The pause after a draw that found too few workers. */
+/** How long the leader waits before it selects again, after a selection that found too few workers. */
 const selectAgainMs = 1_000;
 
-const guards = {
+/** Each function becomes the chart's guard of the same name. */
+export const aggregatorGuards = {
   ...siteGuards,
   isReturning: stands('returning'),
   isFollower: stands('follower'),
@@ -63,43 +76,43 @@ const guards = {
   leadsNoMore,
   restartsElectionWait,
   isCommitteeSave,
-  isCutEvent,
-  isListing,
-  isPart,
-  nothingIsMade,
+  isShardTask,
+  isListTask,
+  isPartTask,
+  noPartInProgress,
   partIsDue,
   hasEntryToVerify,
-  isVerification,
-  nothingIsVerified,
-  everybodyApplied,
-  enoughApplied,
-  somebodyTakesPart,
-  isFirstWeights,
-  isSettled,
+  isVerificationTask,
+  noVerificationInProgress,
+  allWorkersAskedToJoin,
+  enoughWorkersAskedToJoin,
+  hasParticipants,
+  isInitialModelTask,
+  isLogCommitted,
   hasBegun,
   isStopped,
-  isFinished: hasFinishedRounds,
+  hasFinishedRounds,
   roundIsComplete,
-  requestIsAnswered,
-  isMerge,
-  mergeAddsUp,
-  nothingIsProposed,
-  stopIsAsked,
-  isEvaluation,
+  partRequestIsAnswered,
+  isMergeTask,
+  mergeMatchesParts,
+  noProposalPending,
+  shouldStop,
+  isEvaluationTask,
   evaluationIsDue,
-  lastIsEvaluated,
+  isFinalModelEvaluated,
   selectionIsDue,
   replacementsAreDue,
-  isDraw,
-  drawFoundWorkers,
-  assessmentIsDue,
+  isSelectionTask,
+  selectedEnoughWorkers,
+  mergeNeedsMetrics,
   onlyEvaluationFailed,
-  sumIsDue,
-  overdueSumIsDue,
-  isAwaitedAnswer,
+  secureSumIsDue,
+  secureSumIsDueAfterTimeout,
+  isAwaitedSumAnswer,
   sumIsUnmasked,
   sumIsProposed,
-  nothingIsSummed,
+  noSecureSumInProgress,
 };
 
 /** Each handler becomes the chart's action of the same name. */
@@ -117,18 +130,18 @@ export const aggregatorHandlers = {
   ...siteLeaderHandlers,
   ...secureSumHandlers,
   ...verificationHandlers,
-  assess: assessMerge,
-  noteEmptyMerge,
-  noteLostLink,
+  computeMergeMetrics,
+  stopForEmptyMerge,
+  handleLostLink,
   followRoster,
-  noteUnlisted,
-  lookAround,
+  handleFailedListTask,
+  runPeriodicCheck,
 };
 
-/** Names of everything that the chart refers to: its guards, delays and actions. */
+/** Binds the names of the chart's guards, delays and actions to their code. */
 export function aggregatorSetup() {
   return roleSetup<AggregatorContext, AggregatorEvent>().extend({
-    guards,
+    guards: aggregatorGuards,
     delays: {
       ...presenceDelays,
       ...seatDelays<AggregatorContext>(({ committee }) => committee),
@@ -138,7 +151,7 @@ export function aggregatorSetup() {
         const { joinTimeout, roundTimeout, resumed, sites, computingMaxUs } = context.options;
         const isFirst = sites === undefined && context.ledger.round === (resumed?.round ?? 0);
         const stretchedMs = isFirst && computingMaxUs !== undefined ? periodMs(roundTimeout) : 0;
-        // A round does not wait for suspected workers, so only living ones get the grace.
+        // The grace period delays a round only for live workers, because no round waits for a suspected one.
         const { roundGraceUs = 0, shardsGraceUs = 0 } = context.options;
         const graceMs = (roundGraceUs + (isFirst ? shardsGraceUs : 0)) / 1_000;
         return perhapsSooner(

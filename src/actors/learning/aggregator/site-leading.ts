@@ -23,8 +23,11 @@ import type { OfferedPool } from './site-context.ts';
 import { siteRequestOf, isSameSiteRequest } from './site-requests.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
-/** A member may learn of a commit before its leader, so a pool is matched to the request only when it is used. */
-function takePool(step: AggregatorStep, { from, message }: EventOf<'PoolOffered'>): void {
+/**
+ * Stores the metrics that a member has pooled from its sites. A member may learn of a commit before the leader does, so
+ * `currentPools` checks only later which request they answer.
+ */
+function receivePooledMetrics(step: AggregatorStep, { from, message }: EventOf<'PoolOffered'>): void {
   const { agreement, pools, options } = step.state;
   if (options.sites === undefined || !agreement.members.includes(from)) return;
   step.set({ pools: { ...pools, [from]: message } });
@@ -49,7 +52,7 @@ function proposeEvaluation(step: AggregatorStep): void {
   const evaluation = { ...pooled, ...keepEarlier(options, ledger.evaluation?.earlier, pooled) };
   const watched = (earlyStopping?.metric ?? 'loss').replace(/^metrics\./u, '');
   const reporters = countReporters(joined, watched);
-  // The figure of a few sites cannot be compared with that of all.
+  // Early stopping compares rounds, and a metric of a few sites cannot be compared with one of all sites.
   const isComparable = hasQuorum(reporters, countTakingPart(ledger), options.quorum);
   const score = isComparable ? evaluation.means.find(({ name }) => name === watched)?.mean : undefined;
   if (earlyStopping !== undefined && score === undefined) {
@@ -61,8 +64,11 @@ function proposeEvaluation(step: AggregatorStep): void {
   proposeCommand(step, { kind: 'roundEvaluated', evaluation, ...progress });
 }
 
-/** A new leader repeats the newest evaluation, because the one before may have died without reporting it. */
-function reportPooled(step: AggregatorStep): void {
+/**
+ * Reports the sites' newest evaluation. A new leader repeats the report, because its predecessor may have died before
+ * sending it.
+ */
+function reportSiteEvaluation(step: AggregatorStep): void {
   const { ledger, evaluated, followers } = step.state;
   const { evaluation } = ledger;
   if (evaluation === undefined || evaluation.round <= evaluated) return;
@@ -82,7 +88,7 @@ function endDelivery(step: AggregatorStep): void {
   step.observe('delivery-overdue', { round: step.state.ledger.round, warning });
 }
 
-function noteAbsentSites(step: AggregatorStep): void {
+function warnOfAbsentSites(step: AggregatorStep): void {
   const context = step.state;
   const absent = context.declaredWorkers - rowCountOf(applicantsOf(context));
   if (context.options.sites === undefined || absent <= 0) return;
@@ -91,7 +97,7 @@ function noteAbsentSites(step: AggregatorStep): void {
 }
 
 /** A worker says that it is still computing. Its member forwards the message, and the leader notes the time. */
-function hearOfWork(step: AggregatorStep, { from, message }: EventOf<'WorkContinued'>): void {
+function recordOngoingWork(step: AggregatorStep, { from, message }: EventOf<'WorkContinued'>): void {
   const context = step.state;
   const nowUs = step.mono;
   const { agreement, ledger, workers, computing, options } = context;
@@ -108,7 +114,7 @@ function hearOfWork(step: AggregatorStep, { from, message }: EventOf<'WorkContin
  * Whether a worker has reported computing within the last time-out. `computingMaxUs` limits how long a worker that lies
  * about this can hold up a round.
  */
-function workContinues({ context, event }: AggregatorArguments): boolean {
+function workersStillCompute({ context, event }: AggregatorArguments): boolean {
   const { computing, ledger, stopReason, options } = context;
   if (computing?.round !== ledger.round || stopReason !== null) return false;
   const nowUs = stampOf(event).mono;
@@ -117,7 +123,10 @@ function workContinues({ context, event }: AggregatorArguments): boolean {
   );
 }
 
-/** Without a time-out, a site that never evaluates would prevent a stop. */
+/**
+ * Whether a stop waits for an evaluation that has no time-out. The leader then gives up that wait, because a site that
+ * never evaluates would prevent the stop.
+ */
 const isStopHeldUp = (context: AggregatorContext): boolean =>
   context.stopReason !== null &&
   context.options.roundTimeout === null &&
@@ -129,26 +138,26 @@ export const siteGuards = {
   deliveryIsDue: ({ context }: AggregatorArguments): boolean =>
     siteRequestOf(context)?.purpose === 'keep' && context.isDelivered !== true,
   sitesHaveReported: ({ context }: AggregatorArguments): boolean => allHaveReported(context) || isStopHeldUp(context),
-  workContinues,
-  comparisonContinues: (given: AggregatorArguments): boolean =>
-    given.context.options.trainAlone !== undefined && workContinues(given),
+  workersStillCompute,
+  sitesStillCompare: (given: AggregatorArguments): boolean =>
+    given.context.options.trainAlone !== undefined && workersStillCompute(given),
   firstMergeIsEmpty,
 };
 
-/** For the root of the aggregator's chart. */
+/** The transitions for messages about sites, which the root of the aggregator's chart handles in any state. */
 export const siteTransitions = {
-  ModelWanted: { actions: 'giveModel' },
-  SiteReported: { actions: 'takeSiteReport' },
-  PoolRequested: { actions: 'givePool' },
-  PoolOffered: { actions: 'takePool' },
-  WorkContinued: { actions: 'hearOfWork' },
+  ModelWanted: { actions: 'sendModelToSite' },
+  SiteReported: { actions: 'receiveSiteReport' },
+  PoolRequested: { actions: 'answerPoolRequest' },
+  PoolOffered: { actions: 'receivePooledMetrics' },
+  WorkContinued: { actions: 'recordOngoingWork' },
 } as const;
 
 export const siteLeaderHandlers = {
-  takePool,
+  receivePooledMetrics,
   proposeEvaluation,
-  reportPooled,
+  reportSiteEvaluation,
   endDelivery,
-  noteAbsentSites,
-  hearOfWork,
+  warnOfAbsentSites,
+  recordOngoingWork,
 };

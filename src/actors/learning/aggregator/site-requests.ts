@@ -25,7 +25,7 @@ import { isOver, leads, type AggregatorContext } from './context.ts';
 import type { SiteSurvey } from './site-context.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
-/** What the sites are to do now, beside training. */
+/** The current request to the sites: to evaluate the newest model, or to keep the final one. */
 export function siteRequestOf(context: AggregatorContext): SiteRequest | undefined {
   const { sites, resumed } = context.options;
   const { round, evaluation, stopReason } = context.ledger;
@@ -93,14 +93,14 @@ export function repeatSiteRequest(step: AggregatorStep): void {
   }
 }
 
-function givePool(step: AggregatorStep, { from, message }: EventOf<'PoolRequested'>): void {
+function answerPoolRequest(step: AggregatorStep, { from, message }: EventOf<'PoolRequested'>): void {
   const { survey, agreement } = step.state;
   if (from !== agreement.leader) return;
   if (survey !== undefined && isSameSiteRequest(message, survey.errand)) offerPool(step, survey);
 }
 
 /** Sends the announced model to a site that lacks it. */
-function giveModel(step: AggregatorStep, { from, message }: EventOf<'ModelWanted'>): void {
+function sendModelToSite(step: AggregatorStep, { from, message }: EventOf<'ModelWanted'>): void {
   if (!isSameSiteRequest(message, siteRequestOf(step.state))) return;
   const { ledger } = step.state;
   if (!takesPart(ledger, from)) return;
@@ -120,7 +120,7 @@ function checkSiteReport(step: AggregatorStep, site: NodeId, report: SiteReport)
   return { hasFailed: true };
 }
 
-function takeSiteReport(step: AggregatorStep, { from, message }: EventOf<'SiteReported'>): void {
+function receiveSiteReport(step: AggregatorStep, { from, message }: EventOf<'SiteReported'>): void {
   const { survey: known, workers } = step.state;
   if (known === undefined || !isSameSiteRequest(message, known.errand)) return;
   if (findWorker(workers, from) === undefined || from in known.reports) return;
@@ -129,8 +129,8 @@ function takeSiteReport(step: AggregatorStep, { from, message }: EventOf<'SiteRe
   if (awaitedSites(step.state, survey).length === 0) offerPool(step, survey);
 }
 
-/** A site that joins again has restarted, and may have lost its model. */
-function forgetReceipt(step: AggregatorStep, { from }: EventOf<'JoinRequested'>): void {
+/** Forgets that a site has the final model. A site that joins again has restarted, and may have lost the model. */
+function forgetModelDelivery(step: AggregatorStep, { from }: EventOf<'JoinRequested'>): void {
   const { survey } = step.state;
   if (survey?.errand.purpose !== 'keep') return;
   const { [from]: _, ...reports } = survey.reports;
@@ -160,8 +160,8 @@ export function warnOfMissedUpdates(step: AggregatorStep): void {
   );
 }
 
-/** The evaluation of the newest model is committed. */
-export function noteEvaluation(step: AggregatorStep): void {
+/** Observes that the evaluation of the newest model is committed, and warns of the sites that it did not wait for. */
+export function observeCommittedEvaluation(step: AggregatorStep): void {
   const { ledger, survey } = step.state;
   const { round, evaluation, model, carried } = ledger;
   const data = { ...shownEvaluation(evaluation!), weights: model!.blob, ...defined({ carried }) };
@@ -169,4 +169,4 @@ export function noteEvaluation(step: AggregatorStep): void {
   if (survey?.errand.round === round) warnOfMissed(step, awaitedSites(step.state, survey), 'an evaluation');
 }
 
-export const siteRequestHandlers = { givePool, giveModel, takeSiteReport, forgetReceipt };
+export const siteRequestHandlers = { answerPoolRequest, sendModelToSite, receiveSiteReport, forgetModelDelivery };

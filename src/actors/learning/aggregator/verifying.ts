@@ -35,7 +35,7 @@ import { isWitnessOf } from '../../../protocols/learning/work-sharing/rules.ts';
 import { listRosterRows } from '../roster-tree.ts';
 import {
   claimsOf,
-  ruleWithout,
+  ruleForRemainingGroups,
   type AggregatorArguments,
   type AggregatorContext,
   type MergeResult,
@@ -124,7 +124,7 @@ function beginVerifying(step: AggregatorStep): void {
  * The updates that DP-FedAvg expects of a group in the open round. Sites join and leave, so the scenario's number would
  * make steps too long or too short. The size of a Poisson sample must not enter the model.
  */
-export function expectedAtSites({ options, ledger }: AggregatorContext): number | undefined {
+export function expectedUpdatesPerGroup({ options, ledger }: AggregatorContext): number | undefined {
   const { sites, privacy, secureAggregation } = options;
   if (sites === undefined || privacy?.mechanism !== 'dp-fedavg') return undefined;
   const { count } = present(ledger.selection, 'the selection of a sum');
@@ -140,12 +140,12 @@ export function totalsFields(
   const { countShare } = context.options.privacy ?? {};
   return {
     totals,
-    rule: ruleWithout(context, exposed),
+    rule: ruleForRemainingGroups(context, exposed),
     ...(clip !== undefined && { clipping: defined({ clip, expected, countShare }) }),
   };
 }
 
-/** The workers whose claims this member has, or may still get. */
+/** The workers whose witness this member is, or whose claims it holds. */
 function witnessedBy(context: AggregatorContext): readonly NodeId[] {
   const { agreement, ledger } = context;
   const { self, bulletin } = agreement;
@@ -154,8 +154,11 @@ function witnessedBy(context: AggregatorContext): readonly NodeId[] {
   return takingPart(ledger).filter((worker) => claimed.has(worker) || isWitnessed(worker));
 }
 
-/** The lists of the evidence are read: the entry is recomputed next, unless it was replaced meanwhile. */
-function takeEvidenceRows(step: AggregatorStep, rows: readonly CountedUpdate[]): void {
+/**
+ * Stores the lists of updates that a task has read from the evidence. The entry is recomputed next, unless it was
+ * replaced meanwhile.
+ */
+function storeEvidenceRows(step: AggregatorStep, rows: readonly CountedUpdate[]): void {
   const { agreement, verifying } = step.state;
   step.set({ verifying: null });
   const entry = agreement.log.find(({ index, term }) => index === verifying?.index && term === verifying.term);
@@ -167,20 +170,20 @@ function takeEvidenceRows(step: AggregatorStep, rows: readonly CountedUpdate[]):
   fetchUpdates(step);
 }
 
-export const isVerification = ({ context, event }: AggregatorArguments): boolean =>
+export const isVerificationTask = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.verifying?.key;
-export const nothingIsVerified = ({ context }: AggregatorArguments): boolean => context.verifying === null;
+export const noVerificationInProgress = ({ context }: AggregatorArguments): boolean => context.verifying === null;
 
-function takeVerification(step: AggregatorStep, { task, result }: EventOf<'computed'>): void {
+function finishVerification(step: AggregatorStep, { task, result }: EventOf<'computed'>): void {
   if (task === countedLists.read.name) {
-    return takeEvidenceRows(step, (result as { readonly rows: readonly CountedUpdate[] }).rows);
+    return storeEvidenceRows(step, (result as { readonly rows: readonly CountedUpdate[] }).rows);
   }
   const merged = result as MergeResult;
   acceptOrDispute(step, merged.weights, merged.fingerprint ?? null, merged);
 }
 
-/** An entry could not be recomputed: it is disputed, unless only the device failed, and a retry may succeed. */
-function failVerification(step: AggregatorStep, { key, task, reason }: EventOf<'computeFailed'>): void {
+/** Disputes an entry that could not be recomputed, unless only the device failed and a retry may succeed. */
+function handleFailedVerification(step: AggregatorStep, { key, task, reason }: EventOf<'computeFailed'>): void {
   const { agreement } = step.state;
   const verifying = present(step.state.verifying, 'the entry that could not be recomputed');
   assert(key === verifying.key, 'the failed task is not the one that recomputes the entry');
@@ -235,7 +238,7 @@ function faultOfParts(
     return 'the samples are not those of its parts';
   }
   const own = parts.find(({ member }) => member === agreement.self);
-  // A member that restarted has forgotten what it offered before, and vouches for the sum alone.
+  // A member that restarted has forgotten what it offered before, so it checks only the total.
   const known = offers.filter(({ round }) => round === decree.round);
   if (own === undefined || own.life !== agreement.life || known.length === 0) return undefined;
   const isKnown = known.some(
@@ -244,4 +247,4 @@ function faultOfParts(
   return isKnown ? undefined : `the part of ${agreement.self} is not one that it offered`;
 }
 
-export const verificationHandlers = { beginVerifying, takeVerification, failVerification };
+export const verificationHandlers = { beginVerifying, finishVerification, handleFailedVerification };

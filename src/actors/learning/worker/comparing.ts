@@ -26,14 +26,17 @@ const comparisonKey = 'comparison';
 
 const comparingSiteOf = ({ presence, options }: WorkerContext): ComparingSite => ({ self: presence.self, options });
 
-/** A site whose policy lets out figures of its model alone needs them for its last evaluation, so it compares then. */
+/**
+ * Adds the comparison to the last evaluation if the site's policy releases the metrics of its local model, because the
+ * site must report them with that evaluation.
+ */
 export function compareEarlyIfReleased(context: WorkerContext, evaluation: ComputeCommand): ComputeCommand {
   if (listReleasedFigures(context.options).length === 0) return evaluation;
   return addComparison(comparingSiteOf(context), evaluation, context.kept?.personal);
 }
 
 /** Observes the comparison in the result of a task, if it has one. */
-export function noteComparison(step: WorkerStep, result: Value): void {
+export function recordComparison(step: WorkerStep, result: Value): void {
   const comparison = comparisonIn(result);
   if (comparison === undefined) return;
   step.set({ comparedRound: comparison.round });
@@ -52,25 +55,25 @@ export function beginComparison(step: WorkerStep, asker: NodeId, { round, weight
   step.issue(comparisonCommand(comparingSiteOf(step.state), comparisonKey, model));
 }
 
-/** Confirms that the site has the finished model, or has `endComparison` do so if the site still compares. */
-export function confirmKept(step: WorkerStep, to: NodeId, round: number): void {
+/** Confirms that the site has the finished model, or leaves that to `endComparison` if the comparison still runs. */
+export function confirmFinalModel(step: WorkerStep, to: NodeId, round: number): void {
   const { comparing } = step.state;
   if (comparing) step.set({ comparing: { ...comparing, asker: to } });
   else step.send(to, { kind: 'SiteReported', round, purpose: 'keep', report: {} });
 }
 
 /** Whether the event ends the task of `beginComparison`. */
-export const isComparison = ({ context, event }: WorkerArguments): boolean =>
+export const isComparisonTask = ({ context, event }: WorkerArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') &&
   event.key === comparisonKey &&
   Boolean(context.comparing);
 
 function endComparison(step: WorkerStep, event: EventOf<'computed' | 'computeFailed'>): void {
   const { asker, ...model } = step.state.comparing!;
-  if (event.type === 'computed') noteComparison(step, event.result);
+  if (event.type === 'computed') recordComparison(step, event.result);
   else step.issue(explainNoComparison(model, `it failed: ${event.reason}`));
   step.set({ comparing: null });
-  confirmKept(step, asker, model.round);
+  confirmFinalModel(step, asker, model.round);
 }
 
 /** The actions of this file, under their names in the chart. */

@@ -17,7 +17,7 @@ const compressionKey = ({ round }: WorkerContext): string => `compress-${round}`
 export const hasUpdateToCompress = ({ context: { options, trained } }: WorkerArguments): boolean =>
   options.compression !== undefined && trained?.compressed === undefined;
 
-export const isCompression = ({ context, event }: WorkerArguments): boolean =>
+export const isCompressionTask = ({ context, event }: WorkerArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === compressionKey(context);
 
 function compress(step: WorkerStep): void {
@@ -36,7 +36,7 @@ function compress(step: WorkerStep): void {
   step.compute(compressUpdateTask.name, compressionKey(step.state), input);
 }
 
-function takeCompressed(step: WorkerStep, { result }: EventOf<'computed'>): void {
+function useCompressedUpdate(step: WorkerStep, { result }: EventOf<'computed'>): void {
   const { update, residual } = result as CompressedUpdate;
   const plain = present(step.state.trained, 'the result of a training');
   const kept = residual === undefined ? plain.kept : { ...plain.kept, residual };
@@ -66,4 +66,4 @@ function restoreResidual(step: WorkerStep, event: EventOf<'UpdateReceived' | 'Ro
 }
 
 /** The actions of this file, under their names in the chart. */
-export const compressionActions = { compress, takeCompressed, restoreResidual };
+export const compressionActions = { compress, useCompressedUpdate, restoreResidual };

@@ -1,4 +1,8 @@
-/** The worker's context, its events, its two records on disk, and its section of a scenario. */
+/**
+ * The worker's context, its events, its two records on disk, and its section of a scenario.
+ *
+ * Users' programs read the keys of the context, and stored runs contain them, so the keys cannot be renamed.
+ */
 import * as Schema from 'effect/Schema';
 import type { GuardArguments, RoleEvent } from '../../../authoring/actors/define.ts';
 import type { SectionDefinition } from '../../../authoring/protocols/define.ts';
@@ -27,15 +31,15 @@ import type { SiteRequest } from '../../../protocols/learning/training/site-mess
 import type { TransferPace, Transfer } from '../../../protocols/learning/training/transfers.ts';
 import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 
-/** The first record of a worker: its share of the data, and who gave it. */
+/** The key of the record on disk that holds the worker's shard, and the aggregator that sent it. */
 export const shardKey = 'shard';
 export type StoredShard = {
   readonly aggregator: NodeId;
   readonly shard: BlobRef | null;
   readonly samples: number;
   /**
-   * Under `consent`, in place of the shard: its rows, encrypted for each person (null if the vault refused), and its
-   * digest.
+   * Under `consent`, this replaces the shard. `rows` has the shard's rows, encrypted for each person, or null if the vault
+   * refused. `of` is the shard's digest.
    */
   readonly sealed?: { readonly rows: BlobRef | null; readonly of: string | null };
 };
@@ -46,22 +50,28 @@ export const heldDigestOf = (held: StoredShard | null): string | null => held?.s
 /** What a worker carries from round to round: what its training keeps, and the residual of error feedback. */
 export type WorkerState = Kept & { readonly residual?: BlobRef };
 
-/** The second record, of a worker that has state of its own: the result of the last round that it trained in. */
+/**
+ * The key of the record on disk that holds the result of the last training. Only some workers save it (training.ts).
+ */
 export const trainedKey = 'trained';
 export type TrainedRound = {
   readonly round: number;
   readonly update: BlobRef;
   readonly samples: number;
   readonly kept: WorkerState | null;
-  /** Names the arithmetic of a training that may give another update if it is repeated, as on an accelerator. */
+  /**
+   * Set if repeating the training may give another update, as on an accelerator. It names the arithmetic that was used.
+   */
   readonly numerics?: string;
   /** Once the update is compressed: the residual that went into it. */
   readonly compressed?: { readonly residualBefore: BlobRef | null };
-  /** With secure sums: the model that the worker trained on. After a restart the round may be opened with another model. */
+  /**
+   * With secure sums: the model that the worker trained on. After a restart the round may be opened with another model.
+   */
   readonly basis?: TrainingBasis;
   /** The metrics for the `client-trained` observation. */
   readonly figures: Readonly<Record<string, number>>;
-  /** Of a site: the figures that go with its evaluation of this round. */
+  /** A site's training metrics, which it reports together with its evaluation of this round. */
   readonly measured?: MeasuredFigures;
   /** Models that remain to be evaluated; always empty on disk. */
   readonly toEvaluate: readonly { readonly name: string; readonly weights: BlobRef; readonly test: BlobRef | null }[];
@@ -119,7 +129,7 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly submitted: (Transfer & { readonly to: NodeId }) | null;
   /** How long updates take to reach the aggregator; null until one has been measured. */
   readonly pace: TransferPace | null;
-  /** Heartbeats since an aggregator said anything. */
+  /** The number of heartbeats that the worker has sent since it last heard from an aggregator. */
   readonly unheard: number;
   /** Whether the worker is about to ask another aggregator which one serves it, because its own is silent. */
   readonly wondering: boolean;
@@ -130,9 +140,9 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly refusedRound?: number;
   /** The last report of the worker's device; only with `selection.devices`. */
   readonly device?: DeviceReport;
-  /** Only of a site that tries its trainer on made-up rows (trial.ts). */
+  /** The state of the test of a site's trainer on made-up rows (trial.ts); undefined if there is no such test. */
   readonly trial?: 'running' | 'passed' | 'failed';
-  /** Whether a training runs; only where rounds wait for workers that still compute. */
+  /** Whether a training runs. It is set only if rounds wait for workers that still compute. */
   readonly isTraining?: boolean;
   /** The site's newest evaluation of a committed model. */
   readonly evaluation?: SiteEvaluation;
@@ -153,7 +163,7 @@ export type WorkerArguments = GuardArguments<WorkerContext, WorkerEvent>;
 export type ShardHeld = { readonly type: 'ShardHeld' };
 
 /** The fields that any answer of an aggregator resets. Spread them last, because V8 is slow to add fields to a copy. */
-export const afterAnAnswer = { unheard: 0, wondering: false, avoided: [], redirects: 0 } as const;
+export const resetOnAnswer = { unheard: 0, wondering: false, avoided: [], redirects: 0 } as const;
 
 /** The aggregator that serves a worker which has found one. */
 export const aggregatorOf = ({ aggregator }: WorkerContext): NodeId =>
@@ -206,7 +216,10 @@ export const workerSection: SectionDefinition = {
   idleKeys: [onlyWithinRounds('leaveAfterRound')],
 };
 
-/** Whether the worker protects its update. A site asks its vault before it trains even if it does not. */
+/**
+ * Whether the scenario asks for consent, differential privacy or secure aggregation. A site asks its vault before it
+ * trains even without these.
+ */
 export const protectsUpdate = ({ options }: WorkerContext): boolean =>
   (options.consent ?? options.privacy ?? options.secureAggregation) !== undefined;
 
@@ -217,7 +230,7 @@ export const basisOf = ({ round, weights, broadcast }: WorkerContext): TrainingB
   broadcast: broadcast?.blob ?? '',
 });
 
-/** The worker as the functions of protocols/learning/learner take it, which all ways of training share. */
+/** Describes this worker for the functions of protocols/learning/learner, which all learning roles share. */
 export function learnerSiteOf(context: WorkerContext): TrainingNode {
   const { presence, options, enrolled, held } = context;
   const sealedRows = options.consent?.rows === 'enrolled' ? enrolled : held?.sealed?.rows;

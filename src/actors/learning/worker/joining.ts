@@ -13,7 +13,7 @@ import { rendezvousAvoiding } from '../../../protocols/learning/training/rules.t
 import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import { askForPeers, avoidAggregator, confirmReach, resetRedirects, seekAggregator } from '../presence.ts';
 import {
-  afterAnAnswer,
+  resetOnAnswer,
   aggregatorOf,
   heldDigestOf,
   shardKey,
@@ -36,7 +36,9 @@ function chooseAggregator(step: WorkerStep, { message: { peers } }: EventOf<'Pee
   step.observe('peers-found', { role: 'aggregator', peers });
 }
 
-/** The target of a redirect may be down, so a redirect does not reset `avoided` and `redirects` as an answer does. */
+/**
+ * Switches to another aggregator. That one may be down, so `avoided` and `redirects` are not reset until it answers.
+ */
 function followRedirect(step: WorkerStep, { message }: EventOf<'Redirected'>): void {
   step.set({ aggregator: message.to, unheard: 0, wondering: false, redirects: step.state.redirects + 1 });
 }
@@ -58,8 +60,10 @@ function askToJoin(step: WorkerStep): void {
   step.send(aggregatorOf(step.state), { kind: 'JoinRequested', attempt, holding: heldDigestOf(step.state.held) });
 }
 
-/** With `kept`, the message carries no shard, because the worker has that shard on its disk already. */
-function takeShard(step: WorkerStep, { from, message }: EventOf<'JoinAccepted'>): void {
+/**
+ * Accepts the shard in the message. With `kept`, the message carries none, because the worker has it on disk already.
+ */
+function acceptShard(step: WorkerStep, { from, message }: EventOf<'JoinAccepted'>): void {
   const earlier = step.state.held;
   const held: StoredShard = {
     aggregator: from,
@@ -67,7 +71,7 @@ function takeShard(step: WorkerStep, { from, message }: EventOf<'JoinAccepted'>)
     samples: message.samples,
     ...(earlier?.sealed && { sealed: earlier.sealed }),
   };
-  step.set({ held, aggregator: from, ...afterAnAnswer });
+  step.set({ held, aggregator: from, ...resetOnAnswer });
 }
 
 function saveShard(step: WorkerStep): void {
@@ -75,20 +79,20 @@ function saveShard(step: WorkerStep): void {
   step.save(shardKey, present(step.state.held, 'the shard to be saved'));
 }
 
-/** Runs once the shard is on disk, because only then may the aggregator count on this worker. */
+/** Confirms that the shard is on disk. Only then may the aggregator count on this worker. */
 function confirmJoin(step: WorkerStep): void {
   const { held, attempt, options } = step.state;
   const given = present(held, 'the shard that was saved').samples;
   // A site has its own rows. The aggregator's number is only the most samples that the site may claim.
   const samples = options.sites === undefined ? given : siteDataOf(options).samples;
-  step.set({ attempt: 0, ...afterAnAnswer });
+  step.set({ attempt: 0, ...resetOnAnswer });
   step.observe('shard-stored', { samples });
   step.send(aggregatorOf(step.state), { kind: 'JoinConfirmed', attempt });
 }
 
 /** Answers an aggregator that does not know yet that this worker holds its shard. */
-function confirmAgain(step: WorkerStep, { from, message }: EventOf<'JoinAccepted'>): void {
-  step.set({ aggregator: from, ...afterAnAnswer });
+function confirmJoinAgain(step: WorkerStep, { from, message }: EventOf<'JoinAccepted'>): void {
+  step.set({ aggregator: from, ...resetOnAnswer });
   step.send(from, { kind: 'JoinConfirmed', attempt: message.attempt });
 }
 
@@ -103,15 +107,18 @@ function siteRefusalOf({ options }: WorkerContext, event: WorkerEvent): string |
 export const isSiteRefused = ({ context, event }: WorkerArguments): boolean =>
   siteRefusalOf(context, event) !== undefined;
 
-function noteSiteRefusal(step: WorkerStep, event: EventOf<'saved' | 'computed'>): void {
+function recordSiteRefusal(step: WorkerStep, event: EventOf<'saved' | 'computed'>): void {
   const reason = toShortText(present(siteRefusalOf(step.state, event), 'the refusal of a site'));
   const warning = `this site leaves the training, because ${reason}: correct that, and start the node again`;
   step.set({ failure: reason, attempt: 0 });
   step.observe('site-left', { reason, warning });
 }
 
-/** The worker repeats its refusal, because its aggregator may fail before the rest of the committee has heard of it. */
-function tellSiteRefusal(step: WorkerStep, event: WorkerEvent): void {
+/**
+ * Tells an aggregator why this site leaves. The site repeats this, because that aggregator may fail before the rest of
+ * the committee has heard of it.
+ */
+function sendSiteRefusal(step: WorkerStep, event: WorkerEvent): void {
   const { attempt, round, failure } = step.state;
   const aggregator = 'from' in event ? event.from : aggregatorOf(step.state);
   step.set({ aggregator, attempt: attempt + 1 });
@@ -149,8 +156,11 @@ export function reportFailure(step: WorkerStep): void {
   step.set({ heartbeats: heartbeats + 1 });
 }
 
-/** The worker's aggregator has long been silent, so the worker asks a bootstrap for the others. `askAnother` follows. */
-function askWhoServes(step: WorkerStep): void {
+/**
+ * Asks a bootstrap for the aggregators, because the worker's own is silent. `probeAnotherAggregator` handles the
+ * answer.
+ */
+function requestAggregatorList(step: WorkerStep): void {
   step.set({ wondering: true });
   askForPeers(step, 'aggregator', step.state.attempt + step.state.heartbeats);
 }
@@ -159,7 +169,7 @@ function askWhoServes(step: WorkerStep): void {
  * Sends one heartbeat to another aggregator, which will say who serves this worker. The worker's own aggregator may
  * just have nothing to say, so it still gets every regular heartbeat until a redirect comes.
  */
-function askAnother(step: WorkerStep, { message }: EventOf<'PeersFound'>): void {
+function probeAnotherAggregator(step: WorkerStep, { message }: EventOf<'PeersFound'>): void {
   const { aggregator, submitted, round, heartbeats } = step.state;
   const others = message.peers.filter((peer) => peer !== aggregator);
   const other = others[choose(step.dice, 'another aggregator', Math.max(1, others.length))];
@@ -173,16 +183,16 @@ function askAnother(step: WorkerStep, { message }: EventOf<'PeersFound'>): void 
 
 // Under `resting: silent`, a worker that no round needs sends no heartbeats. aggregator/cohort.ts has the other side.
 
-/** The worker falls silent. The sender serves it, and the worker relies on the link to that aggregator from now on. */
-function beginSilence(step: WorkerStep, { from }: EventOf<'RestGranted'>): void {
-  step.set({ aggregator: from, ...afterAnAnswer });
+/** Adopts the aggregator that allowed the pause. The worker watches the link to it instead of sending heartbeats. */
+function pauseHeartbeats(step: WorkerStep, { from }: EventOf<'RestGranted'>): void {
+  step.set({ aggregator: from, ...resetOnAnswer });
 }
 
 /**
  * Answers `HeartbeatRequested` at once. A request does not show that heartbeats arrive, so a repeated one does not keep
  * the worker from looking for another aggregator.
  */
-function answerCall(step: WorkerStep, { from }: EventOf<'HeartbeatRequested'>): void {
+function answerHeartbeatRequest(step: WorkerStep, { from }: EventOf<'HeartbeatRequested'>): void {
   if (from !== step.state.aggregator) step.set({ aggregator: from, unheard: 0 });
   sendHeartbeat(step);
 }
@@ -196,7 +206,7 @@ export function reportDevice(step: WorkerStep): void {
   step.send(aggregator, { kind: 'DeviceReported', worker: presence.self, device });
 }
 
-function takeDeviceReading(step: WorkerStep, { device: reading }: EventOf<'deviceRead'>): void {
+function updateDeviceReport(step: WorkerStep, { device: reading }: EventOf<'deviceRead'>): void {
   const { device: earlier, options } = step.state;
   const device = reportAfter(earlier ?? fitReport, reading, options.selection?.devices ?? null);
   if (device === earlier) return;
@@ -207,24 +217,24 @@ function takeDeviceReading(step: WorkerStep, { device: reading }: EventOf<'devic
 
 /** The actions of this file, under their names in the chart. */
 export const joiningActions = {
-  seek: seekAggregator,
+  seekAggregator,
   chooseAggregator,
   avoidAggregator,
-  turnTo: followRedirect,
-  tryAnew: resetRedirects,
-  takeRecords: restoreShard,
+  followRedirect,
+  resetRedirects,
+  restoreShard,
   askToJoin,
-  takeShare: takeShard,
+  acceptShard,
   saveShard,
-  confirm: confirmJoin,
-  confirmAgain,
-  noteSiteRefusal,
-  tellSiteRefusal,
-  beat: sendHeartbeat,
-  askWhoServes,
-  askAnother,
-  beginSilence,
-  answerCall,
+  confirmJoin,
+  confirmJoinAgain,
+  recordSiteRefusal,
+  sendSiteRefusal,
+  sendHeartbeat,
+  requestAggregatorList,
+  probeAnotherAggregator,
+  pauseHeartbeats,
+  answerHeartbeatRequest,
   confirmReach,
-  takeReading: takeDeviceReading,
+  updateDeviceReport,
 };

@@ -56,37 +56,47 @@ type VaultAnswer = EventOf<'vaultDone' | 'vaultRefused'>;
  */
 type SumTicket = SumPlace & { readonly from: NodeId };
 
-const isOfVault = (event: WorkerEvent): event is VaultAnswer =>
+const isVaultAnswer = (event: WorkerEvent): event is VaultAnswer =>
   event.type === 'vaultDone' || event.type === 'vaultRefused';
-const ticketOf = (event: WorkerEvent): Value | undefined => (isOfVault(event) ? event.ticket : undefined);
+const ticketOf = (event: WorkerEvent): Value | undefined => (isVaultAnswer(event) ? event.ticket : undefined);
 const hasTicket =
   (...tickets: readonly string[]) =>
   ({ event }: WorkerArguments): boolean =>
     tickets.includes(ticketOf(event) as string);
 
-export const isSealing = hasTicket('seal');
-export const isWithdrawal = hasTicket('withdraw');
-export const isOpening = hasTicket('withdraw', 'open');
-export const isCounting = hasTicket(countingTicket);
-export const isOfMask = hasTicket('mask');
-export const isOfScore = ({ event }: WorkerArguments): boolean => isOfVault(event) && answersScore(event);
-export const isOfSum = (given: WorkerArguments): boolean =>
-  typeof ticketOf(given.event) === 'object' && !isOfScore(given);
+export const isSealingAnswer = hasTicket('seal');
+export const isWithdrawalAnswer = hasTicket('withdraw');
+export const isRowAccessAnswer = hasTicket('withdraw', 'open');
+export const isSpendingAnswer = hasTicket(countingTicket);
+export const isMaskingAnswer = hasTicket('mask');
+export const isScoreNoiseAnswer = ({ event }: WorkerArguments): boolean => isVaultAnswer(event) && answersScore(event);
+export const isSecureSumAnswer = (given: WorkerArguments): boolean =>
+  typeof ticketOf(given.event) === 'object' && !isScoreNoiseAnswer(given);
 export const hasSecureAggregation = ({ context }: WorkerArguments): boolean =>
   context.options.secureAggregation !== undefined;
 
-export const isRevocation = ({ event }: WorkerArguments): boolean => isOfVault(event) && endsRevocation(event);
+export const isRevocationAnswer = ({ event }: WorkerArguments): boolean =>
+  isVaultAnswer(event) && endsRevocation(event);
 
-/** Whether the vault could not save what joining or a round needs. Unlike other refusals, that one may not recur. */
-export function diskRefused(given: WorkerArguments): boolean {
+/**
+ * Whether the vault could not write to the disk while the worker joined or trained. A retry may succeed, unlike after
+ * other refusals.
+ */
+export function vaultFailedToSave(given: WorkerArguments): boolean {
   const hasDiskFailed = given.event.type === 'vaultRefused' && given.event.call < 0;
-  return hasDiskFailed && !isOfSum(given) && !isRevocation(given) && !isCounting(given) && !isOfScore(given);
+  return (
+    hasDiskFailed &&
+    !isSecureSumAnswer(given) &&
+    !isRevocationAnswer(given) &&
+    !isSpendingAnswer(given) &&
+    !isScoreNoiseAnswer(given)
+  );
 }
 
 // Keeping rows.
 
 /** Restores the enrolled rows, and asks the vault how much of the privacy budget has been spent. */
-function restoreEnrolled(step: WorkerStep, { records }: EventOf<'restored'>): void {
+function restoreEnrolledRows(step: WorkerStep, { records }: EventOf<'restored'>): void {
   const enrolled = records[personalRowsKey] as BlobRef | undefined;
   if (enrolled) step.set({ enrolled });
   step.issue(...requestSpending(learnerSiteOf(step.state), false));
@@ -103,7 +113,7 @@ export function storePrivately(step: WorkerStep): void {
   else saveWithoutPlaintext(step, held);
 }
 
-function saveSealed(step: WorkerStep, event: VaultAnswer): void {
+function saveSealedRows(step: WorkerStep, event: VaultAnswer): void {
   const held = present(step.state.held, 'the shard that was sealed');
   const rows = event.type === 'vaultDone' ? (event.results.at(-1) as BlobRef | null) : null;
   saveWithoutPlaintext(step, { ...held, sealed: { rows, of: held.shard?.blob ?? null } });
@@ -122,7 +132,9 @@ function revokeConsent(step: WorkerStep, operation: EventOf<'operation'>): void 
   step.issue(beginRevocation(enrolled ?? held?.sealed?.rows ?? null, operation, step.at));
 }
 
-/** Ends the operation. Also drops the round's plaintext, so that a second attempt opens the rows without the person. */
+/**
+ * Answers the operation, and drops the round's plaintext, so that a second attempt opens the rows without that person.
+ */
 function answerRevocation(step: WorkerStep, event: VaultAnswer): void {
   const { round, opened } = step.state;
   step.issue(...finishRevocation(round, event));
@@ -133,7 +145,7 @@ function answerRevocation(step: WorkerStep, event: VaultAnswer): void {
 // Counting what the worker has spent of its privacy budget.
 
 /** The persons whose budget an earlier attempt at this round has charged already. */
-const paidOf = ({ opened, round }: WorkerContext): Access['paid'] =>
+const chargedPersonsOf = ({ opened, round }: WorkerContext): Access['paid'] =>
   opened?.round === round ? opened.paid : undefined;
 
 /** The calls that add this round to the vault's count; none if an earlier attempt has added it. */
@@ -141,13 +153,13 @@ function countingCalls(context: WorkerContext): VaultCall[] {
   const { options, round } = context;
   // Only sites are sent the finished model, so any other worker closes the vault's count with its last round.
   const isFinished = options.sites === undefined && round > 1 && round === options.rounds;
-  return paidOf(context)
+  return chargedPersonsOf(context)
     ? []
     : spendingCalls(learnerSiteOf(context), { steps: options.privacy?.steps ?? 0, round, isFinished });
 }
 
-/** Takes the vault's count, which is the first result of each request that counts. */
-function takeSpending(step: WorkerStep, event: VaultAnswer): void {
+/** Records the spent privacy budget, which is the vault's first result whenever a request has asked for it. */
+function recordPrivacySpending(step: WorkerStep, event: VaultAnswer): void {
   if (event.type === 'vaultDone') step.set({ spending: event.results[0] as OwnSpending });
 }
 
@@ -155,7 +167,7 @@ function takeSpending(step: WorkerStep, event: VaultAnswer): void {
  * The privacy spending that goes with an update. It is left out if it follows from the number of the round, because
  * aggregators of earlier versions reject these fields.
  */
-export function statedSpending({ spending, round, options }: WorkerContext): PrivacySpending {
+export function spendingFields({ spending, round, options }: WorkerContext): PrivacySpending {
   if (spending === undefined || spending.stepsCharged === 0) return {};
   const hasRepeated = spending.stepsCharged > round * options.privacy!.steps;
   return hasRepeated || spending.spansReset || spending.isByPerson ? spendingOf(spending) : {};
@@ -163,7 +175,7 @@ export function statedSpending({ spending, round, options }: WorkerContext): Pri
 
 // Training.
 
-/** This round's training, as protocols/learning/learner/row-access.ts takes it. */
+/** Describes this round's training for protocols/learning/learner/row-access.ts. */
 function accessOf(step: WorkerStep): Access {
   const { state } = step;
   const sumChecks = state.options.secureAggregation ? [checkSum.call(basisOf(state))] : [];
@@ -174,27 +186,29 @@ function accessOf(step: WorkerStep): Access {
     input: trainingInput(state),
     clock: step,
     callsWithCharge: [...countingCalls(state), ...sumChecks],
-    paid: paidOf(state),
+    paid: chargedPersonsOf(state),
     ticketOf: (stage) => (stage === 'withdrawals' ? 'withdraw' : 'open'),
   };
 }
 
-/** Begins a training in stages: the vault applies withdrawn consents, then charges and opens the rows, then a task runs. */
+/**
+ * Begins a training in stages: the vault applies withdrawn consents, then charges and opens the rows, then a task runs.
+ */
 export function beginPrivateTraining(step: WorkerStep): void {
   step.issue(beginAccess(accessOf(step), step.state.opened));
 }
 
-/** Takes the vault's answer to one of those stages, and begins the next. */
+/** Handles the vault's answer to one stage of `beginPrivateTraining`, and begins the next stage. */
 function continueTraining(step: WorkerStep, event: EventOf<'vaultDone'>): void {
   const stage = event.ticket === 'withdraw' ? 'withdrawals' : 'opening';
   const { commands, opened } = continueAccess(accessOf(step), stage, event.results.at(-1) as Value);
   step.issue(...commands);
   if (opened === undefined) return;
-  if (countingCalls(step.state).length > 0) takeSpending(step, event);
+  if (countingCalls(step.state).length > 0) recordPrivacySpending(step, event);
   step.set({ opened });
 }
 
-function noteRefusal(step: WorkerStep, { reason }: EventOf<'vaultRefused'>): void {
+function recordVaultRefusal(step: WorkerStep, { reason }: EventOf<'vaultRefused'>): void {
   step.observe('release-refused', { round: step.state.round, reason: describeActRefusal(reason) });
 }
 
@@ -216,7 +230,7 @@ export function hidesFailures({ options, requiresMasks }: WorkerContext): boolea
   return options.privacy?.mechanism === 'dp-fedavg' || (requiresMasks === true && siteDataOf(options).samples > 0);
 }
 
-/** Whether the training of the round has failed at such a site. */
+/** Whether the round's training has failed at a site that hides its failures. */
 export function mustHideFailure({ context, event }: WorkerArguments): boolean {
   const hasFailed =
     event.type === 'computeFailed' && event.task === trainTaskName && event.key === `round-${context.round}`;
@@ -254,8 +268,10 @@ function askVaultToMask(step: WorkerStep): void {
   step.vault('mask', maskUpdate.call(input));
 }
 
-/** The worker sends these same bytes to every aggregator that asks in this round. */
-function takeMasked(step: WorkerStep, { results }: EventOf<'vaultDone'>): void {
+/**
+ * Replaces the update by the masked one. The worker sends these same bytes to every aggregator that asks in this round.
+ */
+function useMaskedUpdate(step: WorkerStep, { results }: EventOf<'vaultDone'>): void {
   const trained = present(step.state.trained, 'the result of a training');
   step.set({ trained: { ...trained, update: results.at(-1) as BlobRef } });
   step.observe('update-masked', { round: step.state.round });
@@ -263,8 +279,11 @@ function takeMasked(step: WorkerStep, { results }: EventOf<'vaultDone'>): void {
 
 // The secure sum.
 
-/** A worker that could not release an update says so at the first step, so that no other worker masks with it. */
-function askVaultForAnswer(step: WorkerStep, { from, message: request }: EventOf<'SumAsked'>): void {
+/**
+ * Asks the vault to answer one step of the secure sum. A worker that may not release an update declines the first step,
+ * so that no other worker shares a mask with it.
+ */
+function askVaultForSumAnswer(step: WorkerStep, { from, message: request }: EventOf<'SumAsked'>): void {
   const { options, presence, trainingNumber } = step.state;
   if (options.secureAggregation === undefined || parseNodeId(from)?.role !== 'aggregator') {
     return step.reject('foreignSum', from);
@@ -282,7 +301,7 @@ function askVaultForAnswer(step: WorkerStep, { from, message: request }: EventOf
 }
 
 /** Passes the vault's answer, or its refusal, on to the aggregator that has asked. */
-function answerSum(step: WorkerStep, event: VaultAnswer): void {
+function sendSumAnswer(step: WorkerStep, event: VaultAnswer): void {
   const { from, ...place } = event.ticket as SumTicket;
   if (event.type === 'vaultRefused') {
     if (event.reason === 'staleSum') return step.reject(event.reason, from);
@@ -297,17 +316,17 @@ function answerSum(step: WorkerStep, event: VaultAnswer): void {
 
 /** The actions of this file, under their names in the chart. */
 export const privacyActions = {
-  restoreEnrolled,
-  saveSealed,
-  revoke: revokeConsent,
+  restoreEnrolledRows,
+  saveSealedRows,
+  revokeConsent,
   answerRevocation,
-  takeSpending,
+  recordPrivacySpending,
   openRows: continueTraining,
-  trainOnOpened: continueTraining,
-  noteRefusal,
-  takeZeroUpdate: computeZeroUpdate,
-  mask: askVaultToMask,
-  takeMasked,
-  askVaultForAnswer,
-  answerSum,
+  trainOnOpenedRows: continueTraining,
+  recordVaultRefusal,
+  computeZeroUpdate,
+  askVaultToMask,
+  useMaskedUpdate,
+  askVaultForSumAnswer,
+  sendSumAnswer,
 };

@@ -1,8 +1,4 @@
-/**
- * The guards, delays and actions of the worker's chart, under the names by which the chart refers to them.
- *
- * Traces and checkpoints contain these names, so they never change, even where the function behind one has a better name.
- */
+/** The guards, delays and actions of the worker's chart, under the names by which the chart refers to them. */
 import { roleSetup } from '../../../authoring/actors/define.ts';
 import { perhapsLater, perhapsSooner, periodMs, retryDelayMs } from '../../../authoring/actors/delays.ts';
 import { stepActions } from '../../../authoring/actors/step-actions.ts';
@@ -15,8 +11,8 @@ import { trainPrivatelyTask, zeroUpdateTask } from '../../../protocols/learning/
 import { redirectsAtOnceMax } from '../../../protocols/learning/training/rules.ts';
 import { isUnderWay, retransmissionTimeoutUs } from '../../../protocols/learning/training/transfers.ts';
 import { presenceDelays } from '../presence.ts';
-import { comparisonActions, isComparison } from './comparing.ts';
-import { compressionActions, hasUpdateToCompress, isCompression } from './compressing.ts';
+import { comparisonActions, isComparisonTask } from './comparing.ts';
+import { compressionActions, hasUpdateToCompress, isCompressionTask } from './compressing.ts';
 import {
   heldDigestOf,
   shardKey,
@@ -26,36 +22,37 @@ import {
   type WorkerEvent,
 } from './context.ts';
 import { isSiteRefused, joiningActions } from './joining.ts';
+import { optionalStepActions } from './optional-steps.ts';
+import { plainRoundActions } from './plain-round.ts';
 import {
-  diskRefused,
-  isCounting,
-  isOfScore,
-  isOfMask,
-  isOfSum,
-  isOpening,
-  isRevocation,
-  isSealing,
-  isWithdrawal,
+  vaultFailedToSave,
+  isSpendingAnswer,
+  isScoreNoiseAnswer,
+  isMaskingAnswer,
+  isSecureSumAnswer,
+  isRowAccessAnswer,
+  isRevocationAnswer,
+  isSealingAnswer,
+  isWithdrawalAnswer,
   mustHideFailure,
   privacyActions,
   hasSecureAggregation,
 } from './privacy.ts';
-import { roundActions } from './rounds.ts';
-import { isSiteEvaluation, siteRequestActions } from './site-requests.ts';
+import { isSiteEvaluationTask, siteRequestActions } from './site-requests.ts';
 import { WorkerStep } from './step.ts';
 import {
-  needsFurtherSteps,
+  resultNeedsPostprocessing,
   hasModelToEvaluate,
   hasStateToSave,
-  isLocalEvaluation,
+  isLocalEvaluationTask,
   isSaveOfRound,
   trainingActions,
   trainTaskName,
 } from './training.ts';
-import { isTrial, trialActions } from './trial.ts';
+import { isTrialTask, trialActions } from './trial.ts';
 
 /** Unanswered heartbeats after which the worker asks other aggregators which one serves it. */
-const heartbeatsUnheardMax = 5;
+const heartbeatsUnansweredMax = 5;
 
 const isAggregator = memoizeByText(
   limits.nodesMax,
@@ -69,18 +66,18 @@ const roundOpenedBy = ({ event }: WorkerArguments): number =>
 const repeatsRound = ({ context, event }: WorkerArguments): boolean =>
   event.type === 'RoundOpened' && isAggregator(event.from) && event.message.round === context.round;
 
-/** Whether the update is on its way to the sender of this event. */
-const isOnItsWay = ({ context: { submitted, pace }, event }: WorkerArguments): boolean =>
+/** Whether the update is in flight to the sender of this event. */
+const isUpdateInFlight = ({ context: { submitted, pace }, event }: WorkerArguments): boolean =>
   'from' in event &&
   submitted !== null &&
   submitted.to === event.from &&
   submitted.bytes > 0 &&
   isUnderWay(submitted, pace, 0, event.mono);
 
-const isReceiptOfRound = ({ context, event }: WorkerArguments): boolean =>
+const acknowledgesUpdate = ({ context, event }: WorkerArguments): boolean =>
   event.type === 'UpdateReceived' && isAggregator(event.from) && event.message.round === context.round;
 
-const isTrainingOfRound = ({ context, event }: WorkerArguments): boolean =>
+const isTrainingTask = ({ context, event }: WorkerArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') &&
   [trainTaskName, trainPrivatelyTask.name, zeroUpdateTask.name].includes(event.task) &&
   event.key === `round-${context.round}`;
@@ -89,63 +86,62 @@ const isTrainingOfRound = ({ context, event }: WorkerArguments): boolean =>
 const reopensSavedRound = (given: WorkerArguments): boolean =>
   given.context.round === 0 && roundOpenedBy(given) === given.context.trained?.round;
 
-const isShard = ({ event }: WorkerArguments): boolean =>
+const isShardSave = ({ event }: WorkerArguments): boolean =>
   (event.type === 'saved' || event.type === 'saveFailed') && event.key === shardKey;
 
-/** Whether the worker has joined again, by an invitation that came while its update waited for a receipt. */
+/** Whether the worker has just joined again while its update is still unacknowledged. */
 const rejoinsWithUpdate = ({ context, event }: WorkerArguments): boolean =>
-  isShard({ context, event }) && context.update !== null && context.answered < context.round;
+  isShardSave({ context, event }) && context.update !== null && context.answered < context.round;
 
 const privacyGuards = {
-  isTrial,
+  isTrialTask,
   hasFailedTrial: ({ context }: WorkerArguments): boolean => context.trial === 'failed',
-  isSealing,
-  isWithdrawal,
-  isOpening,
-  isMasking: isOfMask,
+  isSealingAnswer,
+  isWithdrawalAnswer,
+  isRowAccessAnswer,
+  isMaskingAnswer,
   mustHideFailure,
-  isOfSum,
-  isRevocation,
-  isCounting,
-  isOfScore,
-  diskRefused,
-  sumsSecurely: hasSecureAggregation,
-  reopensSavedSum: (given: WorkerArguments): boolean => hasSecureAggregation(given) && reopensSavedRound(given),
-  isSaveOfSum: (given: WorkerArguments): boolean => hasSecureAggregation(given) && isSaveOfRound(given),
+  isSecureSumAnswer,
+  isRevocationAnswer,
+  isSpendingAnswer,
+  isScoreNoiseAnswer,
+  vaultFailedToSave,
+  hasSecureAggregation,
+  reopensSavedSecureRound: (given: WorkerArguments): boolean => hasSecureAggregation(given) && reopensSavedRound(given),
+  isSaveOfSecureRound: (given: WorkerArguments): boolean => hasSecureAggregation(given) && isSaveOfRound(given),
 };
 
 const compressionGuards = {
   hasUpdateToCompress,
-  isCompression,
-  mayCompressAgain: (given: WorkerArguments): boolean =>
-    isCompression(given) && given.event.type === 'computeFailed' && given.event.reason === deviceFailed,
+  isCompressionTask,
+  mayRetryCompression: (given: WorkerArguments): boolean =>
+    isCompressionTask(given) && given.event.type === 'computeFailed' && given.event.reason === deviceFailed,
 };
 
 const guards = {
   // If buggify drops the stored shard, the aggregator sends it again.
   hasShard: ({ event }: WorkerArguments) =>
     event.type === 'restored' && storedShardOf(event.records) !== undefined && !buggify(event.dice, 'share dropped'),
-  foundSomebody: ({ event }: WorkerArguments) => event.type === 'PeersFound' && event.message.peers.length > 0,
+  foundAggregator: ({ event }: WorkerArguments) => event.type === 'PeersFound' && event.message.peers.length > 0,
   isFromCommittee: ({ event }: WorkerArguments) => 'from' in event && isAggregator(event.from),
-  // Whether a redirect may be followed at once. Aggregators that disagree could send a worker in circles.
-  leadsOn: ({ context, event }: WorkerArguments) =>
+  // Only a few redirects are followed at once, because aggregators that disagree could send a worker in circles.
+  mayFollowRedirect: ({ context, event }: WorkerArguments) =>
     event.type === 'Redirected' && isAggregator(event.from) && context.redirects < redirectsAtOnceMax,
-  // In these names, the server is the aggregator that serves this worker.
-  isToItsServer: ({ context, event }: WorkerArguments) =>
+  redirectsToOwnAggregator: ({ context, event }: WorkerArguments) =>
     event.type === 'Redirected' && isAggregator(event.from) && event.message.to === context.aggregator,
-  isLinkToServer: ({ context, event }: WorkerArguments) =>
+  isLinkToAggregator: ({ context, event }: WorkerArguments) =>
     (event.type === 'linkDown' && event.peer === context.aggregator) ||
     (event.type === 'sendRefused' && event.to === context.aggregator && event.kind === 'UpdateSubmitted'),
   // With `kept`, the message carries no shard; a worker whose disk has since lost the shard needs it sent.
-  bringsShare: ({ context, event }: WorkerArguments) =>
+  providesShard: ({ context, event }: WorkerArguments) =>
     event.type === 'JoinAccepted' &&
     isAggregator(event.from) &&
     (!event.message.kept || heldDigestOf(context.held) !== null),
-  isEmptyShare: ({ event }: WorkerArguments) =>
+  isShardEmpty: ({ event }: WorkerArguments) =>
     event.type === 'JoinAccepted' && isAggregator(event.from) && event.message.samples === 0,
   // Every fourth attempt asks the bootstraps again, in case the aggregator has changed.
-  shouldLookElsewhere: ({ context }: WorkerArguments) => context.attempt % 4 === 0,
-  isShard,
+  shouldTryAnotherAggregator: ({ context }: WorkerArguments) => context.attempt % 4 === 0,
+  isShardSave,
   rejoinsWithUpdate,
   // After a restart, only the disk knows which rounds the worker has trained in.
   opensNewRound: (given: WorkerArguments) =>
@@ -155,29 +151,29 @@ const guards = {
   ...privacyGuards,
   ...compressionGuards,
   // Whether the round is opened again although its update is ready. An update that is still in flight is not resent.
-  repeatsAnswered: ({ context, event }: WorkerArguments) =>
-    repeatsRound({ context, event }) && context.update !== null && !isOnItsWay({ context, event }),
-  isUnheard: ({ context }: WorkerArguments) => context.unheard >= heartbeatsUnheardMax,
-  // A grant for an earlier round was overtaken by the opening of a later one.
+  shouldResendUpdate: ({ context, event }: WorkerArguments) =>
+    repeatsRound({ context, event }) && context.update !== null && !isUpdateInFlight({ context, event }),
+  isAggregatorSilent: ({ context }: WorkerArguments) => context.unheard >= heartbeatsUnansweredMax,
+  // The worker ignores a permission to rest that arrives after a later round has opened.
   mayRest: ({ context, event }: WorkerArguments) =>
     event.type === 'RestGranted' && isAggregator(event.from) && event.message.round === context.round,
-  isWondering: ({ context }: WorkerArguments) => context.wondering,
-  isTrainingOfRound,
+  isLookingForAggregator: ({ context }: WorkerArguments) => context.wondering,
+  isTrainingTask,
   isSiteRefused,
   // Whether a site's trainer has counted more samples than the scenario allows, or fewer than the policy requires.
-  gaveUnfitCount: (given: WorkerArguments) => isTrainingOfRound(given) && isSiteRefused(given),
-  gaveMoreThanUpdate: (given: WorkerArguments) => needsFurtherSteps(given) && isTrainingOfRound(given),
+  hasInvalidSampleCount: (given: WorkerArguments) => isTrainingTask(given) && isSiteRefused(given),
+  needsPostprocessing: (given: WorkerArguments) => resultNeedsPostprocessing(given) && isTrainingTask(given),
   hasModelToEvaluate,
-  isEvaluation: isLocalEvaluation,
+  isLocalEvaluationTask,
   hasStateToSave,
-  isSiteEvaluation,
-  isComparison,
+  isSiteEvaluationTask,
+  isComparisonTask,
   isSaveOfRound,
-  mayTrainAgain: ({ context, event }: WorkerArguments) =>
-    isTrainingOfRound({ context, event }) && event.type === 'computeFailed' && event.reason === deviceFailed,
-  isReceiptOfRound,
-  mayLeave: ({ context, event }: WorkerArguments) =>
-    isReceiptOfRound({ context, event }) &&
+  mayRetryTraining: ({ context, event }: WorkerArguments) =>
+    isTrainingTask({ context, event }) && event.type === 'computeFailed' && event.reason === deviceFailed,
+  acknowledgesUpdate,
+  acknowledgesLastUpdate: ({ context, event }: WorkerArguments) =>
+    acknowledgesUpdate({ context, event }) &&
     context.leaveAfterRound !== null &&
     context.round >= context.leaveAfterRound,
 };
@@ -187,7 +183,8 @@ const { actions } = stepActions((context: WorkerContext, event: WorkerEvent) => 
 /** All actions of the chart, by name. */
 export const workerActions = actions({
   ...joiningActions,
-  ...roundActions,
+  ...plainRoundActions,
+  ...optionalStepActions,
   ...trainingActions,
   ...compressionActions,
   ...privacyActions,
@@ -206,8 +203,8 @@ export function workerSetup() {
       // Wait longer while an update may be in flight; all other requests are small.
       tryAgain: ({ context: { options, attempt, submitted, pace }, event }) => {
         const usualMs = retryDelayMs(options.retryAfter, attempt, event.dice);
-        const onItsWayMs = submitted === null ? 0 : retransmissionTimeoutUs(submitted, pace, 0) / 1_000;
-        return perhapsSooner(Math.max(usualMs, onItsWayMs), event.dice, 'asked again early');
+        const inFlightMs = submitted === null ? 0 : retransmissionTimeoutUs(submitted, pace, 0) / 1_000;
+        return perhapsSooner(Math.max(usualMs, inFlightMs), event.dice, 'asked again early');
       },
     },
     actions: workerActions,

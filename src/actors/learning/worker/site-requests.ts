@@ -18,15 +18,15 @@ import { continueScore } from '../../../protocols/learning/private-training/site
 import { joinSpending, replaceSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { modelReceived } from '../../../protocols/learning/training/site-delivery.ts';
 import type { SiteReport } from '../../../protocols/learning/training/site-figures.ts';
-import { beginComparison, compareEarlyIfReleased, confirmKept, noteComparison } from './comparing.ts';
+import { beginComparison, compareEarlyIfReleased, confirmFinalModel, recordComparison } from './comparing.ts';
 import { learnerSiteOf, type SiteEvaluation, type WorkerArguments } from './context.ts';
 import type { EventOf, WorkerStep } from './step.ts';
 
-/** Answers the announcement of a request with what the site has already, or else asks for the model. */
+/** Answers an announced request if the site has the result or the model already, and otherwise asks for the model. */
 function answerAnnouncement(step: WorkerStep, { from, message: { round, purpose } }: EventOf<'ModelAnnounced'>): void {
   const { options, evaluation, keptRound, wanted, weights, pace } = step.state;
   if (options.sites === undefined) return;
-  if (purpose === 'keep' && keptRound === round) return confirmKept(step, from, round);
+  if (purpose === 'keep' && keptRound === round) return confirmFinalModel(step, from, round);
   if (purpose === 'evaluate') {
     if (evaluation !== undefined && evaluation.round > round) return;
     const known = evaluation?.round === round ? evaluation : undefined;
@@ -47,7 +47,7 @@ function answerAnnouncement(step: WorkerStep, { from, message: { round, purpose 
 const evaluationKey = (round: number): string => `site-${round}`;
 
 /** Whether the event ends the task of the site's present evaluation. */
-export const isSiteEvaluation = ({ context: { evaluation }, event }: WorkerArguments): boolean =>
+export const isSiteEvaluationTask = ({ context: { evaluation }, event }: WorkerArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') &&
   evaluation?.phase === 'computing' &&
   event.key === evaluationKey(evaluation.round);
@@ -81,17 +81,20 @@ function evaluateSentModel(step: WorkerStep, { from, message }: EventOf<'Evaluat
   beginEvaluation(step, from, message.round, message.weights);
 }
 
-function takeFigures(step: WorkerStep, { result }: EventOf<'computed'>): void {
+function reportSiteMetrics(step: WorkerStep, { result }: EventOf<'computed'>): void {
   const evaluation = step.state.evaluation!;
   const measured = addReleasedFigures(step.state.options, result);
   const { report, warnings } = judgeEvaluation(learnerSiteOf(step.state), evaluation.round, measured);
   step.issue(...warnings);
-  noteComparison(step, result);
+  recordComparison(step, result);
   finishEvaluation(step, evaluation, report);
 }
 
-/** The reason stays at the site, since a trainer's error may quote data. After a failed device, the site tries again. */
-function noteFailedEvaluation(step: WorkerStep, { task, reason }: EventOf<'computeFailed'>): void {
+/**
+ * Reports a failed evaluation without its reason, since a trainer's error may quote data. If only the device failed,
+ * the site evaluates again when it is next asked.
+ */
+function handleFailedEvaluation(step: WorkerStep, { task, reason }: EventOf<'computeFailed'>): void {
   const evaluation = step.state.evaluation!;
   step.observe('task-failed', { task, round: evaluation.round, reason });
   if (reason === deviceFailed) step.set({ evaluation: { ...evaluation, phase: 'interrupted' } });
@@ -136,7 +139,7 @@ export function reportOngoingWork(step: WorkerStep): void {
 // Keeping the finished model.
 
 /** A live node writes the model's files when it observes `model-received`. A restarted site is sent the model again. */
-function keepModel(step: WorkerStep, { from, message: { result } }: EventOf<'ModelDelivered'>): void {
+function keepFinalModel(step: WorkerStep, { from, message: { result } }: EventOf<'ModelDelivered'>): void {
   const { options, keptRound, spending } = step.state;
   if (options.sites === undefined) return;
   if (keptRound !== result.round) {
@@ -145,17 +148,17 @@ function keepModel(step: WorkerStep, { from, message: { result } }: EventOf<'Mod
     step.issue(modelReceived(replaceSpending(result, joinSpending([result, spending]))));
     beginComparison(step, from, result);
   }
-  confirmKept(step, from, result.round);
+  confirmFinalModel(step, from, result.round);
 }
 
 /** The actions of this file, under their names in the chart. */
 export const siteRequestActions = {
-  hearAnnouncement: answerAnnouncement,
-  evaluateSent: evaluateSentModel,
+  answerAnnouncement,
+  evaluateSentModel,
   computeScore,
-  takeFigures,
-  noteFailedEvaluation,
+  reportSiteMetrics,
+  handleFailedEvaluation,
   beginComputing,
   endComputing,
-  keepModel,
+  keepFinalModel,
 };

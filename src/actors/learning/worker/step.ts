@@ -6,7 +6,7 @@
  * 1. Declare both with `defineMessage` in protocols/learning/training/messages.ts, and add them to `trainingMessages`.
  * 2. Write `function reportStatus(step: WorkerStep, { from }: EventOf<'StatusRequested'>): void` in the file of its
  *    subject, and add it to the table of actions at the end of that file.
- * 3. In worker.ts, add `StatusRequested: { guard: 'isFromCommittee', actions: 'reportStatus' }` to the `on` of a state,
+ * 3. In chart.ts, add `StatusRequested: { guard: 'isFromCommittee', actions: 'reportStatus' }` to the `on` of a state,
  *    or to that of the whole chart if every state answers. Without the guard, any node may ask. Guards are in setup.ts.
  * 4. List each kind that the worker sends in site-gate.ts; until then the compiler refuses `step.send`. A kind is
  *    `Control` if nothing in it derives from a site's rows. Otherwise it is `Screened`, and needs a case in `screenMessage`.
@@ -30,7 +30,10 @@ export type EventOf<Type extends WorkerEvent['type']> = Extract<WorkerEvent, { r
 /** The data of each kind of observation. Only the kinds that properties read have a schema. */
 type Observations = PrivateTrainingData & Record<string, ValueMap>;
 
-/** `CopyingStep` shares one merger among all roles. V8 copies fastest where it meets few shapes, so workers have their own. */
+/**
+ * `CopyingStep` shares one merger among all roles. V8 copies fastest where it meets few shapes, so workers have their
+ * own.
+ */
 const merger = new Merger();
 
 /** One step of a worker. `set` replaces `state` by a copy, so read `step.state` again after it. */

@@ -75,7 +75,7 @@ function planSteps(options: WorkerContext['options'], steps: number, rows: numbe
 }
 
 /** Whether the result of a training needs further steps before its update may be sent. */
-export function needsFurtherSteps({ context, event }: WorkerArguments): boolean {
+export function resultNeedsPostprocessing({ context, event }: WorkerArguments): boolean {
   if (protectsUpdate(context) || (context.options.compression ?? context.options.sites) !== undefined) return true;
   const { kept, metrics, numerics } = (event.type === 'computed' ? event.result : {}) as Partial<TrainResult>;
   return kept !== undefined || metrics !== undefined || numerics !== undefined;
@@ -84,9 +84,12 @@ export function needsFurtherSteps({ context, event }: WorkerArguments): boolean 
 const finiteFigures = (figures: Readonly<Record<string, number>>): Record<string, number> =>
   Object.fromEntries(Object.entries(figures).filter(([, figure]) => Number.isFinite(figure)));
 
-const trainedOf = ({ trained }: WorkerContext): TrainedRound => present(trained, 'the result of a training');
+const trainingResultOf = ({ trained }: WorkerContext): TrainedRound => present(trained, 'the result of a training');
 
-/** Returns the weight of an update from so many rows. Warns the owner if not all of the rows count. */
+/**
+ * Returns the weight of an update that was trained on this number of rows. Warns the owner if not all of the rows
+ * count.
+ */
 function weighUpdate(step: WorkerStep, rows: number): number {
   const { options, presence } = step.state;
   const { enrolledWeights, samplesEach = rows } = options;
@@ -111,8 +114,8 @@ function modelsToEvaluate({ options, weights }: WorkerContext, own: TrainResult[
   ];
 }
 
-/** Takes the result of a training as `trained`, on which the further steps work, and drops the opened rows. */
-function takeTrained(step: WorkerStep, { result }: EventOf<'computed'>): void {
+/** Keeps the result of a training in `trained` for the postprocessing, and drops the rows that the vault has opened. */
+function recordTrainingResult(step: WorkerStep, { result }: EventOf<'computed'>): void {
   const { options, round, opened } = step.state;
   const { update, samples, loss, kept = null, metrics, own, numerics, report } = result as unknown as TrainResult;
   const weight = weighUpdate(step, samples);
@@ -135,23 +138,28 @@ function takeTrained(step: WorkerStep, { result }: EventOf<'computed'>): void {
 
 const evaluationKey = ({ round, toEvaluate }: TrainedRound): string => `${toEvaluate[0]?.name}-${round}`;
 
-export const hasModelToEvaluate = ({ context }: WorkerArguments): boolean => trainedOf(context).toEvaluate.length > 0;
+export const hasModelToEvaluate = ({ context }: WorkerArguments): boolean =>
+  trainingResultOf(context).toEvaluate.length > 0;
 
-export const isLocalEvaluation = ({ context, event }: WorkerArguments): boolean =>
-  (event.type === 'computed' || event.type === 'computeFailed') && event.key === evaluationKey(trainedOf(context));
+export const isLocalEvaluationTask = ({ context, event }: WorkerArguments): boolean =>
+  (event.type === 'computed' || event.type === 'computeFailed') &&
+  event.key === evaluationKey(trainingResultOf(context));
 
 function evaluateNextModel(step: WorkerStep): void {
   const { options, presence, round } = step.state;
   const { model, seed } = options;
-  const trained = trainedOf(step.state);
+  const trained = trainingResultOf(step.state);
   const { weights, test } = trained.toEvaluate[0]!;
   const ofSite = options.sites && { worker: presence.self, round };
   step.compute(evaluateTask, evaluationKey(trained), { model, weights, test, seed, ...ofSite });
 }
 
-/** A failed evaluation only omits its metrics, which the round does not need. */
-function takeEvaluation(step: WorkerStep, event: EventOf<'computed' | 'computeFailed'>): void {
-  const trained = trainedOf(step.state);
+/**
+ * Adds the loss and accuracy of the evaluated model to the result. If the evaluation failed, the round goes on without
+ * them.
+ */
+function recordLocalMetrics(step: WorkerStep, event: EventOf<'computed' | 'computeFailed'>): void {
+  const trained = trainingResultOf(step.state);
   const [evaluated, ...toEvaluate] = trained.toEvaluate;
   if (event.type !== 'computed') return step.set({ trained: { ...trained, toEvaluate } });
   const { loss, accuracy } = event.result as { readonly loss: number; readonly accuracy: number };
@@ -171,7 +179,7 @@ function takeEvaluation(step: WorkerStep, event: EventOf<'computed' | 'computeFa
  * different updates in a round is equivocation. A worker that masks needs no copy, since it sends none after a restart.
  */
 export function hasStateToSave({ context }: WorkerArguments): boolean {
-  const { kept, numerics } = trainedOf(context);
+  const { kept, numerics } = trainingResultOf(context);
   if (kept !== null) return true;
   const { consent, privacy, sites, secureAggregation } = context.options;
   const mayDiffer = (consent ?? privacy ?? sites ?? numerics) !== undefined;
@@ -184,11 +192,11 @@ export const isSaveOfRound = ({ context, event }: WorkerArguments): boolean =>
   event.key === trainedKey &&
   event.ticket === `round-${context.round}`;
 
-function saveTrained(step: WorkerStep): void {
-  step.save(trainedKey, trainedOf(step.state), `round-${step.state.round}`);
+function saveTrainingResult(step: WorkerStep): void {
+  step.save(trainedKey, trainingResultOf(step.state), `round-${step.state.round}`);
 }
 
-function restoreTrained(step: WorkerStep, { records }: EventOf<'restored'>): void {
+function restoreTrainingResult(step: WorkerStep, { records }: EventOf<'restored'>): void {
   const trained = records[trainedKey] as unknown as TrainedRound | undefined;
   if (trained !== undefined) step.set({ trained, kept: trained.kept });
 }
@@ -196,7 +204,7 @@ function restoreTrained(step: WorkerStep, { records }: EventOf<'restored'>): voi
 /** Makes the update ready to be submitted. The next training builds on the state that goes with this update. */
 function releaseUpdate(step: WorkerStep): void {
   const { options } = step.state;
-  const { round, update, samples, kept, figures } = trainedOf(step.state);
+  const { round, update, samples, kept, figures } = trainingResultOf(step.state);
   // A masked update was multiplied by its weight before it was masked.
   const weight = options.secureAggregation === undefined ? samples : 1;
   step.set({ update, samples: weight, kept, submitted: null, attempt: 0, redirects: 0 });
@@ -215,10 +223,10 @@ export function selectionMetrics({ options, trained }: WorkerContext): {
 
 /** The actions of this file, under their names in the chart. */
 export const trainingActions = {
-  takeTrained,
-  evaluate: evaluateNextModel,
-  takeEvaluation,
-  saveTrained,
-  restoreTrained,
+  recordTrainingResult,
+  evaluateNextModel,
+  recordLocalMetrics,
+  saveTrainingResult,
+  restoreTrainingResult,
   releaseUpdate,
 };

@@ -13,10 +13,13 @@ import { hidesFailures } from './privacy.ts';
 import type { EventOf, WorkerStep } from './step.ts';
 import { trainingInput } from './training.ts';
 
-/** A rate that suits the real rows could diverge on made-up ones. */
+/** The trial's learning rate is tiny, because a rate that suits the real rows could diverge on made-up ones. */
 const trialRate = 1e-6;
 
-/** No rows can be made up for a trainer that reads its own, and a Flower client needs the orders of its server. */
+/**
+ * Whether the site tests its trainer. It cannot test a trainer that reads its own rows, or a Flower client, which needs
+ * the instructions of its server.
+ */
 function needsTrial(context: WorkerContext): boolean {
   const { options } = context;
   const { model } = options;
@@ -42,10 +45,12 @@ function beginTrial(step: WorkerStep): void {
 }
 
 /** Whether the event ends the trial. */
-export const isTrial = ({ event }: WorkerArguments): boolean =>
+export const isTrialTask = ({ event }: WorkerArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.task === tryTrainerTask.name;
 
-/** Takes the end of the trial. A failed device says nothing against the trainer. */
+/**
+ * Records the result of the trial. A failure of the device counts as a pass, because it shows no fault of the trainer.
+ */
 function endTrial(step: WorkerStep, event: EventOf<'computed' | 'computeFailed'>): void {
   if (event.type === 'computed' || event.reason === deviceFailed) return step.set({ trial: 'passed' });
 
