@@ -19,13 +19,15 @@ import * as serving from '../actors/learning/aggregator/serving-members.ts';
 import * as setup from '../actors/learning/aggregator/setup.ts';
 import { actionsOf, storeRaftOutcome, type AggregatorStep } from '../actors/learning/aggregator/step.ts';
 import * as verifying from '../actors/learning/aggregator/verifying.ts';
-import * as deviceReports from '../actors/learning/device-reports.ts';
 import { formerAggregatorNames } from '../actors/learning/former-chart-names.ts';
 import { act, stampOf, type IssuedCommand, type RoleAction } from '../authoring/actors/define.ts';
 import type { StepHandler } from '../authoring/actors/step-actions.ts';
 import type { Dice } from '../kernel/draws.ts';
 import { CopyingStep } from '../kernel/step.ts';
+import type { BlobRef } from '../kernel/storage/blobs.ts';
 import type { Micros } from '../kernel/time.ts';
+import type { ServerState } from '../protocols/learning/round-commit/carried.ts';
+import type { LogCommand, MergeEvidence } from '../protocols/learning/round-commit/messages.ts';
 import { withFormerKeys } from './renamed-handlers.ts';
 
 const renames = formerAggregatorNames.actions;
@@ -38,12 +40,12 @@ export const aggregatorSetup = () =>
     actions: actionsOf(handlers),
   });
 
-export const committeeHandlers = withFormerKeys(raftMember.committeeHandlers, renames);
+export const committeeHandlers = withFormerKeys(raftMember.raftHandlers, renames);
 export const updateHandlers = withFormerKeys(making.updateHandlers, renames);
-export const exchangeHandlers = withFormerKeys(fetching.exchangeHandlers, renames);
+export const exchangeHandlers = withFormerKeys(fetching.fetchHandlers, renames);
 export const joiningHandlers = withFormerKeys(joining.joiningHandlers, renames);
 export const roundHandlers = withFormerKeys(closing.roundHandlers, renames);
-export const reachabilityHandlers = withFormerKeys(bypassing.reachabilityHandlers, renames);
+export const reachabilityHandlers = withFormerKeys(bypassing.bypassHandlers, renames);
 export const removalHandlers = withFormerKeys(removing.removalHandlers, renames);
 export const clientHandlers = withFormerKeys(answering.clientHandlers, renames);
 export const selectionHandlers = withFormerKeys(selecting.selectionHandlers, renames);
@@ -104,7 +106,15 @@ const messageActions = allActions(messageAction);
 export const patch = withDraft((current, fields: Partial<AggregatorContext>) => current.set(fields));
 export const adopt = withDraft(storeRaftOutcome);
 export const suspectSilent = withDraft(serving.suspectSilent);
-export const proposeCommand = withDraft(raftMember.proposeCommand);
+export const proposeCommand = withDraft(
+  (
+    current,
+    command: LogCommand,
+    evidence: MergeEvidence | null = null,
+    model: BlobRef | null = null,
+    server: ServerState = {},
+  ) => raftMember.proposeCommand(current, command, { evidence, model, server }),
+);
 export const settle = withDraft(raftMember.applyRaftOutcome);
 export const reportEvaluation = withDraft(assessing.reportEvaluation);
 export const takeCohort = withDraft(cohort.storeCohort);
@@ -119,7 +129,9 @@ export const hold = withDraft(fetching.holdUpdate);
 export const letGoOfUpdates = withDraft(fetching.releaseOldUpdates);
 export const noteFailedWorkers = withDraft(failures.stopIfQuorumIsLost);
 export const refuse = withDraft(failures.refuseUpdate);
-export const stopIfTooManyFailed = withDraft(failures.stopIfTooManyFailed);
+export const stopIfTooManyFailed = withDraft((current, admitted: number, share: number) =>
+  failures.stopIfTooManyFailed(current, { admitted, share }),
+);
 export const takeFailure = withDraft(failures.handleTrainingFailure);
 export const admitLate = withDraft(joining.admitLateWorkers);
 export const redirect = withDraft(joining.redirectWorker);
@@ -129,7 +141,7 @@ export const beginLeading = withDraft(serving.beginLeading);
 export const bypassedMembers = withDraft(serving.bypassedMembers);
 export const endLeading = withDraft(serving.endLeading);
 export const followMembers = withDraft(serving.followMembers);
-export const hearMember = withDraft(serving.noteMemberReply);
+export const hearMember = withDraft(serving.recordMemberHeartbeat);
 export const leadOn = withDraft(serving.prepareNextRound);
 export const republishServing = withDraft(serving.republishServing);
 export const watchMembers = withDraft(serving.watchMembers);
@@ -140,8 +152,8 @@ export const readParts = withDraft(listTasks.readParts);
 export const writeCheckpoint = withDraft(listTasks.writeCheckpointList);
 export const bypass = withDraft(bypassing.bypassMember);
 export const hasRoomToBypass = withDraft(bypassing.hasRoomToBypass);
-export const noteStrayHeartbeat = withDraft(bypassing.noteStrayHeartbeat);
-export const noteStrayRequest = withDraft(bypassing.noteStrayRequest);
+export const noteStrayHeartbeat = withDraft(bypassing.trackStrayHeartbeat);
+export const noteStrayRequest = withDraft(bypassing.trackStrayRequest);
 export const stepAside = withDraft(bypassing.handOverWorkersAndLead);
 export const watchProbe = withDraft(bypassing.handOverIfProbeUnanswered);
 export const accuse = withDraft(removing.accuseOfEquivocation);
@@ -181,4 +193,4 @@ export const { noteStop } = actionsFor('StopRequested');
 export const { reportRound } = actionsFor('computed', 'computeFailed');
 export const { welcomeFollower } = actionsFor('TrainingRequested', 'TrainingFollowed');
 export const { takeAnswer } = actionsFor('SumAnswered', 'SumDeclined');
-export const takeDeviceReport = action(deviceReports.takeDeviceReport, 'DeviceReported');
+export const { takeDeviceReport } = actionsFor('DeviceReported');

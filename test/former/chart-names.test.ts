@@ -1,7 +1,12 @@
-/** Programs and files that use the names which guards and actions of the worker and the aggregator had up to 0.4.0. */
+/** Programs and files that use the names which guards and actions of the roles of federated learning had up to 0.4.0. */
 import { expect, it } from 'vitest';
 import { aggregator } from '../../src/actors/learning/aggregator.ts';
-import { formerAggregatorNames, formerWorkerNames } from '../../src/actors/learning/former-chart-names.ts';
+import { client } from '../../src/actors/learning/client.ts';
+import {
+  formerAggregatorNames,
+  formerClientNames,
+  formerWorkerNames,
+} from '../../src/actors/learning/former-chart-names.ts';
 import { worker } from '../../src/actors/learning/worker.ts';
 import { readDeclared } from '../../src/analysis/mutation/declared.ts';
 import { mutantsOf, presentMutantName } from '../../src/analysis/mutation/mutants.ts';
@@ -12,6 +17,8 @@ it.each([
   ['actions', worker.name, worker, formerWorkerNames],
   ['guards', aggregator.name, aggregator, formerAggregatorNames],
   ['actions', aggregator.name, aggregator, formerAggregatorNames],
+  ['guards', client.name, client, formerClientNames],
+  ['actions', client.name, client, formerClientNames],
 ] as const)('the %s of the %s can be read and replaced under their former names', (kind, _, { machine }, names) => {
   const implementations = machine.implementations[kind];
   const replacements = Object.fromEntries(Object.keys(names[kind]).map((former) => [former, () => true]));

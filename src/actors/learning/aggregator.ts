@@ -9,8 +9,9 @@
  * 3. The other members recompute the model from that evidence before they acknowledge it. Raft then commits the model
  *    to the replicated state, the ledger, and the next round opens.
  *
- * Read aggregator/chart.ts first: it has the states, and says which file has the code of each. aggregator/context.ts
- * has the data, and aggregator/step.ts shows how to add a message.
+ * In the folder aggregator, a plain round passes through assigning-workers.ts (`openNextRound`), making-parts.ts,
+ * closing-rounds.ts and verifying.ts. chart.ts has the states, and says which file has the code of each. context.ts has
+ * the data, and step.ts shows how to add a message.
  */
 import { defineRole } from '../../authoring/actors/define.ts';
 import { membershipProtocol } from '../../protocols/learning/membership/protocol.ts';
@@ -22,7 +23,7 @@ import { trainingProtocol } from '../../protocols/learning/training/protocol.ts'
 import { workSharingProtocol } from '../../protocols/learning/work-sharing/protocol.ts';
 import { raftRecovery } from '../../protocols/raft/recovery.ts';
 import { seatPoints } from '../raft/seat.ts';
-import { aggregatorAgreements, aggregatorChart } from './aggregator/chart.ts';
+import { aggregatorInvariants, aggregatorChart } from './aggregator/chart.ts';
 import { committeeViewOf } from './aggregator/committee-members.ts';
 import type { AggregatorContext } from './aggregator/context.ts';
 import { describeAggregatorWait } from './aggregator/describe-wait.ts';
@@ -47,7 +48,7 @@ export const aggregator = defineRole({
   },
   acts: leaderActs,
   needsVault: (config) => trainingOptionsOf(config).secureAggregation !== undefined,
-  agreements: aggregatorAgreements,
+  agreements: aggregatorInvariants,
   buggifyPoints: {
     ...seatPoints,
     'lead given up': 'a leader steps down although nothing is wrong',

@@ -1,11 +1,13 @@
 /**
- * The client: it asks the committee for a trained model. It starts a training or follows the one that runs, may stop
- * that training, and is done when it knows how the training has ended.
+ * The client, which asks the committee for a trained model. It starts a training or follows the one that runs, may stop
+ * that training, and is done when it knows how the training has ended. It does not train: that is the job of a worker
+ * (worker.ts), which papers on federated learning call a client.
  *
  * The client keeps nothing on disk, because asking again is harmless: a training is started once, however often and by
  * however many clients it is requested.
  */
 import * as Schema from 'effect/Schema';
+import { acceptFormerNames } from '../../authoring/actors/chart/former-names.ts';
 import { defineRole, raise, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
 import { perhapsSooner, periodMs, retryDelayMs } from '../../authoring/actors/delays.ts';
 import { stepActions } from '../../authoring/actors/step-actions.ts';
@@ -24,6 +26,7 @@ import { trainingOptionsOf, type TrainingConfig } from '../../protocols/learning
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
 import { redirectsAtOnceMax, rendezvousAvoiding } from '../../protocols/learning/training/rules.ts';
 import { modelReceived } from '../../protocols/learning/training/site-delivery.ts';
+import { formerClientNames } from './former-chart-names.ts';
 import {
   askForPeers,
   avoidAggregator,
@@ -39,7 +42,7 @@ import {
 } from './presence.ts';
 
 /** Unanswered requests after which a client switches to another aggregator. */
-const requestsUnheardMax = 2;
+const requestsUnansweredMax = 2;
 
 interface ClientContext extends WithPresence {
   readonly options: TrainingConfig;
@@ -71,55 +74,62 @@ const raiseLeaving = raise<ClientContext, ClientEvent>(() => ({ type: 'Leaving' 
 
 /** The end of the training ends a client's work in every state. */
 const onTrainingEnd = {
-  TrainingFinished: { guard: 'isFromCommittee', target: 'done', actions: ['keepModel', 'recordEnd', raiseLeaving] },
-  TrainingStopped: { guard: 'isFromCommittee', target: 'done', actions: ['keepModel', 'recordEnd', raiseLeaving] },
+  TrainingFinished: {
+    guard: 'isFromCommittee',
+    target: 'done',
+    actions: ['keepFinalModel', 'recordEnd', raiseLeaving],
+  },
+  TrainingStopped: { guard: 'isFromCommittee', target: 'done', actions: ['keepFinalModel', 'recordEnd', raiseLeaving] },
 } as const;
 
 /** Follows a redirect immediately, unless this attempt has reached the redirect limit. */
-const redirectedWhile = <Here extends 'requesting' | 'stopping'>(target: Here) =>
+const onRedirectIn = <State extends 'requesting' | 'stopping'>(target: State) =>
   [
-    { guard: 'leadsOn', target, reenter: true, actions: 'turnTo' },
-    { guard: 'isFromCommittee', actions: 'turnTo' },
+    { guard: 'mayFollowRedirect', target, reenter: true, actions: 'followRedirect' },
+    { guard: 'isFromCommittee', actions: 'followRedirect' },
   ] as const;
 
 const asking = {
   restoring: { on: { restored: { target: 'seeking' } } },
   seeking: {
-    entry: 'seek',
-    on: { ...onTrainingEnd, PeersFound: { guard: 'foundSomebody', target: 'requesting', actions: 'chooseAggregator' } },
+    entry: 'seekAggregator',
+    on: {
+      ...onTrainingEnd,
+      PeersFound: { guard: 'foundAggregator', target: 'requesting', actions: 'chooseAggregator' },
+    },
     after: { tryAgain: { target: 'seeking', reenter: true } },
   },
   requesting: {
-    entry: 'request',
+    entry: 'requestTraining',
     on: {
       ...onTrainingEnd,
       TrainingStarted: { guard: 'isFromCommittee', target: 'following', actions: 'recordStarted' },
-      Redirected: redirectedWhile('requesting'),
+      Redirected: onRedirectIn('requesting'),
     },
     after: {
       tryAgain: [
-        { guard: 'shouldLookElsewhere', target: 'seeking', actions: 'avoidAggregator' },
-        { target: 'requesting', reenter: true, actions: 'tryAnew' },
+        { guard: 'shouldTryAnotherAggregator', target: 'seeking', actions: 'avoidAggregator' },
+        { target: 'requesting', reenter: true, actions: 'resetRedirects' },
       ],
     },
   },
   following: {
     on: {
       ...onTrainingEnd,
-      TrainingStarted: { guard: 'isFromCommittee', actions: 'noteAnswer' },
+      TrainingStarted: { guard: 'isFromCommittee', actions: 'recordAnswer' },
       RoundReported: [
         { guard: 'stopIsDue', target: 'stopping' },
-        { guard: 'isFromCommittee', actions: 'noteAnswer' },
+        { guard: 'isFromCommittee', actions: 'recordAnswer' },
       ],
       Redirected: [
-        { guard: 'leadsOn', actions: ['turnTo', 'follow'] },
-        { guard: 'isFromCommittee', actions: 'turnTo' },
+        { guard: 'mayFollowRedirect', actions: ['followRedirect', 'renewSubscription'] },
+        { guard: 'isFromCommittee', actions: 'followRedirect' },
       ],
     },
     after: {
       followEvery: [
-        { guard: 'isUnheard', target: 'seeking', actions: 'avoidAggregator' },
-        { target: 'following', reenter: true, actions: ['tryAnew', 'follow'] },
+        { guard: 'isAggregatorSilent', target: 'seeking', actions: 'avoidAggregator' },
+        { target: 'following', reenter: true, actions: ['resetRedirects', 'renewSubscription'] },
       ],
     },
   },
@@ -127,13 +137,18 @@ const asking = {
     entry: 'requestStop',
     on: {
       ...onTrainingEnd,
-      Redirected: redirectedWhile('stopping'),
-      PeersFound: { guard: 'foundSomebody', target: 'stopping', reenter: true, actions: 'chooseAggregator' },
+      Redirected: onRedirectIn('stopping'),
+      PeersFound: { guard: 'foundAggregator', target: 'stopping', reenter: true, actions: 'chooseAggregator' },
     },
     after: {
       tryAgain: [
-        { guard: 'shouldLookElsewhere', target: 'stopping', reenter: true, actions: ['tryAnew', 'askForAnother'] },
-        { target: 'stopping', reenter: true, actions: 'tryAnew' },
+        {
+          guard: 'shouldTryAnotherAggregator',
+          target: 'stopping',
+          reenter: true,
+          actions: ['resetRedirects', 'requestAggregatorList'],
+        },
+        { target: 'stopping', reenter: true, actions: 'resetRedirects' },
       ],
     },
   },
@@ -144,14 +159,14 @@ function clientChart() {
   return roleSetup<ClientContext, ClientEvent>()
     .extend({
       guards: {
-        foundSomebody: ({ event }) => event.type === 'PeersFound' && event.message.peers.length > 0,
+        foundAggregator: ({ event }) => event.type === 'PeersFound' && event.message.peers.length > 0,
         isFromCommittee: ({ event }) => 'from' in event && isAggregator(event.from),
         // Whether a redirect may be followed at once. Aggregators that disagree could send a client in circles.
-        leadsOn: ({ context, event }) =>
+        mayFollowRedirect: ({ context, event }) =>
           event.type === 'Redirected' && isAggregator(event.from) && context.redirects < redirectsAtOnceMax,
-        isUnheard: ({ context }) => context.unheard >= requestsUnheardMax,
+        isAggregatorSilent: ({ context }) => context.unheard >= requestsUnansweredMax,
         // Every fourth attempt asks the bootstraps again, in case the aggregator has changed.
-        shouldLookElsewhere: ({ context }) => context.attempt % 4 === 0,
+        shouldTryAnotherAggregator: ({ context }) => context.attempt % 4 === 0,
         stopIsDue: ({ context, event }) =>
           event.type === 'RoundReported' &&
           isAggregator(event.from) &&
@@ -169,19 +184,19 @@ function clientChart() {
           ),
       },
       actions: actions({
-        seek: seekAggregator,
+        seekAggregator,
         chooseAggregator,
-        askForAnother,
+        requestAggregatorList,
         avoidAggregator,
-        turnTo: followRedirect,
-        tryAnew: resetRedirects,
-        noteAnswer,
-        request: requestTraining,
+        followRedirect,
+        resetRedirects,
+        recordAnswer,
+        requestTraining,
         recordStarted,
-        follow: renewSubscription,
+        renewSubscription,
         requestStop,
         recordEnd,
-        keepModel,
+        keepFinalModel,
         confirmReach,
       }),
     })
@@ -205,7 +220,7 @@ function firstContext(input: StartInput): ClientContext {
     options,
     stopAfterRound,
     aggregator: null,
-    ...afterAnAnswer,
+    ...resetOnAnswer,
     attempt: 0,
     sequence: 0,
     // A client cannot write a model of enrolled rows, because only aggregators learn their columns and scaling.
@@ -214,7 +229,7 @@ function firstContext(input: StartInput): ClientContext {
 }
 
 /** The fields that an aggregator's answer resets. */
-const afterAnAnswer = { unheard: 0, avoided: [], redirects: 0 } as const;
+const resetOnAnswer = { unheard: 0, avoided: [], redirects: 0 } as const;
 
 const isAggregator = (node: NodeId): boolean => parseNodeId(node)?.role === 'aggregator';
 
@@ -228,7 +243,7 @@ function chooseAggregator(step: ClientStep, { message: { peers } }: EventOf<'Pee
 }
 
 /** The aggregator does not answer the request to stop, so the client asks a bootstrap for the others. */
-function askForAnother(step: ClientStep): void {
+function requestAggregatorList(step: ClientStep): void {
   avoidAggregator(step);
   askForPeers(step, 'aggregator', step.state.attempt);
 }
@@ -238,8 +253,8 @@ function followRedirect(step: ClientStep, { message }: EventOf<'Redirected'>): v
   step.set({ aggregator: message.to, unheard: 0, redirects: step.state.redirects + 1 });
 }
 
-function noteAnswer(step: ClientStep): void {
-  step.set(afterAnAnswer);
+function recordAnswer(step: ClientStep): void {
+  step.set(resetOnAnswer);
 }
 
 function requestTraining(step: ClientStep): void {
@@ -249,7 +264,7 @@ function requestTraining(step: ClientStep): void {
 }
 
 function recordStarted(step: ClientStep, { from, message }: EventOf<'TrainingStarted'>): void {
-  step.set({ ...afterAnAnswer, attempt: 0, aggregator: from });
+  step.set({ ...resetOnAnswer, attempt: 0, aggregator: from });
   step.observe('client-started', { aggregator: from, round: message.round });
 }
 
@@ -266,7 +281,7 @@ function requestStop(step: ClientStep): void {
 }
 
 /** A live node writes the model's files when it observes `model-received`. Only a training of sites has a `result`. */
-function keepModel(step: ClientStep, { message }: EventOf<'TrainingFinished' | 'TrainingStopped'>): void {
+function keepFinalModel(step: ClientStep, { message }: EventOf<'TrainingFinished' | 'TrainingStopped'>): void {
   if (message.result !== undefined) {
     step.issue(modelReceived(message.result));
   } else if (message.kind === 'TrainingFinished' && step.state.keepsModel === true) {
@@ -296,7 +311,7 @@ const clientSection: SectionDefinition = {
 export const client = defineRole({
   name: 'client',
   about: 'Starts a training or follows it, may stop it, and learns its end.',
-  machine: clientChart(),
+  machine: acceptFormerNames(clientChart(), formerClientNames),
   protocols: [membershipProtocol, trainingProtocol],
   knows: ['bootstrap'],
   recovery: asItWas,

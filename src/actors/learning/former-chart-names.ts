@@ -1,6 +1,6 @@
 /**
- * The names that guards and actions of the worker and the aggregator had up to 0.4.0, each with its present name.
- * Programs use them to replace a guard or an action, and so do files of equivalent mutants.
+ * The names that guards and actions of the worker, the aggregator and the client had up to 0.4.0, each with its present
+ * name. Earlier programs use them to replace a guard or an action, and files of equivalent mutants name guards by them.
  */
 
 export const formerWorkerNames = {
@@ -182,8 +182,28 @@ export const formerAggregatorNames = {
     forgetReceipt: 'forgetModelDelivery',
     reportPooled: 'reportSiteEvaluation',
     hearOfWork: 'recordOngoingWork',
+    takeDeviceReport: 'recordDeviceReport',
     assess: 'computeMergeMetrics',
     select: 'selectWorkers',
     evaluate: 'evaluateModel',
+  },
+} as const;
+
+export const formerClientNames = {
+  guards: {
+    foundSomebody: 'foundAggregator',
+    leadsOn: 'mayFollowRedirect',
+    isUnheard: 'isAggregatorSilent',
+    shouldLookElsewhere: 'shouldTryAnotherAggregator',
+  },
+  actions: {
+    seek: 'seekAggregator',
+    askForAnother: 'requestAggregatorList',
+    turnTo: 'followRedirect',
+    tryAnew: 'resetRedirects',
+    noteAnswer: 'recordAnswer',
+    request: 'requestTraining',
+    follow: 'renewSubscription',
+    keepModel: 'keepFinalModel',
   },
 } as const;

@@ -1,6 +1,6 @@
 /**
  * Answers clients, evaluates committed models for them, and tells them of the training's start, rounds and end. It also
- * notes why a training must stop: a client has asked, or one of the leader's tasks has failed.
+ * records why a training must stop: a client has asked, or one of the leader's tasks has failed.
  *
  * The leader answers, and the other members redirect clients to it. Clients repeat their requests from time to time. So
  * no message here needs a retry, and a new leader learns of the subscribed clients (`followers`) from their next
@@ -16,7 +16,7 @@ import { describeEarlyStop, type RoundEvaluation } from '../../../protocols/lear
 import { describeRequestedStop } from '../../../protocols/learning/training/invariants.ts';
 import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { evaluateTaskName, reportEvaluation } from './assessing.ts';
-import { noteStrayRequest } from './bypassing-members.ts';
+import { trackStrayRequest } from './bypassing-members.ts';
 import {
   hasAllRounds,
   leads,
@@ -27,7 +27,7 @@ import {
 import { applyRaftOutcome } from './raft-member.ts';
 import { finishedModelOf } from './site-requests.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
-import { firstWeightsTaskName } from './verifying.ts';
+import { initialModelTaskName } from './verifying.ts';
 
 type ClientRequest = EventOf<'TrainingRequested' | 'TrainingFollowed' | 'StopRequested'>;
 
@@ -62,7 +62,7 @@ function redirectToLeader(step: AggregatorStep, event: ClientRequest): void {
     step.send(event.from, { kind: 'Redirected', to: leader });
   }
   if (event.type === 'TrainingRequested' || event.type === 'StopRequested') {
-    noteStrayRequest(step, event.from, event.message.attempt);
+    trackStrayRequest(step, event.from, event.message.attempt);
   }
 }
 
@@ -165,7 +165,7 @@ function recordStopRequest(step: AggregatorStep, { from }: EventOf<'StopRequeste
  */
 function stopOrStepDown(step: AggregatorStep, { task, key, reason }: EventOf<'computeFailed'>): void {
   const { merging, drawing, agreement } = step.state;
-  const isAwaited = merging === null ? task === firstWeightsTaskName || key === drawing?.key : key === merging.key;
+  const isAwaited = merging === null ? task === initialModelTaskName || key === drawing?.key : key === merging.key;
   assert(isAwaited, 'the failed task is not the one that the leader waits for');
   if (reason === deviceFailed) {
     step.observe('task-failed', { task, reason });

@@ -30,6 +30,7 @@ const lacksEvaluation = ({ options }: AggregatorContext, { loss }: MergeResult):
 const lacksHistory = ({ options }: AggregatorContext, { history }: MergeResult): boolean =>
   selectionNeedsMetrics(options) && history === undefined;
 
+/** Whether a task of the merge has ended, and the round still lacks its evaluation or the workers' utilities. */
 export const mergeNeedsMetrics = ({ context, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
   const merged = mergeResultWith(context, event.result);
@@ -51,8 +52,9 @@ export function computeMergeMetrics(step: AggregatorStep, { result }: EventOf<'c
     return step.compute(evaluateTaskName, key, { model, weights: merged.weights, test, seed });
   }
   const { round, list } = present(ledger.selection, 'the selection of a merged round');
+  // Oort's history records each worker's utility and duration in this round.
   const trials = parts.flatMap(({ counted, utilities = [], tookUs = [] }) =>
-    counted.map(({ worker }, place): Trial => [worker, round, utilities[place] ?? 0, tookUs[place] ?? 0]),
+    counted.map(({ worker }, index): Trial => [worker, round, utilities[index] ?? 0, tookUs[index] ?? 0]),
   );
   const input: NoteTrialsInput = {
     history: ledger.carried?.history ?? null,
@@ -64,7 +66,10 @@ export function computeMergeMetrics(step: AggregatorStep, { result }: EventOf<'c
   step.compute(noteTrialsTask.name, key, input);
 }
 
-/** The fields of a `roundClosed` command for results other than the model. */
+/**
+ * What a `roundClosed` command holds besides the model: the strategy's state, the history for selection, the next
+ * clipping norm, and the progress of early stopping.
+ */
 export function roundFindingsOf(
   context: AggregatorContext,
   { state, broadcast, history, accuracy, loss, unclipped }: MergeResult,
@@ -72,12 +77,12 @@ export function roundFindingsOf(
   const { options, ledger } = context;
   const clip =
     unclipped === undefined ? undefined : nextClip(clipOf(context)!, unclipped, options.privacy!.adaptiveClip!);
-  const named = defined({ state: state?.blob, broadcast: broadcast?.blob, history, clip });
-  if (options.earlyStopping === undefined) return named;
-  if (accuracy === undefined || loss === undefined) return { ...named, ...defined({ best: ledger.carried?.best }) };
+  const findings = defined({ state: state?.blob, broadcast: broadcast?.blob, history, clip });
+  if (options.earlyStopping === undefined) return findings;
+  if (accuracy === undefined || loss === undefined) return { ...findings, ...defined({ best: ledger.carried?.best }) };
   const evaluation = { accuracy, loss };
   return {
-    ...named,
+    ...findings,
     evaluation,
     ...progressAfter(options.earlyStopping, ledger.carried?.best, ledger.round + 1, evaluation),
   };

@@ -26,6 +26,9 @@ import {
   type ServedWorker,
 } from '../../../protocols/learning/work-sharing/rules.ts';
 import { makeNodeTable, mapRows } from '../roster.ts';
+import { requestHeartbeatsOfSelected, withHeartbeatsExpected, withRestingFlag, withRestingFlags } from './cohort.ts';
+import { isLargeTraining, isOver, leads, type AggregatorContext } from './context.ts';
+import type { AggregatorStep, EventOf } from './step.ts';
 import {
   countWorkers,
   findWorker,
@@ -34,16 +37,13 @@ import {
   workerFilter,
   workerSearch,
   workerUpdate,
-} from './attendance.ts';
-import { requestHeartbeatsOfSelected, withHeartbeatsExpected, withRestingFlag, withRestingFlags } from './cohort.ts';
-import { isLarge, isOver, leads, type AggregatorContext } from './context.ts';
-import type { AggregatorStep, EventOf } from './step.ts';
+} from './worker-table.ts';
 
 export const cutTaskName = 'learning/cut-shard';
 export const cutManyTaskName = 'learning/cut-shards';
 
 /** The most shards computed concurrently; well below a node's limit on running tasks. */
-const cutsMax = 64;
+const shardTasksMax = 64;
 
 /** The member that serves a worker, and the worker's witness; undefined until a leader has listed the members. */
 export function membersOfWorker(
@@ -54,31 +54,34 @@ export function membersOfWorker(
   return server === undefined ? undefined : { server, witness: witness ?? null };
 }
 
-/**
- * Reassigns workers when the participants or the serving members have changed. An earlier leader's list is not
- * attributed to a new term, because the next leader may give its first list the same version.
- */
+/** Reassigns workers when the participants or the serving members have changed. */
 export function reassignWorkers(step: AggregatorStep, before: AggregatorContext): void {
   const { agreement, ledger, dividedBy } = step.state;
   const { bulletin, leader } = agreement;
-  const given = leader === null ? dividedBy : { term: agreement.term, version: bulletin.version };
-  const sameList = dividedBy.term === given.term && dividedBy.version === given.version;
-  if (bulletin.serving.length === 0 || (sameList && ledger.workers === before.ledger.workers)) return;
-  if (sameList && isLarge(step.state)) return reassignChangedWorkers(step, changedWorkers(before.ledger, ledger));
+  // Until the new term has a leader, the list is still that of the last leader. It keeps its old term, because the next
+  // leader may give its first list the same version.
+  const currentList = leader === null ? dividedBy : { term: agreement.term, version: bulletin.version };
+  const isSameList = dividedBy.term === currentList.term && dividedBy.version === currentList.version;
+  if (bulletin.serving.length === 0 || (isSameList && ledger.workers === before.ledger.workers)) return;
+  if (isSameList && isLargeTraining(step.state)) {
+    return reassignChangedWorkers(step, changedWorkers(before.ledger, ledger));
+  }
   const served = workersOf(agreement.self, takingPart(ledger), bulletin.serving);
   const rows = served.map(
-    (node) => findWorker(step.state.workers, node) ?? newWorkerRow(step, node, !takesPart(before.ledger, node)),
+    (node) =>
+      findWorker(step.state.workers, node) ??
+      newWorkerRow(step, node, { isNewlyAdmitted: !takesPart(before.ledger, node) }),
   );
-  const taken = rows.filter(
+  const takenOver = rows.filter(
     ({ node }) => findWorker(step.state.workers, node) === undefined && takesPart(before.ledger, node),
   );
   const excused = listExcused(step.state.workers);
-  step.set({ workers: makeNodeTable(rows), dividedBy: given });
+  step.set({ workers: makeNodeTable(rows), dividedBy: currentList });
   redirectHandedOver(step, excused);
-  if (taken.length > 0) step.observe('workers-taken-over', { workers: taken.map(({ node }) => node) });
+  if (takenOver.length > 0) step.observe('workers-taken-over', { workers: takenOver.map(({ node }) => node) });
   // A resting worker may get no round for a long time. Unless it is told of its new member, its heartbeats go to the
   // old one, and this member suspects it.
-  for (const { node, resting } of taken) {
+  for (const { node, resting } of takenOver) {
     if (resting === true) step.send(node, { kind: 'Redirected', to: agreement.self });
   }
   cutMissingShards(step);
@@ -106,14 +109,21 @@ function reassignChangedWorkers(step: AggregatorStep, changed: CheckpointState['
   const nodes = changed.map(({ worker }) => worker);
   for (const node of workersOf(agreement.self, nodes, agreement.bulletin.serving)) {
     const { workers } = step.state;
-    if (takesPart(ledger, node)) step.set({ workers: withWorker(workers, newWorkerRow(step, node, true)) });
-    else step.set({ workers: withoutWorker(workers, node) });
+    const row = takesPart(ledger, node) ? newWorkerRow(step, node, { isNewlyAdmitted: true }) : undefined;
+    step.set({ workers: row === undefined ? withoutWorker(workers, node) : withWorker(workers, row) });
   }
   cutMissingShards(step);
 }
 
-/** The row of a worker that is new to this member. A `fresh` worker was just admitted, and lacks its shard. */
-function newWorkerRow({ state: context, mono }: AggregatorStep, node: NodeId, fresh: boolean): ServedWorker {
+/**
+ * The row of a worker that is new to this member. A newly admitted worker lacks its shard, whereas one that is taken
+ * over from another member is assumed to hold it.
+ */
+function newWorkerRow(
+  { state: context, mono }: AggregatorStep,
+  node: NodeId,
+  { isNewlyAdmitted }: { readonly isNewlyAdmitted: boolean },
+): ServedWorker {
   const among = present(admissionOf(context.ledger, node), 'the admission of a worker').among;
   return withRestingFlag(context, {
     node,
@@ -121,8 +131,8 @@ function newWorkerRow({ state: context, mono }: AggregatorStep, node: NodeId, fr
     cut: 'wanted',
     shard: null,
     samples: 0,
-    asked: fresh ? { attempt: 0, holding: null } : null,
-    holds: !fresh,
+    asked: isNewlyAdmitted ? { attempt: 0, holding: null } : null,
+    holds: !isNewlyAdmitted,
     pulse: firstPulse(mono, context.options.heartbeatEvery ?? 1),
     suspected: false,
     given: null,
@@ -136,7 +146,14 @@ function newWorkerRow({ state: context, mono }: AggregatorStep, node: NodeId, fr
   });
 }
 
-function dataToCut({ model, train, seed, partition, sites, withoutData }: AggregatorContext['options']): ValueMap {
+function shardTaskFields({
+  model,
+  train,
+  seed,
+  partition,
+  sites,
+  withoutData,
+}: AggregatorContext['options']): ValueMap {
   return { model, train, seed, partition, ...(sites && { isAtSites: true }), ...(withoutData && { withoutData }) };
 }
 
@@ -148,21 +165,21 @@ const listMissingShards = workerFilter(lacksShard);
 export function cutMissingShards(step: AggregatorStep): void {
   const { ledger, options, workers } = step.state;
   if (!hasMissingShard(workers)) return;
-  if (isLarge(step.state)) return cutShardsTogether(step);
+  if (isLargeTraining(step.state)) return cutShardsTogether(step);
   let underWay = step.state.workers.rows.filter(({ cut }) => cut === 'underWay').length;
   for (const row of step.state.workers.rows) {
-    if (row.cut !== 'wanted' || underWay >= cutsMax || ledger.workers.length < row.among) continue;
+    if (row.cut !== 'wanted' || underWay >= shardTasksMax || ledger.workers.length < row.among) continue;
     underWay += 1;
     const attempts = step.state.attempts + 1;
     step.set({ attempts, workers: withWorker(step.state.workers, { ...row, cut: 'underWay' }) });
-    const input = { ...dataToCut(options), workers: divisionOf(ledger, row.among), worker: row.node };
+    const input = { ...shardTaskFields(options), workers: workersOfPartition(ledger, row.among), worker: row.node };
     step.compute(cutTaskName, cutKey(row.node, attempts), input);
   }
 }
 
 /**
- * A task's input lists all workers of a partition, so a large training uses one task per partition, and runs one at a
- * time.
+ * Computes the missing shards of a large training. A task's input lists all workers among which the data are divided,
+ * so one task computes all shards of that partition, and only one such task runs at a time.
  */
 function cutShardsTogether(step: AggregatorStep): void {
   const { ledger, options, workers } = step.state;
@@ -175,24 +192,26 @@ function cutShardsTogether(step: AggregatorStep): void {
   const attempts = step.state.attempts + 1;
   step.set({ attempts, workers: next });
   const owners = next.rows.filter(isBeingCut).map(({ node }) => node);
-  const input = { ...dataToCut(options), workers: divisionOf(ledger, among), owners };
+  const input = { ...shardTaskFields(options), workers: workersOfPartition(ledger, among), owners };
   step.compute(cutManyTaskName, `shares-${attempts}`, input);
 }
 
+/** Whether a task is computing the shard of a worker that still takes part. */
 export const isBeingCut = ({ cut, leaving }: ServedWorker): boolean => cut === 'underWay' && leaving === null;
 const isAnyBeingCut = workerSearch(isBeingCut);
 
 /** The workers among which the data are divided for a worker that was admitted as one of the first `among`. */
-function divisionOf(ledger: CheckpointState, among: number): readonly NodeId[] {
+function workersOfPartition(ledger: CheckpointState, among: number): readonly NodeId[] {
   return ledger.workers.slice(0, among).map(({ worker }) => worker);
 }
 
 /** A worker may be reassigned away and back while its shard is being computed, so the key includes the attempt. */
 const cutKey = (worker: NodeId, attempt: number): string => `${worker}/${attempt}`;
+/** The worker whose shard the task with this key computes. */
 export const workerOfCut = (key: string): NodeId => key.slice(0, key.indexOf('/'));
 
 /** Changes the rows of the workers that still hold an update, a failure or a signed frame of an earlier round. */
-const updateUsedWorkers = workerUpdate(
+const updateWorkersOfLastRound = workerUpdate(
   ({ update, failure, previous }) => update !== null || failure !== null || previous !== null,
 );
 
@@ -209,9 +228,9 @@ export function openNextRound(step: AggregatorStep): void {
   }
   if (ledger.model === null || countTakingPart(ledger) === 0) return;
   if (openRound !== round) {
-    const cleared = updateUsedWorkers(workers, (row) => ({
+    const cleared = updateWorkersOfLastRound(workers, (row) => ({
       ...row,
-      previous: frameOf(row),
+      previous: signedUpdateOf(row),
       update: null,
       failure: null,
     }));
@@ -225,41 +244,40 @@ export function openNextRound(step: AggregatorStep): void {
   }
   requestHeartbeatsOfSelected(step);
   for (const row of listAwaited(step.state.workers)) {
-    const told = sendOpenRound(step, row, false);
-    if (told !== undefined) step.set({ workers: withWorker(step.state.workers, told) });
+    const updatedRow = sendOpenRound(step, row);
+    if (updatedRow !== undefined) step.set({ workers: withWorker(step.state.workers, updatedRow) });
   }
 }
 
-const frameOf = ({ update }: ServedWorker) => (update === null || update === 'refused' ? null : update.frame);
+const signedUpdateOf = ({ update }: ServedWorker) => (update === null || update === 'refused' ? null : update.frame);
 
 /** Sends the open round to one worker, under the conditions of `sendOpenRound`. */
-export function openRoundFor(step: AggregatorStep, worker: NodeId, isForgotten = false): void {
+export function openRoundFor(step: AggregatorStep, worker: NodeId, mustResend = false): void {
   const { workers } = step.state;
   const row = findWorker(workers, worker);
-  const told = row === undefined ? undefined : sendOpenRound(step, row, isForgotten);
-  if (told !== undefined) step.set({ workers: withWorker(workers, told) });
+  const updatedRow = row === undefined ? undefined : sendOpenRound(step, row, mustResend);
+  if (updatedRow !== undefined) step.set({ workers: withWorker(workers, updatedRow) });
 }
 
 /**
  * Sends the open round to a worker that owes an update, and returns the worker's new row if it has sent anything.
  *
  * Nothing is sent if the worker knows of the round or soon will. While the model of an earlier round occupies the
- * worker's link, the new model waits; otherwise a slow link would fall further and further behind. `isForgotten` means
+ * worker's link, the new model waits; otherwise a slow link would fall further and further behind. `mustResend` means
  * that the worker gave its update to another member, so it must be asked again although it knows the round.
  */
-function sendOpenRound(step: AggregatorStep, row: ServedWorker, isForgotten: boolean): ServedWorker | undefined {
+function sendOpenRound(step: AggregatorStep, row: ServedWorker, mustResend = false): ServedWorker | undefined {
   const { openRound, ledger, options } = step.state;
   if (openRound === 0 || ledger.model === null || row.resting === true) return undefined;
   if (row.cut !== 'known' || !row.holds || row.suspected || row.update !== null || row.leaving !== null) {
     return undefined;
   }
   const { opened, knownRound, pace } = row;
-  if (knownRound >= openRound && !isForgotten) return undefined;
+  if (knownRound >= openRound && !mustResend) return undefined;
   const isSameRound = opened?.round === openRound;
   const occupiesLink = opened !== null && opened.bytes > 0 && opened.round > knownRound;
-  if ((isSameRound || occupiesLink) && isUnderWay(opened, pace, isSameRound ? options.resendAfter : 0, step.mono)) {
-    return undefined;
-  }
+  const leastWaitUs = isSameRound ? options.resendAfter : 0;
+  if ((isSameRound || occupiesLink) && isUnderWay(opened, pace, leastWaitUs, step.mono)) return undefined;
   const witness = membersOfWorker(step.state, row.node)?.witness ?? null;
   const message = { kind: 'RoundOpened', round: openRound, weights: ledger.model, witness } as const;
   const broadcast = ledger.carried?.broadcast;

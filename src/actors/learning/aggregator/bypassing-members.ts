@@ -30,22 +30,26 @@ const probeTimeoutUs: Micros = 5_000_000;
 /** Nodes turn to another member after this many attempts. */
 const attemptsPerMember = 4;
 /** A leader that has handed over does not stand for election for this many time-outs, so that another member wins. */
-const abstainedTimeouts = 5;
-/** A member stays bypassed for at least this long before it serves again so that another one can be bypassed. */
+const electionTimeoutsToAbstain = 5;
+/** A bypassed member may serve again early, to make room for bypassing another one, but not before this time. */
 const bypassedUsMin: Micros = 20_000_000;
 
 // What a member does when it gets the requests of another member's node.
 
 /** Tracks a selected worker of another member if its heartbeat shows that it has not received the open round. */
-export function noteStrayHeartbeat(step: AggregatorStep, worker: NodeId, round: number): void {
+export function trackStrayHeartbeat(step: AggregatorStep, worker: NodeId, round: number): void {
   if (round < step.state.openRound && isSelected(step.state, worker)) trackAndReportStray(step, worker, round);
 }
 
-/** Notes a request of a worker or client that another member must answer. */
-export function noteStrayRequest(step: AggregatorStep, node: NodeId, attempt: number): void {
+/** Tracks a worker or client whose request another member must answer, once it has tried that member in vain. */
+export function trackStrayRequest(step: AggregatorStep, node: NodeId, attempt: number): void {
   if (attempt > attemptsPerMember) trackAndReportStray(step, node, 0);
 }
 
+/**
+ * Records since when a node has asked this member in vain. Once that has lasted too long, reports the node as stranded
+ * to the member that should answer it.
+ */
 function trackAndReportStray(step: AggregatorStep, node: NodeId, round: number): void {
   const context = step.state;
   const nowUs = step.mono;
@@ -56,7 +60,7 @@ function trackAndReportStray(step: AggregatorStep, node: NodeId, round: number):
   const found = findRow(strays, node);
   const known = found !== undefined && nowUs - found.latestUs < forgottenAfterUs ? found : undefined;
   const sinceUs = known?.member === member && known.round === round ? known.sinceUs : nowUs;
-  const waitUs = known?.waitUs ?? strandedAfterUs + transferUsOf(context);
+  const waitUs = known?.waitUs ?? strandedAfterUs + estimateModelTransferUs(context);
   const isStranded = nowUs - sinceUs >= waitUs;
   const wait = isStranded ? { sinceUs: nowUs, waitUs: 2 * waitUs } : { sinceUs, waitUs };
   step.set({ strays: putRow(strays, { node, member, round, latestUs: nowUs, ...wait }) });
@@ -64,7 +68,7 @@ function trackAndReportStray(step: AggregatorStep, node: NodeId, round: number):
 }
 
 /** How long the model may take to reach a worker, estimated from the link to one of this member's own workers. */
-function transferUsOf({ ledger, workers }: AggregatorContext): Micros {
+function estimateModelTransferUs({ ledger, workers }: AggregatorContext): Micros {
   return retransmissionTimeoutUs({ bytes: ledger.model?.bytes ?? 0, tries: 1 }, workers.rows[0]?.pace ?? null, 0);
 }
 
@@ -83,6 +87,7 @@ function endProbe(step: AggregatorStep, { from }: EventOf<'ReachConfirmed'>): vo
   if (from === step.state.probe?.node) step.set({ probe: null });
 }
 
+/** If the probed node has not answered in time, this member is cut off from it, and hands its duties to the others. */
 export function handOverIfProbeUnanswered(step: AggregatorStep): void {
   const { probe } = step.state;
   if (!probe || step.mono - probe.sentUs < probeTimeoutUs) return;
@@ -102,11 +107,11 @@ export function handOverWorkersAndLead(step: AggregatorStep): void {
 function handOverLead(step: AggregatorStep): void {
   if (!leads(step.state)) return;
   const { agreement, committee } = step.state;
-  step.set({ abstainsUntilUs: step.mono + abstainedTimeouts * committee.electionTimeout });
+  step.set({ abstainsUntilUs: step.mono + electionTimeoutsToAbstain * committee.electionTimeout });
   applyRaftOutcome(step, giveUpLead(agreement, 'unreachable'));
 }
 
-// What every member does to bypass one.
+// What every member does when another one declines to serve workers.
 
 function bypassDecliningMember(step: AggregatorStep, { from }: EventOf<'ServingDeclined'>): void {
   if (acceptMember(step, from)) bypassMember(step, from);
@@ -145,4 +150,4 @@ function acceptMember(step: AggregatorStep, from: NodeId): boolean {
   return isMember;
 }
 
-export const reachabilityHandlers = { probeStrandedNode, endProbe, bypassDecliningMember };
+export const bypassHandlers = { probeStrandedNode, endProbe, bypassDecliningMember };

@@ -118,7 +118,7 @@ const onSumAnswer = {
 } as const;
 
 /** The states of a leader. A plain round passes through `collecting`, `merging`, `replicating` and `choosing`. */
-const leading = {
+const leaderStates = {
   /** A new leader knows what earlier terms have committed only once its whole log is committed (Raft, §8). */
   settling: { on: onClientRequestBeforeStart, always: { guard: 'isLogCommitted', target: 'choosing' } },
   /** The leader reports the sites' newest committed evaluation if it has not yet, and chooses the next state. */
@@ -310,7 +310,7 @@ const leadRegion = {
       },
       always: { guard: 'leadsNow', target: 'here' },
     },
-    here: { initial: 'settling', always: { guard: 'leadsNoMore', target: 'elsewhere' }, states: leading },
+    here: { initial: 'settling', always: { guard: 'leadsNoMore', target: 'elsewhere' }, states: leaderStates },
   },
 } as const;
 
@@ -326,7 +326,7 @@ export function aggregatorChart() {
       JoinConfirmed: { actions: 'handleJoinConfirmation' },
       HeartbeatSent: { actions: 'handleHeartbeat' },
       WorkerLeft: { actions: 'removeWorker' },
-      DeviceReported: { actions: 'takeDeviceReport' },
+      DeviceReported: { actions: 'recordDeviceReport' },
       UpdateSubmitted: { actions: 'receiveUpdate' },
       UpdateClaimed: { actions: 'receiveWitnessClaim' },
       ClaimReported: { actions: 'handleMismatchReport' },
@@ -378,7 +378,7 @@ interface Regions {
 }
 
 /** States of a leader whose training has its first model. */
-const onceBegun: ReadonlySet<string> = new Set([
+const statesWithModel: ReadonlySet<string> = new Set([
   'gathering',
   'shorthanded',
   'admitting',
@@ -393,12 +393,12 @@ const onceBegun: ReadonlySet<string> = new Set([
   'summingSecurely',
 ]);
 /** States of a leader whose training has no model yet. */
-const untilBegun: ReadonlySet<string> = new Set(['dormant', 'initializing', 'beginning']);
+const statesWithoutModel: ReadonlySet<string> = new Set(['dormant', 'initializing', 'beginning']);
 
 /** States in which a leader waits for other nodes, and which it leaves at once if the training must stop. */
-const waiting: ReadonlySet<string> = new Set(['gathering', 'shorthanded', 'collecting', 'overdue']);
+const waitingStates: ReadonlySet<string> = new Set(['gathering', 'shorthanded', 'collecting', 'overdue']);
 
-const agreement = (name: string, holds: (regions: Regions, context: AggregatorContext) => boolean): ChartAgreement => ({
+const invariant = (name: string, holds: (regions: Regions, context: AggregatorContext) => boolean): ChartAgreement => ({
   name,
   holds: holds as unknown as ChartAgreement['holds'],
 });
@@ -413,31 +413,31 @@ const stateOfLead = ({ lead }: Regions): string | undefined => (typeof lead === 
  * a stale state, with the wrong timers and entry actions. Later steps often repair that, so only these checks reveal
  * it. They concern one node; the committee's properties are in protocols/learning/round-commit.
  */
-export const aggregatorAgreements: readonly ChartAgreement[] = [
-  agreement(
-    // The region `seat` shows the member's Raft role. `context.agreement` is Raft's state, not a `ChartAgreement`.
+export const aggregatorInvariants: readonly ChartAgreement[] = [
+  invariant(
+    // The region `seat` shows the Raft role that the member's Raft state has.
     "the seat is where the committee's protocol stands",
     ({ seat }, { agreement: { standing } }) => seat === standing || seat === 'restoring',
   ),
-  agreement(
+  invariant(
     // The region `lead` is in `here` exactly while Raft says that this member leads.
     'the member that leads is in the lead',
     ({ lead }, context) => (typeof lead !== 'string') === leads(context),
   ),
-  agreement(
+  invariant(
     'an entry is recomputed exactly while the chart waits for it',
     ({ verify }, { verifying }) => (verify === 'verifying') === (verifying !== null),
   ),
-  agreement(
+  invariant(
     'a part is made exactly while the chart waits for it',
     ({ serve }, { making }) => (serve === 'summing') === (making !== null),
   ),
-  agreement(
+  invariant(
     'a merge is under way exactly while the leader waits for it',
     (regions, { merging }) => (stateOfLead(regions) === 'merging') === (merging !== null),
   ),
   // The leader's state fits the committed ledger: whether the training has begun, has all its rounds, or has stopped.
-  agreement('a leader is as far as the training that was decided', (regions, context) => {
+  invariant('a leader is as far as the training that was decided', (regions, context) => {
     const state = stateOfLead(regions);
     const { ledger } = context;
     if (state === undefined || state === 'settling') return true;
@@ -445,9 +445,9 @@ export const aggregatorAgreements: readonly ChartAgreement[] = [
     if (state === 'givingUp') return false;
     if (state === 'stopped') return ledger.stopReason !== null;
     if (state === 'stopping') return context.stopReason !== null;
-    if (waiting.has(state) && context.stopReason !== null) return false;
+    if (waitingStates.has(state) && context.stopReason !== null) return false;
     if (state === 'finished' || state === 'evaluatingLast') return hasAllRounds(context);
-    if (untilBegun.has(state)) return ledger.model === null;
-    return !onceBegun.has(state) || (ledger.model !== null && !isOver(context));
+    if (statesWithoutModel.has(state)) return ledger.model === null;
+    return !statesWithModel.has(state) || (ledger.model !== null && !isOver(context));
   }),
 ];

@@ -47,30 +47,30 @@ import { isProposed, proposeCommand } from './raft-member.ts';
 import { compareClaims } from './removing.ts';
 import { offeredParts, currentPartScope } from './serving-members.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
-import { expectedUpdatesPerGroup, firstWeightsTaskName, mergeTaskName, totalsFields } from './verifying.ts';
+import { expectedUpdatesPerGroup, initialModelTaskName, mergeTaskName, totalsFields } from './verifying.ts';
 
 export const mergeSumsTaskName = 'learning/merge-sums';
 
 // The initial model.
 
 /** Keys of the task that computes the first model begin with this. */
-const firstWeightsKeyPrefix = 'begin-';
+const initialModelKeyPrefix = 'begin-';
 
 function computeInitialModel(step: AggregatorStep): void {
   const attempts = step.state.attempts + 1;
   const { model, seed, start } = step.state.options;
   step.set({ attempts });
-  step.compute(firstWeightsTaskName, `${firstWeightsKeyPrefix}${attempts}`, { model, seed, start });
+  step.compute(initialModelTaskName, `${initialModelKeyPrefix}${attempts}`, { model, seed, start });
 }
 
 export const isInitialModelTask = ({ event }: AggregatorArguments): boolean =>
-  (event.type === 'computed' || event.type === 'computeFailed') && event.key.startsWith(firstWeightsKeyPrefix);
+  (event.type === 'computed' || event.type === 'computeFailed') && event.key.startsWith(initialModelKeyPrefix);
 
 function proposeInitialModel(step: AggregatorStep, { result }: EventOf<'computed'>): void {
   const { weights } = result as unknown as { weights: BlobRef };
   const model = { digest: weights.blob, bytes: weights.bytes };
   const resumed = step.state.options.resumed as TrainingContinuation | undefined;
-  proposeCommand(step, { kind: 'trainingBegun', model, ...defined({ resumed }) }, null, weights);
+  proposeCommand(step, { kind: 'trainingBegun', model, ...defined({ resumed }) }, { model: weights });
 }
 
 /** Whether this leader's whole log is committed, so that it knows everything that earlier terms committed. */
@@ -96,9 +96,9 @@ function receivePart(step: AggregatorStep, { from, message }: EventOf<'PartOffer
   if (!step.state.agreement.members.includes(from)) return step.reject('foreignMember', from);
   if (!leads(step.state)) return;
   const part: OfferedPart = { node: from, ...message };
-  const now = currentPartScope(step.state);
-  const isOfNext = partsNow([part], { ...now, round: now.round + 1 }).length > 0;
-  if (!isOfNext && partsNow([part], now).length === 0) {
+  const scope = currentPartScope(step.state);
+  const isForNextRound = partsNow([part], { ...scope, round: scope.round + 1 }).length > 0;
+  if (!isForNextRound && partsNow([part], scope).length === 0) {
     step.reject('latePart', { from, round: message.round });
   } else step.set({ parts: withRow(step.state.parts, part) });
   readParts(step);
@@ -110,6 +110,7 @@ function receivePart(step: AggregatorStep, { from, message }: EventOf<'PartOffer
 const updatesIn = ({ counted }: OfferedPart): readonly { readonly worker: NodeId; readonly update: string }[] =>
   counted.map(({ worker, digest }) => ({ worker, update: digest }));
 
+/** The number of updates in these parts. */
 export const updateCountOf = (parts: readonly OfferedPart[]): number =>
   parts.reduce((sum, part) => sum + part.counted.length, 0);
 
@@ -124,7 +125,10 @@ export function partsHaveQuorum(context: AggregatorContext, parts: readonly Offe
 }
 
 /** The single updates in these parts, as a robust rule needs them; undefined while one is still being fetched. */
-function updatesOf(context: AggregatorContext, parts: readonly OfferedPart[]): readonly WeighedUpdateRef[] | undefined {
+function heldUpdatesOf(
+  context: AggregatorContext,
+  parts: readonly OfferedPart[],
+): readonly WeighedUpdateRef[] | undefined {
   return heldUpdates(
     context,
     parts.flatMap(({ counted }) => counted),
@@ -134,7 +138,7 @@ function updatesOf(context: AggregatorContext, parts: readonly OfferedPart[]): r
 /** Whether these parts can be merged now. */
 function canMerge(context: AggregatorContext, parts: readonly OfferedPart[]): boolean {
   if (parts.some(hasUnreadList)) return false;
-  return partsHaveQuorum(context, parts) && (!needsEachUpdate(context) || updatesOf(context, parts) !== undefined);
+  return partsHaveQuorum(context, parts) && (!needsEachUpdate(context) || heldUpdatesOf(context, parts) !== undefined);
 }
 
 /** Whether every serving member has offered a complete part, and the parts can be merged. */
@@ -149,6 +153,7 @@ export const roundIsComplete = ({ context }: AggregatorArguments): boolean => {
 /** After this many requests for parts, a round closes without a member that is alive but offers nothing. */
 export const requestsAwaitedMax = 3;
 
+/** Whether each serving member has offered a complete part, or has answered the newest request. */
 export const allHaveAnswered = ({ requests, agreement }: AggregatorContext, parts: readonly OfferedPart[]): boolean =>
   parts.filter(({ complete, attempt }) => complete || attempt >= requests).length === agreement.bulletin.serving.length;
 
@@ -158,12 +163,12 @@ export const partRequestIsAnswered = ({ context }: AggregatorArguments): boolean
   return (allHaveAnswered(context, parts) || context.requests > requestsAwaitedMax) && canMerge(context, parts);
 };
 
-const noData = 'no worker was given data to learn from';
+const noDataReason = 'no worker was given data to learn from';
 
 /** Why the participating workers are too few for any round; undefined while they are not. */
 export function whyTooFewAreLeft({ ledger, options }: AggregatorContext): string | undefined {
   const hadNoData = ledger.workers.length > 0 && ledger.workers.every(({ removed }) => removed === 'emptyShare');
-  return hadNoData ? noData : refusalOf(options.aggregate, countTakingPart(ledger));
+  return hadNoData ? noDataReason : refusalOf(options.aggregate, countTakingPart(ledger));
 }
 
 /** After the round's time-out, asks each serving member for a part of the updates that it has so far. */
@@ -200,6 +205,7 @@ function merge(step: AggregatorStep): void {
   step.set({ attempts, merging: { key, parts } });
   step.observe('round-merging', { round, parts: parts.length });
   if (totals !== undefined) {
+    // Secure aggregation: only the unmasked total of each group is known.
     const evidence = {
       kind: 'totals',
       totals: totals.map(({ total }) => total),
@@ -210,10 +216,12 @@ function merge(step: AggregatorStep): void {
     const input = { ...common, before: ledger.modelBefore, ...totalsFields(context, evidence) };
     step.compute(mergeTotalsTask.name, key, input);
   } else if (!needsEachUpdate(context)) {
+    // FedAvg: the members' weighted sums are added, and divided by the number of samples.
     const sums = parts.flatMap(({ node, sum, samples }) => (sum === null ? [] : [{ member: node, sum, samples }]));
     step.compute(mergeSumsTaskName, key, { ...common, seed: options.seed, round, parts: sums });
   } else {
-    const updates = present(updatesOf(context, parts), 'the updates of a merge');
+    // A robust rule, such as the median or Krum, compares the single updates.
+    const updates = present(heldUpdatesOf(context, parts), 'the updates of a merge');
     const input = {
       ...common,
       before: ledger.modelBefore,
@@ -241,17 +249,17 @@ export const isMergeTask = ({ context, event }: AggregatorArguments): boolean =>
 
 /** Proposes the merged model, with the evidence from which the other members recompute it. */
 function proposeRound(step: AggregatorStep, event: EventOf<'computed' | 'computeFailed'>): void {
-  const { parts, evidence: ofSum } = present(step.state.merging, 'what was merged');
+  const { parts, evidence: secureSumEvidence } = present(step.state.merging, 'what was merged');
   const merged = mergeResultWith(step.state, event.type === 'computed' ? event.result : {});
   const { weights } = merged;
   const round = step.state.ledger.round + 1;
   if (event.type === 'computeFailed') {
     step.observe('task-failed', { task: event.task, round, reason: event.reason });
   }
-  const evidence = ofSum ?? evidenceOf(parts, merged);
+  const evidence = secureSumEvidence ?? evidenceOf(parts, merged);
   const updates = parts.flatMap(updatesIn);
   const draw = step.state.ledger.selection?.draw;
-  const complete = !step.state.overdue && (ofSum === undefined || parts.every((part) => part.complete));
+  const complete = !step.state.overdue && (secureSumEvidence === undefined || parts.every((part) => part.complete));
   step.observe('round-proposed', { round, complete, updates, ...defined({ draw }) });
   const model = { digest: weights.blob, bytes: weights.bytes };
   const admitted = countTakingPart(step.state.ledger);
@@ -260,24 +268,20 @@ function proposeRound(step: AggregatorStep, event: EventOf<'computed' | 'compute
   const findings = roundFindingsOf(step.state, merged);
   const attendance = updates.length;
   if (findings.clip !== undefined) step.observe('clip-adapted', { round, clip: findings.clip });
-  proposeCommand(
-    step,
-    {
-      kind: 'roundClosed',
-      round,
-      model,
-      attendance,
-      admitted,
-      ...findings,
-      ...listRoundSites(step.state, parts, weights),
-      ...totalSpending(step.state, parts),
-    },
-    evidence,
-    weights,
-    merged,
-  );
+  const command = {
+    kind: 'roundClosed',
+    round,
+    model,
+    attendance,
+    admitted,
+    ...findings,
+    ...listRoundSites(step.state, parts, weights),
+    ...totalSpending(step.state, parts),
+  } as const;
+  proposeCommand(step, command, { model: weights, evidence, server: merged });
 }
 
+/** The inputs from which other members recompute a merge: the total of the parts, or else the single updates. */
 function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: MergeResult): MergeEvidence {
   const lists = parts.map(({ list }) => list).filter((list) => list !== undefined);
   const listed = lists.length === 0 ? {} : { lists, isRead: true as const };
@@ -297,17 +301,19 @@ function evidenceOf(parts: readonly OfferedPart[], { total, samples = 0 }: Merge
 /** Whether the total that was computed is the sum of the parts that were offered. */
 export const mergeMatchesParts = ({ context, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computed' || context.merging === null || event.key !== context.merging.key) return false;
-  return addsUp(context.merging.parts, mergeResultWith(context, event.result));
+  return totalMatchesParts(context.merging.parts, mergeResultWith(context, event.result));
 };
 
-const addsUp = (parts: readonly OfferedPart[], { fingerprint }: MergeResult): boolean =>
+const totalMatchesParts = (parts: readonly OfferedPart[], { fingerprint }: MergeResult): boolean =>
   fingerprint === undefined ||
   fingerprint === combineFingerprints(parts.filter(({ sum }) => sum !== null).map((part) => part.fingerprint));
 
 /** Whether a valid merge lacks only its evaluation for early stopping, as when a trainer process crashed during it. */
 export const onlyEvaluationFailed = ({ context: { merging }, event }: AggregatorArguments): boolean => {
   if (event.type !== 'computeFailed' || event.key !== merging?.key || merging.merged === undefined) return false;
-  return event.task === evaluateTaskName && event.reason !== deviceFailed && addsUp(merging.parts, merging.merged);
+  return (
+    event.task === evaluateTaskName && event.reason !== deviceFailed && totalMatchesParts(merging.parts, merging.merged)
+  );
 };
 
 /** Whether no proposal to begin or stop the training, close a round or select workers still awaits its commit. */
@@ -327,9 +333,7 @@ function isAbandoned(context: AggregatorContext): boolean {
   return countTakingPart(ledger) === 0 && !isProposed(context, ({ kind }) => kind === 'workersAdmitted');
 }
 
-/**
- * Whether the training must stop early, because a client asked, no progress is possible, or no worker is left.
- */
+/** Whether the training must stop early, because a client asked, no progress is possible, or no worker is left. */
 export const shouldStop = ({ context }: AggregatorArguments): boolean =>
   (context.stopReason !== null || isAbandoned(context)) && !isOver(context);
 
@@ -351,10 +355,10 @@ function proposeStop(step: AggregatorStep): void {
  */
 function stopIfAllWorkersLeft(step: AggregatorStep): void {
   const { ledger } = step.state;
-  const everybodyLeft = ledger.workers.length > 0 && countTakingPart(ledger) === 0;
-  if (!everybodyLeft || enoughWorkersAskedToJoin({ context: step.state })) return;
+  const haveAllLeft = ledger.workers.length > 0 && countTakingPart(ledger) === 0;
+  if (!haveAllLeft || enoughWorkersAskedToJoin({ context: step.state })) return;
   const reason = 'everybody who took part has left, and too few have come since';
-  step.set({ stopReason: whyTooFewAreLeft(step.state) === noData ? noData : reason });
+  step.set({ stopReason: whyTooFewAreLeft(step.state) === noDataReason ? noDataReason : reason });
 }
 
 export const roundHandlers = {

@@ -17,13 +17,13 @@ import { openSelection } from '../../../protocols/learning/round-commit/ledger.t
 import { restsSilently } from '../../../protocols/learning/training/participation.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import type { NodeTable } from '../roster.ts';
-import { findWorker, withWorker, workerFilter, workerUpdate } from './attendance.ts';
 import { isOver, type AggregatorContext, type DrawOfRound } from './context.ts';
 import type { AggregatorStep } from './step.ts';
+import { findWorker, withWorker, workerFilter, workerUpdate } from './worker-table.ts';
 
 const setOf = memoizeByIdentity((workers: readonly NodeId[]) => new Set(workers));
 
-/** Whether this is the newest draw of the open round. */
+/** Whether a selection is the newest one of the open round. A round selects again if its workers are too few. */
 export function isNewestDraw({ ledger }: AggregatorContext, known: DrawOfRound | null | undefined): boolean {
   const selection = openSelection(ledger);
   return selection !== undefined && known?.round === selection.round && known.draw === selection.draw;

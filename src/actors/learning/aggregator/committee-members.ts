@@ -1,4 +1,7 @@
-/** Says which aggregators found a committee, and which the roster asks for (protocols/raft/changing-members.ts). */
+/**
+ * Determines the members of the committee: first its founders, and later the aggregators on the roster. Raft then
+ * changes its membership to match (protocols/raft/changing-members.ts).
+ */
 import type { CommitteeMembership } from '../../../authoring/actors/role-definition.ts';
 import type { RosterChanged, StartInput } from '../../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -21,11 +24,12 @@ type TrainingRun = {
 };
 
 /** An aggregator's Raft state before it has read its disk. */
-export function firstAgreement({ self, incarnation, config }: StartInput): RoundCommitState {
+export function initialRaftState({ self, incarnation, config }: StartInput): RoundCommitState {
   const { aggregator: declared = [] } = config['known'] as { readonly [role: string]: readonly NodeId[] };
   const { committee: founders = declared, firstIncarnation } = (config['trainingRun'] ?? {}) as TrainingRun;
-  // Only in life 0 does a member trust an empty disk. In a later life, an empty disk may have lost its records.
+  // `life` is 0 only at a member's first start, when an empty disk is expected. Later it means that records were lost.
   const life = incarnation === firstIncarnation ? 0 : incarnation;
+  // A scenario may ask for a quorum above the majority. The founders keep that margin.
   const beyondMajority = committeeOptionsOf(config).quorum - majorityOf(declared.length);
   const quorum = Math.min(founders.length, majorityOf(founders.length) + beyondMajority);
   return { ...firstMember(self, founders, life), quorum };
@@ -35,7 +39,7 @@ export function firstAgreement({ self, incarnation, config }: StartInput): Round
  * Asks Raft to make the roster's aggregators the members. A founder stays a member until the roster removes it, even if
  * it has yet to redeem its invitation.
  */
-export function membersAfterRoster(
+export function requestMembersOfRoster(
   agreement: RoundCommitState,
   { version, nodes, removed }: RosterChanged,
 ): CommitteeOutcome {
@@ -44,6 +48,10 @@ export function membersAfterRoster(
   return wishMembers(agreement, { version, members });
 }
 
+/**
+ * The committed membership and those that are proposed, each with its quorum; null while the member recovers its
+ * records.
+ */
 export function committeeViewOf(agreement: RoundCommitState): CommitteeMembership | null {
   if (agreement.standing === 'returning') return null;
   const { commitIndex } = agreement;

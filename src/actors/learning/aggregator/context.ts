@@ -49,7 +49,7 @@ import { seatGuards } from '../../raft/seat.ts';
 import { firstPresence, type Leaving, type WithPresence } from '../presence.ts';
 import type { RosterTree } from '../roster-tree.ts';
 import { makeNodeTable, type NodeTable } from '../roster.ts';
-import { firstAgreement } from './committee-members.ts';
+import { initialRaftState } from './committee-members.ts';
 import type { SiteContext } from './site-context.ts';
 
 /** A worker that has asked to join, and whose admission the leader has yet to propose. */
@@ -96,9 +96,11 @@ export type MergeResult = ServerState & {
 };
 /** The secure sum that a leader is running (secure-sums.ts). */
 export type SecureSumState = {
-  /** The parts that are being unmasked, and then their totals. `ruleForRemainingGroups` explains `exposed`. */
+  /** The parts that are being unmasked. */
   readonly parts: readonly OfferedPart[];
+  /** Once the parts are unmasked: the total of each group of workers. */
   readonly totals?: readonly UnmaskedTotal[];
+  /** The number of groups that were dropped, because a worker in them sent a wrong vector or share. */
   readonly exposed?: number;
   /** The number of workers that were invited to the sum. The quorum is a fraction of this number. */
   readonly invited: number;
@@ -109,6 +111,7 @@ export type SecureSumState = {
   readonly unsent: readonly NodeId[];
   readonly inFlight: readonly NodeId[];
   readonly tries: number;
+  /** Set once enough workers have answered a step, which shows that the exchange of keys has succeeded. */
   readonly hadKeys?: true;
 };
 /** Names one selection of workers. A round has further draws if the workers of the first are too few. */
@@ -138,6 +141,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly options: TrainingConfig;
   readonly committee: CommitteeOptions;
   readonly publicKeys: { readonly [node: NodeId]: string };
+  /** The number of workers that the training expects to join. */
   readonly declaredWorkers: number;
   /** In a submitted training, the nodes that have declined it. */
   readonly decliners?: readonly NodeId[];
@@ -147,11 +151,14 @@ export interface AggregatorContext extends WithPresence, SiteContext {
    */
   readonly foundingWorkers?: number;
   readonly removedWorkers?: readonly NodeId[];
-  /** This member's Raft state. Its `bulletin` is the leader's list of the members that serve workers. */
+  /**
+   * This member's Raft state. Its `standing` is the member's Raft role, and its `bulletin` is the leader's list of the
+   * members that serve workers.
+   */
   readonly agreement: RoundCommitState;
   /** The committed state, as far as this member has applied it. */
   readonly ledger: CheckpointState;
-  /** The last leader that this member has heard of; null while there was none, or it was this member itself. */
+  /** The last leader that this member has heard of; null if there was none yet, or if it was this member itself. */
   readonly ledBy: NodeId | null;
 
   // As a member.
@@ -194,12 +201,12 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly proofs: NodeTable<EquivocationProof>;
   /** The entry that is being recomputed; null while none is. */
   readonly verifying: { readonly index: number; readonly term: number; readonly key: string } | null;
-  /** Only where lists are blobs: the checkpoints whose lists of workers are being written and read. */
+  /** The checkpoints whose lists of workers a task is writing to a blob, and reading from one (list-tasks.ts). */
   readonly writing?: ListedCheckpoint | null;
   readonly reading?: ListedCheckpoint | null;
   /**
-   * If `isLarge`, these trees replace `claims` and `applicants`. Those two stay flat tables because users' code reads
-   * them.
+   * In a large training, these trees replace `claims` and `applicants`. Those two stay flat tables, because users' code
+   * reads them.
    */
   readonly manyClaims?: RosterTree<WitnessClaim>;
   readonly manyApplicants?: RosterTree<JoiningWorker>;
@@ -212,7 +219,9 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly devices?: RosterTree<{ readonly node: NodeId; readonly device: DeviceReport }>;
 
   // Only once a node has failed to reach a member (bypassing-members.ts).
+  /** The nodes that keep asking this member, although another member should answer them. */
   readonly strays?: RosterTree<Stray>;
+  /** The node that this member is probing, because another member has reported that it cannot reach this one. */
   readonly probe?: { readonly node: NodeId; readonly sentUs: Micros } | null;
   /** The bypassed members, oldest first. */
   readonly bypassed?: readonly BypassedMember[];
@@ -237,6 +246,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly parts: NodeTable<OfferedPart>;
   /** Counts requests for parts in one round. */
   readonly requests: number;
+  /** Whether the open round has timed out. */
   readonly overdue: boolean;
   /** The parts whose merge is under way; null while none is. */
   readonly merging: {
@@ -269,6 +279,7 @@ export type AggregatorEvent = RoleEvent<AggregatorMessage, Leaving>;
 /** What the aggregator's guards are called with. */
 export type AggregatorArguments = GuardArguments<AggregatorContext, AggregatorEvent>;
 
+/** The context of an aggregator that has just started, and has yet to read its disk. */
 export function firstAggregatorContext(input: StartInput): AggregatorContext {
   const { config } = input;
   const options = trainingOptionsOf(config);
@@ -280,7 +291,7 @@ export function firstAggregatorContext(input: StartInput): AggregatorContext {
     publicKeys: config['publicKeys'] as { readonly [node: NodeId]: string },
     declaredWorkers: declaredCount(config, 'worker'),
     ...declinersOf(config),
-    agreement: firstAgreement(input),
+    agreement: initialRaftState(input),
     ledger: firstLedger(),
     ledBy: null,
     workers: makeNodeTable<ServedWorker>([]),
@@ -312,13 +323,13 @@ export function firstAggregatorContext(input: StartInput): AggregatorContext {
   };
 }
 
-/** The chart's guards on its Raft state. */
+/** The guards that tell this member's Raft role. */
 export const seat = seatGuards<AggregatorContext>(({ agreement }) => agreement);
 
 /** Whether this member leads the committee. */
 export const leads = ({ agreement }: AggregatorContext): boolean => agreement.standing === 'leader';
 /** Whether the training has so many workers that a list of them does not fit into one message. */
-export const isLarge = ({ declaredWorkers }: AggregatorContext): boolean => listsAreBlobs(declaredWorkers);
+export const isLargeTraining = ({ declaredWorkers }: AggregatorContext): boolean => listsAreBlobs(declaredWorkers);
 /** Whether the last round is committed. */
 export const hasAllRounds = ({ ledger, options }: AggregatorContext): boolean =>
   options.statistics === undefined
@@ -362,6 +373,8 @@ export function clipOf({ options: { privacy }, ledger }: AggregatorContext): num
 export const isOver = (context: AggregatorContext): boolean =>
   context.ledger.stopReason !== null || hasAllRounds(context);
 
+/** The claims that this member holds as a witness, whatever the size of the training. */
 export const claimsOf = ({ claims, manyClaims }: AggregatorContext): RosterTree<WitnessClaim> => manyClaims ?? claims;
+/** The workers that have asked to join, whatever the size of the training. */
 export const applicantsOf = ({ applicants, manyApplicants }: AggregatorContext): RosterTree<JoiningWorker> =>
   manyApplicants ?? applicants;

@@ -9,17 +9,17 @@ import { hasFullResult } from '../../../protocols/learning/training/site-metrics
 import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
 import { failedAmong } from '../../../protocols/learning/work-sharing/rules.ts';
 import { mergeResultWith } from './assessing.ts';
-import { workerFilter } from './attendance.ts';
 import type { AggregatorArguments, AggregatorContext, OfferedPart } from './context.ts';
 import type { AggregatorStep } from './step.ts';
+import { workerFilter } from './worker-table.ts';
 
-const listFailing = workerFilter(({ failure }) => failure !== null);
+const listWorkersWithFailure = workerFilter(({ failure }) => failure !== null);
 
 /** A member's workers that cannot deliver in the open round. */
 export function listFailed({ workers, options }: AggregatorContext): FailedWorkers | undefined {
-  const failed = failedAmong(listFailing(workers));
+  const failed = failedAmong(listWorkersWithFailure(workers));
   if (failed === undefined || !hasFullResult(options)) return failed;
-  const sites = listFailing(workers).map(({ node }) => node);
+  const sites = listWorkersWithFailure(workers).map(({ node }) => node);
   return { ...failed, sites: sites.slice(0, listedSitesMax) };
 }
 
@@ -27,7 +27,7 @@ export function listFailed({ workers, options }: AggregatorContext): FailedWorke
  * Whether a merge left the model unchanged because every site failed. Under secure sums a site hides its failure by
  * sending an update of zero, so only the model can show this.
  */
-function isMaskedZero({ options, ledger }: AggregatorContext, merged: BlobRef): boolean {
+function maskedUpdatesAreZero({ options, ledger }: AggregatorContext, merged: BlobRef): boolean {
   const { sites, secureAggregation, statistics } = options;
   if (sites === undefined || secureAggregation === undefined || statistics !== undefined) return false;
   return merged.blob === ledger.model?.blob && hyperparametersOf(options, ledger.round + 1).rate > 0;
@@ -42,7 +42,7 @@ export function listRoundSites(
   if (!hasFullResult(context.options)) return {};
   if (context.ledger.workers.length > listedSitesMax) return { sites: null };
 
-  const updates = isMaskedZero(context, merged) ? [] : parts.flatMap((part) => part.counted);
+  const updates = maskedUpdatesAreZero(context, merged) ? [] : parts.flatMap((part) => part.counted);
   const counted = updates.map(({ worker, samples }) => ({ site: worker, weight: samples }));
   return { sites: { counted, failed: parts.flatMap(({ failed }) => failed?.sites ?? []).slice(0, listedSitesMax) } };
 }
@@ -52,23 +52,29 @@ export function totalSpending(
   { ledger, options, spending }: AggregatorContext,
   parts: readonly OfferedPart[],
 ): PrivacySpending {
-  const hasLearned = hasFullResult(options) ? ledger.lineage !== undefined : ledger.round > 0;
-  const stating = parts.filter(({ counted, stepsCharged }) => counted.length > 0 || stepsCharged !== undefined);
+  const hasRoundWithUpdates = hasFullResult(options) ? ledger.lineage !== undefined : ledger.round > 0;
+  const partsWithSpending = parts.filter(
+    ({ counted, stepsCharged }) => counted.length > 0 || stepsCharged !== undefined,
+  );
   // The ledger also counts if all rounds so far were skipped, because workers may have spent privacy budget on them.
-  return joinSpending([hasLearned || ledger.stepsCharged !== undefined ? ledger : undefined, spending, ...stating]);
+  return joinSpending([
+    hasRoundWithUpdates || ledger.stepsCharged !== undefined ? ledger : undefined,
+    spending,
+    ...partsWithSpending,
+  ]);
 }
 
 /**
- * Whether the merge shows that no site has ever contributed. Only a model that has never changed shows this, because
- * any other may have converged.
+ * Whether the merge shows that no site has ever contributed. A merge that changes nothing shows this only while the
+ * model is still the initial one, because a trained model may simply have converged.
  */
 export function firstMergeIsEmpty({ context, event }: AggregatorArguments): boolean {
   if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
   const { ledger, options } = context;
-  const isFirst = hasFullResult(options)
+  const isModelStillInitial = hasFullResult(options)
     ? ledger.lineage?.hasMoved !== true
     : ledger.round === (options.resumed?.round ?? 0);
-  return isFirst && isMaskedZero(context, mergeResultWith(context, event.result).weights);
+  return isModelStillInitial && maskedUpdatesAreZero(context, mergeResultWith(context, event.result).weights);
 }
 
 /** Stops the training, as happens without secure sums when every site fails. */

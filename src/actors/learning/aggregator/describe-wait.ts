@@ -5,13 +5,13 @@ import { lostRoundsAdvice } from '../../../protocols/learning/training/rules.ts'
 import { heldIndex } from '../../../protocols/raft/rules.ts';
 import { listRosterRows } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
-import { findWorker } from './attendance.ts';
 import { applicantsOf, isOver, leads, type AggregatorContext } from './context.ts';
 import { listAwaitedWorkers } from './secure-sums.ts';
 import { offeredParts } from './serving-members.ts';
 import { awaitedSites, siteRequestOf, isSameSiteRequest } from './site-requests.ts';
+import { findWorker } from './worker-table.ts';
 
-/** Further nodes are only counted. */
+/** A sentence names this many nodes at most, and only counts the others. */
 const namedNodesMax = 8;
 
 /** A sentence such as "round 3 waits for an update from worker-01"; undefined if this member waits for no node. */
@@ -35,8 +35,8 @@ function hasWorkersAhead(context: AggregatorContext): boolean {
 /** Names the members that a recovering one still needs (protocols/raft/returning.ts). */
 function describeRecovery(context: AggregatorContext): string {
   const { self, members, told } = context.agreement;
-  const unheard = members.filter((member) => member !== self && !told.some(({ node }) => node === member));
-  const awaited = listNodes(context, unheard) ?? 'the members that were added or removed';
+  const unanswered = members.filter((member) => member !== self && !told.some(({ node }) => node === member));
+  const awaited = listNodes(context, unanswered) ?? 'the members that were added or removed';
   const advice = 'Start them, restore them from backups, or begin another training';
   return `${self} may have lost records, and votes only after other members answer: it waits for ${awaited}. ${advice}`;
 }
@@ -56,7 +56,10 @@ function describeAwaited(context: AggregatorContext): string | undefined {
   return awaited && `round ${round + 1} waits for ${awaited}`;
 }
 
-/** A worker is ahead for good if the committee has lost rounds, as by a restore from an old backup. */
+/**
+ * A node's name, with a remark if it is suspected or ahead of the committee. A worker stays ahead if the committee has
+ * lost rounds, as after a restore from an old backup.
+ */
 function describeNode({ workers, watched, ledger }: AggregatorContext, node: NodeId): string {
   const worker = findWorker(workers, node);
   if ((worker ?? rowOf(watched, node))?.suspected === true) return `${node} (silent)`;
@@ -97,12 +100,16 @@ function describeMissingJoins(context: AggregatorContext): string | undefined {
   if (!leads(context)) return undefined;
   const { publicKeys, decliners = [], removedWorkers = [] } = context;
   const applicants = listRosterRows(applicantsOf(context)).map(({ node }) => node);
-  const excused = new Set([...applicants, ...decliners, ...removedWorkers]);
-  const absent = Object.keys(publicKeys).filter((node) => parseNodeId(node)?.role === 'worker' && !excused.has(node));
+  const notAwaited = new Set([...applicants, ...decliners, ...removedWorkers]);
+  const absent = Object.keys(publicKeys).filter(
+    (node) => parseNodeId(node)?.role === 'worker' && !notAwaited.has(node),
+  );
   return `${listNodes(context, absent) ?? 'more workers'} to join`;
 }
 
-/** Between two attempts at a secure sum, the workers that sent no keys for the last one are still missing. */
+/**
+ * Names the workers that a secure sum waits for. Between two attempts, those are the ones that sent no keys last time.
+ */
 function describeMissingAnswers(context: AggregatorContext): string | undefined {
   if (!leads(context)) return undefined;
   const { summing, ledger, absent = [] } = context;
@@ -111,7 +118,10 @@ function describeMissingAnswers(context: AggregatorContext): string | undefined 
   return workers && `${workers} in the step "${summing?.serving?.step ?? 'keys'}" of its secure sum`;
 }
 
-/** Suspected workers are named too, because a round that lacks its quorum waits for their return. */
+/**
+ * Names the workers that owe an update. That includes suspected ones, because a round without a quorum waits for their
+ * return.
+ */
 function describeMissingUpdates(context: AggregatorContext): string | undefined {
   const owing = context.workers.rows
     .filter(({ update, leaving, resting }) => update === null && leaving === null && resting !== true)

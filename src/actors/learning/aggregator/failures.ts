@@ -7,9 +7,9 @@ import { refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { countTakingPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { whyNoQuorum, type ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import { findWorker, withWorker } from './attendance.ts';
 import { offeredParts } from './serving-members.ts';
 import type { AggregatorStep } from './step.ts';
+import { findWorker, withWorker } from './worker-table.ts';
 
 /** User-facing explanations for updates that cannot be summed. */
 const faultExplanations: Readonly<Record<string, string>> = {
@@ -18,14 +18,17 @@ const faultExplanations: Readonly<Record<string, string>> = {
   uncountableUpdate: 'their updates could not be added up',
 };
 
-/** Stops waiting for a worker in the open round. `detail` says what is wrong with a compressed update's bytes. */
+/**
+ * Stops waiting for a worker in the open round. `reason` is a code, such as `nonFiniteUpdate`. `failure` is the
+ * worker's own account of it, and `detail` says what is wrong with the bytes of a compressed update.
+ */
 export function refuseUpdate(
   step: AggregatorStep,
   worker: NodeId,
   reason: string,
-  said: { failure?: string; detail?: string | undefined } = {},
+  explanation: { failure?: string; detail?: string | undefined } = {},
 ): void {
-  const { detail, failure = detail ?? faultExplanations[reason] ?? reason } = said;
+  const { detail, failure = detail ?? faultExplanations[reason] ?? reason } = explanation;
   const row = findWorker(step.state.workers, worker);
   if (row !== undefined) {
     step.set({ workers: withWorker(step.state.workers, { ...row, update: 'refused', failure }) });
@@ -45,11 +48,16 @@ export function handleTrainingFailure(step: AggregatorStep, row: ServedWorker, r
 export function stopIfQuorumIsLost(step: AggregatorStep): void {
   const { ledger, options } = step.state;
   // Selected workers that fail are replaced for as long as there are others (selecting.ts).
-  if (options.selection === undefined) stopIfTooManyFailed(step, countTakingPart(ledger), options.quorum);
+  if (options.selection === undefined) {
+    stopIfTooManyFailed(step, { admitted: countTakingPart(ledger), share: options.quorum });
+  }
 }
 
 /** Stops the training if the failures leave less than `share` of the `admitted` workers. */
-export function stopIfTooManyFailed(step: AggregatorStep, admitted: number, share: number): void {
+export function stopIfTooManyFailed(
+  step: AggregatorStep,
+  { admitted, share }: { readonly admitted: number; readonly share: number },
+): void {
   const { options, stopReason } = step.state;
   const failed = offeredParts(step.state)
     .map((part) => part.failed)

@@ -24,12 +24,13 @@ import {
   type AggregatorContext,
   type UpdateFetch,
 } from './context.ts';
+import { currentPartScope } from './serving-members.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
-/** An answer delays all frames behind it. One of this size takes 63 ms at 100 Mbit/s. */
+/** Limits an answer, because it delays all frames behind it on its link. This size takes 63 ms at 100 Mbit/s. */
 const bytesPerAnswerMax = 786_432;
 /** The number of committed rounds whose updates stay available to other members. */
-const decidedRoundsKept = 1;
+const committedRoundsKept = 1;
 
 const byDigest = memoizeByIdentity(
   (held: AggregatorContext['held']) => new Map(held.map(({ update }) => [update.blob, update])),
@@ -44,7 +45,7 @@ export function holdUpdate(step: AggregatorStep, round: number, update: BlobRef)
 /** Releases the updates of rounds that are over. */
 export function releaseOldUpdates(step: AggregatorStep): void {
   const { held, ledger } = step.state;
-  const roundsKept = mergesAlone(step.state) ? 0 : decidedRoundsKept;
+  const roundsKept = mergesAlone(step.state) ? 0 : committedRoundsKept;
   const kept = held.filter(({ round }) => round > ledger.round - roundsKept);
   if (kept.length < held.length) step.set({ held: kept });
 }
@@ -63,29 +64,27 @@ export function heldUpdates(
   return updates;
 }
 
-type Wanted = { readonly round: number; readonly digest: string; readonly peers: readonly NodeId[] };
+type WantedUpdate = { readonly round: number; readonly digest: string; readonly peers: readonly NodeId[] };
 
 /** The updates that this member still needs, each with the peers to ask, in order. */
-function wantedUpdates(context: AggregatorContext): readonly Wanted[] {
+function wantedUpdates(context: AggregatorContext): readonly WantedUpdate[] {
   const { held, agreement, parts } = context;
   const isLacking = ({ digest }: CountedUpdate): boolean => !byDigest(held).has(digest);
-  const { term, bulletin } = agreement;
-  const now = { term, version: bulletin.version, round: context.ledger.round + 1, serving: bulletin.serving };
-  const offered = leads(context) && needsEachUpdate(context) ? partsNow(parts.rows, now) : [];
-  const ofParts = offered.flatMap(({ node, round, counted }) =>
+  const offered = leads(context) && needsEachUpdate(context) ? partsNow(parts.rows, currentPartScope(context)) : [];
+  const neededToMerge = offered.flatMap(({ node, round, counted }) =>
     counted.filter(isLacking).map(({ digest }) => ({ round, digest, peers: [node] })),
   );
   const entry = nextEntryToVerify(agreement);
-  if (entry?.evidence?.kind !== 'updates' || entry.decree.kind !== 'roundClosed') return ofParts;
+  if (entry?.evidence?.kind !== 'updates' || entry.decree.kind !== 'roundClosed') return neededToMerge;
   const { round } = entry.decree;
-  const ofEntry = entry.evidence.updates.filter(isLacking).map(({ worker, digest }) => ({
+  const neededToVerify = entry.evidence.updates.filter(isLacking).map(({ worker, digest }) => ({
     round,
     digest,
     peers: [membersOfWorker(context, worker)?.server, agreement.leader].filter(
       (peer) => peer !== undefined && peer !== null,
     ),
   }));
-  return [...ofParts, ...ofEntry].map((one) => ({
+  return [...neededToMerge, ...neededToVerify].map((one) => ({
     ...one,
     peers: one.peers.filter((peer) => peer !== agreement.self),
   }));
@@ -106,13 +105,14 @@ export function fetchUpdates(step: AggregatorStep): void {
     if (fetches.rows.some(({ digests }) => digests.includes(digest))) continue;
     const peer = peers.find((node) => !lacking.some((one) => one.node === node && one.digest === digest));
     if (peer === undefined) continue;
-    const known = rowOf(fetches, peer);
-    if (known === undefined) {
+    // Add the digest to the peer's request, unless that request is full or was sent already (its attempt is not 0).
+    const request = rowOf(fetches, peer);
+    if (request === undefined) {
       step.set({
         fetches: withRow(fetches, { node: peer, round, attempt: 0, digests: [digest], askedUs: step.mono }),
       });
-    } else if (known.attempt === 0 && known.round === round && known.digests.length < updatesPerRequest(step)) {
-      step.set({ fetches: withRow(fetches, { ...known, digests: [...known.digests, digest] }) });
+    } else if (request.attempt === 0 && request.round === round && request.digests.length < updatesPerRequest(step)) {
+      step.set({ fetches: withRow(fetches, { ...request, digests: [...request.digests, digest] }) });
     }
   }
   for (const row of step.state.fetches.rows) if (row.attempt === 0) sendFetch(step, row);
@@ -148,7 +148,7 @@ function receiveFetchedUpdates(step: AggregatorStep, { from, message }: EventOf<
   fetchUpdates(step);
 }
 
-/** Notes which updates a peer did not send, so that it is not asked for them before the next periodic check. */
+/** Records which updates a peer did not send, so that it is not asked for them before the next periodic check. */
 function recordMissingUpdates(step: AggregatorStep, { node, digests }: UpdateFetch): void {
   const missing = digests.filter((digest) => !byDigest(step.state.held).has(digest));
   if (missing.length > 0) {
@@ -168,4 +168,4 @@ export function retryFetches(step: AggregatorStep): void {
   fetchUpdates(step);
 }
 
-export const exchangeHandlers = { sendRequestedUpdates, receiveFetchedUpdates };
+export const fetchHandlers = { sendRequestedUpdates, receiveFetchedUpdates };

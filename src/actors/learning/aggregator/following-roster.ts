@@ -9,16 +9,17 @@ import type { RosterChanged } from '../../../kernel/contract.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { admissionOf, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { listsAreBlobs } from '../../../protocols/learning/round-commit/sizes.ts';
-import { findWorker } from './attendance.ts';
-import { membersAfterRoster } from './committee-members.ts';
+import { requestMembersOfRoster } from './committee-members.ts';
 import type { AggregatorContext } from './context.ts';
 import { askForRemoval } from './removing.ts';
 import { storeRaftOutcome, type AggregatorStep, type EventOf } from './step.ts';
+import { findWorker } from './worker-table.ts';
 
 const isWorker = (node: NodeId): boolean => parseNodeId(node)?.role === 'worker';
 
+/** Adapts the committee's membership and the expected workers to a new roster. */
 export function followRoster(step: AggregatorStep, event: EventOf<'rosterChanged'>): void {
-  storeRaftOutcome(step, membersAfterRoster(step.state.agreement, event));
+  storeRaftOutcome(step, requestMembersOfRoster(step.state.agreement, event));
   if (event.decliners !== undefined) step.set({ decliners: event.decliners });
   followWorkers(step, event);
 }
@@ -33,13 +34,13 @@ function followWorkers(step: AggregatorStep, { nodes, removed, publicKeys }: Ros
     (node) => isWorker(node) && nodes.includes(node) && admissionOf(ledger, node) === undefined,
   );
   const expected = Math.max(1, listed - declining.length);
-  // The scenario's number of workers has fixed whether lists of workers travel as blobs, and that must not change.
-  const keepsVersion = listsAreBlobs(expected) === listsAreBlobs(foundingWorkers);
+  // The number of workers decides whether their lists travel as blobs, and that format cannot change in a training.
+  const keepsListFormat = listsAreBlobs(expected) === listsAreBlobs(foundingWorkers);
   step.set({
     publicKeys,
     foundingWorkers,
     removedWorkers,
-    declaredWorkers: keepsVersion ? expected : declaredWorkers,
+    declaredWorkers: keepsListFormat ? expected : declaredWorkers,
   });
   dropRemovedWorkers(step);
 }
@@ -62,6 +63,6 @@ export function dropRemovedWorkers(step: AggregatorStep): void {
     const { ledger, workers } = step.state;
     if (!takesPart(ledger, worker) || findWorker(workers, worker)?.leaving !== null) continue;
     step.observe('worker-left', { worker });
-    askForRemoval(step, worker, 'left', []);
+    askForRemoval(step, worker, 'left');
   }
 }

@@ -30,12 +30,11 @@ import {
   membersOfWorker,
   workerOfCut,
 } from './assigning-workers.ts';
-import { findWorker, withWorker } from './attendance.ts';
-import { noteStrayHeartbeat, noteStrayRequest } from './bypassing-members.ts';
+import { trackStrayHeartbeat, trackStrayRequest } from './bypassing-members.ts';
 import { grantRest } from './cohort.ts';
 import {
   applicantsOf,
-  isLarge,
+  isLargeTraining,
   leads,
   type AggregatorArguments,
   type AggregatorContext,
@@ -46,6 +45,7 @@ import { ledgerLags } from './list-tasks.ts';
 import { proposeCommand } from './raft-member.ts';
 import { askForRemoval } from './removing.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
+import { findWorker, withWorker } from './worker-table.ts';
 
 /** Replaces the row of a worker that this member serves. */
 export function setWorker(step: AggregatorStep, row: ServedWorker): void {
@@ -59,7 +59,7 @@ function handleJoinRequest(step: AggregatorStep, { from, message }: EventOf<'Joi
   if (parseNodeId(from)?.role !== 'worker') return step.reject('foreignApplicant', from);
   const row = findWorker(step.state.workers, from);
   if (row !== undefined) return answerJoinRequest(step, row, message);
-  if (step.state.ledger.model !== null) noteStrayRequest(step, from, message.attempt);
+  if (step.state.ledger.model !== null) trackStrayRequest(step, from, message.attempt);
   const admitted = admissionOf(step.state.ledger, from);
   if (admitted === undefined || admitted.removed === 'left') return registerJoiningWorker(step, from, message);
   if (admitted.removed === 'emptyShare') return sendEmptyShard(step, from, message.attempt);
@@ -83,7 +83,8 @@ function sendShard(step: AggregatorStep, worker: NodeId): void {
   if (row === undefined || row.asked === null || row.cut !== 'known' || row.leaving !== null) return;
   const { shard, samples, asked, given, pace } = row;
   const kept = shard !== null && shard.blob === asked.holding;
-  if (!kept && isUnderWay(given, pace, 0, step.mono)) return;
+  const isShardInFlight = isUnderWay(given, pace, 0, step.mono);
+  if (!kept && isShardInFlight) return;
   step.send(worker, { kind: 'JoinAccepted', attempt: asked.attempt, shard: kept ? null : shard, samples, kept });
   setWorker(step, {
     ...row,
@@ -100,7 +101,7 @@ function sendEmptyShard(step: AggregatorStep, worker: NodeId, attempt: number): 
 function registerJoiningWorker(step: AggregatorStep, from: NodeId, { attempt }: JoinRequested): void {
   if (!leads(step.state)) return redirectWorker(step, from);
   const applicant = { node: from, attempt };
-  if (isLarge(step.state)) return step.set({ manyApplicants: putRow(applicantsOf(step.state), applicant) });
+  if (isLargeTraining(step.state)) return step.set({ manyApplicants: putRow(applicantsOf(step.state), applicant) });
   step.set({ applicants: withRow(step.state.applicants, applicant) });
   admitLateWorkers(step);
 }
@@ -138,15 +139,21 @@ function admitJoiningWorkers(step: AggregatorStep): void {
   const { ledger } = step.state;
   const applicants = applicantsOf(step.state);
   const proposed = new Set(proposedWorkers(step.state));
-  const fresh = listRosterRows(applicants)
+  const newcomers = listRosterRows(applicants)
     .map(({ node }) => node)
     .filter((node) => !proposed.has(node) && !takesPart(ledger, node));
-  if (isLarge(step.state)) step.set({ manyApplicants: makeNodeTable<JoiningWorker>([]) });
+  if (isLargeTraining(step.state)) step.set({ manyApplicants: makeNodeTable<JoiningWorker>([]) });
   else step.set({ applicants: makeNodeTable<JoiningWorker>([]) });
+  // The data are divided among this many workers: all that were admitted before, and all that are being admitted.
   const among =
-    ledger.workers.length + [...proposed, ...fresh].filter((node) => admissionOf(ledger, node) === undefined).length;
-  for (let first = 0; first < fresh.length; first += workersPerEntryMax) {
-    proposeCommand(step, { kind: 'workersAdmitted', workers: fresh.slice(first, first + workersPerEntryMax), among });
+    ledger.workers.length +
+    [...proposed, ...newcomers].filter((node) => admissionOf(ledger, node) === undefined).length;
+  for (let first = 0; first < newcomers.length; first += workersPerEntryMax) {
+    proposeCommand(step, {
+      kind: 'workersAdmitted',
+      workers: newcomers.slice(first, first + workersPerEntryMax),
+      among,
+    });
   }
 }
 
@@ -169,10 +176,10 @@ export const hasParticipants = ({ context }: AggregatorArguments): boolean => co
 
 // Shards.
 
-const cutsShards = (task: string): boolean => task === cutTaskName || task === cutManyTaskName;
+const isShardTaskName = (task: string): boolean => task === cutTaskName || task === cutManyTaskName;
 
 export const isShardTask = ({ event }: AggregatorArguments): boolean =>
-  (event.type === 'computed' || event.type === 'computeFailed') && cutsShards(event.task);
+  (event.type === 'computed' || event.type === 'computeFailed') && isShardTaskName(event.task);
 
 type CutShard = Pick<ServedWorker, 'shard' | 'samples'>;
 type CutShards = { readonly shares: readonly (CutShard & { readonly worker: NodeId })[] };
@@ -180,18 +187,19 @@ type CutShards = { readonly shares: readonly (CutShard & { readonly worker: Node
 /** Hands the shards that a task has cut to their workers, and starts to cut the next ones. */
 function distributeShards(step: AggregatorStep, { task, result, key }: EventOf<'computed'>): void {
   if (task === cutManyTaskName) {
-    for (const share of (result as CutShards).shares) assignShard(step, share.worker, share);
+    for (const shard of (result as CutShards).shares) assignShard(step, shard.worker, shard);
   } else assignShard(step, workerOfCut(key), result as CutShard);
   cutMissingShards(step);
 }
 
+/** Stores a worker's shard and the most that its update may weigh, then sends it the shard and the open round. */
 function assignShard(step: AggregatorStep, worker: NodeId, { shard, samples }: CutShard): void {
   const row = findWorker(step.state.workers, worker);
   if (row === undefined || row.cut !== 'underWay') return;
   const { enrolledWeights, sites, samplesEach = sites?.samplesMax ?? samples, consent } = step.state.options;
   const weightMax = enrolledWeights === undefined ? samplesEach : enrolledWeightOf(enrolledWeights, worker);
   setWorker(step, { ...row, cut: 'known', shard, samples: weightMax });
-  // A worker with enrolled rows does not train on its share of the public data.
+  // A worker with enrolled rows trains on those, so an empty shard of the public data does not matter to it.
   if (samples === 0 && consent?.rows !== 'enrolled') {
     sendEmptyShard(step, worker, row.asked?.attempt ?? 0);
     removeWorkerWithoutData(step, worker);
@@ -204,7 +212,7 @@ function assignShard(step: AggregatorStep, worker: NodeId, { shard, samples }: C
 /** Asks the committee to remove a worker that has nothing to train on. No round waits for that worker any more. */
 function removeWorkerWithoutData(step: AggregatorStep, worker: NodeId): void {
   step.observe('share-empty', { worker });
-  askForRemoval(step, worker, 'emptyShare', []);
+  askForRemoval(step, worker, 'emptyShare');
 }
 
 /**
@@ -212,7 +220,7 @@ function removeWorkerWithoutData(step: AggregatorStep, worker: NodeId): void {
  * task. Any other failure would recur on the same data, so the workers of those shards are removed.
  */
 function handleFailedShardTask(step: AggregatorStep, { task, key, reason }: EventOf<'computeFailed'>): void {
-  assert(cutsShards(task), 'the failed task does not cut a shard');
+  assert(isShardTaskName(task), 'the failed task does not cut a shard');
   const owners =
     task === cutTaskName ? [workerOfCut(key)] : step.state.workers.rows.filter(isBeingCut).map(({ node }) => node);
   for (const worker of owners) {
@@ -229,14 +237,14 @@ function handleJoinConfirmation(step: AggregatorStep, { from }: EventOf<'JoinCon
   const row = findWorker(step.state.workers, from);
   if (row === undefined) return redirectWorker(step, from);
   const { given, pace } = row;
-  const heard = {
+  const updatedRow = {
     ...clearSuspicion(step, row),
     holds: true,
     given: null,
     pace: given === null ? pace : paceAfter(pace, given, step.mono),
   };
   // The worker may have lost the open round while it joined.
-  setWorker(step, row.holds ? heard : { ...heard, opened: null, knownRound: 0 });
+  setWorker(step, row.holds ? updatedRow : { ...updatedRow, opened: null, knownRound: 0 });
   openRoundFor(step, from);
 }
 
@@ -263,9 +271,11 @@ function handleHeartbeat(step: AggregatorStep, { from, message }: EventOf<'Heart
   const { openRound } = step.state;
   if (message.failure !== undefined) return handleTrainingFailure(step, row, message.round, message.failure);
   // A worker sends heartbeats only once its shard is on its disk.
-  const heard = clearSuspicion(step, { ...row, holds: true, pulse: recordHeartbeat(row.pulse, step.mono) });
-  setWorker(step, withKnownRound(heard, message.round, step.mono));
-  if (heard.update === null) openRoundFor(step, from, message.answered >= openRound);
+  const updatedRow = clearSuspicion(step, { ...row, holds: true, pulse: recordHeartbeat(row.pulse, step.mono) });
+  setWorker(step, withKnownRound(updatedRow, message.round, step.mono));
+  // A worker that has a receipt for the open round will not send its update again unless it is asked to.
+  const mustResend = message.answered >= openRound;
+  if (updatedRow.update === null) openRoundFor(step, from, mustResend);
   grantRest(step, from, message.round);
 }
 
@@ -273,7 +283,7 @@ function handleHeartbeat(step: AggregatorStep, { from, message }: EventOf<'Heart
 function answerUnservedWorker(step: AggregatorStep, from: NodeId, round: number): void {
   const admitted = admissionOf(step.state.ledger, from);
   if (admitted !== undefined && admitted.removed === '') {
-    noteStrayHeartbeat(step, from, round);
+    trackStrayHeartbeat(step, from, round);
     return redirectWorker(step, from);
   }
   if (!leads(step.state)) return redirectWorker(step, from);
@@ -286,7 +296,7 @@ export function refuseSite(step: AggregatorStep, worker: NodeId, reason: string)
   if (findWorker(step.state.workers, worker)?.leaving !== null) return;
   const warning = `${worker} is refused: ${printable(reason)}`;
   step.observe('site-refused', { worker, reason, warning });
-  askForRemoval(step, worker, 'left', []);
+  askForRemoval(step, worker, 'left');
 }
 
 /** Asks the committee to remove a worker that has announced its departure. No round waits for that worker any more. */
@@ -294,7 +304,7 @@ function removeWorker(step: AggregatorStep, { from, message }: EventOf<'WorkerLe
   if (findWorker(step.state.workers, from) === undefined) return;
   if (message.reason !== undefined) return refuseSite(step, from, message.reason);
   step.observe('worker-left', { worker: from });
-  askForRemoval(step, from, 'left', []);
+  askForRemoval(step, from, 'left');
 }
 
 export const joiningHandlers = {

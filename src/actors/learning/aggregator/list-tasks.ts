@@ -40,7 +40,7 @@ export function writeCheckpointList(step: AggregatorStep): void {
   step.set({ writing: { key, checkpoint: { ...ledger, workers: [] } } });
 }
 
-/** Whether the log begins later than the ledger ends, because the checkpoint between them has yet to be read. */
+/** Whether the ledger is behind Raft's checkpoint, because the checkpoint's list of workers has yet to be read. */
 export const ledgerLags = ({ agreement, ledger }: AggregatorContext): boolean =>
   agreement.checkpoint.index > ledger.index;
 
@@ -75,6 +75,7 @@ export function readCohort(step: AggregatorStep): void {
 export const hasUnreadList = (part: OfferedPart): part is OfferedPart & { readonly list: BlobRef } =>
   part.list !== undefined && part.counted.length === 0;
 
+/** Begins to read the lists of updates of those offered parts that name them by a blob. */
 export function readParts(step: AggregatorStep): void {
   for (const part of step.state.parts.rows) {
     if (!hasUnreadList(part) || typeof part.reading === 'string') continue;

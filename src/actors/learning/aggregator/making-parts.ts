@@ -32,10 +32,9 @@ import {
 } from '../../../protocols/learning/work-sharing/rules.ts';
 import { withRow } from '../roster.ts';
 import { withKnownRound } from './assigning-workers.ts';
-import { awaitsAny, includesAllUpdates, findWorker, listWorkersWithUpdate } from './attendance.ts';
 import { knowsCohort, cohortWaitUsOf } from './cohort.ts';
 import {
-  isLarge,
+  isLargeTraining,
   isOver,
   leads,
   needsEachUpdate,
@@ -50,6 +49,7 @@ import { holdUpdate } from './fetching-updates.ts';
 import { redirectWorker, refuseSite, setWorker } from './joining.ts';
 import { accuseIfContradicted } from './removing.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
+import { awaitsAnyWorker, includesAllUpdates, findWorker, listWorkersWithUpdate } from './worker-table.ts';
 
 export const sumTaskName = 'learning/sum-updates';
 export const inspectTaskName = 'learning/inspect-updates';
@@ -59,23 +59,24 @@ export const inspectTaskName = 'learning/inspect-updates';
 /** Counts a worker's update in the open round, or rejects it with a reason. */
 function receiveUpdate(step: AggregatorStep, { from, message, signed }: EventOf<'UpdateSubmitted'>): void {
   const row = findWorker(step.state.workers, from);
-  const fault = faultOfUpdate(message, row, awaitedRound(step.state), expectedUpdateBytes(step.state));
+  const rejection = faultOfUpdate(message, row, awaitedRound(step.state), expectedUpdateBytes(step.state));
   const { options } = step.state;
   if (row && options.privacy) step.set({ spending: joinSpending([step.state.spending, message]) });
-  const wrongCount = row && options.sites && faultOfCount(message.samples, options.sites);
-  if (wrongCount !== undefined) return refuseSite(step, from, wrongCount);
+  const whyCountIsInvalid = row && options.sites && faultOfCount(message.samples, options.sites);
+  if (whyCountIsInvalid !== undefined) return refuseSite(step, from, whyCountIsInvalid);
   // A worker that compresses in another way would only repeat this update, so the round stops waiting for it.
   const isMisencoded =
-    options.compression !== undefined && (fault === 'oversizedUpdate' || fault === 'misshapenUpdate');
-  if (isMisencoded) refuseUpdate(step, from, fault, { detail: describeWrongLength(options, message.update.bytes) });
-  else if (fault !== undefined) step.reject(fault, { from, round: message.round });
+    options.compression !== undefined && (rejection === 'oversizedUpdate' || rejection === 'misshapenUpdate');
+  if (isMisencoded) refuseUpdate(step, from, rejection, { detail: describeWrongLength(options, message.update.bytes) });
+  else if (rejection !== undefined) step.reject(rejection, { from, round: message.round });
   if (row === undefined) redirectWorker(step, from);
-  if (isMisencoded || isAcknowledged(fault)) {
-    const reportsLate = fault === 'lateUpdate' && options.compression?.errorFeedback === true;
+  // A late or repeated update gets a receipt too, so that the worker stops resending it.
+  if (isMisencoded || isAcknowledged(rejection)) {
+    const reportsLate = rejection === 'lateUpdate' && options.compression?.errorFeedback === true;
     step.send(from, { kind: 'UpdateReceived', round: message.round, ...(reportsLate && { late: true }) });
   }
   const frame = present(signed, 'the signed frame of an update');
-  if (row !== undefined && isTaken(fault)) {
+  if (row !== undefined && isTaken(rejection)) {
     countUpdate(step, withKnownRound(row, message.round, step.mono), message, frame);
   }
   accuseIfContradicted(step, from, frame);
@@ -87,18 +88,19 @@ function awaitedRound(context: AggregatorContext): number {
   return context.openRound === 0 ? context.ledger.round + 1 : context.openRound;
 }
 
-/** Adds the update's utility for selection, and the time since the model was sent. */
+/** Adds what Oort selects workers by: the update's statistical utility, and the time since the model was sent. */
 function withUtility(step: AggregatorStep, { opened }: ServedWorker, taken: TakenUpdate, lossRms = 0): TakenUpdate {
   const tookUs = opened?.round === step.state.openRound ? Math.round(step.mono - opened.firstUs) : cohortWaitUsOf(step);
   return { ...taken, utility: Math.min(utilityMax, taken.samples * lossRms), tookUs };
 }
 
+/** Accepts an update for the open round. Its weight is the claimed number of samples, up to the worker's limit. */
 function countUpdate(step: AggregatorStep, row: ServedWorker, message: UpdateSubmitted, frame: SignedFrame): void {
   const { update: sent, samples: claimed, metrics } = message;
   const samples = cappedWeightOf(claimed, findRowsMax(step.state.options, row.node, row.samples));
   const taken = { update: sent, samples, frame };
-  const isRated = selectionNeedsMetrics(step.state.options);
-  setWorker(step, { ...row, update: isRated ? withUtility(step, row, taken, metrics?.lossRms) : taken });
+  const needsUtility = selectionNeedsMetrics(step.state.options);
+  setWorker(step, { ...row, update: needsUtility ? withUtility(step, row, taken, metrics?.lossRms) : taken });
   if (needsEachUpdate(step.state)) holdUpdate(step, step.state.openRound, sent);
   step.observe('update-counted', { round: step.state.openRound, worker: row.node, samples, update: sent.blob });
 }
@@ -115,14 +117,14 @@ function isOfferCurrent(context: AggregatorContext): boolean {
   const isRequestedAgain =
     requested.term === agreement.term && requested.round === openRound && requested.attempt > offered.attempt;
   if (isRequestedAgain) return false;
-  const holdsAll = offered.complete && includesAllUpdates(context.workers, offered.counted);
+  const isUpToDate = offered.complete && includesAllUpdates(context.workers, offered.counted);
   // While updates are still awaited, only a new request calls for a new part.
-  return holdsAll || !awaitsNoWorker(context);
+  return isUpToDate || !awaitsNoWorker(context);
 }
 
 /** Whether none of the workers that this member serves is awaited. */
 export function awaitsNoWorker({ workers }: AggregatorContext): boolean {
-  return !awaitsAny(workers);
+  return !awaitsAnyWorker(workers);
 }
 
 function isRequested({ requested, agreement, openRound }: AggregatorContext): boolean {
@@ -139,12 +141,15 @@ export const partIsDue = ({ context }: AggregatorArguments): boolean => {
 };
 
 /**
- * After this many requests in a round, a member offers an unchanged sum again without recomputing it. Earlier requests
- * could reuse the sum too, but stored runs would then no longer replay.
+ * After this many requests in a round at most, a member offers an unchanged sum again without recomputing it. Earlier
+ * requests could reuse the sum too, but stored runs would then no longer replay.
  */
-const requestsSummedAgain = 4;
+const requestsBeforeReuse = 4;
 
-/** Whether a part of the present term, list and round holds exactly the `count` updates that were taken. */
+/**
+ * Whether a part belongs to the present term, serving members and round, and holds exactly the `count` accepted
+ * updates.
+ */
 function holdsSameUpdates(
   { agreement, openRound, workers }: AggregatorContext,
   part: PartOffered,
@@ -172,7 +177,7 @@ function makePart(step: AggregatorStep): void {
   }));
   if (updates.length === 0) return offerPart(step, { sum: null, samples: 0, fingerprint: 0, counted: [], refused: [] });
   const { offered } = context;
-  const mayReuse = attempt > Math.min(requestsSummedAgain, 2 * updates.length);
+  const mayReuse = attempt > Math.min(requestsBeforeReuse, 2 * updates.length);
   if (offered !== null && mayReuse && holdsSameUpdates(context, offered, updates.length)) {
     return offerPart(step, { ...offered, counted: updates.map(({ worker }) => worker), refused: [] }, offered.list);
   }
@@ -182,8 +187,8 @@ function makePart(step: AggregatorStep): void {
     return step.compute(addMaskedTask.name, making.key, { options: options.secureAggregation, transcript, updates });
   }
   const task = needsEachUpdate(context) ? inspectTaskName : sumTaskName;
-  const form = { model: options.model, ...updateFields(options), ...compressionField(options) };
-  step.compute(task, making.key, { ...form, seed: options.seed, round, updates });
+  const updateFormat = { model: options.model, ...updateFields(options), ...compressionField(options) };
+  step.compute(task, making.key, { ...updateFormat, seed: options.seed, round, updates });
 }
 
 export const isPartTask = ({ context, event }: AggregatorArguments): boolean =>
@@ -197,7 +202,7 @@ function offerComputedPart(step: AggregatorStep, { result }: EventOf<'computed'>
     return offerPart(step, making.summed, (result as { readonly list: BlobRef }).list);
   }
   const summed = result as unknown as PartSum;
-  if (!isLarge(step.state) || summed.counted.length === 0) return offerPart(step, summed);
+  if (!isLargeTraining(step.state) || summed.counted.length === 0) return offerPart(step, summed);
   step.set({ making: { ...making, summed } });
   step.compute(countedLists.write.name, making.key, { rows: updatesOf(step.state, summed.counted) });
 }
@@ -221,9 +226,9 @@ function handleFailedPartTask(step: AggregatorStep, { key, task, reason }: Event
   step.set({ making: null });
   step.observe('task-failed', { task, round: making.round, reason });
   if (reason === deviceFailed || making.round !== openRound) return;
-  const delivering = listWorkersWithUpdate(workers).map(({ node }) => node);
-  const given = new Set(making.workers ?? delivering);
-  for (const node of delivering) if (given.has(node)) refuseUpdate(step, node, 'uncountableUpdate');
+  const workersWithUpdate = listWorkersWithUpdate(workers).map(({ node }) => node);
+  const workersInTask = new Set(making.workers ?? workersWithUpdate);
+  for (const node of workersWithUpdate) if (workersInTask.has(node)) refuseUpdate(step, node, 'uncountableUpdate');
 }
 
 /** The fields of a part that worker selection needs. */
@@ -275,9 +280,10 @@ function offerPart(
     ...step.state.spending,
   };
   const offered = { node: agreement.self, ...part, counted: taken };
+  // Remember the offer, so that this member can recognize its own part in the leader's evidence (verifying.ts).
   const offers = step.state.offers.filter(({ round }) => round === making.round);
   const isKnown = offers.some((earlier) => earlier.samples === samples && earlier.fingerprint === fingerprint);
-  const added = isKnown && making.attempt > requestsSummedAgain ? [] : [{ round: making.round, samples, fingerprint }];
+  const added = isKnown && making.attempt > requestsBeforeReuse ? [] : [{ round: making.round, samples, fingerprint }];
   step.set({ offered, offers: [...offers, ...added] });
   const failed = listFailed(step.state);
   if (leads(step.state)) {
@@ -285,12 +291,12 @@ function offerPart(
     stopIfQuorumIsLost(step);
   } else if (agreement.leader !== null) {
     step.send(agreement.leader, part);
-    // A leader running an older release rejects this frame, but accepts the one above.
+    // A leader of an older release rejects a part that lists failed workers, so the part is sent in both forms.
     if (failed !== undefined) step.send(agreement.leader, { ...part, failed });
   }
 }
 
-/** Notes the leader's request for the updates received so far, which makes `partIsDue` true. */
+/** Records the leader's request for the updates received so far, which makes `partIsDue` true. */
 function recordPartRequest(step: AggregatorStep, { from, message }: EventOf<'PartRequested'>): void {
   if (from !== step.state.agreement.leader) return;
   const { term, round, attempt } = message;

@@ -14,9 +14,8 @@ import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { mapRows } from '../roster.ts';
 import { cutMissingShards, openNextRound, reassignWorkers } from './assigning-workers.ts';
-import { workerFilter, workerUpdate } from './attendance.ts';
 import { handOverIfProbeUnanswered } from './bypassing-members.ts';
-import { isLarge, type AggregatorContext } from './context.ts';
+import { isLargeTraining, type AggregatorContext } from './context.ts';
 import { retryFetches, heldUpdates } from './fetching-updates.ts';
 import { dropRemovedWorkers } from './following-roster.ts';
 import { admitLateWorkers, setWorker } from './joining.ts';
@@ -26,9 +25,10 @@ import { askAgainForRemovals } from './removing.ts';
 import { silenceTestOf, watchMembers } from './serving-members.ts';
 import { repeatSiteRequest } from './site-requests.ts';
 import type { AggregatorStep } from './step.ts';
+import { workerFilter, workerUpdate } from './worker-table.ts';
 
 /** The interval between checks. */
-export const watchEveryUs = ({ options, committee }: AggregatorContext): Micros =>
+export const checkIntervalUs = ({ options, committee }: AggregatorContext): Micros =>
   Math.max(1_000, (options.heartbeatEvery ?? committee.heartbeatEvery) / checksPerHeartbeat);
 
 const checksPerHeartbeat = 2;
@@ -37,19 +37,19 @@ const checksPerHeartbeat = 2;
 const isWatched = ({ leaving, suspected, isExcused }: ServedWorker): boolean =>
   leaving === null && !suspected && isExcused !== true;
 const listWatched = workerFilter(isWatched);
-const updateUnexcused = workerUpdate(({ isExcused }) => isExcused !== true);
+const updateWorkersWithHeartbeats = workerUpdate(({ isExcused }) => isExcused !== true);
 
 /** Keeps the time during which this node itself was paused from counting as the silence of other nodes. */
 function discountOwnPause(step: AggregatorStep): void {
   const { checkedUs, workers, watched } = step.state;
-  const pausedUs = checkedUs === null ? 0 : watcherPauseUs(checkedUs, step.mono, watchEveryUs(step.state));
+  const pausedUs = checkedUs === null ? 0 : watcherPauseUs(checkedUs, step.mono, checkIntervalUs(step.state));
   step.set({ checkedUs: step.mono });
   if (pausedUs === 0) return;
   const resumed = <R extends { readonly node: NodeId; readonly pulse: HeartbeatStatistics }>(row: R): R => ({
     ...row,
     pulse: resumeAfterPause(row.pulse, pausedUs, step.mono),
   });
-  step.set({ workers: updateUnexcused(workers, resumed), watched: mapRows(watched, resumed) });
+  step.set({ workers: updateWorkersWithHeartbeats(workers, resumed), watched: mapRows(watched, resumed) });
 }
 
 /** Suspects the workers that have fallen silent, so that no round waits for them. */
@@ -61,7 +61,10 @@ function watchWorkers(step: AggregatorStep): void {
   }
 }
 
-/** Drops an entry that still lacks updates for its recomputation, if the leader would resend it with its model. */
+/**
+ * Drops a log entry that this member cannot recompute, because it still lacks some of the updates. Raft drops it only
+ * if the leader will then resend the entry with the model itself.
+ */
 function dropUnverifiable(step: AggregatorStep): void {
   const { agreement, lacking } = step.state;
   const evidence = nextEntryToVerify(agreement)?.evidence;
@@ -88,9 +91,10 @@ export function runPeriodicCheck(step: AggregatorStep): void {
   readCohort(step);
   dropUnverifiable(step);
   retryFetches(step);
-  if (isLarge(step.state)) checkLargeTraining(step);
+  if (isLargeTraining(step.state)) checkLargeTraining(step);
 }
 
+/** The further checks of a large training, which admits workers in batches and keeps their lists in blobs. */
 function checkLargeTraining(step: AggregatorStep): void {
   admitLateWorkers(step);
   readCheckpointList(step);

@@ -40,7 +40,7 @@ import { openNextRound, reassignWorkers } from './assigning-workers.ts';
 import {
   hasAllRounds,
   hasLargeModel,
-  isLarge,
+  isLargeTraining,
   leads,
   seat,
   type AggregatorArguments,
@@ -48,7 +48,7 @@ import {
 } from './context.ts';
 import { fetchUpdates, releaseOldUpdates } from './fetching-updates.ts';
 import { ledgerLags, storeListResult, readCheckpointList, readCohort, writeCheckpointList } from './list-tasks.ts';
-import { beginLeading, endLeading, followMembers, noteMemberReply, prepareNextRound } from './serving-members.ts';
+import { beginLeading, endLeading, followMembers, recordMemberHeartbeat, prepareNextRound } from './serving-members.ts';
 import { observeCommittedEvaluation, warnOfMissedUpdates, announceSiteRequest } from './site-requests.ts';
 import { storeRaftOutcome, type AggregatorStep, type EventOf } from './step.ts';
 
@@ -72,11 +72,12 @@ function followCommits(step: AggregatorStep, before: AggregatorContext): void {
   // If nothing changed, this only resends overdue messages, which a large training leaves to heartbeats and to
   // the periodic check.
   const { ledger, workers } = step.state;
-  if (!isLarge(before) || ledger !== before.ledger || workers !== before.workers) openNextRound(step);
+  if (!isLargeTraining(before) || ledger !== before.ledger || workers !== before.workers) openNextRound(step);
   announceSiteRequest(step);
   fetchUpdates(step);
 }
 
+/** Begins or ends this member's work as the leader, if a Raft step has changed its role. */
 function followLeadership(step: AggregatorStep, before: AggregatorContext): void {
   const { leader, self } = step.state.agreement;
   if (leader !== null && leader !== self && leader !== before.ledBy) step.set({ ledBy: leader });
@@ -135,7 +136,8 @@ function observeClosedRound(step: AggregatorStep, { decree }: CommitteeEntry, be
   const optional = defined({ selected: before.selection?.count, carried: step.state.ledger.carried });
   step.observe('round-closed', { round, attendance, admitted, weights: model.digest, ...optional });
   if (evaluation === undefined || !leads(step.state)) return;
-  // The committed evaluation has only a loss and an accuracy, so the leader evaluates such a last model once more.
+  // The committed evaluation has only a loss and an accuracy. If the result also needs the outputs of a trainer, the
+  // last model is not marked as evaluated, so that the leader evaluates it once more.
   if (needsTrainerOutputs(step.state.options) && hasAllRounds(step.state)) return;
   step.set({ evaluated: round });
   reportEvaluation(step, round, evaluation);
@@ -156,31 +158,38 @@ function finishRound(step: AggregatorStep): void {
   warnOfMissedUpdates(step);
   releaseOldUpdates(step);
   const { ledger, agreement, committee } = step.state;
-  // The log holds the model of each round since the last checkpoint.
-  const every = hasLargeModel(step.state) ? 1 : committee.checkpointEvery;
-  const isCheckpointDue = ledger.round % every === 0 || buggify(step.dice, 'checkpoint each round');
+  // The log holds the model of each round since the last checkpoint, so a large model needs a checkpoint every round.
+  const roundsPerCheckpoint = hasLargeModel(step.state) ? 1 : committee.checkpointEvery;
+  const isCheckpointDue = ledger.round % roundsPerCheckpoint === 0 || buggify(step.dice, 'checkpoint each round');
   if (isCheckpointDue && agreement.savingCheckpoint === null) {
-    if (isLarge(step.state) || ledger.workers.length > workersPerCheckpointMax) writeCheckpointList(step);
+    if (isLargeTraining(step.state) || ledger.workers.length > workersPerCheckpointMax) writeCheckpointList(step);
     else storeRaftOutcome(step, saveCheckpoint(agreement, ledger));
   }
   if (leads(step.state)) prepareNextRound(step);
 }
 
+/** What a log entry holds besides its command, if that command sets a new model. */
+interface ProposedModel {
+  readonly model?: BlobRef | null;
+  /** The inputs from which the other members recompute the model. */
+  readonly evidence?: MergeEvidence | null;
+  /** The state of the strategy's server that goes with the model. */
+  readonly server?: ServerState;
+}
+
 /** Proposes a command, while this member leads. */
 export function proposeCommand(
   step: AggregatorStep,
-  decree: LogCommand,
-  evidence: MergeEvidence | null = null,
-  model: BlobRef | null = null,
-  server: ServerState = {},
+  command: LogCommand,
+  { model = null, evidence = null, server = {} }: ProposedModel = {},
 ): void {
-  applyRaftOutcome(step, proposeLogCommand(step.state.agreement, decree, evidence, model, server));
+  applyRaftOutcome(step, proposeLogCommand(step.state.agreement, command, evidence, model, server));
 }
 
 /** Whether a command that matches is in the log and not applied yet. */
 export function isProposed(
   { agreement, ledger }: AggregatorContext,
-  matches: (decree: LogCommand) => boolean,
+  matches: (command: LogCommand) => boolean,
 ): boolean {
   return entriesAfter(agreement, ledger.index, heldIndex(agreement)).some(({ decree }) => matches(decree));
 }
@@ -188,34 +197,35 @@ export function isProposed(
 // Actions of the chart.
 
 /** Restores the Raft member from disk. */
-function restoreSeat(step: AggregatorStep, { records, damaged, isDiskUnused }: EventOf<'restored'>): void {
+function restoreRaftState(step: AggregatorStep, { records, damaged, isDiskUnused }: EventOf<'restored'>): void {
   const { agreement, committee } = step.state;
   applyRaftOutcome(step, restoreMember(agreement, records, damaged, { ...committee, isDiskUnused }, step.mono));
 }
 
 /** Passes a message of another member to Raft. */
-function hearCommittee(step: AggregatorStep, { from, type, message }: EventOf<RoundCommitMessage['kind']>): void {
+function receiveRaftMessage(step: AggregatorStep, { from, type, message }: EventOf<RoundCommitMessage['kind']>): void {
   const { agreement, committee } = step.state;
-  noteMemberReply(step, from, type);
+  recordMemberHeartbeat(step, from, type);
   applyRaftOutcome(step, receive(agreement, from, message, committee, step.mono));
 }
 
+/** Starts an election, unless this member has just handed over its lead (bypassing-members.ts). */
 function standForElection(step: AggregatorStep): void {
   const { agreement, abstainsUntilUs = 0 } = step.state;
   if (step.mono >= abstainsUntilUs) applyRaftOutcome(step, electionTimedOut(agreement));
 }
 
 /** Asks the other members for their terms and logs, which a member that may have lost its records needs to rejoin. */
-function askWhereAllStand(step: AggregatorStep): void {
+function requestRecoveryState(step: AggregatorStep): void {
   applyRaftOutcome(step, askStandings(step.state.agreement));
 }
 
 /** The chance per heartbeat that a leader steps down under buggify. It is low because heartbeats are frequent. */
-const givingUpChance = 0.01;
+const stepDownChance = 0.01;
 
 /** Sends the leader's Raft heartbeats. */
-function beatAsLeader(step: AggregatorStep): void {
-  if (buggify(step.dice, 'lead given up', givingUpChance)) {
+function sendLeaderHeartbeats(step: AggregatorStep): void {
+  if (buggify(step.dice, 'lead given up', stepDownChance)) {
     return applyRaftOutcome(step, giveUpLead(step.state.agreement, 'buggify'));
   }
   const { agreement, committee } = step.state;
@@ -234,12 +244,12 @@ function applyListResult(step: AggregatorStep, { key, result }: EventOf<'compute
   followCommits(step, before);
 }
 
-function noteFailedSave(step: AggregatorStep, { key, ticket }: EventOf<'saveFailed'>): void {
+function recordFailedSave(step: AggregatorStep, { key, ticket }: EventOf<'saveFailed'>): void {
   step.set({ failedSaves: step.state.failedSaves + 1 });
   applyRaftOutcome(step, takeSaveFailed(step.state.agreement, key, ticket));
 }
 
-function tryToSaveAgain(step: AggregatorStep): void {
+function retryFailedSaves(step: AggregatorStep): void {
   applyRaftOutcome(step, saveAgain(step.state.agreement));
 }
 
@@ -247,21 +257,22 @@ function tryToSaveAgain(step: AggregatorStep): void {
 
 export const { stands, isCommitteeSave } = seat;
 
-/** Whether a message of the committee restarts the election timer (Figure 2, Followers). */
+/** Whether a message of the committee restarts the election timer (the Raft paper, Figure 2). */
 export const restartsElectionWait = ({ context, event }: AggregatorArguments): boolean => {
   if (!('from' in event) || !isRoundCommitKind(event.type)) return false;
   const { agreement, committee } = context;
   return receive(agreement, event.from, event.message as RoundCommitMessage, committee, event.mono).heard === true;
 };
 
-export const committeeHandlers = {
-  restoreSeat,
-  hearCommittee,
+/** The actions of this file. Most keys are the names that the regions of ../../raft/seat.ts expect of every role. */
+export const raftHandlers = {
+  restoreSeat: restoreRaftState,
+  hearCommittee: receiveRaftMessage,
   standForElection,
-  askWhereAllStand,
-  beatAsLeader,
+  askWhereAllStand: requestRecoveryState,
+  beatAsLeader: sendLeaderHeartbeats,
   confirmRaftSave,
   applyListResult,
-  noteFailedSave,
-  tryToSaveAgain,
+  noteFailedSave: recordFailedSave,
+  tryToSaveAgain: retryFailedSaves,
 };

@@ -21,10 +21,10 @@ import { areEquivocal, statementOf } from '../../../protocols/learning/work-shar
 import { findRow, putRow } from '../roster-tree.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { membersOfWorker } from './assigning-workers.ts';
-import { findWorker, withWorker, workerFilter } from './attendance.ts';
-import { claimsOf, isLarge, leads, type AggregatorContext } from './context.ts';
+import { claimsOf, isLargeTraining, leads, type AggregatorContext } from './context.ts';
 import { isProposed, proposeCommand } from './raft-member.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
+import { findWorker, withWorker, workerFilter } from './worker-table.ts';
 
 type Reason = RemovalRequested['reason'];
 
@@ -33,7 +33,7 @@ export function askForRemoval(
   step: AggregatorStep,
   worker: NodeId,
   reason: Reason,
-  proof: readonly SignedFrame[],
+  proof: readonly SignedFrame[] = [],
 ): void {
   const row = findWorker(step.state.workers, worker);
   if (row !== undefined && row.leaving !== reason) {
@@ -49,7 +49,7 @@ export function askForRemoval(
 function proposeRemoval(step: AggregatorStep, worker: NodeId, reason: Reason): void {
   const { ledger } = step.state;
   if (!takesPart(ledger, worker)) return;
-  if (isLarge(step.state) && step.state.agreement.log.length >= logEntriesMax) return;
+  if (isLargeTraining(step.state) && step.state.agreement.log.length >= logEntriesMax) return;
   if (isProposed(step.state, (decree) => decree.kind === 'workerRemoved' && decree.worker === worker)) return;
   proposeCommand(step, { kind: 'workerRemoved', worker, reason });
 }
@@ -59,7 +59,7 @@ const listLeaving = workerFilter(({ leaving }) => leaving !== null);
 /** Repeats the removal requests that are not yet committed. */
 export function askAgainForRemovals(step: AggregatorStep): void {
   for (const { node, leaving } of listLeaving(step.state.workers)) {
-    if (leaving !== null && leaving !== 'equivocation') askForRemoval(step, node, leaving, []);
+    if (leaving !== null && leaving !== 'equivocation') askForRemoval(step, node, leaving);
   }
   const { ledger, proofs } = step.state;
   for (const { node, frames } of proofs.rows) {
@@ -119,17 +119,21 @@ function receiveWitnessClaim(step: AggregatorStep, { from, message, signed }: Ev
   if (known !== undefined && known.round > message.round) return;
   const context = step.state;
   const claim = { node: from, round: message.round, frame };
-  if (isLarge(context)) step.set({ manyClaims: putRow(claimsOf(context), claim) });
+  if (isLargeTraining(context)) step.set({ manyClaims: putRow(claimsOf(context), claim) });
   else step.set({ claims: withRow(context.claims, claim) });
   compareLateClaim(step, from, message.round);
 }
 
-/** Compares a worker's statement with all that it signed for this aggregator in this round and the previous one. */
+/**
+ * Accuses a worker if a frame contradicts another one that it has signed for this aggregator, in this round or the
+ * previous one.
+ */
 export function accuseIfContradicted(step: AggregatorStep, worker: NodeId, frame: SignedFrame): void {
   if (!takesPart(step.state.ledger, worker)) return;
   const row = findWorker(step.state.workers, worker);
-  const taken = row === undefined || row.update === null || row.update === 'refused' ? undefined : row.update.frame;
-  const earlier = [taken, row?.previous ?? undefined, findRow(claimsOf(step.state), worker)?.frame];
+  const acceptedFrame =
+    row === undefined || row.update === null || row.update === 'refused' ? undefined : row.update.frame;
+  const earlier = [acceptedFrame, row?.previous ?? undefined, findRow(claimsOf(step.state), worker)?.frame];
   const other = earlier.find((one) => one !== undefined && areEquivocal(one, frame));
   if (other !== undefined) accuseOfEquivocation(step, worker, [other, frame]);
 }
@@ -142,19 +146,19 @@ function handleMismatchReport(step: AggregatorStep, { from, message }: EventOf<'
   else step.reject('unprovenEquivocation', worker);
 }
 
-type Counted = Pick<CountedUpdate, 'worker' | 'digest'>;
+type UpdateDigest = Pick<CountedUpdate, 'worker' | 'digest'>;
 
-function countedBy(evidence: MergeEvidence): readonly Counted[] {
+function listUpdateDigests(evidence: MergeEvidence): readonly UpdateDigest[] {
   if (evidence.kind === 'model' || evidence.kind === 'totals') return [];
   return evidence.kind === 'sums' ? evidence.counted : evidence.updates;
 }
 
 /** Checks that the digests which workers sent to this member, their witness, match those in the evidence. */
 export function compareClaims(step: AggregatorStep, round: number, evidence: MergeEvidence): void {
-  for (const counted of countedBy(evidence)) reportClaimIfMismatched(step, round, counted);
+  for (const counted of listUpdateDigests(evidence)) reportClaimIfMismatched(step, round, counted);
 }
 
-function reportClaimIfMismatched(step: AggregatorStep, round: number, { worker, digest }: Counted): void {
+function reportClaimIfMismatched(step: AggregatorStep, round: number, { worker, digest }: UpdateDigest): void {
   const claim = findRow(claimsOf(step.state), worker);
   if (claim === undefined || claim.round !== round || claim.frame.message['digest'] === digest) return;
   const server = membersOfWorker(step.state, worker)?.server;
@@ -168,20 +172,20 @@ function reportClaimIfMismatched(step: AggregatorStep, round: number, { worker, 
  * The last entry of a log that closes each round. Cached, because every claim looks it up, and the log may hold
  * hundreds of admissions.
  */
-const closingsIn = memoizeByIdentity((log: readonly CommitteeEntry[]) => {
+const closingEntriesByRound = memoizeByIdentity((log: readonly CommitteeEntry[]) => {
   const closings = new Map<number, CommitteeEntry>();
   for (const entry of log) if (entry.decree.kind === 'roundClosed') closings.set(entry.decree.round, entry);
   return closings;
 });
-const countedByWorker = memoizeByIdentity(
-  (evidence: MergeEvidence) => new Map(countedBy(evidence).map((one) => [one.worker, one])),
+const updateDigestsByWorker = memoizeByIdentity(
+  (evidence: MergeEvidence) => new Map(listUpdateDigests(evidence).map((one) => [one.worker, one])),
 );
 
 /** Checks a claim that arrives after its round was proposed against that proposal's evidence. */
 function compareLateClaim(step: AggregatorStep, worker: NodeId, round: number): void {
-  const proposed = closingsIn(step.state.agreement.log).get(round);
+  const proposed = closingEntriesByRound(step.state.agreement.log).get(round);
   if (proposed === undefined || proposed.evidence === null) return;
-  const counted = countedByWorker(proposed.evidence).get(worker);
+  const counted = updateDigestsByWorker(proposed.evidence).get(worker);
   if (counted !== undefined) reportClaimIfMismatched(step, round, counted);
 }
 

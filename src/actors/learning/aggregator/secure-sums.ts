@@ -1,5 +1,6 @@
 /**
- * How a leader runs the secure sum of a round (protocols/learning/secure-sum).
+ * How a leader runs secure aggregation, which computes the sum of a round's updates without revealing any single one.
+ * The protocol of this secure sum is in protocols/learning/secure-sum.
  *
  * First the leader has the workers exchange keys and shares. The workers that did so are the round's selection, which
  * the committee commits together with the sum's transcript. Masked updates then travel like plain ones, and members add
@@ -10,7 +11,6 @@
  */
 import { present } from '../../../kernel/assert.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
-import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { leastUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { sampleWorkers, selectionKey } from '../../../ml/selection/sampling.ts';
 import {
@@ -69,23 +69,23 @@ const attemptsPerTerm = 4_294_967_296;
 
 const optionsOf = ({ options }: AggregatorContext): SecureSumOptions =>
   present(options.secureAggregation, 'the options of secure sums');
-const summingOf = ({ summing }: AggregatorContext): SecureSumState => present(summing, 'the secure sum under way');
+const currentSumOf = ({ summing }: AggregatorContext): SecureSumState => present(summing, 'the secure sum under way');
 const updateSum = (step: AggregatorStep, fields: Partial<SecureSumState>): void =>
-  step.set({ summing: { ...summingOf(step.state), ...fields } });
+  step.set({ summing: { ...currentSumOf(step.state), ...fields } });
 const poissonRateOf = ({ options: { privacy } }: AggregatorContext): number =>
   privacy?.mechanism === 'dp-fedavg' ? privacy.samplingRate : 1;
 
 /**
  * Whether `beginSecureSum` has work: to exchange keys, to unmask complete parts, or to give up parts without a quorum.
  */
-export const secureSumIsDue = (now: AggregatorArguments): boolean =>
-  now.context.options.secureAggregation !== undefined && (roundIsComplete(now) || selectionIsDue(now));
-export const secureSumIsDueAfterTimeout = (now: AggregatorArguments): boolean =>
-  now.context.options.secureAggregation !== undefined && (secureSumIsDue(now) || partRequestIsAnswered(now));
+export const secureSumIsDue = (given: AggregatorArguments): boolean =>
+  given.context.options.secureAggregation !== undefined && (roundIsComplete(given) || selectionIsDue(given));
+export const secureSumIsDueAfterTimeout = (given: AggregatorArguments): boolean =>
+  given.context.options.secureAggregation !== undefined && (secureSumIsDue(given) || partRequestIsAnswered(given));
 
 export const sumIsUnmasked = ({ context }: AggregatorArguments): boolean => context.summing?.totals !== undefined;
-export const sumIsProposed = (now: AggregatorArguments): boolean =>
-  now.context.summing === null && !noProposalPending(now);
+export const sumIsProposed = (given: AggregatorArguments): boolean =>
+  given.context.summing === null && !noProposalPending(given);
 export const noSecureSumInProgress = ({ context }: AggregatorArguments): boolean => context.summing === null;
 
 /** Begins the exchange of keys if the round has no selection yet, and otherwise the unmasking of its parts. */
@@ -106,7 +106,7 @@ function beginSecureSum(step: AggregatorStep): void {
       ? whyTooManyFailed(context, countTakingPart(context.ledger), failed)
       : undefined;
     if (stopReason !== undefined && failed.length > 0) return step.set({ summing: null, stopReason });
-    return skipRound(step, whyTooFew(context, invited, failed));
+    return skipRound(step, describeTooFewWorkers(context, invited, failed));
   }
   const survivors = parts.flatMap(({ counted }) => counted.map(({ worker }) => worker));
   const masked = { survivors, parts: parts.flatMap(({ sum }) => sum ?? []) };
@@ -123,7 +123,7 @@ function findMemberWithoutUpdates(context: AggregatorContext): NodeId | undefine
   return parts.find(({ node, counted, failed }) => servers.has(node) && counted.length === 0 && !failed)?.node;
 }
 
-/** Retries the sum without a member that may be cut off from the workers. Returns whether it does. */
+/** Retries the sum without a member that may be cut off from the workers. Returns false if it cannot do so. */
 function retryWithoutMember(step: AggregatorStep, member: NodeId | undefined): boolean {
   // Dead workers cause the same symptom, so the leader stops retrying when no further member may be bypassed.
   if (member === undefined || !hasRoomToBypass(step, member)) return false;
@@ -133,6 +133,7 @@ function retryWithoutMember(step: AggregatorStep, member: NodeId | undefined): b
   return true;
 }
 
+/** Samples the round's workers, and asks the vault for the requests that invite them to exchange keys. */
 function inviteToSum(step: AggregatorStep): void {
   const context = step.state;
   const { options, ledger, agreement } = context;
@@ -179,8 +180,9 @@ function beginSumStep(step: AggregatorStep, serving: Serving): void {
   sendRequests(step);
 }
 
+/** Sends as many of the step's unsent requests as `bytesInFlightMax` allows. */
 function sendRequests(step: AggregatorStep): void {
-  const { serving, unsent, inFlight } = summingOf(step.state);
+  const { serving, unsent, inFlight } = currentSumOf(step.state);
   const { round, attempt, step: name, asked } = present(serving, 'the step of a sum');
   let bytes = inFlight.reduce((sum, worker) => sum + asked[worker]!.bytes, 0);
   let count = 0;
@@ -193,27 +195,29 @@ function sendRequests(step: AggregatorStep): void {
 }
 
 /** Whether this many workers reach the threshold. Before they have masked, they must also be a quorum of the round. */
-function areEnough(context: AggregatorContext, count: number): boolean {
+function areEnoughWorkers(context: AggregatorContext, count: number): boolean {
   const isMasked = openSelection(context.ledger) !== undefined;
   return (
     count >= secureSumWorkersMin(context) &&
-    (isMasked || hasQuorum(count, summingOf(context).invited, context.options.quorum))
+    (isMasked || hasQuorum(count, currentSumOf(context).invited, context.options.quorum))
   );
 }
 
+/** Hands the step's answers to the vault, which computes the next step. Abandons the sum if they are too few. */
 function endSumStep(step: AggregatorStep): void {
   const context = step.state;
-  const summing = summingOf(context);
+  const summing = currentSumOf(context);
   const { answers } = summing;
   const serving = present(summing.serving, 'the step of a sum');
   if (serving.step === 'keys') step.set({ absent: inIdOrder(listAwaitedWorkers(summing)) });
-  if (!areEnough(context, Object.keys(answers).length)) return abandonSum(step);
+  if (!areEnoughWorkers(context, Object.keys(answers).length)) return abandonSum(step);
   updateSum(step, { hadKeys: true });
   const isWeighted = context.options.privacy?.mechanism !== 'dp-fedavg';
-  const closing = { options: optionsOf(context), serving, answers, isWeighted, ...unitField(context.options) };
-  step.vault('sum', finishStep.call(closing));
+  const input = { options: optionsOf(context), serving, answers, isWeighted, ...unitField(context.options) };
+  step.vault('sum', finishStep.call(input));
 }
 
+/** Whether the event is a worker's first answer to the step that is under way. */
 export const isAwaitedSumAnswer = ({ context: { summing }, event }: AggregatorArguments): boolean => {
   if ((event.type !== 'SumAnswered' && event.type !== 'SumDeclined') || !summing?.serving) return false;
   const { from, message } = event;
@@ -224,7 +228,7 @@ export const isAwaitedSumAnswer = ({ context: { summing }, event }: AggregatorAr
 };
 
 function receiveSumAnswer(step: AggregatorStep, { from, message }: EventOf<'SumAnswered' | 'SumDeclined'>): void {
-  const { answers, declined, inFlight, unsent } = summingOf(step.state);
+  const { answers, declined, inFlight, unsent } = currentSumOf(step.state);
   updateSum(step, {
     ...(message.kind === 'SumAnswered' && { answers: { ...answers, [from]: message.body } }),
     ...(message.kind === 'SumDeclined' && { declined: { ...declined, [from]: message.reason } }),
@@ -233,10 +237,10 @@ function receiveSumAnswer(step: AggregatorStep, { from, message }: EventOf<'SumA
   });
   sendRequests(step);
   const context = step.state;
-  const awaited = listAwaitedWorkers(summingOf(context));
+  const awaited = listAwaitedWorkers(currentSumOf(context));
   // Workers that missed the last exchange of keys are not awaited, or a dead one would cost every round a time-out.
   const awaitsOnlyAbsent = message.step === 'keys' && awaited.every((worker) => context.absent?.includes(worker));
-  const mayEndEarly = awaitsOnlyAbsent && areEnough(context, Object.keys(summingOf(context).answers).length);
+  const mayEndEarly = awaitsOnlyAbsent && areEnoughWorkers(context, Object.keys(currentSumOf(context).answers).length);
   if (awaited.length === 0 || mayEndEarly) endSumStep(step);
 }
 
@@ -250,11 +254,11 @@ function recordLateSumAnswer(step: AggregatorStep, { from }: EventOf<'SumAnswere
 
 /** No answer has come for `stepTimeout`. Ends the sum's step if waiting is pointless, and otherwise asks again. */
 function handleSumStepTimeout(step: AggregatorStep): void {
-  const summing = summingOf(step.state);
+  const summing = currentSumOf(step.state);
   const { unsent, answers, declined, tries } = summing;
-  const isUnheard = unsent.length === 0 && tries >= triesMax && Object.keys({ ...answers, ...declined }).length === 0;
-  if (isUnheard && retryWithoutMember(step, step.state.agreement.self)) return;
-  if (unsent.length === 0 && (tries >= triesMax || areEnough(step.state, Object.keys(answers).length))) {
+  const hasNoAnswer = unsent.length === 0 && tries >= triesMax && Object.keys({ ...answers, ...declined }).length === 0;
+  if (hasNoAnswer && retryWithoutMember(step, step.state.agreement.self)) return;
+  if (unsent.length === 0 && (tries >= triesMax || areEnoughWorkers(step.state, Object.keys(answers).length))) {
     return endSumStep(step);
   }
   if (unsent.length > 0) updateSum(step, { inFlight: [] });
@@ -268,26 +272,37 @@ function handleSumStepTimeout(step: AggregatorStep): void {
 function continueSecureSum(step: AggregatorStep, event: EventOf<'vaultDone' | 'vaultRefused'>): void {
   const progress = (event.type === 'vaultDone' ? event.results[0] : { kind: 'belowThreshold' }) as SumProgress;
   if (progress.kind === 'serving') beginSumStep(step, progress.serving);
-  else if (progress.kind === 'prepared') proposeCohort(step, progress.transcript, progress.list, progress.count);
+  else if (progress.kind === 'prepared') proposeCohort(step, progress);
   else if (progress.kind === 'unmasked') handleUnmaskedTotals(step, progress);
   else abandonSum(step);
 }
 
-function proposeCohort(step: AggregatorStep, sum: BlobRef, list: BlobRef, count: number): void {
-  if (!areEnough(step.state, count)) return abandonSum(step);
+/** Proposes the workers that have exchanged keys as the round's selection, together with the sum's transcript. */
+function proposeCohort(
+  step: AggregatorStep,
+  { transcript, list, count }: Extract<SumProgress, { kind: 'prepared' }>,
+): void {
+  if (!areEnoughWorkers(step.state, count)) return abandonSum(step);
   const round = step.state.ledger.round + 1;
-  const size = summingOf(step.state).invited;
+  const size = currentSumOf(step.state).invited;
   step.set({ summing: null, failedAttempts: 0 });
   step.observe('sum-step-begun', { round, step: 'mask', workers: count });
-  proposeCommand(step, { kind: 'workersSelected', selection: { round, draw: 1, size, count, list, atUs: 0, sum } });
+  proposeCommand(step, {
+    kind: 'workersSelected',
+    selection: { round, draw: 1, size, count, list, atUs: 0, sum: transcript },
+  });
 }
 
+/**
+ * Keeps the groups' totals for the merge, or skips the round if too few groups are valid. `misfits` counts the groups
+ * whose revealed shares contradict each other, and `spoilt` those whose total no honest workers can have made.
+ */
 function handleUnmaskedTotals(
   step: AggregatorStep,
   { totals, misfits, spoilt }: Extract<SumProgress, { kind: 'unmasked' }>,
 ): void {
   const { round, count: cohort } = present(step.state.ledger.selection, 'the selection of a sum');
-  const revealers = Object.keys(summingOf(step.state).answers).length;
+  const revealers = Object.keys(currentSumOf(step.state).answers).length;
   step.observe('sum-unmasked', { round, groups: totals.length, misfits, spoilt, cohort, revealers });
   const exposed = misfits + spoilt;
   const refusal = refusalOf(ruleForRemainingGroups(step.state, exposed), totals.length, 'Byzantine worker');
@@ -317,7 +332,7 @@ function whyTooManyFailed(
   });
 }
 
-const whyTooFew = (context: AggregatorContext, invited: number, failed: readonly FailedWorkers[]): string =>
+const describeTooFewWorkers = (context: AggregatorContext, invited: number, failed: readonly FailedWorkers[]): string =>
   whyTooManyFailed(context, invited, failed) ??
   `too few of ${invited} workers stayed for the quorum and the threshold of ${optionsOf(context).threshold}, so nothing is revealed`;
 
@@ -328,7 +343,7 @@ const whyTooFew = (context: AggregatorContext, invited: number, failed: readonly
 function abandonSum(step: AggregatorStep): void {
   const context = step.state;
   const { ledger, options, declaredWorkers, failedAttempts = 0 } = context;
-  const { invited, declined, serving, hadKeys = false } = summingOf(context);
+  const { invited, declined, serving, hadKeys = false } = currentSumOf(context);
   const failed = inIdOrder(Object.keys(declined)).map((worker) => ({ workers: 1, reason: declined[worker]! }));
   const admitted = countTakingPart(ledger);
   if (admitted < secureSumWorkersMin(context) && ledger.workers.length >= declaredWorkers) {
@@ -336,24 +351,24 @@ function abandonSum(step: AggregatorStep): void {
     return step.set({ summing: null, stopReason: `${admitted} workers are left, and a round needs ${needed}` });
   }
   const isSampled = poissonRateOf(context) < 1 || workersPerRound(options, admitted) < admitted;
-  // To draw again would make the sampling depend on its result, and the accountant assumes that it does not.
+  // The Poisson sample was too small. To draw again would bias the sampling, on which the privacy accountant relies.
   if (serving === null && poissonRateOf(context) < 1) {
-    return skipRound(step, 'the sample has fewer workers than the threshold', false);
+    return skipRound(step, 'the sample has fewer workers than the threshold', { isFailure: false });
   }
   // Attempts that keep failing after the exchange of keys skip the round, because the next round has other groups.
   const isStuck = hadKeys && failedAttempts + 1 >= triesMax;
   if (isSampled || isStuck || openSelection(ledger) !== undefined) {
-    return skipRound(step, whyTooFew(context, invited, failed));
+    return skipRound(step, describeTooFewWorkers(context, invited, failed));
   }
   const reason = serving?.step === 'keys' ? whyTooManyFailed(context, invited, failed) : undefined;
   if (reason === undefined) {
-    step.observe('sum-postponed', { round: ledger.round + 1, reason: whyTooFew(context, invited, []) });
+    step.observe('sum-postponed', { round: ledger.round + 1, reason: describeTooFewWorkers(context, invited, []) });
   }
   step.set({ summing: null, failedAttempts: failedAttempts + Number(hadKeys), ...defined({ stopReason: reason }) });
 }
 
 /** Closes the open round without changing the model or the strategy's state. */
-function skipRound(step: AggregatorStep, reason: string, isFailure: boolean = true): void {
+function skipRound(step: AggregatorStep, reason: string, { isFailure = true } = {}): void {
   const { ledger, options, failedSums = 0 } = step.state;
   const round = ledger.round + 1;
   step.set({ summing: null, failedAttempts: 0, failedSums: failedSums + Number(isFailure) });
@@ -374,7 +389,7 @@ function skipRound(step: AggregatorStep, reason: string, isFailure: boolean = tr
     model: { digest: model.blob, bytes: model.bytes },
     ...defined({ state: state?.blob, broadcast: broadcast?.blob, best, clip }),
   };
-  const closed = {
+  const command = {
     kind: 'roundClosed',
     round,
     attendance: 0,
@@ -382,7 +397,7 @@ function skipRound(step: AggregatorStep, reason: string, isFailure: boolean = tr
     ...unchanged,
     ...totalSpending(step.state, offeredParts(step.state)),
   } as const;
-  proposeCommand(step, closed, { kind: 'model', model, ...server }, model, server);
+  proposeCommand(step, command, { model, evidence: { kind: 'model', model, ...server }, server });
 }
 
 export const secureSumHandlers = {

@@ -26,7 +26,7 @@ import {
   requestsAwaitedMax,
   whyTooFewAreLeft,
 } from './closing-rounds.ts';
-import type { AggregatorArguments } from './context.ts';
+import type { AggregatorArguments, AggregatorContext } from './context.ts';
 import { stopIfTooManyFailed } from './failures.ts';
 import { hasUnreadList } from './list-tasks.ts';
 import { isProposed, proposeCommand } from './raft-member.ts';
@@ -41,17 +41,17 @@ export const selectionIsDue = ({ context }: AggregatorArguments): boolean => {
   if (ledger.selection === undefined) return !isProposed(context, ({ kind }) => kind === 'workersAdmitted');
   if (openSelection(ledger) === undefined) return true;
   const parts = offeredParts(context);
-  const allAreIn =
+  const arePartsComplete =
     parts.length === agreement.bulletin.serving.length && parts.every((part) => part.complete && !hasUnreadList(part));
-  return allAreIn && !partsHaveQuorum(context, parts);
+  return arePartsComplete && !partsHaveQuorum(context, parts);
 };
 
 /** Whether stragglers must be replaced, because the updates that arrived before the time-out are no quorum. */
-export const replacementsAreDue = (now: AggregatorArguments): boolean => {
-  const { context } = now;
+export const replacementsAreDue = (given: AggregatorArguments): boolean => {
+  const { context } = given;
   // No worker can join a secure sum once its keys are exchanged.
   if (context.options.secureAggregation !== undefined) return false;
-  if (openSelection(context.ledger) === undefined) return selectionIsDue(now);
+  if (openSelection(context.ledger) === undefined) return selectionIsDue(given);
   const { requests, drawing, ledger, agreement } = context;
   const parts = offeredParts(context);
   const earlierRequests = drawing?.term === agreement.term && drawing.round === ledger.round + 1 ? drawing.requests : 0;
@@ -108,17 +108,26 @@ function handleTooFewSelected(step: AggregatorStep, { result }: EventOf<'compute
   const { count, added, away } = result as DrawnWorkers;
   const { ledger, options, stopReason } = step.state;
   step.observe('selection-delayed', { round: ledger.round + 1, available: added, away });
-  const possible = count + away;
-  // A worker that joins late may be one that the traces make available.
-  const allCame = ledger.workers.length >= step.state.declaredWorkers;
-  const tooFew =
-    allCame && possible < leastUpdates(options.aggregate) ? refusalOf(options.aggregate, possible) : undefined;
-  const reason =
-    stopReason ?? whyTooFewAreLeft(step.state) ?? (tooFew && `too few workers are ever available: ${tooFew}`);
+  // `away` counts the workers that are unavailable now, but may be selected later.
+  const selectable = count + away;
+  const reason = stopReason ?? whyTooFewAreLeft(step.state) ?? whyTooFewAreAvailable(step.state, selectable);
   if (reason !== undefined) step.set({ stopReason: reason });
-  else if (possible > 0) {
-    stopIfTooManyFailed(step, possible, countQuorum(options.quorum, quorumBaseOf(ledger)) / possible);
+  else if (selectable > 0) {
+    const share = countQuorum(options.quorum, quorumBaseOf(ledger)) / selectable;
+    stopIfTooManyFailed(step, { admitted: selectable, share });
   }
+}
+
+/** Why the workers that can ever be selected are too few for the aggregation rule; undefined if they may suffice. */
+function whyTooFewAreAvailable(
+  { ledger, options, declaredWorkers }: AggregatorContext,
+  selectable: number,
+): string | undefined {
+  // A worker that has yet to join may be available.
+  const haveAllJoined = ledger.workers.length >= declaredWorkers;
+  if (!haveAllJoined || selectable >= leastUpdates(options.aggregate)) return undefined;
+  const refusal = refusalOf(options.aggregate, selectable);
+  return refusal === undefined ? undefined : `too few workers are ever available: ${refusal}`;
 }
 
 export const selectionHandlers = { selectWorkers, proposeSelection, handleTooFewSelected };

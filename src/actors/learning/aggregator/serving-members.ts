@@ -19,14 +19,14 @@ import { storeRaftOutcome, type AggregatorStep } from './step.ts';
  * one is alive, its next reply shows it, and it serves from the next round on.
  */
 export function beginLeading(step: AggregatorStep): void {
-  const { agreement, committee, ledBy: silent } = step.state;
+  const { agreement, committee, ledBy: previousLeader } = step.state;
   const { self, members } = agreement;
   const watched = members
     .filter((node) => node !== self)
     .map((node): WatchedMember => ({
       node,
       pulse: firstPulse(step.mono, committee.heartbeatEvery),
-      suspected: node === silent,
+      suspected: node === previousLeader,
     }));
   step.set({
     watched: makeNodeTable(watched),
@@ -36,7 +36,7 @@ export function beginLeading(step: AggregatorStep): void {
     merging: null,
     ledBy: null,
   });
-  if (silent !== null) step.observe('aggregator-suspected', { aggregator: silent });
+  if (previousLeader !== null) step.observe('aggregator-suspected', { aggregator: previousLeader });
   publishServing(step);
 }
 
@@ -77,33 +77,34 @@ export function prepareNextRound(step: AggregatorStep): void {
 
 /** Publishes the list of serving members if it has changed. */
 export function republishServing(step: AggregatorStep): void {
-  if (servingNow(step).join(' ') !== step.state.agreement.bulletin.serving.join(' ')) publishServing(step);
+  if (listServingMembers(step).join(' ') !== step.state.agreement.bulletin.serving.join(' ')) publishServing(step);
 }
 
 /** After this time a bypassed member is given workers again, since its links may have healed. */
 const bypassedForUs: Micros = 600_000_000;
 
+/** The members that get no workers at present, because they could not reach them (bypassing-members.ts). */
 export const bypassedMembers = ({ state: { bypassed = [] }, mono }: AggregatorStep): readonly BypassedMember[] =>
   bypassed.filter(({ sinceUs }) => mono - sinceUs < bypassedForUs);
 
 const isBypassed = (step: AggregatorStep, member: NodeId): boolean =>
   bypassedMembers(step).some(({ node }) => node === member);
 
-function servingNow(step: AggregatorStep): readonly NodeId[] {
+function listServingMembers(step: AggregatorStep): readonly NodeId[] {
   const { agreement, watched } = step.state;
-  const able = watched.rows.filter(({ node, suspected }) => !suspected && !isBypassed(step, node));
-  return inIdOrder([agreement.self, ...able.map(({ node }) => node)]);
+  const reachable = watched.rows.filter(({ node, suspected }) => !suspected && !isBypassed(step, node));
+  return inIdOrder([agreement.self, ...reachable.map(({ node }) => node)]);
 }
 
 /** Sends the current list of serving members to all members. */
 function publishServing(step: AggregatorStep): void {
   const { agreement } = step.state;
-  const bulletin = { version: agreement.bulletin.version + 1, serving: servingNow(step) };
+  const bulletin = { version: agreement.bulletin.version + 1, serving: listServingMembers(step) };
   storeRaftOutcome(step, publishBulletin(agreement, bulletin));
 }
 
 /** Treats a member's replies to the leader as its heartbeats: they are as regular as the leader's own. */
-export function noteMemberReply(step: AggregatorStep, from: NodeId, kind: string): void {
+export function recordMemberHeartbeat(step: AggregatorStep, from: NodeId, kind: string): void {
   const member = leads(step.state) ? rowOf(step.state.watched, from) : undefined;
   if (member === undefined || kind !== 'EntriesAnswered') return;
   if (member.suspected) step.observe('aggregator-returned', { aggregator: from });
@@ -120,7 +121,7 @@ export function noteMemberReply(step: AggregatorStep, from: NodeId, kind: string
 export function watchMembers(step: AggregatorStep): void {
   const context = step.state;
   if (!leads(context)) return;
-  const [watched, silent] = suspectSilent(step, context.watched, () => true);
+  const [watched, silent] = suspectSilent(step, context.watched);
   if (silent.length > 0) step.set({ watched });
   for (const aggregator of silent) step.observe('aggregator-suspected', { aggregator });
   if (silent.some((node) => context.agreement.bulletin.serving.includes(node))) publishServing(step);
@@ -133,17 +134,17 @@ export function silenceTestOf({ state, mono }: AggregatorStep): (row: Pick<Watch
   return ({ pulse }) => judgeSilence(rule, mono - pulse.heardUs, pulse) === 'silent';
 }
 
-/** Marks the nodes of a table that have fallen silent, and names them. */
+/** Returns the table with the nodes that have fallen silent marked as suspected, and a list of those nodes. */
 export function suspectSilent<Row extends Pick<WatchedMember, 'node' | 'pulse' | 'suspected'>>(
   step: AggregatorStep,
-  roster: NodeTable<Row>,
-  isWatched: (row: Row) => boolean,
+  table: NodeTable<Row>,
+  isWatched: (row: Row) => boolean = () => true,
 ): [marked: NodeTable<Row>, silent: NodeId[]] {
   const isOverdue = silenceTestOf(step);
   const isSilent = (row: Row): boolean => !row.suspected && isWatched(row) && isOverdue(row);
-  const silent = roster.rows.filter(isSilent).map(({ node }) => node);
-  if (silent.length === 0) return [roster, silent];
-  return [mapRows(roster, (row) => (isSilent(row) ? { ...row, suspected: true } : row)), silent];
+  const silent = table.rows.filter(isSilent).map(({ node }) => node);
+  if (silent.length === 0) return [table, silent];
+  return [mapRows(table, (row) => (isSilent(row) ? { ...row, suspected: true } : row)), silent];
 }
 
 /** The term, list version, round and serving members that a part must match to count. */

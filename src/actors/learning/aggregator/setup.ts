@@ -2,12 +2,12 @@
 import { roleSetup } from '../../../authoring/actors/define.ts';
 import { perhapsSooner, periodMs, retryDelayMs } from '../../../authoring/actors/delays.ts';
 import { seatDelays } from '../../raft/seat.ts';
-import { takeDeviceReport } from '../device-reports.ts';
+import { recordDeviceReport } from '../device-reports.ts';
 import { presenceDelays } from '../presence.ts';
 import { clientHandlers, evaluationIsDue, isEvaluationTask, isFinalModelEvaluated } from './answering-clients.ts';
 import { mergeNeedsMetrics, computeMergeMetrics } from './assessing.ts';
 import { handleLostLink } from './assigning-workers.ts';
-import { reachabilityHandlers } from './bypassing-members.ts';
+import { bypassHandlers } from './bypassing-members.ts';
 import {
   hasBegun,
   hasFinishedRounds,
@@ -27,7 +27,7 @@ import {
 } from './closing-rounds.ts';
 import type { AggregatorContext, AggregatorEvent } from './context.ts';
 import { stopForEmptyMerge } from './contributions.ts';
-import { exchangeHandlers } from './fetching-updates.ts';
+import { fetchHandlers } from './fetching-updates.ts';
 import { followRoster } from './following-roster.ts';
 import {
   enoughWorkersAskedToJoin,
@@ -38,8 +38,8 @@ import {
 } from './joining.ts';
 import { isListTask, handleFailedListTask } from './list-tasks.ts';
 import { isPartTask, noPartInProgress, partIsDue, updateHandlers } from './making-parts.ts';
-import { runPeriodicCheck, watchEveryUs } from './periodic-check.ts';
-import { committeeHandlers, isCommitteeSave, restartsElectionWait, stands } from './raft-member.ts';
+import { runPeriodicCheck, checkIntervalUs } from './periodic-check.ts';
+import { raftHandlers, isCommitteeSave, restartsElectionWait, stands } from './raft-member.ts';
 import { removalHandlers } from './removing.ts';
 import {
   isAwaitedSumAnswer,
@@ -68,6 +68,8 @@ const selectAgainMs = 1_000;
 /** Each function becomes the chart's guard of the same name. */
 export const aggregatorGuards = {
   ...siteGuards,
+  // The Raft roles, under the names that ../../raft/seat.ts expects. A member that is `asking` runs a pre-vote, and one
+  // that is `returning` may have lost its records.
   isReturning: stands('returning'),
   isFollower: stands('follower'),
   isAsking: stands('asking'),
@@ -117,12 +119,12 @@ export const aggregatorGuards = {
 
 /** Each handler becomes the chart's action of the same name. */
 export const aggregatorHandlers = {
-  ...committeeHandlers,
+  ...raftHandlers,
   ...updateHandlers,
-  ...exchangeHandlers,
+  ...fetchHandlers,
   ...joiningHandlers,
   ...roundHandlers,
-  ...reachabilityHandlers,
+  ...bypassHandlers,
   ...removalHandlers,
   ...clientHandlers,
   ...selectionHandlers,
@@ -134,9 +136,22 @@ export const aggregatorHandlers = {
   stopForEmptyMerge,
   handleLostLink,
   followRoster,
+  recordDeviceReport,
   handleFailedListTask,
   runPeriodicCheck,
 };
+
+/** How long the leader waits for the updates of the open round. */
+function roundTimeoutMs({ options, ledger }: AggregatorContext): number {
+  // The grace periods delay a round only for live workers, because no round waits for a suspected one.
+  const { joinTimeout, roundTimeout, resumed, sites, computingMaxUs, roundGraceUs = 0, shardsGraceUs = 0 } = options;
+  const distributesShards = sites === undefined && ledger.round === (resumed?.round ?? 0);
+  if (!distributesShards) return Math.max(periodMs(roundTimeout), roundGraceUs / 1_000);
+  // The first round waits for the shards too, so it has `joinTimeout`. If rounds wait for workers that still compute,
+  // it is no shorter than a later round.
+  const leastMs = computingMaxUs === undefined ? 0 : periodMs(roundTimeout);
+  return Math.max(periodMs(joinTimeout), leastMs, (roundGraceUs + shardsGraceUs) / 1_000);
+}
 
 /** Binds the names of the chart's guards, delays and actions to their code. */
 export function aggregatorSetup() {
@@ -146,21 +161,8 @@ export function aggregatorSetup() {
       ...presenceDelays,
       ...seatDelays<AggregatorContext>(({ committee }) => committee),
       joinTimeout: ({ context }) => periodMs(context.options.joinTimeout),
-      // The first round uses `joinTimeout`, because it also distributes the shards.
-      roundTimeout: ({ context, event }) => {
-        const { joinTimeout, roundTimeout, resumed, sites, computingMaxUs } = context.options;
-        const isFirst = sites === undefined && context.ledger.round === (resumed?.round ?? 0);
-        const stretchedMs = isFirst && computingMaxUs !== undefined ? periodMs(roundTimeout) : 0;
-        // The grace period delays a round only for live workers, because no round waits for a suspected one.
-        const { roundGraceUs = 0, shardsGraceUs = 0 } = context.options;
-        const graceMs = (roundGraceUs + (isFirst ? shardsGraceUs : 0)) / 1_000;
-        return perhapsSooner(
-          Math.max(stretchedMs, graceMs, periodMs(isFirst ? joinTimeout : roundTimeout)),
-          event.dice,
-          'round overdue early',
-        );
-      },
-      watchEvery: ({ context }) => watchEveryUs(context) / 1_000,
+      roundTimeout: ({ context, event }) => perhapsSooner(roundTimeoutMs(context), event.dice, 'round overdue early'),
+      watchEvery: ({ context }) => checkIntervalUs(context) / 1_000,
       requestAgain: ({ context, event }) =>
         perhapsSooner(
           retryDelayMs(context.options.retryAfter, context.requests, event.dice),
@@ -172,6 +174,6 @@ export function aggregatorSetup() {
       computeAgain: ({ context, event }) => retryDelayMs(context.options.retryAfter, 1, event.dice),
       saveAgain: ({ context, event }) => retryDelayMs(context.options.retryAfter, context.failedSaves, event.dice),
     },
-    actions: actionsOf({ ...aggregatorHandlers, takeDeviceReport }),
+    actions: actionsOf(aggregatorHandlers),
   });
 }

@@ -15,13 +15,13 @@ import {
 } from '../../../protocols/learning/training/site-figures.ts';
 import { hasQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowCountOf } from '../roster-tree.ts';
-import { findWorker } from './attendance.ts';
 import { applicantsOf, leads, type AggregatorArguments, type AggregatorContext } from './context.ts';
 import { firstMergeIsEmpty } from './contributions.ts';
 import { proposeCommand } from './raft-member.ts';
 import type { OfferedPool } from './site-context.ts';
 import { siteRequestOf, isSameSiteRequest } from './site-requests.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
+import { findWorker } from './worker-table.ts';
 
 /**
  * Stores the metrics that a member has pooled from its sites. A member may learn of a commit before the leader does, so
@@ -33,6 +33,7 @@ function receivePooledMetrics(step: AggregatorStep, { from, message }: EventOf<'
   step.set({ pools: { ...pools, [from]: message } });
 }
 
+/** The members' pooled metrics that answer the current request, for the current list of serving members. */
 function currentPools(context: AggregatorContext): OfferedPool[] {
   const { term, bulletin } = context.agreement;
   return bulletin.serving
@@ -44,19 +45,20 @@ function currentPools(context: AggregatorContext): OfferedPool[] {
 const allHaveReported = (context: AggregatorContext): boolean =>
   currentPools(context).filter(({ complete }) => complete).length === context.agreement.bulletin.serving.length;
 
+/** Proposes the sites' evaluation of the newest model, with the progress of early stopping. */
 function proposeEvaluation(step: AggregatorStep): void {
   const { ledger, options } = step.state;
   const { earlyStopping } = options;
   const joined = joinPools(currentPools(step.state).map(({ pool }) => pool));
   const pooled = evaluationOf(ledger.round, joined);
   const evaluation = { ...pooled, ...keepEarlier(options, ledger.evaluation?.earlier, pooled) };
-  const watched = (earlyStopping?.metric ?? 'loss').replace(/^metrics\./u, '');
-  const reporters = countReporters(joined, watched);
+  const metricName = (earlyStopping?.metric ?? 'loss').replace(/^metrics\./u, '');
+  const reporters = countReporters(joined, metricName);
   // Early stopping compares rounds, and a metric of a few sites cannot be compared with one of all sites.
   const isComparable = hasQuorum(reporters, countTakingPart(ledger), options.quorum);
-  const score = isComparable ? evaluation.means.find(({ name }) => name === watched)?.mean : undefined;
+  const score = isComparable ? evaluation.means.find(({ name }) => name === metricName)?.mean : undefined;
   if (earlyStopping !== undefined && score === undefined) {
-    const warning = `training.earlyStopping skips a round: ${counted(reporters, 'site')} reported ${watched}, no quorum`;
+    const warning = `training.earlyStopping skips a round: ${counted(reporters, 'site')} reported ${metricName}, no quorum`;
     step.observe('metric-missing', { round: ledger.round, warning });
   }
   const progress =
@@ -81,6 +83,7 @@ function reportSiteEvaluation(step: AggregatorStep): void {
   }
 }
 
+/** Stops waiting for the sites to receive the final model, and warns if one still lacks it. */
 function endDelivery(step: AggregatorStep): void {
   step.set({ isDelivered: true });
   if (allHaveReported(step.state)) return;
@@ -96,7 +99,7 @@ function warnOfAbsentSites(step: AggregatorStep): void {
   step.observe('sites-absent', { absent, warning: `${counted(absent, 'site')} did not come yet. ${plan}` });
 }
 
-/** A worker says that it is still computing. Its member forwards the message, and the leader notes the time. */
+/** A worker says that it is still computing. Its member forwards the message, and the leader records the time. */
 function recordOngoingWork(step: AggregatorStep, { from, message }: EventOf<'WorkContinued'>): void {
   const context = step.state;
   const nowUs = step.mono;

@@ -3,8 +3,8 @@
  * last one. The member pools their reports, and offers the pool to the leader (site-leading.ts).
  *
  * The current request follows from the ledger, so it survives any change of leader. Reports are held in memory only,
- * because a site repeats its report to whichever member asks. The last request never ends, so a site that returns or
- * joins later also gets the model.
+ * because a site repeats its report to whichever member asks. The request to keep the final model stays open, so a site
+ * that returns or joins later also gets that model.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
@@ -20,10 +20,10 @@ import {
 } from '../../../protocols/learning/training/site-figures.ts';
 import type { SiteRequest, FinishedModel } from '../../../protocols/learning/training/site-messages.ts';
 import { isAwaitedInRound } from '../../../protocols/learning/work-sharing/rules.ts';
-import { findWorker } from './attendance.ts';
 import { isOver, leads, type AggregatorContext } from './context.ts';
 import type { SiteSurvey } from './site-context.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
+import { findWorker } from './worker-table.ts';
 
 /** The current request to the sites: to evaluate the newest model, or to keep the final one. */
 export function siteRequestOf(context: AggregatorContext): SiteRequest | undefined {
@@ -37,7 +37,7 @@ export function siteRequestOf(context: AggregatorContext): SiteRequest | undefin
 export const isSameSiteRequest = (a: SiteRequest, b: SiteRequest | undefined): boolean =>
   a.round === b?.round && a.purpose === b.purpose;
 
-/** The result of a training of sites that is over. */
+/** The final model with its evaluation and its privacy spending; undefined until a training at sites is over. */
 export function finishedModelOf(context: AggregatorContext): FinishedModel | undefined {
   const { round, model, bestModel = context.options.resumed?.best, evaluation, lineage, stopReason } = context.ledger;
   if (siteRequestOf(context)?.purpose !== 'keep' || model === null) return undefined;
@@ -109,7 +109,7 @@ function sendModelToSite(step: AggregatorStep, { from, message }: EventOf<'Model
   else step.send(from, { kind: 'EvaluationRequested', round: ledger.round, weights: ledger.model! });
 }
 
-/** Returns a site's report if its figures are valid. Otherwise it warns, and returns a report of failure. */
+/** Returns a site's report if its metrics are valid. Otherwise it warns, and returns a report of failure. */
 function checkSiteReport(step: AggregatorStep, site: NodeId, report: SiteReport): SiteReport {
   const fault = [report.test, report.training]
     .map((figures) => figures && faultOfFigures(figures, step.state.options.sites!))
@@ -137,13 +137,14 @@ function forgetModelDelivery(step: AggregatorStep, { from }: EventOf<'JoinReques
   step.set({ survey: { ...survey, reports } });
 }
 
-function warnOfMissed(step: AggregatorStep, sites: readonly NodeId[], what: string): void {
+/** Warns that a phase has ended without these sites, although they are alive. */
+function warnOfMissedSites(step: AggregatorStep, phase: 'a round' | 'an evaluation', sites: readonly NodeId[]): void {
   const remedy =
     step.state.options.computingMaxUs === undefined
       ? 'raise training.roundTimeout, or leave it out'
       : 'lower training.bandwidth';
   for (const worker of sites) {
-    const warning = `${what} went on without ${worker}, which is alive: if that recurs, ${remedy}`;
+    const warning = `${phase} went on without ${worker}, which is alive: if that recurs, ${remedy}`;
     step.observe('site-missed', { round: step.state.ledger.round, worker, warning });
   }
 }
@@ -153,11 +154,8 @@ export function warnOfMissedUpdates(step: AggregatorStep): void {
   const { options, workers, ledger } = step.state;
   if (options.sites === undefined) return;
   const missed = workers.rows.filter((row) => isAwaitedInRound(row) && row.opened?.round === ledger.round);
-  warnOfMissed(
-    step,
-    missed.map(({ node }) => node),
-    'a round',
-  );
+  const sites = missed.map(({ node }) => node);
+  warnOfMissedSites(step, 'a round', sites);
 }
 
 /** Observes that the evaluation of the newest model is committed, and warns of the sites that it did not wait for. */
@@ -166,7 +164,7 @@ export function observeCommittedEvaluation(step: AggregatorStep): void {
   const { round, evaluation, model, carried } = ledger;
   const data = { ...shownEvaluation(evaluation!), weights: model!.blob, ...defined({ carried }) };
   step.observe('evaluation-committed', data);
-  if (survey?.errand.round === round) warnOfMissed(step, awaitedSites(step.state, survey), 'an evaluation');
+  if (survey?.errand.round === round) warnOfMissedSites(step, 'an evaluation', awaitedSites(step.state, survey));
 }
 
 export const siteRequestHandlers = { answerPoolRequest, sendModelToSite, receiveSiteReport, forgetModelDelivery };

@@ -8,9 +8,9 @@
  * To handle a new message, such as `WorkerPaused`:
  *
  * 1. Declare the message in its protocol, under protocols/learning.
- * 2. In the file of its subject, write `function notePause(step: AggregatorStep, { from }: EventOf<'WorkerPaused'>)`,
- *    and add `notePause` to the handlers at the end of that file. setup.ts collects the handlers of all files.
- * 3. In chart.ts, add `WorkerPaused: { actions: 'notePause' }` to the `on` of the root, or of a state.
+ * 2. In the file of its subject, write `function recordPause(step: AggregatorStep, event: EventOf<'WorkerPaused'>)`,
+ *    and add `recordPause` to the handlers at the end of that file. setup.ts collects the handlers of all files.
+ * 3. In chart.ts, add `WorkerPaused: { actions: 'recordPause' }` to the `on` of the root, or of a state.
  */
 import { stampOf } from '../../../authoring/actors/define.ts';
 import { stepActions } from '../../../authoring/actors/step-actions.ts';

@@ -45,11 +45,11 @@ import { applyRaftOutcome } from './raft-member.ts';
 import { compareClaims } from './removing.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 
-export const firstWeightsTaskName = 'learning/first-weights';
+export const initialModelTaskName = 'learning/first-weights';
 export const applySumTaskName = 'learning/apply-sum';
 export const mergeTaskName = 'learning/merge';
 
-/** An entry that this member can recompute now. */
+/** The next entry to verify; undefined if there is none, or if this member still lacks its evidence or its updates. */
 function nextEntry(context: AggregatorContext): CommitteeEntry | undefined {
   const entry = nextEntryToVerify(context.agreement);
   if (entry?.decree.kind !== 'roundClosed') return entry;
@@ -88,16 +88,17 @@ function beginVerifying(step: AggregatorStep): void {
   const key = `verify-${index}-${attempts}`;
   step.set({ attempts, verifying: { index, term, key } });
   const { model, seed, start } = context.options;
-  if (evidence?.kind === 'model') return acceptOrDispute(step, evidence.model, null, evidence);
-  if (decree.kind === 'trainingBegun') return step.compute(firstWeightsTaskName, key, { model, seed, start });
+  if (evidence?.kind === 'model') return acceptOrDispute(step, { model: evidence.model, server: evidence });
+  if (decree.kind === 'trainingBegun') return step.compute(initialModelTaskName, key, { model, seed, start });
   if (decree.kind !== 'roundClosed' || evidence === null) return;
   if (evidence.kind !== 'totals' && evidence.lists !== undefined && evidence.isRead !== true) {
-    // A sum is recomputed without its rows: only those of the workers that this member witnesses are needed.
-    const only = evidence.kind === 'sums' ? witnessedBy(context) : null;
+    // The evidence lists its updates in blobs, which must be read first. A sum is recomputed from its total, so this
+    // member then needs only the digests of the workers whose witness it is.
+    const only = evidence.kind === 'sums' ? listWitnessedWorkers(context) : null;
     return step.compute(countedLists.read.name, key, { lists: evidence.lists, only });
   }
   const { weights, before, state } = modelsBefore(context, index);
-  const ofStrategy = mergeFields(context.options, decree.round, state);
+  const strategyFields = mergeFields(context.options, decree.round, state);
   compareClaims(step, decree.round, evidence);
   if (evidence.kind === 'updates') {
     const updates = present(heldUpdates(context, evidence.updates), 'the updates of an entry that is recomputed');
@@ -107,22 +108,23 @@ function beginVerifying(step: AggregatorStep): void {
       before,
       updates,
       rule: context.options.aggregate,
-      ...ofStrategy,
+      ...strategyFields,
       ...compressionField(context.options),
     };
     return step.compute(mergeTaskName, key, input);
   }
   if (evidence.kind === 'totals') {
-    const input = { model, weights, before, ...ofStrategy, ...totalsFields(context, evidence) };
+    const input = { model, weights, before, ...strategyFields, ...totalsFields(context, evidence) };
     return step.compute(mergeTotalsTask.name, key, input);
   }
   const { total, samples } = evidence;
-  step.compute(applySumTaskName, key, { model, weights, seed, round: decree.round, total, samples, ...ofStrategy });
+  step.compute(applySumTaskName, key, { model, weights, seed, round: decree.round, total, samples, ...strategyFields });
 }
 
 /**
- * The updates that DP-FedAvg expects of a group in the open round. Sites join and leave, so the scenario's number would
- * make steps too long or too short. The size of a Poisson sample must not enter the model.
+ * The number of updates by which DP-FedAvg divides a group's sum in the open round. Sites join and leave, so the
+ * scenario's number of workers would scale the step wrongly. Under Poisson sampling it is the expected size of the
+ * sample, because the actual size is private and must not affect the model.
  */
 export function expectedUpdatesPerGroup({ options, ledger }: AggregatorContext): number | undefined {
   const { sites, privacy, secureAggregation } = options;
@@ -132,7 +134,7 @@ export function expectedUpdatesPerGroup({ options, ledger }: AggregatorContext):
   return Math.min(sumClientsMax, Math.max(1, workers / secureAggregation!.groups));
 }
 
-/** The input fields with which the totals of a secure sum are read. */
+/** The fields of the merge task's input that describe the totals of a secure sum. */
 export function totalsFields(
   context: AggregatorContext,
   { totals, exposed, clip, expected = context.options.privacy?.expected }: Extract<MergeEvidence, { kind: 'totals' }>,
@@ -146,7 +148,7 @@ export function totalsFields(
 }
 
 /** The workers whose witness this member is, or whose claims it holds. */
-function witnessedBy(context: AggregatorContext): readonly NodeId[] {
+function listWitnessedWorkers(context: AggregatorContext): readonly NodeId[] {
   const { agreement, ledger } = context;
   const { self, bulletin } = agreement;
   const isWitnessed = isWitnessOf(self, bulletin.serving);
@@ -179,7 +181,7 @@ function finishVerification(step: AggregatorStep, { task, result }: EventOf<'com
     return storeEvidenceRows(step, (result as { readonly rows: readonly CountedUpdate[] }).rows);
   }
   const merged = result as MergeResult;
-  acceptOrDispute(step, merged.weights, merged.fingerprint ?? null, merged);
+  acceptOrDispute(step, { model: merged.weights, server: merged, fingerprint: merged.fingerprint ?? null });
 }
 
 /** Disputes an entry that could not be recomputed, unless only the device failed and a retry may succeed. */
@@ -192,8 +194,17 @@ function handleFailedVerification(step: AggregatorStep, { key, task, reason }: E
   if (reason !== deviceFailed) applyRaftOutcome(step, disputeEntry(agreement, verifying.index, verifying.term, reason));
 }
 
+/** What this member has recomputed from an entry's evidence. */
+interface Recomputed {
+  readonly model: BlobRef;
+  /** The state of the strategy's server. */
+  readonly server: ServerState;
+  /** Only for a mean: the fingerprint of the total. */
+  readonly fingerprint?: number | null;
+}
+
 /** Accepts the entry if it matches the recomputed result, and disputes it otherwise. */
-function acceptOrDispute(step: AggregatorStep, model: BlobRef, fingerprint: number | null, server: ServerState): void {
+function acceptOrDispute(step: AggregatorStep, { model, server, fingerprint = null }: Recomputed): void {
   const { agreement, verifying } = step.state;
   step.set({ verifying: null });
   const entry = agreement.log.find(({ index, term }) => index === verifying?.index && term === verifying.term);
@@ -201,29 +212,33 @@ function acceptOrDispute(step: AggregatorStep, model: BlobRef, fingerprint: numb
   const { index, term, decree } = entry;
   if (decree.kind !== 'roundClosed' && decree.kind !== 'trainingBegun') return;
   const reason =
-    faultOfModel(step.state, decree.model, model) ??
-    faultOfState(decree, server) ??
-    faultOfParts(step.state, entry, fingerprint);
+    whyModelDiffers(step.state, decree.model, model) ??
+    whyServerStateDiffers(decree, server) ??
+    whyPartsAreInvalid(step.state, entry, fingerprint);
   if (reason === undefined) applyRaftOutcome(step, confirmEntry(agreement, index, term, model, server));
   else applyRaftOutcome(step, disputeEntry(agreement, index, term, reason));
 }
 
-function faultOfModel({ agreement }: AggregatorContext, said: ModelName, found: BlobRef): string | undefined {
-  if (said.digest === found.blob && said.bytes === found.bytes) return undefined;
-  return `${agreement.leader ?? 'the leader'} says ${said.digest.slice(0, 12)}, and it is ${found.blob.slice(0, 12)}`;
+function whyModelDiffers(
+  { agreement }: AggregatorContext,
+  proposed: ModelName,
+  recomputed: BlobRef,
+): string | undefined {
+  if (proposed.digest === recomputed.blob && proposed.bytes === recomputed.bytes) return undefined;
+  return `${agreement.leader ?? 'the leader'} says ${proposed.digest.slice(0, 12)}, and it is ${recomputed.blob.slice(0, 12)}`;
 }
 
-function faultOfState(decree: LogCommand, found: ServerState): string | undefined {
-  if (decree.kind !== 'roundClosed') return undefined;
-  const part = (['state', 'broadcast'] as const).find((name) => decree[name] !== found[name]?.blob);
-  if (part === undefined) return undefined;
-  const said = decree[part]?.slice(0, 12) ?? 'none';
-  const recomputed = found[part]?.blob.slice(0, 12) ?? 'none';
-  return `the leader says that the strategy's ${part} is ${said}, and it is ${recomputed}`;
+function whyServerStateDiffers(command: LogCommand, recomputed: ServerState): string | undefined {
+  if (command.kind !== 'roundClosed') return undefined;
+  const field = (['state', 'broadcast'] as const).find((name) => command[name] !== recomputed[name]?.blob);
+  if (field === undefined) return undefined;
+  const proposedDigest = command[field]?.slice(0, 12) ?? 'none';
+  const recomputedDigest = recomputed[field]?.blob.slice(0, 12) ?? 'none';
+  return `the leader says that the strategy's ${field} is ${proposedDigest}, and it is ${recomputedDigest}`;
 }
 
 /** What is wrong with the parts of a mean; undefined when nothing is. */
-function faultOfParts(
+function whyPartsAreInvalid(
   { offers, agreement }: AggregatorContext,
   entry: CommitteeEntry,
   fingerprint: number | null,
@@ -237,14 +252,14 @@ function faultOfParts(
   if (parts.reduce((sum, part) => sum + part.samples, 0) !== evidence.samples) {
     return 'the samples are not those of its parts';
   }
-  const own = parts.find(({ member }) => member === agreement.self);
+  const ownPart = parts.find(({ member }) => member === agreement.self);
   // A member that restarted has forgotten what it offered before, so it checks only the total.
-  const known = offers.filter(({ round }) => round === decree.round);
-  if (own === undefined || own.life !== agreement.life || known.length === 0) return undefined;
-  const isKnown = known.some(
-    ({ samples, fingerprint: offered }) => samples === own.samples && offered === own.fingerprint,
+  const ownOffers = offers.filter(({ round }) => round === decree.round);
+  if (ownPart === undefined || ownPart.life !== agreement.life || ownOffers.length === 0) return undefined;
+  const wasOffered = ownOffers.some(
+    ({ samples, fingerprint: offered }) => samples === ownPart.samples && offered === ownPart.fingerprint,
   );
-  return isKnown ? undefined : `the part of ${agreement.self} is not one that it offered`;
+  return wasOffered ? undefined : `the part of ${agreement.self} is not one that it offered`;
 }
 
 export const verificationHandlers = { beginVerifying, finishVerification, handleFailedVerification };

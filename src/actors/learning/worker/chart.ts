@@ -2,8 +2,8 @@
  * The worker's whole state chart: how it joins, how it sends heartbeats, and the events that it handles in any state.
  * The states of a round come from plain-round.ts and optional-steps.ts. setup.ts binds the names in the chart to code.
  *
- * Traces contain the names of states and delays, so those cannot change. Stored coverage counts transitions by their
- * position, so their order cannot change either. To rename a guard or an action, add a row to ../former-chart-names.ts.
+ * Traces contain the names of states and delays, so those cannot change. `hunt --mutants` selects transitions by
+ * their position, so keep their order too. To rename a guard or an action, add a row to ../former-chart-names.ts.
  */
 import { acceptFormerNames } from '../../../authoring/actors/chart/former-names.ts';
 import { raise } from '../../../authoring/actors/define.ts';
@@ -112,7 +112,7 @@ const endingComparison = { guard: 'isComparisonTask', actions: 'endComparison' }
 const onAggregatorList = { guard: 'isLookingForAggregator', actions: 'probeAnotherAggregator' } as const;
 const resumingHeartbeats = { guard: 'isFromCommittee', target: 'beating' } as const;
 
-/** The region that sends heartbeats, from the moment that the shard is on disk until the worker leaves. */
+/** The region that sends heartbeats. It is `silent` until the shard is on disk, and `still` once the worker leaves. */
 const heartRegion = {
   initial: 'silent',
   on: { Leaving: { target: '.still' } },

@@ -38,8 +38,8 @@ export type StoredShard = {
   readonly shard: BlobRef | null;
   readonly samples: number;
   /**
-   * Under `consent`, this replaces the shard. `rows` has the shard's rows, encrypted for each person, or null if the vault
-   * refused. `of` is the shard's digest.
+   * Under `consent`, this replaces the shard. `rows` has the shard's rows, encrypted for each person, or null if the
+   * vault refused. `of` is the shard's digest.
    */
   readonly sealed?: { readonly rows: BlobRef | null; readonly of: string | null };
 };
@@ -47,7 +47,10 @@ export type StoredShard = {
 /** The digest of the shard on a worker's disk, which an aggregator therefore need not send again. */
 export const heldDigestOf = (held: StoredShard | null): string | null => held?.sealed?.of ?? held?.shard?.blob ?? null;
 
-/** What a worker carries from round to round: what its training keeps, and the residual of error feedback. */
+/**
+ * What a worker carries from round to round: the state of its local training, such as personal layers or control
+ * variates, and the residual of error feedback.
+ */
 export type WorkerState = Kept & { readonly residual?: BlobRef };
 
 /**
@@ -79,7 +82,7 @@ export type TrainedRound = {
 
 export { hostSettingsOf, type HostSettings };
 
-/** A site's evaluation of the model of a round, for the aggregator that asked last. */
+/** A site's evaluation of the model of a round. The report goes to `asker`, the aggregator that asked for it last. */
 export type SiteEvaluation = {
   readonly round: number;
   readonly asker: NodeId;
@@ -135,6 +138,7 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly wondering: boolean;
   /** The newest round in which the worker's update was acknowledged. */
   readonly answered: number;
+  /** The number of heartbeats sent so far, which is also the sequence number of the last one. */
   readonly heartbeats: number;
   /** The last round that the worker refused after a restart, because its disk knows a later one. */
   readonly refusedRound?: number;
@@ -146,7 +150,7 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly isTraining?: boolean;
   /** The site's newest evaluation of a committed model. */
   readonly evaluation?: SiteEvaluation;
-  /** The model that the site has asked for. The site does not ask again before `untilUs`. */
+  /** The model that the site has asked an aggregator to send. The site does not ask again before `untilUs`. */
   readonly wanted?: SiteRequest & { readonly untilUs: Micros };
   /** The round of the finished model that the site has received. */
   readonly keptRound?: number;
@@ -169,13 +173,15 @@ export const resetOnAnswer = { unheard: 0, wondering: false, avoided: [], redire
 export const aggregatorOf = ({ aggregator }: WorkerContext): NodeId =>
   present(aggregator, 'the aggregator of a worker');
 
+/** The context of a worker that has just started, and has yet to read its disk. */
 export function firstWorkerContext(input: StartInput): WorkerContext {
   const { leaveAfterRound } = input.config[workerSection.key] as { leaveAfterRound: number | null };
   const options = trainingOptionsOf(input.config);
   const presence = firstPresence(input);
   const kept = resumedStateOf(input.config, presence.self) as WorkerState | undefined;
   return {
-    // Announcements would have to be repeated at rest. Nodes ask the bootstraps only for aggregators.
+    // A worker that rests silently does not announce itself to the bootstraps, because it would have to keep repeating
+    // that. No node needs to look it up there.
     presence: restsSilently(options) ? { ...presence, isUnlisted: true } : presence,
     options,
     leaveAfterRound,
@@ -201,10 +207,12 @@ export function firstWorkerContext(input: StartInput): WorkerContext {
   };
 }
 
+/** The record of the shard among those that a worker has read from its disk. */
 export function storedShardOf(records: ValueMap): StoredShard | undefined {
   return records[shardKey] as unknown as StoredShard | undefined;
 }
 
+/** The section `worker` of a scenario. */
 export const workerSection: SectionDefinition = {
   key: 'worker',
   about: 'Options of the workers alone.',

@@ -82,9 +82,9 @@ function saveShard(step: WorkerStep): void {
 /** Confirms that the shard is on disk. Only then may the aggregator count on this worker. */
 function confirmJoin(step: WorkerStep): void {
   const { held, attempt, options } = step.state;
-  const given = present(held, 'the shard that was saved').samples;
+  const assigned = present(held, 'the shard that was saved').samples;
   // A site has its own rows. The aggregator's number is only the most samples that the site may claim.
-  const samples = options.sites === undefined ? given : siteDataOf(options).samples;
+  const samples = options.sites === undefined ? assigned : siteDataOf(options).samples;
   step.set({ attempt: 0, ...resetOnAnswer });
   step.observe('shard-stored', { samples });
   step.send(aggregatorOf(step.state), { kind: 'JoinConfirmed', attempt });

@@ -3,7 +3,8 @@
  * answers the leader's requests for the secure sum.
  *
  * The vault decides all that concerns secrets (protocols/learning/private-training/worker-acts.ts). An action here asks
- * it with `step.vault` and a ticket. The answer is the next event, and the chart's guards tell answers apart by the ticket.
+ * it with `step.vault` and a ticket. The answer is the next event, and the chart's guards tell answers apart by the
+ * ticket.
  */
 import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import { present } from '../../../kernel/assert.ts';
@@ -83,6 +84,7 @@ export const isRevocationAnswer = ({ event }: WorkerArguments): boolean =>
  * other refusals.
  */
 export function vaultFailedToSave(given: WorkerArguments): boolean {
+  // `call` is the index of the refused call, or -1 if the disk has failed.
   const hasDiskFailed = given.event.type === 'vaultRefused' && given.event.call < 0;
   return (
     hasDiskFailed &&
@@ -99,7 +101,8 @@ export function vaultFailedToSave(given: WorkerArguments): boolean {
 function restoreEnrolledRows(step: WorkerStep, { records }: EventOf<'restored'>): void {
   const enrolled = records[personalRowsKey] as BlobRef | undefined;
   if (enrolled) step.set({ enrolled });
-  step.issue(...requestSpending(learnerSiteOf(step.state), false));
+  const isFinished = false;
+  step.issue(...requestSpending(learnerSiteOf(step.state), isFinished));
 }
 
 /**
@@ -148,10 +151,13 @@ function answerRevocation(step: WorkerStep, event: VaultAnswer): void {
 const chargedPersonsOf = ({ opened, round }: WorkerContext): Access['paid'] =>
   opened?.round === round ? opened.paid : undefined;
 
-/** The calls that add this round to the vault's count; none if an earlier attempt has added it. */
-function countingCalls(context: WorkerContext): VaultCall[] {
+/**
+ * The calls that add this round's steps to the vault's privacy accounting; none if an earlier attempt has added them.
+ */
+function accountingCalls(context: WorkerContext): VaultCall[] {
   const { options, round } = context;
-  // Only sites are sent the finished model, so any other worker closes the vault's count with its last round.
+  // A site closes its accounting when it receives the finished model. Other workers are not sent that model, so they
+  // close theirs with the last round.
   const isFinished = options.sites === undefined && round > 1 && round === options.rounds;
   return chargedPersonsOf(context)
     ? []
@@ -185,7 +191,7 @@ function accessOf(step: WorkerStep): Access {
     key: `round-${state.round}`,
     input: trainingInput(state),
     clock: step,
-    callsWithCharge: [...countingCalls(state), ...sumChecks],
+    callsWithCharge: [...accountingCalls(state), ...sumChecks],
     paid: chargedPersonsOf(state),
     ticketOf: (stage) => (stage === 'withdrawals' ? 'withdraw' : 'open'),
   };
@@ -204,7 +210,7 @@ function continueTraining(step: WorkerStep, event: EventOf<'vaultDone'>): void {
   const { commands, opened } = continueAccess(accessOf(step), stage, event.results.at(-1) as Value);
   step.issue(...commands);
   if (opened === undefined) return;
-  if (countingCalls(step.state).length > 0) recordPrivacySpending(step, event);
+  if (accountingCalls(step.state).length > 0) recordPrivacySpending(step, event);
   step.set({ opened });
 }
 
@@ -221,9 +227,10 @@ export function publicFailureReason(event: EventOf<'computeFailed' | 'vaultRefus
 }
 
 /**
- * Whether the site sends an update of zero when its training fails. A crafted model or rate can make a single row fail a
- * training, so a refusal would reveal that row, in spite of the noise of DP-FedAvg or the masks that an owner requires.
- * Masks hide a zero update only if it weighs as much as a real one.
+ * Whether the site sends an update of zero when its training fails. A malicious aggregator can craft a model or a
+ * learning rate with which one particular row makes the training fail. A visible failure would then reveal that row, in
+ * spite of the noise of DP-FedAvg or the masks that the site's owner requires. Masks hide a zero update only if it
+ * weighs as much as a real one, so the site must know its number of samples.
  */
 export function hidesFailures({ options, requiresMasks }: WorkerContext): boolean {
   if (options.sites === undefined || followsNoPolicy(options)) return false;
@@ -237,6 +244,7 @@ export function mustHideFailure({ context, event }: WorkerArguments): boolean {
   return hasFailed && hidesFailures(context);
 }
 
+/** Starts the task that makes the update of zeros, with the weight of a real one (see `hidesFailures`). */
 function computeZeroUpdate(step: WorkerStep): void {
   const { options, round, presence } = step.state;
   const warning = `a training of ${presence.self} has failed, and counts as an update of zero, which the others cannot tell`;
@@ -250,6 +258,7 @@ function computeZeroUpdate(step: WorkerStep): void {
 
 // Masking.
 
+/** Asks the vault to mask the update for the secure sum, and under DP-FedAvg to add the worker's noise first. */
 function askVaultToMask(step: WorkerStep): void {
   const { options, trained, epsilonMax } = step.state;
   const { update, samples, basis = basisOf(step.state) } = present(trained, 'the result of a training');
@@ -261,7 +270,7 @@ function askVaultToMask(step: WorkerStep): void {
     samples,
     privacy,
     ...(unreleased.length > 0 && { unreleased }),
-    // A site with a limit of its own does not rely on the noise of the others.
+    // A site with its own limit on ε adds all of the noise itself, and does not rely on that of other workers.
     ...(typeof epsilonMax === 'number' && { addsWholeNoise: true }),
     ...unitField(options),
   };
@@ -302,16 +311,16 @@ function askVaultForSumAnswer(step: WorkerStep, { from, message: request }: Even
 
 /** Passes the vault's answer, or its refusal, on to the aggregator that has asked. */
 function sendSumAnswer(step: WorkerStep, event: VaultAnswer): void {
-  const { from, ...place } = event.ticket as SumTicket;
+  const { from, ...sumStep } = event.ticket as SumTicket;
   if (event.type === 'vaultRefused') {
     if (event.reason === 'staleSum') return step.reject(event.reason, from);
-    const declined = { ...place, reason: describeActRefusal(event.reason) };
+    const declined = { ...sumStep, reason: describeActRefusal(event.reason) };
     step.observe('sum-declined', declined);
     return step.send(from, { kind: 'SumDeclined', ...declined });
   }
   const { body, revealed } = event.results.at(-1) as ClientAnswer;
-  if (revealed !== undefined) step.observe('shares-revealed', { round: place.round, ...revealed });
-  step.send(from, { kind: 'SumAnswered', ...place, body });
+  if (revealed !== undefined) step.observe('shares-revealed', { round: sumStep.round, ...revealed });
+  step.send(from, { kind: 'SumAnswered', ...sumStep, body });
 }
 
 /** The actions of this file, under their names in the chart. */

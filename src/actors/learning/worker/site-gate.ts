@@ -1,8 +1,9 @@
 /**
- * Decides what a site may send. Every message of `WorkerStep.send` passes this gate, which applies the owner's policy to
- * all that derives from the site's rows. The step observes such a release as `site-released`, and a live node logs it.
+ * Decides what a site may send. Every message of `WorkerStep.send` passes this gate, which applies the owner's policy
+ * to all that derives from the site's rows. The step observes such a release as `site-released`, and a live node logs
+ * it.
  *
- * Only the announcements to bootstraps (../presence.ts) go past the gate. They say nothing but that the node is there.
+ * Only the announcements to bootstraps (../presence.ts) bypass the gate. They say nothing but that the node exists.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { allows } from '../../../ml/data/sites/site-policy.ts';
@@ -13,7 +14,7 @@ import type { TrainingMessage } from '../../../protocols/learning/training/messa
 import type { TrainingConfig } from '../../../protocols/learning/training/options.ts';
 import { policyOf } from '../../../protocols/learning/training/site-options.ts';
 
-/** These kinds carry nothing that derives from rows. `SumAnswered` has keys and shares of masks. */
+/** These kinds carry nothing that derives from rows. That includes `SumAnswered`, with its keys and secret shares. */
 type Control =
   | 'PeersRequested'
   | 'DeviceReported'

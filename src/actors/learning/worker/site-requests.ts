@@ -2,7 +2,8 @@
  * What the committee asks of a site besides training: to evaluate each committed model on the site's own test rows, and
  * to keep the last model as the result of the training.
  *
- * An aggregator announces such a request until the site has reported. The site asks for the weights only if it lacks them.
+ * An aggregator announces such a request until the site has reported. The site asks for the weights only if it lacks
+ * them.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
@@ -32,7 +33,8 @@ function answerAnnouncement(step: WorkerStep, { from, message: { round, purpose 
     const known = evaluation?.round === round ? evaluation : undefined;
     if (known?.phase === 'done') return reportEvaluation(step, from, known);
     if (known?.phase === 'computing') return step.set({ evaluation: { ...known, asker: from } });
-    if (step.state.round === round + 1 && weights !== null) return beginEvaluation(step, from, round, weights);
+    // The model that has opened the next round is the one to evaluate, so the site need not ask for it.
+    if (step.state.round === round + 1 && weights !== null) return beginEvaluation(step, from, { round, weights });
   }
   // Announcements that waited behind a large frame arrive together, and one request for the model answers them all.
   const isRepeated = wanted?.round === round && wanted.purpose === purpose && step.mono < wanted.untilUs;
@@ -44,6 +46,9 @@ function answerAnnouncement(step: WorkerStep, { from, message: { round, purpose 
 
 // Evaluating a model.
 
+/** The model that a round has committed. */
+type ModelOfRound = { readonly round: number; readonly weights: BlobRef };
+
 const evaluationKey = (round: number): string => `site-${round}`;
 
 /** Whether the event ends the task of the site's present evaluation. */
@@ -53,7 +58,7 @@ export const isSiteEvaluationTask = ({ context: { evaluation }, event }: WorkerA
   event.key === evaluationKey(evaluation.round);
 
 /** Starts to evaluate the model of a round, unless the site has begun with that model or a later one already. */
-function beginEvaluation(step: WorkerStep, asker: NodeId, round: number, weights: BlobRef): void {
+function beginEvaluation(step: WorkerStep, asker: NodeId, { round, weights }: ModelOfRound): void {
   const { options, trained, kept, evaluation: earlier } = step.state;
   if (options.sites === undefined) return;
   const isRetry = earlier?.round === round && earlier.phase === 'interrupted';
@@ -73,12 +78,13 @@ function beginEvaluation(step: WorkerStep, asker: NodeId, round: number, weights
   step.issue(task.type === 'compute' ? compareEarlyIfReleased(step.state, task) : task);
 }
 
+/** Starts the evaluation under differential privacy, once the vault has answered the request for its noise. */
 function computeScore(step: WorkerStep, event: EventOf<'vaultDone' | 'vaultRefused'>): void {
   step.issue(continueScore(event));
 }
 
 function evaluateSentModel(step: WorkerStep, { from, message }: EventOf<'EvaluationRequested'>): void {
-  beginEvaluation(step, from, message.round, message.weights);
+  beginEvaluation(step, from, message);
 }
 
 function reportSiteMetrics(step: WorkerStep, { result }: EventOf<'computed'>): void {
@@ -101,8 +107,8 @@ function handleFailedEvaluation(step: WorkerStep, { task, reason }: EventOf<'com
   else finishEvaluation(step, evaluation, { hasFailed: true });
 }
 
-function finishEvaluation(step: WorkerStep, begun: SiteEvaluation, found: SiteReport): void {
-  const evaluation: SiteEvaluation = { ...begun, phase: 'done', report: { ...begun.report, ...found } };
+function finishEvaluation(step: WorkerStep, pending: SiteEvaluation, measured: SiteReport): void {
+  const evaluation: SiteEvaluation = { ...pending, phase: 'done', report: { ...pending.report, ...measured } };
   step.set({ evaluation });
   step.issue(observeEvaluation(evaluation.round, evaluation.report));
   reportEvaluation(step, evaluation.asker, evaluation);
@@ -117,7 +123,7 @@ function reportEvaluation(step: WorkerStep, to: NodeId, { round, report }: SiteE
 /** The model that opens a round is the result of the round before. A site evaluates it first, as Flower does. */
 function beginComputing(step: WorkerStep): void {
   const { aggregator, round, weights, options } = step.state;
-  if (aggregator !== null && weights !== null) beginEvaluation(step, aggregator, round - 1, weights);
+  if (aggregator !== null && weights !== null) beginEvaluation(step, aggregator, { round: round - 1, weights });
   if (options.computingMaxUs !== undefined) step.set({ isTraining: true });
 }
 
@@ -133,6 +139,7 @@ export function reportOngoingWork(step: WorkerStep): void {
   if (options.computingMaxUs === undefined || aggregator === null) return;
   if (comparing) step.send(aggregator, { kind: 'WorkContinued', round: comparing.round });
   else if (evaluation?.phase === 'computing') step.send(aggregator, { kind: 'WorkContinued', round: evaluation.round });
+  // A training builds on the model of the round before.
   else if (isTraining === true) step.send(aggregator, { kind: 'WorkContinued', round: round - 1 });
 }
 
@@ -144,7 +151,8 @@ function keepFinalModel(step: WorkerStep, { from, message: { result } }: EventOf
   if (options.sites === undefined) return;
   if (keptRound !== result.round) {
     step.set({ keptRound: result.round });
-    step.issue(...requestSpending(learnerSiteOf(step.state), true));
+    const isFinished = true;
+    step.issue(...requestSpending(learnerSiteOf(step.state), isFinished));
     step.issue(modelReceived(replaceSpending(result, joinSpending([result, spending]))));
     beginComparison(step, from, result);
   }

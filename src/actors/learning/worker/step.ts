@@ -9,7 +9,8 @@
  * 3. In chart.ts, add `StatusRequested: { guard: 'isFromCommittee', actions: 'reportStatus' }` to the `on` of a state,
  *    or to that of the whole chart if every state answers. Without the guard, any node may ask. Guards are in setup.ts.
  * 4. List each kind that the worker sends in site-gate.ts; until then the compiler refuses `step.send`. A kind is
- *    `Control` if nothing in it derives from a site's rows. Otherwise it is `Screened`, and needs a case in `screenMessage`.
+ *    `Control` if nothing in it derives from a site's rows. Otherwise it is `Screened`, and needs a case in
+ *    `screenMessage`.
  * 5. Send the request in the asking role, and handle the answer there (aggregator/step.ts). Sending changes the pinned
  *    traces, so put it behind an option or an edition (ARCHITECTURE.md, rule 7).
  * 6. Run `npm run check` and `npm run reference`. An observation of a new kind also needs a line under `records` in

@@ -1,6 +1,6 @@
 /**
- * The input of a worker's training, and the optional steps between the training and the submission: the worker evaluates
- * models on its own data, compresses the update (compressing.ts), and saves its own state.
+ * The input of a worker's training, and the optional steps between the training and the submission: the worker
+ * evaluates models on its own data, compresses the update (compressing.ts), and saves its own state.
  *
  * The state is saved together with the update, before the update is sent. A worker that restarts in that round sends
  * the same update again and does not train, so a round advances the worker's state only once.
@@ -33,14 +33,16 @@ const evaluateTask = 'learning/evaluate';
 export function trainingInput({ options, weights, round, held, presence, kept, broadcast }: WorkerContext): ValueMap {
   const { model, seed, strategy, clientTest, workerMomentum } = options;
   const shard = options.sites ? siteDataOf(options).train : present(held, 'the shard of a worker that trains').shard;
-  const { residual: _, ...ofTraining } = kept ?? {};
+  // The residual belongs to the compression, which adds it to the update after the training.
+  const { residual: _, ...trainingState } = kept ?? {};
   const measure = whatToMeasure(options);
-  const stepping = hyperparametersOf(options, round);
+  const hyperparameters = hyperparametersOf(options, round);
   const { samples, batchMin } = siteDataOf(options);
-  // DP-SGD draws its own batches, and so does a trainer that reads the data itself.
-  const hasBatches = samples > 0 && options.privacy?.mechanism !== 'dp-sgd';
-  const readsKept = Boolean(workerMomentum || strategy || kept?.trainer);
+  // A site chooses its batch size, unless DP-SGD draws the batches, or a trainer that reads the data itself does.
+  const siteChoosesBatch = samples > 0 && options.privacy?.mechanism !== 'dp-sgd';
+  const needsTrainingState = Boolean(workerMomentum || strategy || kept?.trainer);
   const rows = options.sites ? samples : held!.samples;
+  // Only the vault knows the number of enrolled rows, and `chooseSteps` takes 0 for an unknown number.
   const knownRows = options.consent?.rows === 'enrolled' ? 0 : rows;
   const steps = options.privacy?.mechanism === 'dp-sgd' ? undefined : chooseSteps(options, knownRows);
   return {
@@ -50,26 +52,28 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
     seed,
     worker: presence.self,
     round,
-    ...stepping,
-    ...(hasBatches && { batch: batchAtSite(stepping.batch, samples, policyOf(options), batchMin) }),
-    ...(steps !== undefined && planSteps(options, steps, rows)),
+    ...hyperparameters,
+    ...(siteChoosesBatch && { batch: batchAtSite(hyperparameters.batch, samples, policyOf(options), batchMin) }),
+    ...(steps !== undefined && localStepsFields(options, steps, rows)),
     ...(workerMomentum ? { workerMomentum } : {}),
     ...(options.withoutData?.includes(presence.self) && { claimedSamples: held!.samples }),
     ...(strategy && { strategy, ...(broadcast && { broadcast }) }),
-    ...(kept && readsKept && { kept: ofTraining }),
+    ...(kept && needsTrainingState && { kept: trainingState }),
     ...(clientTest !== undefined && { heldOut: clientTest }),
     ...(measure && { measure }),
-    // DP-SGD measures nothing of its batches.
+    // A site reports the metrics of its training, except under DP-SGD, which does not measure its batches.
     ...(options.sites && options.privacy?.mechanism !== 'dp-sgd' && { isReported: true }),
   };
 }
 
+/** What a training measures: the shared and the personal model, only its own loss, or nothing. */
 function whatToMeasure(options: WorkerContext['options']): 'models' | 'training' | undefined {
   if (options.clientMetrics === true) return 'models';
   return selectionNeedsMetrics(options) ? 'training' : undefined;
 }
 
-function planSteps(options: WorkerContext['options'], steps: number, rows: number): ValueMap {
+/** The input fields for a training that takes a fixed number of steps instead of whole epochs. */
+function localStepsFields(options: WorkerContext['options'], steps: number, rows: number): ValueMap {
   const batch = batchOfSteps(options, steps);
   return { ...makeStepsInput(steps, batch, rows), batch };
 }
@@ -81,8 +85,8 @@ export function resultNeedsPostprocessing({ context, event }: WorkerArguments): 
   return kept !== undefined || metrics !== undefined || numerics !== undefined;
 }
 
-const finiteFigures = (figures: Readonly<Record<string, number>>): Record<string, number> =>
-  Object.fromEntries(Object.entries(figures).filter(([, figure]) => Number.isFinite(figure)));
+const finiteMetrics = (figures: Readonly<Record<string, number>>): Record<string, number> =>
+  Object.fromEntries(Object.entries(figures).filter(([, value]) => Number.isFinite(value)));
 
 const trainingResultOf = ({ trained }: WorkerContext): TrainedRound => present(trained, 'the result of a training');
 
@@ -124,7 +128,7 @@ function recordTrainingResult(step: WorkerStep, { result }: EventOf<'computed'>)
     update,
     samples: weight,
     kept,
-    figures: finiteFigures({ rate: hyperparametersOf(options, round).rate, loss, ...metrics }),
+    figures: finiteMetrics({ rate: hyperparametersOf(options, round).rate, loss, ...metrics }),
     toEvaluate: modelsToEvaluate(step.state, own),
     ...(options.secureAggregation && { basis: basisOf(step.state) }),
     ...(numerics !== undefined && { numerics }),
@@ -150,8 +154,8 @@ function evaluateNextModel(step: WorkerStep): void {
   const { model, seed } = options;
   const trained = trainingResultOf(step.state);
   const { weights, test } = trained.toEvaluate[0]!;
-  const ofSite = options.sites && { worker: presence.self, round };
-  step.compute(evaluateTask, evaluationKey(trained), { model, weights, test, seed, ...ofSite });
+  const siteFields = options.sites && { worker: presence.self, round };
+  step.compute(evaluateTask, evaluationKey(trained), { model, weights, test, seed, ...siteFields });
 }
 
 /**
@@ -163,7 +167,7 @@ function recordLocalMetrics(step: WorkerStep, event: EventOf<'computed' | 'compu
   const [evaluated, ...toEvaluate] = trained.toEvaluate;
   if (event.type !== 'computed') return step.set({ trained: { ...trained, toEvaluate } });
   const { loss, accuracy } = event.result as { readonly loss: number; readonly accuracy: number };
-  const figures = finiteFigures({
+  const figures = finiteMetrics({
     ...trained.figures,
     [`${evaluated!.name}Loss`]: loss,
     [`${evaluated!.name}Accuracy`]: accuracy,
@@ -174,9 +178,10 @@ function recordLocalMetrics(step: WorkerStep, event: EventOf<'computed' | 'compu
 // Saving.
 
 /**
- * Whether the worker must save before it submits: it has state of its own, or could not compute the same update again.
- * Fresh noise, a revocation, a site's new data or the rounding of an accelerator changes an update, and to send two
- * different updates in a round is equivocation. A worker that masks needs no copy, since it sends none after a restart.
+ * Whether the worker must save before it submits, because it has state of its own, or because a restart could change
+ * its update. Fresh noise, a revocation, a site's new data or the rounding of an accelerator would change it, and to
+ * send two different updates in a round is equivocation. Secure aggregation rules that out already, because a worker
+ * masks only one update in a round.
  */
 export function hasStateToSave({ context }: WorkerArguments): boolean {
   const { kept, numerics } = trainingResultOf(context);

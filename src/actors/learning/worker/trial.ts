@@ -1,6 +1,7 @@
 /**
- * A site that hides failed trainings (`hidesFailures`) first tries its trainer on made-up rows, because a broken trainer
- * would otherwise go unnoticed. If the trial fails, the site says so in every round and spends no privacy budget.
+ * A site that hides failed trainings (`hidesFailures`) first tries its trainer on made-up rows, because a broken
+ * trainer would otherwise go unnoticed. If the trial fails, the site says so in every round and spends no privacy
+ * budget.
  *
  * The trial comes only at the start: later, the trainer's process might remember real rows.
  */

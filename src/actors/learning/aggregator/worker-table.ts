@@ -68,10 +68,11 @@ export function workerUpdate(
 }
 
 /** Whether the open round waits for any of these workers. */
-export const awaitsAny: (workers: Workers) => boolean = workerSearch(isAwaitedInRound);
+export const awaitsAnyWorker: (workers: Workers) => boolean = workerSearch(isAwaitedInRound);
 
 type WorkerWithUpdate = ServedWorker & { readonly update: TakenUpdate };
 
+/** Whether the worker's update was accepted in the open round. */
 export const hasUpdate = (row: ServedWorker): row is WorkerWithUpdate =>
   row.update !== null && row.update !== 'refused';
 
@@ -80,8 +81,8 @@ export const listWorkersWithUpdate = workerFilter(hasUpdate) as (workers: Worker
 
 /** Makes the search for a worker whose accepted update is missing from a part's list of `counted` updates. */
 const searchForUncounted = memoizeByIdentity((counted: readonly CountedUpdate[]) => {
-  const held = new Set(counted.map(({ worker }) => worker));
-  return workerSearch((row) => hasUpdate(row) && !held.has(row.node));
+  const includedWorkers = new Set(counted.map(({ worker }) => worker));
+  return workerSearch((row) => hasUpdate(row) && !includedWorkers.has(row.node));
 });
 
 /**
