@@ -30,10 +30,6 @@ const pets = makeTable('name,weight,height,coat,species', 240, (row) => {
   return [`pet ${row}`, weight + (row % 5), height + (row % 7), row % 3 === 0 ? 'long' : 'short', species];
 });
 
-const publicRows = makeTable('age,pulse,height,site,label', 60, (row) => {
-  return [20 + row, 60 + (row % 30), 1.5 + (row % 5) / 10, ['north', 'west'][row % 2], row < 30 ? 'low' : 'high'];
-});
-
 /** Deploys into `net`, and starts the first node of each of these roles. */
 async function deploy(reader: Reader, words: string, ...roles: string[]): Promise<void> {
   await reader.run(`deploy ${words} --target systemd --out net --port ${await freeRange(14)}`);
@@ -51,11 +47,6 @@ const withSmall = (...roles: string[]): PreparedGuide => ({
 /** The hospitals train a built-in model here, so that the test needs no PyTorch. */
 function replaceTrainer(reader: Reader): void {
   reader.write('hospitals.yaml', reader.read('hospitals.yaml').replace(/trainer: .*/u, 'model: softmax'));
-}
-
-async function prepareClinic(reader: Reader): Promise<void> {
-  reader.write('public.csv', publicRows);
-  await reader.follow('mkdir -p nodes/worker-00');
 }
 
 async function startGuardedSite(reader: Reader): Promise<void> {
@@ -125,7 +116,6 @@ export const preparedGuides: Readonly<Record<string, PreparedGuide>> = {
   },
   'guides/package-bugs': { prepare: copyPackageBugs, rewrite: (line) => line.replace(/ && npm ci .*/u, '') },
   'learning/accelerators': { filesOf: 'learning/evaluation', prepare: prepareDevice },
-  'learning/consent': { prepare: prepareClinic },
   'learning/data': { prepare: (reader) => reader.write('pets.csv', pets) },
   // PyTorch is a download of gigabytes.
   'learning/federation': {

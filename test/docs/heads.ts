@@ -48,6 +48,7 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'learning/artifacts': { setUp: 'npx orrery run budget-runs-out --no-report' },
   'learning/checkpoints': {},
   'learning/compression': {},
+  'learning/consent': {},
   'learning/evaluation': { setUp: 'cp -r node_modules/orrery/scenarios/data/hospitals .' },
   'learning/large-trainings': { filesOf: 'operate/live' },
   'learning/laws': { filesOf: 'start/write-learning-actors' },

@@ -1,10 +1,22 @@
 /** The verbs of `orrery privacy` that work on scenarios, documents and the folders of workers. */
-import { chmodSync, cpSync, existsSync, mkdirSync, readFileSync, renameSync, symlinkSync } from 'node:fs';
+import { execSync } from 'node:child_process';
+import {
+  chmodSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  readdirSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+} from 'node:fs';
 import { expect, test } from 'vitest';
 import { StoppedWorker } from '../../../../src/apps/learning/cli/privacy/worker-folder.ts';
 import { readVaultFile, writeVaultFile } from '../../../../src/live/node/storage/vault-file.ts';
 import { modelFileOf } from '../../../../src/ml/models/model-file.ts';
 import { withHash } from '../../../../src/protocols/personal-data/documents.ts';
+import { readCommands, readFiles } from '../../../docs/examples.ts';
 import { clinic, PrivateProject } from '../../../support/learning/private-project.ts';
 import { skipWithout } from '../../../support/platform.ts';
 import { filesWith } from '../../../support/values/secret-search.ts';
@@ -28,19 +40,19 @@ function rowsIn(folder: string) {
   }
 }
 
-test('the commands of the manual print what it shows', async () => {
+test('the commands of the manual print what it shows, with only the files that it gives', async () => {
+  skipWithout('shell');
   const project = new PrivateProject();
+  for (const name of readdirSync(project.folder)) rmSync(project.path(name), { recursive: true });
   const manual = readFileSync(new URL('../../../../docs/learning/consent.md', import.meta.url), 'utf8');
-  const [scenario, rows] = ['yaml', 'csv'].map((kind) => new RegExp(`\`\`\`${kind}\n([^\`]*)`, 'u').exec(manual)![1]!);
-  project.write('clinic.yaml', scenario!);
-  project.write('patients.csv', rows!);
-  const examples = [...manual.matchAll(/^\$ orrery (.*)\n((?:[^$`].*\n)*)/gmu)];
-  expect(examples.length).toBeGreaterThan(4);
-  for (const [, line, shown] of examples) {
-    if (line!.includes('backups/')) {
-      cpSync(project.path('nodes/worker-00'), project.path('backups/monday'), { recursive: true });
-    }
-    expect(await project.output(line!)).toBe(shown);
+  for (const [name, text] of readFiles(manual)) project.write(name, text);
+  const commands = readCommands(manual);
+  expect(commands.length).toBeGreaterThan(6);
+  for (const { line, shown } of commands) {
+    const printed = line.startsWith('orrery ')
+      ? await project.output(line.slice('orrery '.length))
+      : execSync(line, { cwd: project.folder, encoding: 'utf8' });
+    expect(printed).toBe(shown.map((text) => `${text}\n`).join(''));
   }
 });
 
