@@ -7,6 +7,7 @@ import { openEdition } from '../compatibility/edition-pins.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { blocksOf, brokenLinks, commandsOf, linksOf, proseOf, readPages } from './pages.ts';
+import { searchTerms } from './search-terms.ts';
 
 const pages = readPages(repositoryRoot);
 const written = [...pages].filter(([path]) => !/^docs\/(?:reference|gallery)\//u.test(path));
@@ -24,6 +25,12 @@ test('a link to a missing file or heading is found', () => {
 test('the index links every written page', () => {
   const linked = new Set(linksOf('docs/README.md', pages.get('docs/README.md')!).map(({ path }) => path));
   expect(written.map(([path]) => path).filter((path) => !linked.has(path))).toEqual(['README.md']);
+});
+
+test("grep finds each of the field's terms in the page about it", () => {
+  // A term that a line break divides counts as missing, because grep reads line by line.
+  const missing = searchTerms.filter(([term, path]) => !pages.get(path)!.toLowerCase().includes(term.toLowerCase()));
+  expect(missing).toEqual([]);
 });
 
 test('the source files that pages name exist', () => {
