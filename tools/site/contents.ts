@@ -4,12 +4,13 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join, posix, sep } from 'node:path';
 import ignore from 'ignore';
 import { brokenLinks, linksOf, readPages } from '../../test/docs/pages.ts';
+import { readMovedPages } from './moved-pages.ts';
 
 export interface Page {
   readonly markdown: string;
   /** The path of its HTML file in the site. */
   readonly address: string;
-  /** False for a page that only shows a file or lists a folder. */
+  /** False for a page that only shows a file, lists a folder or says that it has moved. */
   readonly isSearchable: boolean;
 }
 
@@ -26,6 +27,10 @@ export interface Contents {
 const maxShownBytes = 200_000;
 
 const withSlashes = (path: string): string => path.replaceAll(sep, '/').replace(/\/$/u, '');
+
+/** The path in the site of a Markdown page. */
+const addressOf = (path: string): string =>
+  path.replace(/(?<=^|\/)README\.md$/u, 'index.md').replace(/\.md$/u, '.html');
 
 /** Reads the manual below `root`. Throws if a link leads to no file or heading of the repository. */
 export function readContents(root: string): Contents {
@@ -45,6 +50,12 @@ export function readContents(root: string): Contents {
     }
   }
 
+  for (const [path, markdown] of readMovedPages(root)) {
+    if (contents.pages.has(path)) throw new Error(`${path} exists, so remove it from tools/site/moved-pages.yaml.`);
+    addPage(contents, path, { markdown, address: addressOf(path), isSearchable: false });
+    written.set(join(path), markdown);
+  }
+
   const broken = [...brokenLinks(root, written), ...outside];
   if (broken.length === 0) return contents;
   throw new Error(`Mend these links, which lead to no file or heading of the repository:\n  ${broken.join('\n  ')}`);
@@ -55,8 +66,7 @@ function add(contents: Contents, root: string, path: string): void {
   if (statSync(join(root, path)).isDirectory()) return addFolder(contents, root, path);
   const bytes = readFileSync(join(root, path));
   if (path.endsWith('.md')) {
-    const address = path.replace(/(?<=^|\/)README\.md$/u, 'index.md').replace(/\.md$/u, '.html');
-    return addPage(contents, path, { markdown: bytes.toString(), address, isSearchable: true });
+    return addPage(contents, path, { markdown: bytes.toString(), address: addressOf(path), isSearchable: true });
   }
   contents.files.set(path, bytes);
   if (/\.(?:png|svg|jpe?g|gif|webp)$/u.test(path)) contents.addresses.set(path, path);

@@ -19,6 +19,7 @@ export function configureMarkdown(markdown, contents) {
   markdown.enable('code');
   markdown.core.ruler.push('anchors', addAnchors);
   markdown.core.ruler.push('cells', markLongCells);
+  markdown.core.ruler.push('labels', labelCells);
   markdown.core.ruler.push('links', (state) => redirectLinks(state, contents));
 
   const { rules } = markdown.renderer;
@@ -52,6 +53,18 @@ function markLongCells({ tokens }) {
   for (const [index, token] of tokens.entries()) {
     if (token.type !== 'td_open') continue;
     if (textOf(tokens[index + 1]).length > 40) token.attrSet('class', 'long');
+  }
+}
+
+/** Gives each cell the heading of its column, which the style sheet shows where it stacks the cells of a row. */
+function labelCells({ tokens }) {
+  let headings = [];
+  let column = 0;
+  for (const [index, token] of tokens.entries()) {
+    if (token.type === 'table_open') headings = [];
+    if (token.type === 'tr_open') column = 0;
+    if (token.type === 'th_open') headings.push(textOf(tokens[index + 1]));
+    if (token.type === 'td_open') token.attrSet('data-label', headings[column++]);
   }
 }
 

@@ -7,6 +7,7 @@ import { dirname, join } from 'node:path';
 import { preview } from 'vite';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { readPages } from '../../docs/pages.ts';
+import { searchTerms } from '../../docs/search-terms.ts';
 import { chromiumPath, launchChromium, openPage } from '../../report/chromium.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { writeSmallManual } from './small-manual.ts';
@@ -44,7 +45,8 @@ test('every page is built, every link finds its file and anchor, and nothing is 
   expect(broken).toEqual([]);
 });
 
-test.skipIf(chromiumPath === undefined)('a reader searches, and follows the result (needs Chromium)', async () => {
+/** Serves the site, and opens a window as narrow as a phone. */
+async function openSite() {
   const server = await preview({
     configFile: false,
     build: { outDir: served },
@@ -55,6 +57,13 @@ test.skipIf(chromiumPath === undefined)('a reader searches, and follows the resu
   onTestFinished(() => browser.close());
   const site = `${server.resolvedUrls!.local[0]}manual/`;
   const page = await openPage(browser, { viewport: { width: 390, height: 800 } });
+  return { site, page };
+}
+
+const lacksChromium = chromiumPath === undefined;
+
+test.skipIf(lacksChromium)('a reader searches, and follows the result (needs Chromium)', async () => {
+  const { site, page } = await openSite();
   const problems: string[] = [];
   page.on('pageerror', ({ message }) => problems.push(message));
   page.on('request', (request) => {
@@ -73,6 +82,45 @@ test.skipIf(chromiumPath === undefined)('a reader searches, and follows the resu
   await page.locator('#site-menu').getByRole('link', { name: 'Glossary' }).click();
   await page.waitForURL(`${site}docs/index.html#glossary`);
   expect(problems).toEqual([]);
+});
+
+test.skipIf(lacksChromium)('a term of the field has its page among three results (needs Chromium)', async () => {
+  const { site, page } = await openSite();
+  await page.goto(site);
+  const missed: string[] = [];
+  for (const [term, path] of searchTerms) {
+    // The script is a string, because vitest would rewrite the import in a function.
+    const urls = await page.evaluate<string[]>(`import('${site}pagefind/pagefind.js')
+      .then((pagefind) => pagefind.search('${term}'))
+      .then(({ results }) => Promise.all(results.slice(0, 3).map(async (result) => (await result.data()).url)))`);
+    const address = path.replace('README.md', '').replace('.md', '.html');
+    if (!urls.some((url) => url.endsWith(address))) missed.push(`${term}: ${urls.join(' ')}`);
+  }
+  expect(missed).toEqual([]);
+});
+
+test.skipIf(lacksChromium)('a link to a removed page leads to its text (needs Chromium)', async () => {
+  const { site, page } = await openSite();
+  for (const [from, to] of [
+    ['topics/kv-store.html', 'topics/operations.html#inside-the-key-value-store'],
+    ['topics/mesh.html#sizes', 'systems/mesh.html#sizes'],
+    ['topics/mesh.html#keys', 'systems/mesh.html#the-keys-of-a-phone'],
+    ['details.html#trace-files', 'topics/run-files.html#trace-files'],
+  ]) {
+    await page.goto(`${site}docs/reference/${from}`, { waitUntil: 'commit' });
+    await page.waitForURL(`${site}docs/reference/${to}`);
+    expect(await page.locator(':target').count()).toBe(1);
+  }
+});
+
+test.skipIf(lacksChromium)('a phone shows the whole meaning of each key (needs Chromium)', async () => {
+  const { site, page } = await openSite();
+  await page.goto(`${site}docs/reference/scenarios.html`);
+  const rightEdges = await page
+    .locator('td[data-label="meaning"]')
+    .evaluateAll((cells) => cells.map((cell) => cell.getBoundingClientRect().right));
+  expect(rightEdges.length).toBeGreaterThan(100);
+  expect(Math.max(...rightEdges)).toBeLessThanOrEqual(390);
 });
 
 test.each(['missing.md', 'guide.md#missing'])('a link to %s fails the build, which writes nothing', (target) => {
