@@ -1,14 +1,14 @@
 /**
- * Lets a task on a compute thread read a blob that was not sent with it. The thread blocks until the event loop's
+ * Lets a task on a compute thread read a blob that was not sent with the task. The thread blocks until the event loop's
  * thread has answered.
  *
- * A resident task names hundreds of megabytes of weights at every step and reads them once, so neither side has to
- * track what the other has, and no lasting copy lies between the blob and what the task makes of it.
+ * A resident task names hundreds of megabytes of weights at every step, but reads them only once. With copies on
+ * demand, neither thread must track which blobs the other has, and no copy is kept after the task has read it.
  */
 import { MessageChannel, receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import type { BlobRef } from '../kernel/storage/blobs.ts';
 
-/** One end of the line between two threads. `answered[0]` is 1 once the answer is in the port. */
+/** One end of the channel between two threads. `answered[0]` is 1 once the answer can be read from the port. */
 export interface BlobLine {
   readonly port: MessagePort;
   readonly answered: Int32Array;
@@ -20,7 +20,7 @@ export function openBlobLine(): { readonly near: BlobLine; readonly far: BlobLin
   return { near: { port: port1, answered }, far: { port: port2, answered } };
 }
 
-/** Sends a copy, or null if there is no memory for one. */
+/** Sends a copy of a blob to the waiting thread and wakes that thread. Sends null if there is no memory for a copy. */
 export function supplyBlob({ port, answered }: BlobLine, bytes: Uint8Array): void {
   try {
     const copy = new Uint8Array(bytes);
@@ -33,7 +33,9 @@ export function supplyBlob({ port, answered }: BlobLine, bytes: Uint8Array): voi
   Atomics.notify(answered, 0);
 }
 
-/** `ask` tells the other thread to call `supplyBlob`. */
+/**
+ * Blocks until the other thread has sent a blob, and returns its bytes. `ask` must make that thread call `supplyBlob`.
+ */
 export function demandBlob({ port, answered }: BlobLine, ref: BlobRef, ask: () => void): Uint8Array {
   Atomics.store(answered, 0, 0);
   ask();

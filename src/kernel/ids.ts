@@ -34,9 +34,7 @@ export function parseNodeId(id: string): NodeIdParts | undefined {
   return match === null ? undefined : { role: match[1]!, index: Number(match[2]) };
 }
 
-/**
- * Whether the order of two texts of different lengths could be that of numbers: they agree up to the last dash of one.
- */
+/** Whether two ids may have the same role: they are equal up to the last dash of `a`. */
 function mayShareRole(a: string, b: string): boolean {
   const dash = a.lastIndexOf('-');
   for (let index = 0; index <= dash; index += 1) {
@@ -61,9 +59,8 @@ export function compareText(a: string, b: string): number {
  * ```
  */
 export function compareNodeIds(a: NodeId, b: NodeId): number {
-  // Of ids of one length the order of the text is that of role and number: `-` comes before digits,
-  // and digits before the letters with which each part of a role begins.
-  // For the same reason it is that of ids of different roles.
+  // Comparing the texts gives the right order for ids of equal length, and for ids of different roles. That is because
+  // `-` sorts before the digits, and the digits sort before the letters with which each part of a role begins.
   if (a.length === b.length || !mayShareRole(a, b) || !pattern.test(a) || !pattern.test(b)) return compareText(a, b);
   const from = a.lastIndexOf('-') + 1;
   return Number(a.slice(from)) - Number(b.slice(from)) || compareText(a, b);

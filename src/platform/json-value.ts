@@ -42,7 +42,7 @@ export function jsonOf(value: Value): unknown {
   return json;
 }
 
-/** Parses such a line; undefined when the text is not one. */
+/** Parses a line that `valueToJson` wrote; undefined if the text is no such line. */
 export function jsonToValue(text: string): Value | undefined {
   try {
     return unescaped(JSON.parse(text));
@@ -51,7 +51,7 @@ export function jsonToValue(text: string): Value | undefined {
   }
 }
 
-/** The same for what JSON.parse has returned. */
+/** Converts a result of JSON.parse back into a value; undefined if it has a wrong escape. */
 export function valueOfJson(json: unknown): Value | undefined {
   try {
     return unescaped(json);

@@ -16,7 +16,9 @@ export interface TextMasker {
   maskKnown(text: string): string;
 }
 
-/** So many of the credentials that were recognized only by their form are later sought in files. */
+/**
+ * The most credentials that are remembered after being recognized only by their form. They are later sought in files.
+ */
 const recognizedMax = 16;
 
 let commandCount = 0;
@@ -25,7 +27,7 @@ const recognized = new Set<string>();
 /** The values of `--set` that hold credentials, each with its masked form. */
 const maskedOverrides = new Map<string, string>();
 
-/** Begins a command. The result ends it, and forgets its credentials. */
+/** Starts masking for a command. Call the returned function at the command's end, to forget its credentials. */
 export function startMasking(): () => void {
   commandCount += 1;
   return () => {
@@ -94,7 +96,10 @@ const maskWords = <Part extends { readonly words: string }>(part: Part): Part =>
   words: maskText(part.words),
 });
 
-/** A finding without credentials. Its class, property and node identify it, and stay. */
+/**
+ * Masks the credentials in a finding's texts. Its class, property and node are left unchanged, because they identify
+ * it.
+ */
 export function maskFinding<Finding extends FindingTexts>(finding: Finding): Finding {
   if (masker === undefined) return finding;
   const { message, facts, signature, timeline } = finding;

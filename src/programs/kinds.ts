@@ -1,4 +1,6 @@
-/** The kinds of observations that a program may print. It declares none, so its text has to show them. */
+/**
+ * Finds the kinds of observations that a program may print. A program declares none, so they are sought in its source.
+ */
 import type { PrintedKinds } from '../authoring/actors/role-definition.ts';
 import { mayMean } from '../kernel/text/misspelt.ts';
 import { isImage, type Program } from './program.ts';
@@ -14,23 +16,26 @@ function isQuotedIn(code: string, kind: string): boolean {
   );
 }
 
-/** Packages have many words in quotes, so theirs count only as the value of `kind`. */
+/** Packages contain many quoted words, so a word in a package counts only where it is the value of a key `kind`. */
 const kindFieldPattern = /\bkind["']?:\s*["'`][^"'`\n]{1,80}["'`]/gu;
 
 /** The kinds that the scenarios of this process have asked about. */
 const askedKinds = new Set<string>();
 
-/** Those of them that some code may print. A bundle that loses this code keeps them, so its scenario stays valid. */
+/**
+ * The asked kinds that this code may print. A bundle that leaves the code out still lists them, so that its scenario
+ * remains valid.
+ */
 export const listAskedKindsIn = (code: string): string[] =>
   [...askedKinds].filter((kind) => isQuotedIn(code, kind)).sort();
 
-/** `ownTexts` are those of the program's files outside of packages. */
+/** The kinds that a program may print. `ownTexts` are the contents of the program's files outside of packages. */
 export function printedKindsOf({ bundle, options }: Program, ownTexts: readonly string[]): PrintedKinds {
   const others = isImage(bundle) ? Object.values(bundle.packages).map((file) => file?.text ?? '') : [bundle.code];
   const code = [...ownTexts, ...others.flatMap((text) => text.match(kindFieldPattern) ?? [])].join('\n');
   const { kinds = [], args = [], env = {} } = options;
   const given = [...kinds, ...(bundle.withheld?.kinds ?? []), ...args, ...Object.values(env)].map(String);
-  // A hunt resolves its scenario for each seed.
+  // The answers are cached, because a hunt resolves its scenario again for each seed.
   const answers = new Map<string, boolean>();
   return {
     has(kind) {

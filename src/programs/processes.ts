@@ -1,4 +1,7 @@
-/** The processes of one program that are in memory. They are a cache: one that is missing is made from its journal. */
+/**
+ * The processes of one program that are in memory. They are only a cache: a missing process is rebuilt by replaying its
+ * journal of inputs.
+ */
 import { hash } from 'node:crypto';
 import { InvariantViolation } from '../kernel/assert.ts';
 import { decode, encode } from '../kernel/codec.ts';
@@ -13,7 +16,10 @@ import { takeIsolateBack } from './runtime/isolate.ts';
 import { busiestPlace } from './runtime/stuck.ts';
 
 interface Kept {
-  /** That of the journal which it has taken. It is undefined during a step, and stays so if the step throws. */
+  /**
+   * The digest of the inputs that the process has handled. It is undefined during a step, and remains undefined if the
+   * step throws, so that a broken process is never reused.
+   */
   digest: string | undefined;
   readonly node: ProgramNode;
 }
@@ -23,7 +29,7 @@ type Incarnation = MachineIdentity & { readonly journal: Journal };
 export class Processes {
   readonly #program: Program;
   readonly #wakeEvent: string;
-  /** By node id, the newest first. */
+  /** The processes of each node, by node id, the newest first. */
   readonly #kept = new Map<string, Kept[]>();
 
   constructor(program: Program, wakeEvent: string) {
@@ -48,7 +54,10 @@ export class Processes {
     }
   }
 
-  /** The watchdog has stopped a step. Its process is dropped, since it may hold much memory. */
+  /**
+   * Finds the place in the code at which the watchdog stopped a step. The process is dropped, since it may hold much
+   * memory.
+   */
   #explainStuck(incarnation: Incarnation, input: MachineInput): string {
     const drop = (): void => {
       takeIsolateBack();
@@ -88,7 +97,10 @@ export class Processes {
   }
 }
 
-/** The first digest names the machine, so that equal inputs to different machines are told apart. */
+/**
+ * Starts an empty journal's digest with the machine's identity, so that equal inputs to different machines get
+ * different digests.
+ */
 function begun({ self, incarnation, known, draws, journal }: Incarnation): Journal {
   if (journal.digest !== '') return journal;
   const identity = [self, incarnation, known, ...(draws === undefined ? [] : [draws])];

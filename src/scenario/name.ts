@@ -4,7 +4,9 @@ import { hashOfText } from '../kernel/hashing/short-hash.ts';
 import { truncated } from '../kernel/text/plain-words.ts';
 
 const nameLengthMax = 80;
-/** The name of a file has at most 255 bytes, and adds a seed, a digest or an extension to this. */
+/**
+ * A file's name may have 255 bytes, and must leave room for a seed, a digest or an extension after the scenario's name.
+ */
 const nameBytesMax = 180;
 
 /** The part of the rule that concerns ASCII. It enters the JSON Schema, whose readers may not know `\p{…}`. */
@@ -18,7 +20,7 @@ const fitsFileName = (name: string): boolean => new TextEncoder().encode(name).l
 
 const expected = 'a name in lower case with dashes';
 
-/** The name of a scenario or study. It stays as it was written, composed or not. */
+/** The name of a scenario or study. It is kept as it was written, without Unicode normalization. */
 export const ScenarioName = Schema.String.check(
   Schema.isPattern(dashedWords, { expected }).abort(),
   Schema.isMaxLength(nameLengthMax).abort(),
@@ -37,9 +39,9 @@ export function appendToName(name: string, ending: string): string {
 }
 
 /**
- * A name for places that take only ASCII: DNS labels, and trainings in the frozen node API. One in ASCII stays as it
- * is. Another becomes its Latin letters and a hash, within `lengthMax`. Deployments are known by the result, so it must
- * never change.
+ * Converts a name for places that take only ASCII: DNS labels, and trainings in the frozen node API. An ASCII name is
+ * returned unchanged. Any other name becomes its Latin letters and a hash, within `lengthMax`. Deployments are
+ * identified by the result, so this function must never change.
  */
 export function toAsciiName(name: string, lengthMax: number = nameLengthMax): string {
   if (/^[ -~]*$/u.test(name)) return name;

@@ -1,7 +1,9 @@
 /**
- * The ends as the carrier `tunnels`. A carried piece is data of the session that names the end which it is for. It
- * belongs to no flow and needs no credit: where a queue is full, the piece is dropped and counted, so one slow client
- * holds up no other. Its content stays in the vault, also while the server forwards it.
+ * Lets the clients and the server of a tunnel, its *ends*, carry other nodes' frames as the carrier `tunnels`.
+ *
+ * A carried piece travels as data of the session, and names the end to which it goes. It belongs to no flow and needs
+ * no credit. If a queue is full, the piece is dropped and counted, so that one slow client delays no other. The piece's
+ * content stays in the vault, also while the server forwards it.
  *
  * The ends need no keys of their own (protocols/tunnels/tunnel/vouching.ts).
  */
@@ -31,7 +33,7 @@ import type { TunnelStep } from './step.ts';
 /** The slowest route decides, because a censor may leave only that one. */
 function figuresOf(options: TunnelOptions, { bandwidthBitsPerSecond, draws }: CarrierNetwork): CarrierFigures {
   const slow = options.routes.flatMap((route) => mimicFiguresOf(route) ?? []);
-  // It includes the move to another route, which loses nothing.
+  // The minimum of half a second allows for a change of route, which delays pieces but loses none.
   const roundTripUs = Math.max(microsPerSecond / 2, ...slow.map((route) => route.roundTripUs));
   return {
     pieceBytesMax: mimics(options) ? mimicPieceBytes : carriedPieceBytesMax,
@@ -68,7 +70,7 @@ export type CargoState = {
   readonly reader: string | null;
   /** The `carry.send` that waits for room. */
   readonly writer: string | null;
-  /** Counts the pieces of its owner. */
+  /** How many pieces this end has taken from its owner to send. */
   readonly taken: number;
   /** Entries that the next command to the vault erases. */
   readonly spent: readonly string[];
@@ -89,7 +91,7 @@ export function changeCargo({ state, cargo }: TunnelStep, changes: Partial<Cargo
   state.workload = { ...state.workload, cargo: { ...cargo!, ...changes } };
 }
 
-/** Begins an operation of a carrier. False for any other. */
+/** Begins `carry.send` or `carry.receive`. Returns false for any other operation, and if this end is no carrier. */
 export function operateCargo(step: TunnelStep, { id, name, input }: OperationEvent): boolean {
   const { node, cargo } = step;
   if (cargo === undefined || (name !== carrySend && name !== carryReceive)) return false;

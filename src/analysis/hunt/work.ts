@@ -44,9 +44,9 @@ export interface HuntScenario {
   readonly isProject?: true;
   /** The failures that the hunt counts without failing for them. Absent if there are none. */
   readonly knownFailures?: readonly ListedFailure[];
-  /** Those of `overrides` that the user gave, where a baseline run has added others. */
+  /** The overrides that the user gave. It is set if a baseline run has added others to `overrides`. */
   readonly givenOverrides?: readonly string[];
-  /** Of the baseline run, if it passed. `criteria` are the overrides of `Lesson.criteria`. */
+  /** What was measured in the baseline run, if that run passed. `criteria` are the overrides of `Lesson.criteria`. */
   readonly baseline?: {
     readonly wallSeconds: number;
     readonly rounds: readonly number[];
@@ -60,7 +60,7 @@ export interface HuntPlan {
   /** `codeId` of scenario/identity: a worker with other code cannot execute these runs. */
   readonly code: string;
   readonly scenarios: readonly HuntScenario[];
-  /** In their order, each once. */
+  /** The seeds in the order in which they run, without duplicates. */
   readonly seeds: readonly number[];
 }
 

@@ -1,8 +1,8 @@
 /**
  * Sets aside the findings of a run that its scenario lists as known failures. Pure.
  *
- * A run keeps its own verdict, also in the ledger, and a hunt applies the list when it reads the run. So a changed list
- * repeats no run, and the command of a known failure still reproduces it.
+ * A run keeps its own verdict, also in the ledger, and a hunt applies the list only when it reads the run. So no run
+ * has to be repeated when the list changes, and the command of a known failure still reproduces that failure.
  */
 import type { KnownFailure } from '../../authoring/protocols/sections/hunt-keys.ts';
 import { isOwnFailure, type Finding } from '../../judge/verdict.ts';
@@ -53,7 +53,10 @@ function isMatch({ expectation, message = [] }: KnownFailure, finding: StatedFin
     .every((text) => finding.message.includes(text) || withTimerNames(finding.message).includes(text));
 }
 
-/** Whether a finding says that the run has not reached a goal, as a run that has stopped cannot. */
+/**
+ * Whether a finding says that the run has not reached a goal. That is to be expected if a known failure has stopped the
+ * run.
+ */
 function isMissedGoal(finding: StatedFinding, expectations: readonly StatedExpectation[]): boolean {
   if (finding.class === 'stalled') return true;
   const kind = expectations.find(({ name }) => name === finding.property)?.kind;
@@ -85,7 +88,10 @@ export interface AcceptedRun<Run> {
   /** The run without its known failures. */
   readonly run: Run;
   readonly met: readonly number[];
-  /** Whether it still fails, but its most severe finding is a known one. Its stored shape and story are that one's. */
+  /**
+   * Whether the run still fails, although its most severe finding is a known one. The run's stored shape and story then
+   * describe the known failure.
+   */
   readonly isBehindKnown: boolean;
 }
 

@@ -33,12 +33,18 @@ export type TheftAttempt = {
   readonly read: boolean;
 };
 
-/** Its state is a plain value, which it changes in place. */
+/**
+ * A protocol's model of an attacker who steals keys. The thief's state is a plain value, which its methods change in
+ * place.
+ */
 export interface Thief<State = unknown> {
   start(): State;
-  /** Every observation of a node. They say what is promised for a message, and give no keys. */
+  /**
+   * Is called for every observation of a node. Observations tell the thief which messages must stay secret, and give it
+   * no keys.
+   */
   observed(state: State, node: NodeId, kind: string, data: ValueMap): void;
-  /** Every message of the run, without the encryption of its session. */
+  /** Is called for every message of the run, without the encryption of the message's session. */
   heard(state: State, primitives: Primitives, from: NodeId, to: NodeId, message: Message): readonly TheftAttempt[];
   steal(state: State, primitives: Primitives, loot: Loot): readonly TheftAttempt[];
 }

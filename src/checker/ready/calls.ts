@@ -3,7 +3,10 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Fact } from '../../kernel/properties.ts';
 import type { Verb } from './mapping.ts';
 
-/** A call's place in `History.calls`. States hold these, because a checkpoint would copy a shared object. */
+/**
+ * A call's index in `History.calls`. A checker's state holds indexes and not calls, because a checkpoint would turn one
+ * shared object into several copies.
+ */
 export type CallIndex = number;
 /** Counts the observations of a history from 1, and so orders the beginnings and ends of its calls. */
 export type Tick = number;
@@ -12,7 +15,7 @@ export type Tick = number;
 export interface Call {
   readonly index: CallIndex;
   readonly client: string;
-  /** Once it has ended, the node of its last attempt. */
+  /** The node that was called. After the call has ended, this is the node of its last attempt. */
   node: NodeId;
   readonly verb: Verb;
   /** The tokens of its key and of its item, value or amount; empty where it has none. */
@@ -29,11 +32,11 @@ export interface Call {
   ended: Fact | null;
   /** Why its first attempt with an unknown outcome failed, if it was retried after that. */
   retryReason?: string;
-  /** Of a write: when a read at each node first showed it. */
+  /** For a write: the tick at which a read at each node first returned its value. */
   seenTicks?: Map<NodeId, Tick>;
 }
 
-/** What all keys share. */
+/** The calls of a run, which the checks of all keys share. */
 export interface History {
   readonly calls: Call[];
   /** The tick of `world-settled`; 0 before it. */
@@ -72,7 +75,10 @@ export function supersedes(later: Call, earlier: Call, order: WriteOrder): boole
   return (earlier.seenTicks?.get(later.node) ?? Infinity) < later.beginTick;
 }
 
-/** Notes that the node of a read has a write, if only one of `writes` can have made what the read showed. */
+/**
+ * Notes that the node of a read has seen a write. `writes` are those that could explain the read's result, and nothing
+ * is noted unless there is exactly one.
+ */
 export function noteSeen(read: Call, writes: readonly CallIndex[], { calls }: History): void {
   if (writes.length !== 1) return;
   const seenTicks = (calls[writes[0]!]!.seenTicks ??= new Map());

@@ -1,7 +1,8 @@
 /**
- * Gives new values to a probe that is refused because its input is used up, as the name of a sign-up is.
+ * Gives new values to a probe that was refused because its input can be used only once, like the name in a sign-up.
  *
- * A field keeps its value if the operation has ever accepted one value twice there. So a key that is stuck stays a find.
+ * A field keeps its value if the operation has ever accepted the same value twice in that field. A key that the service
+ * keeps refusing is therefore still reported as a failure.
  */
 import { readStatus } from '../../authoring/protocols/http-callers.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -25,7 +26,7 @@ function vary(value: string | number, serial: number): Value {
   if (typeof value === 'number') return unused;
   if (/^[\da-f]{8}/iu.test(value)) return `${unused}${value.slice(String(unused).length)}`;
   if (/^\d+$/u.test(value)) return String(unused);
-  // A name may allow only letters.
+  // The serial number is spelled in letters, because a service may allow no digits in a name.
   return `p${String(serial).replaceAll(/\d/gu, (digit) => 'abcdefghij'[Number(digit)]!)}${value}`;
 }
 
@@ -38,7 +39,7 @@ export type SavedFreshInputs = {
 
 /** Learns which fields take a value only once. */
 export class FreshInputs {
-  /** By id, the inputs of the changes that have not ended. */
+  /** The inputs of the changing calls that have not ended, by the id of the call. */
   #open = new Map<string, ValueMap>();
   /** The values of answered changes, as `OPERATION FIELD VALUE`. */
   #accepted = new Set<string>();

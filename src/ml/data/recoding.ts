@@ -4,10 +4,13 @@ import { inputsOf, isSame, placedColumns, type Encoding, type Scaling } from './
 import { labelsOf } from './labels.ts';
 import { hasText, packTexts, unpackTexts, type TextDataset } from './texts.ts';
 
-/** Where a value comes from: that of `slot`, or one minus it. Null stands for a category that no row has. */
+/**
+ * Where a converted value comes from: the old value at `slot`, or one minus that value. Null stands for a category that
+ * no row has.
+ */
 type Source = { readonly slot: number; readonly isInverted?: boolean } | null;
 
-/** One pair for each of so many values. */
+/** Expands a scaling to one mean and one deviation for each of `length` values. */
 function scaleOf(scaling: Scaling, length: number): Scale {
   const spread = (values: readonly number[]): Float64Array =>
     Float64Array.from({ length }, (_, at) => values[Math.floor((at * values.length) / length)]!);
@@ -80,7 +83,7 @@ function reorderTexts(data: TextDataset, from: Encoding, to: Encoding): TextData
   return { ...data, width: places.length, ...packTexts(chosen) };
 }
 
-/** Throws `DatasetRefused`. */
+/** Returns the data in the encoding `to`. Throws `DatasetRefused`. */
 export function recoded(data: Dataset, from: Encoding, to: Encoding): Dataset {
   if (isSame(from, to)) return data;
   const classOf = placesIn(to.outputs, from.outputs);

@@ -1,6 +1,8 @@
 /**
- * The optimisers of training/optimizer.ts over named tensors. That file computes in the memory of the kernels, which only
- * one network can hold at a time, and a user's loop may compute the scenario's model between two steps.
+ * The optimisers of training/optimizer.ts, written again for named tensors.
+ *
+ * That file cannot be reused here. It computes in the kernels' memory, which holds only one network at a time, and a
+ * user's loop may need that memory to compute the scenario's model between two steps.
  */
 import { adamSchedule, beta1, beta2, optimizerNames } from '../training/optimizer.ts';
 import { checkTensors, formatShape, mapNamed, type Named, type PlainTensor } from './tensors.ts';
@@ -14,12 +16,15 @@ export interface OptimizerSettings {
   readonly weightDecay: number;
 }
 
-/** Gives new tensors. One that has no gradient stays as it is, as in PyTorch. */
+/** Returns the weights after one step, as new tensors. A tensor without a gradient is left unchanged, as in PyTorch. */
 export type OptimizerStep<Tensor> = (weights: Named<Tensor>, gradients: Named<Tensor>) => Named<Tensor>;
 
 type Move = (weights: Float32Array, gradients: Float32Array) => Float32Array;
 
-/** The loop stands outside of a closure, from which the engine would read each setting anew for each number. */
+/**
+ * One step of SGD. It is a function of its own for speed: in a closure, the engine would read each setting again for
+ * each weight.
+ */
 function moveBySgd(
   weights: Float32Array,
   gradients: Float32Array,
@@ -61,7 +66,7 @@ function makeAdamMove(settings: OptimizerSettings, length: number): Move {
   };
 }
 
-/** `changes` are the user's, so they are checked. */
+/** Applies changes to the settings, and validates them because they come from the user's code. */
 export function changeSettings(
   settings: OptimizerSettings,
   changes: Partial<OptimizerSettings> = {},

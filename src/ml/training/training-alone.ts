@@ -35,14 +35,17 @@ export interface AloneModel {
   readonly isUnfinished: boolean;
 }
 
-/** A stage is one call of a trainer. It makes so many passes over the rows, each in about so many steps. */
+/**
+ * A *stage* is one call of a trainer. It makes `epochsOfStage` passes over the rows, each in about `stepsOfEpoch`
+ * steps.
+ */
 const epochsOfStage = 2;
 const stepsOfEpoch = 10;
 const batchMin = 4;
 const batchMax = 256;
 const stagesMax = 30;
 
-/** A trial ends after so many stages without a lower loss. */
+/** Early stopping: a trial ends after this many stages without a lower validation loss. */
 const patience = 4;
 const validationFolds = 5;
 
@@ -52,7 +55,9 @@ const fallingRates = [0.3, 0.1];
 /** About how many passes over its rows a site makes in all. */
 export const usualPasses: number = epochsOfStage * stagesMax;
 
-/** Deals rows into at most so many folds. Neighbouring rows mostly share a fold, since they are often of one person. */
+/**
+ * Splits rows into at most `folds` folds. Neighbouring rows mostly share a fold, since they often belong to one person.
+ */
 export function dealIntoFolds(rows: number, folds: number): number[][] {
   const blockSize = Math.max(1, Math.floor(rows / (5 * folds)));
   const all = [...Array(rows).keys()];
@@ -71,7 +76,8 @@ const isDense = ({ name }: DataModel): boolean => name === 'softmax' || name ===
 /** The settings to try. The decay of the dense models is that of scikit-learn's logistic regression and ridge. */
 function listCandidates({ model, federated }: AloneTraining, rows: number): StepSettings[] {
   const adam = { optimizer: 'adam', momentum: 0 } as const;
-  // Only the scenario knows which batch of another model fits into memory, and perhaps which optimiser suits it.
+  // For other models, the scenario's batch size is the only one known to fit into memory, and its optimiser may be the
+  // one that suits the model.
   if (!isDense(model)) return [federated, { ...adam, batch: federated.batch, rate: 0.003 }];
   return [{ ...adam, batch: batchMax, rate: model.name === 'softmax' ? 0.05 : 0.005, weightDecay: 2 / rows }];
 }
@@ -96,7 +102,10 @@ interface Trial {
   readonly loss: number;
 }
 
-/** Gives the refusal of a first stage. A later one, as after a divergence, only ends the trial. */
+/**
+ * Trains until the validation loss stops falling. Returns the refusal if no stage succeeded. A later refusal, as after
+ * a divergence, only ends the trial.
+ */
 function runTrial(
   training: AloneTraining,
   fitted: Dataset,

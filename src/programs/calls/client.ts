@@ -1,4 +1,7 @@
-/** The HTTP client of a scenario's calls. It is on the program's machine, so no link fault comes between them. */
+/**
+ * The HTTP client that makes a scenario's calls. It runs on the program's machine, so no link fault separates it from
+ * the program.
+ */
 import { programLimits } from '../limits.ts';
 import { loopbackAddress } from '../machine/addresses.ts';
 import type { Connection } from '../machine/connection.ts';
@@ -11,7 +14,7 @@ export type Failure = { readonly failure: string; readonly wasSent: boolean };
 
 interface Exchange {
   readonly request: Request;
-  /** Those that are still to be tried. */
+  /** The addresses that have not been tried yet. */
   readonly addresses: readonly string[];
   readonly done: (ending: Answer | Failure) => void;
 }
@@ -37,7 +40,10 @@ export class HttpClient {
   readonly #machine: Machine;
   /** Lines with an exchange, the oldest first. */
   readonly #busy = new Set<Line>();
-  /** Lines to this machine, with their ports. Its program cannot close one unseen, so a request never meets that. */
+  /**
+   * Idle connections to this machine, with their ports. The client always notices when the local program closes one, so
+   * a request is never sent on a closed connection.
+   */
   readonly #idle = new Map<Line, number>();
 
   constructor(machine: Machine) {

@@ -9,7 +9,7 @@ const about = (description: string): { readonly description: string } => ({ desc
 const Digest = Schema.String.check(Schema.isPattern(/^[\da-f]{64}$/u, { expected: 'a SHA-256 in hexadecimal' }));
 const Size = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: trainingFileBytesMax }));
 
-/** It becomes a part of a path on every node. */
+/** A name that is safe in a file's path, because every node uses it as part of one. */
 export const PlainName = Schema.String.check(
   Schema.isPattern(/^[a-z\d][a-z\d.-]{0,127}$/u, { expected: 'a name in lower case' }),
 );

@@ -22,7 +22,10 @@ export function withSeen(seen: readonly Seen[], entry: Seen): Seen[] {
   return kept.length > bounds.seen ? kept.slice(1) : kept;
 }
 
-/** The wait before a relay, from a uniform. Copies that arrive meanwhile show which neighbours need none. */
+/**
+ * The random wait before a phone relays a packet; `uniform` is in [0, 1). Copies that arrive during the wait show which
+ * neighbours already have the packet.
+ */
 export const jitterUs = (uniform: number): Micros => 10_000 + Math.floor(uniform * 210_000);
 
 /** A relay of a post is cancelled once so many further neighbours have sent it. */
@@ -67,7 +70,7 @@ export function spray(copies: number): { readonly given: number; readonly kept: 
 
 export const dayOf = (timeMs: number): number => Math.floor(timeMs / 86_400_000);
 
-/** Each slot is a record of its own, because a record is small. */
+/** One shown message. Each is stored as a record of its own, because the size of a record is limited. */
 type Slot = { readonly slot: number; readonly message: string; readonly sentAtMs: number };
 
 /** The messages that a phone has shown. It shows none that was sent at or before `floorMs`, so it may forget those. */
@@ -95,13 +98,19 @@ type ShownRecord = Slot & { readonly floorMs: number };
 /** The 1 is the version of this format. */
 const shownPrefix = 'mesh-shown/1/';
 
-/** The record of the last message. It has the floor too, so the write that forgets a message also bars it. */
+/**
+ * The record that stores the newest message. It includes `floorMs`, so the one write that forgets an old message also
+ * prevents that message from being shown again.
+ */
 export function lastShownRecord({ floorMs, messages }: Shown): readonly [key: string, value: ShownRecord] {
   const last = messages.at(-1)!;
   return [shownPrefix + last.slot, { ...last, floorMs }];
 }
 
-/** With a damaged record, a phone cannot tell which earlier messages it has shown. */
+/**
+ * Restores the shown messages. If a record is damaged, the phone cannot tell what it has shown, so it shows nothing
+ * that was sent before now.
+ */
 export function restoreShown(records: ValueMap, damaged: readonly string[], nowMs: number): Shown {
   const isShown = (key: string): boolean => key.startsWith(shownPrefix);
   const saved = Object.keys(records)

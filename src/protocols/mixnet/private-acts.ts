@@ -13,9 +13,11 @@ import {
   type Part,
 } from './parts.ts';
 
-/** How many messages wait for the owner. Each write of the vault's file has them all. */
+/**
+ * The most messages that wait for the owner. The limit is low because each write of the vault's file includes them all.
+ */
 export const inboxMax = 256;
-/** How many messages are being joined. The sender of one that is pushed out sends it again. */
+/** The most messages that are being reassembled from parts. If a message is evicted, its sender sends it again. */
 export const joiningMax = 256;
 /** How many messages one `receive` gives. With their texts in hexadecimal, they fit into what a client reads. */
 export const listedMax = 64;
@@ -73,7 +75,7 @@ type Unjoined = { readonly born: number; readonly text: Uint8Array; readonly hel
 type Joining = {
   readonly tag: string;
   readonly size: number;
-  /** Of the part's letter. */
+  /** The id of the letter that carried the part. */
   readonly id: string;
   readonly born: number;
   /** Messages born earlier have expired. */
@@ -100,7 +102,10 @@ function withPart(before: Unjoined | undefined, part: Part, { born, size }: Join
   return { born, text, held: held.with(part.index, 1) };
 }
 
-/** `stored`: this part has completed the message. `known`: the inbox has it, or had it last. */
+/**
+ * `held`: parts are still missing. `stored`: this part has completed the message. `known`: the message is in the inbox
+ * already, or was the last one that the owner confirmed.
+ */
 export type Joined = 'held' | 'stored' | 'known';
 
 /** Adds the part that has just arrived to its message. A whole message is durable when the actor hears of it. */

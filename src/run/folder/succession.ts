@@ -50,7 +50,10 @@ export function fateOf(earlier: StoredVerdict, now: StoredVerdict): Fate {
   return earlier.id === now.id && !isLiveWorld(now.world) ? 'kept' : 'before';
 }
 
-/** The fate of the folder `earlier`. One that could be replaced is kept if it holds work of the user. */
+/**
+ * The fate of the run in the folder `earlier`. A run that could be replaced is still kept if the user has changed its
+ * folder.
+ */
 export function fateOfFolder(earlier: string, now: string): Fate {
   const before = storedVerdict(earlier);
   const after = storedVerdict(now);
@@ -71,7 +74,10 @@ function isChangedByUser(earlier: string, now: string): boolean {
   return names.some((name) => dirname(name) !== '.' && !existsSync(join(now, name)));
 }
 
-/** Removes a folder. It is renamed first: half of a run, which a kill may leave, would pass for files of the user. */
+/**
+ * Removes a folder. It is renamed first, because a kill may leave it half removed, and the rest would then look like
+ * the user's own files.
+ */
 export function discard(folder: string): void {
   if (lstatSync(folder, { throwIfNoEntry: false }) === undefined) return;
   const discarded = draftOf(folder);

@@ -1,4 +1,7 @@
-/** Finds the laws of a scenario's protocol (authoring/protocols/laws.ts), and tells them what they need of the scenario. */
+/**
+ * Finds the laws of a scenario's protocol (authoring/protocols/laws.ts), and collects what they need to know about the
+ * scenario.
+ */
 import type { Disturbance, LawSetting, ProtocolLaws } from '../../authoring/protocols/laws.ts';
 import { isOverAtOnce, selectionsOf } from '../../faults/effects.ts';
 import type { Fault } from '../../faults/faults.ts';
@@ -15,11 +18,14 @@ export interface ScenarioLaws {
   readonly setting: LawSetting;
   /** The path of the key that holds the learned laws, as `--set` takes it. */
   readonly path: string;
-  /** Whether a name is that of a law. An expectation of the user's may have taken it. */
+  /** Whether a name refers to a law. It does not if one of the user's own expectations has the same name. */
   readonly isLaw: (name: string) => boolean;
 }
 
-/** A connection that a fault has cut backs off, and so may stay silent for as long again. A pause cuts none. */
+/**
+ * Which nodes a fault disturbs, and for how long. A fault that cuts connections counts twice its length, because a
+ * reconnection backs off and may take as long again. A pause cuts no connection.
+ */
 function describeDisturbance({ effect }: Fault): Disturbance {
   const { forUs, restartAfterUs = 0 } = effect as { readonly forUs?: Micros; readonly restartAfterUs?: Micros };
   const lengthUs = isOverAtOnce(effect) ? restartAfterUs : (effect.kind === 'pause' ? 1 : 2) * (forUs ?? Infinity);

@@ -1,6 +1,6 @@
 /**
- * Self-dealing: one owner has the last sponsor, worker and validator, and a quarter of the auditors. It posts jobs that
- * pay too little for any other worker, and that declare gas which they do not need.
+ * Simulates self-dealing. One participant, the *dealer*, owns the last sponsor, the last worker, the last validator and
+ * a quarter of the auditors. Its jobs pay too little for any other worker, and declare more gas than they need.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Ledger } from '../../../protocols/chain/ledger/blocks.ts';
@@ -33,14 +33,20 @@ export function sponsorArrivals(workload: Workload, options: MarketplaceOptions,
   return Array.from({ length }, (_, job) => 1 + Math.floor((job * blocks) / length));
 }
 
-/** Beside a dealer, the other workers ask for their cost, so its jobs are offered only to its own. */
+/**
+ * If there is a dealer, the other workers ask for at least their cost, so that the dealer's cheap jobs go only to its
+ * own worker.
+ */
 export function workerSettingsOf({ setting }: Floor, me: Trader): Omit<Calls['update'], 'stake'> {
   if (me.deals) return { slots: slotsMax, priceMin: 0, commitment: null };
   const priceMin = setting.options.dealerJobs === undefined ? 0 : Math.ceil(setting.workload.cost);
   return { slots: slotsOf(me, setting.workload.slots), priceMin, commitment: null };
 }
 
-/** The dealer's worker credits its validator. The other workers are spread over the rest. */
+/**
+ * The dealer's worker credits its work to the dealer's validator. The other workers are spread over the other
+ * validators.
+ */
 export function creditWork(floor: Floor, me: Trader, account: string, member: Member): void {
   const { members, turns } = floor.ledger.set;
   if (turns === undefined || member.credits !== undefined || floor.entry(turnsKey)!.workBps === 0) return;
@@ -62,7 +68,7 @@ export function dealerResultsOf({ participants, ledger, profits, dealt }: Market
   const { height } = ledger.header;
   const names = new Set(participants.filter(({ deals }) => deals).map(({ name }) => name));
   const own = statementsOf({ ...profits, height }).filter(({ name }) => names.has(name));
-  // Its results are worth nothing to it.
+  // The dealer has no use for the models that it ordered, so their worth is taken out of its profit.
   const traded = own.reduce((sum, { profit, received }) => sum + profit - received, 0);
   return {
     'dealer-blocks': (100 * dealt.blocks) / height,

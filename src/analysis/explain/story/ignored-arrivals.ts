@@ -1,4 +1,4 @@
-/** Finds the messages that brought a disputed value to a node which lacked it, and which did not take it. */
+/** Finds the messages that brought a disputed value to a node which lacked that value and still ignored it. */
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import type { Disputed, DisputedValue } from './disputed.ts';
@@ -6,7 +6,10 @@ import type { StepRemark } from './moments.ts';
 import { isCounter, isGain, type Move } from './moves.ts';
 import { hasEffect, type FullStep } from './step-watch.ts';
 
-/** What is known of a run. `moves` are those of the disputed values, and `factNodes` the nodes of the failure. */
+/**
+ * What is known of a run. `moves` say where the disputed values were gained or lost, and `factNodes` are the nodes that
+ * the failure names.
+ */
 export interface ValueHistory {
   readonly steps: readonly FullStep[];
   readonly disputed: Disputed;
@@ -45,7 +48,7 @@ function remarkOnValue(value: DisputedValue, arrivals: readonly FullStep[], hist
     const latest = movesByNode.get(step.node)?.findLast((move) => move.step.sequence <= step.sequence);
     if (latest !== undefined && latest.verb !== 'loses') return false;
 
-    // Acknowledging a value is no use of it, but observing it or passing it on is.
+    // A reply to the sender does not count as using the value, but observing the value or passing it on does.
     const uses = [...step.observed, ...step.sent.filter(({ to }) => to !== step.from)];
     if (uses.some(({ fields }) => disputed.within(fields).includes(value))) return false;
 
@@ -59,7 +62,7 @@ function remarkOnValue(value: DisputedValue, arrivals: readonly FullStep[], hist
   return [...groups.values()].flatMap((alike): StepRemark[] => {
     const { node, sequence } = alike[0]!;
     const isTakenLater = movesByNode.get(node)?.some((move) => move.step.sequence > sequence && isGain(move)) === true;
-    // A small number is often announced before its time, as the term of a pre-vote is.
+    // A counter is often announced before it applies, like the term of a pre-vote, so ignoring it at first is normal.
     if (isTakenLater && isCounter(value)) return [];
 
     const again = alike.length === 1 ? '' : ` here and in ${counted(alike.length - 1, 'later message')}`;

@@ -31,7 +31,8 @@ export interface FindFailure {
 export interface StoredFind extends FindFailure {
   readonly path: string;
   /**
-   * The run of its lane that met such a failure, from 1; null if only an earlier search did, whose file still fails.
+   * The number of the run that met this failure in its lane, from 1. It is null for a find of an earlier search, whose
+   * file still fails.
    */
   readonly run: number | null;
 }
@@ -70,9 +71,12 @@ export interface SearchOutcome {
   readonly knownFailures?: readonly CountedKnownFailure[];
   /** Why a run was aborted, with the remedy. */
   readonly aborted?: string;
-  /** Until the end of this scenario's search, so the last outcome has the total. */
+  /** The time from the hunt's start to the end of this scenario's search, so the last outcome has the hunt's total. */
   readonly spent: SpentTime;
-  /** Null if nothing failed but the files of earlier searches. */
+  /**
+   * The time until this search first met a failure. It is null if nothing failed, or only the finds of earlier searches
+   * did.
+   */
   readonly untilFirstFailure: SpentTime | null;
   readonly ended: SearchEnd;
 }
@@ -97,13 +101,13 @@ export function distinctFailures(outcome: Findings): number {
   return outcome.finds.length + outcome.lost.length + Number(isUnconfirmed(outcome));
 }
 
-/** The class of a guided hunt. One without runs is vacuous. */
+/** The class of a guided hunt. A hunt that made no runs is vacuous. */
 export function searchClass(outcomes: readonly Findings[]): 'found' | 'clean' | 'vacuous' {
   if (outcomes.some((outcome) => distinctFailures(outcome) > 0)) return 'found';
   return outcomes.some(({ tally }) => tally.runs === 0 || neverMet(tally).length > 0) ? 'vacuous' : 'clean';
 }
 
-/** The same for outcomes of which some may be aborted. A find goes before that. */
+/** Like `searchClass`, for outcomes that may have been aborted. `found` takes precedence over `aborted`. */
 export function guidedClass(outcomes: readonly SearchOutcome[]): ReturnType<typeof searchClass> | 'aborted' {
   const found = searchClass(outcomes);
   return found !== 'found' && outcomes.some(({ aborted }) => aborted !== undefined) ? 'aborted' : found;

@@ -19,15 +19,21 @@ const limitsOf = ({ epsilonMax, masks }: NodeConfiguration): NodeSpecification['
 
 /** A loaded node, with what its site has decided. */
 export interface SiteNode extends LoadedNode {
-  /** Why its site takes no part, in words that quote nothing of it. The node runs, to tell the others. */
+  /**
+   * Why the node's site takes no part, in words that quote nothing from the site. The node still runs, to tell the
+   * other nodes.
+   */
   readonly siteRefusal?: string | undefined;
-  /** Set if its site takes part in a submitted training only with its owner's approval: what it found in its data. */
+  /**
+   * What the site found in its data, for its owner to read. It is set only if submitted trainings need the owner's
+   * approval.
+   */
   readonly notesForApproval?: readonly string[] | undefined;
-  /** Set if the node is a site in its scenario. `repeat` reads the site as it is then, and throws `NodeRefused`. */
+  /** Set if the node is a site in its scenario. `repeat` reads the site's files again, and throws `NodeRefused`. */
   readonly siteReading?: { readonly source: SiteSource; readonly repeat: () => Promise<SiteNode> } | undefined;
 }
 
-/** Gives a `SiteNode`. */
+/** Reads the site of a loaded node and applies its owner's settings. Unless it is refused, the node is a `SiteNode`. */
 export async function completeNode(
   node: LoadedNode,
   configuration: NodeConfiguration,
@@ -49,8 +55,8 @@ export async function completeNode(
 }
 
 /**
- * The same for a node that is running. One that would not start any more, as with a spent budget, only leaves its
- * training. Its notes are those of the site alone. Throws `NodeRefused`.
+ * Reads the site of a running node again. If the node could no longer start, for example because its budget is spent,
+ * it keeps running and only leaves its training. The result has only the site's notes. Throws `NodeRefused`.
  */
 async function readSiteAgain(
   node: LoadedNode,
@@ -69,7 +75,7 @@ async function readSiteAgain(
   return { ...node, network: { ...node.network, sections }, notes, siteReading };
 }
 
-/** The message of the problem may be passed on. Its output has the `notes`, and is for the owner. */
+/** A refusal. Other nodes may be told its `message`, but the `notes` in its output are for the owner alone. */
 const refusedBy = (
   { scenario: file }: NodeConfiguration,
   message: string,
@@ -79,7 +85,7 @@ const refusedBy = (
   problems: [{ at: { file }, path: '', message, ...(notes.length > 0 && { output: notes }) }],
 });
 
-/** Throws `NodeFolderRefused`. */
+/** Gives a node its site's data and its owner's limits, or refuses the node. Throws `NodeFolderRefused`. */
 function applySite(node: LoadedNode, configuration: NodeConfiguration, site: WithSite): NodeLoaded {
   const network = { ...node.network, sections: site.sections };
   const withData = site.sections === node.network.sections ? {} : specificationOf(network, configuration.id).config;

@@ -15,7 +15,7 @@ import { fileEndings } from '../../../ml/data/own-options.ts';
 /** By path, a text that changes when the file does. */
 export type FileStamps = ReadonlyMap<string, string>;
 
-/** Of a larger site, only so many files and folders are watched, the uppermost first. */
+/** The most files and folders that are watched. In a larger site, those nearest to the site's root are watched. */
 const entriesMax = 20_000;
 
 const isDataName = (name: string): boolean => Object.values(fileEndings).some((ending) => ending.test(name));
@@ -64,7 +64,7 @@ export interface WatchedSite {
 /** The observations of a training on the site's rows. */
 const trainingKinds: ReadonlySet<string> = new Set(['update-sent', 'update-released']);
 
-/** After a check, the next one waits so many times as long as it took. */
+/** The pause after a check is this many times as long as the check took, so that checking a large site costs little. */
 const pauseFactor = 50;
 
 /** Checks the files after each training on them, and at the end. It warns once for each reading of the site. */

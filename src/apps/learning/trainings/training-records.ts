@@ -1,6 +1,6 @@
 /**
- * A node's records belong to one training. Its number is among them, so a backup cannot mix two trainings.
- * Records without a number are those of the first.
+ * A node's records belong to one training. The training's number is stored as one of the records, so that restoring a
+ * backup cannot mix two trainings. Records without a number belong to the first training.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +16,7 @@ import { orRefuseAs } from '../../../platform/system-words.ts';
 import { publishDraft } from '../../../platform/whole-file.ts';
 import { trainingKey } from '../node/model-records.ts';
 
-/** Throws `RecordsRefused`. */
+/** Reads the number of the training to which a node's records belong. Throws `RecordsRefused`. */
 export function trainingOfRecords(folder: string): number {
   if (!hasRecords(folder)) return 1;
   const path = join(folder, 'records.sqlite');
@@ -30,8 +30,8 @@ export function trainingOfRecords(folder: string): number {
 }
 
 /**
- * Replaces the records by none, for a later training. `isOriginal` says that the node has never run that training.
- * A kill leaves the old or the new. Throws `NodeFolderRefused`.
+ * Atomically replaces the node's records with an empty store for a later training. `isOriginal` says that the node has
+ * never run that training. Throws `NodeFolderRefused`.
  */
 export async function beginRecords(folder: string, training: number, isOriginal: boolean = false): Promise<void> {
   const path = join(folder, 'records.sqlite');

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { findAbove, isFile } from '../image/project-files.ts';
 import { isOfPackage } from '../stamps.ts';
 
-/** `rm`, `cp` or `mkdir`, with its paths as they are written. They begin at `folder`. */
+/** An `rm`, `cp` or `mkdir` of the script. Its paths are as the script writes them, and relative to `folder`. */
 export interface PlannedAction {
   readonly kind: 'remove' | 'makeFolder' | 'copy';
   readonly folder: string;
@@ -30,10 +30,10 @@ export interface PlannedCommand {
   readonly env: Record<string, string>;
   readonly requires: string[];
   readonly imports: string[];
-  /** The first that has a variable gives its value. */
+  /** The files of environment variables. If several set a variable, the first file wins. */
   readonly envFiles: string[];
   readonly expandedFiles: readonly string[];
-  /** Those between the process before and this one. */
+  /** The file actions that the script runs between the previous process and this one. */
   readonly actions: readonly PlannedAction[];
 }
 
@@ -42,7 +42,7 @@ export interface StartPlan {
   readonly root: string;
   /** Whether a run folder names the project, and not the user. */
   readonly isForeign: boolean;
-  /** They run one after the other. The last is the program itself. */
+  /** The processes, which run one after the other. The last is the program itself. */
   readonly commands: PlannedCommand[];
   /** The tsconfig.json of each build. */
   readonly builds: string[];
@@ -53,7 +53,10 @@ export interface StartPlan {
   readonly actions: PlannedAction[];
   /** Files that were read for the plan. */
   readonly inputs: string[];
-  /** What is left out, and what cannot be followed. Each has a remedy after a colon. */
+  /**
+   * Messages about the commands that are skipped, and about those that cannot be simulated. Each has a remedy after a
+   * colon.
+   */
   readonly skipped: string[];
   readonly problems: string[];
 }
@@ -77,7 +80,7 @@ class NotFollowed extends Error {}
 
 const startAdvice = 'give the role a `start` without it, such as `start: node dist/main.js`';
 
-/** Gives up one command. `what` quotes no argument, since that may be a secret. */
+/** Refuses one command of the script. `what` must quote no argument, since an argument may be a secret. */
 export function refuse(what: string, advice = startAdvice): never {
   throw new NotFollowed(`${what}: ${advice}`);
 }
@@ -88,7 +91,8 @@ export function collectProblem({ problems }: StartPlan, follow: () => void): voi
     follow();
   } catch (error) {
     if (error instanceof NotFollowed) return void problems.push(error.message);
-    // Node's functions for paths throw this for the mark of a variable, and for a setting that is no text.
+    // Node's path functions throw a TypeError for the null byte that marks a variable, and for a setting that is no
+    // string.
     if (!(error instanceof TypeError)) throw error;
     const what = error.message.includes('null bytes')
       ? 'a variable in a path'

@@ -7,7 +7,10 @@ import { toSqlValue, type SqlValue } from '../values.ts';
 import { QueuedDatabase } from './database.ts';
 import type { CallQueue } from './queue.ts';
 
-/** By its position or its name. The addon skips a value that it cannot convert. */
+/**
+ * A parameter of a statement, keyed by its position or name. Like the addon, this module skips a value that it cannot
+ * convert.
+ */
 type Parameter = readonly [key: string, value: SqlValue | undefined];
 
 function convertParameter(value: unknown): SqlValue | undefined {
@@ -48,7 +51,10 @@ export class QueuedStatement {
   readonly #calls: { readonly begin: () => void; readonly callback: unknown }[] = [];
   /** Undefined for a text without a statement. */
   #statement: Statement | undefined;
-  /** One that cannot be prepared stays busy, since the addon drops its calls. */
+  /**
+   * A statement that cannot be prepared stays `busy` for ever, because the real addon drops the calls of such a
+   * statement.
+   */
   #state: 'busy' | 'idle' | 'finalized' = 'busy';
   /** Whether `get` has no further row. */
   #isDone = false;
@@ -97,7 +103,10 @@ export class QueuedStatement {
     return statement;
   }
 
-  /** `given` are parameters and a callback. That gets the results of `work`, unless `deliver` takes them. */
+  /**
+   * Queues a call. `given` holds its parameters and its callback. The callback gets the results of `work`, unless
+   * `deliver` is there to take them.
+   */
   #schedule(given: unknown[], work: (statement: Statement) => unknown[], deliver?: (results: unknown[]) => void): this {
     const callback = takeCallback(given);
     const parameters = readParameters(given);

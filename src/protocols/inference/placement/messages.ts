@@ -1,4 +1,7 @@
-/** The messages of placement. Only `WeightsGiven` carries a blob; the others pass frames that wait for theirs. */
+/**
+ * The messages of placement. Only `WeightsGiven` carries a blob. The others are urgent, so they overtake frames that
+ * wait for a blob.
+ */
 import * as Schema from 'effect/Schema';
 import {
   between,
@@ -45,11 +48,14 @@ const OfferSchema = Schema.Struct({
   roundTripUs: between(0, roundTripUsMax),
   device: DeviceReportSchema,
   hasAllWeights: Schema.Boolean,
-  /** What it has loaded. */
+  /** The layers that the server has loaded. */
   serving: SpanOrNull,
-  /** Null if it goes where the plan says. Otherwise it holds `span` in every plan: it is pinned, or may not fetch. */
+  /**
+   * Null if the server takes whichever layers the plan gives it. Otherwise it holds `span` in every plan, because it is
+   * pinned or may not fetch weights.
+   */
   fixed: Schema.NullOr(Schema.Struct({ span: SpanOrNull })),
-  /** The best plan that it knows. */
+  /** The best plan that the server knows. */
   plan: listOf(Schema.Struct({ ...span, server: NodeIdSchema }), serversMax),
 });
 

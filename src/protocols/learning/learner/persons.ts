@@ -1,6 +1,7 @@
 /**
  * Opens enrolled rows inside the vault: the rows that `orrery privacy enrol` has stored, encrypted for each person. A
- * training takes all persons whose consent and privacy budget allow it, and a data lease all of its cohort or none.
+ * training uses all persons whose consent and privacy budget allow it. A data lease uses either all persons of its
+ * cohort or none.
  */
 import type { ActContext } from '../../../crypto/acts.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -17,7 +18,9 @@ import {
   type SealedRows,
 } from '../../personal-data/store.ts';
 
-/** Whose rows are opened, and for what. Without a `purpose`, that of the first usable person holds. */
+/**
+ * Whose rows are opened, and for what. If `purpose` is null, the purpose in the first usable person's consent applies.
+ */
 export type PersonsOrder = Omit<Use, 'purpose'> & {
   readonly node: NodeId;
   readonly purpose: string | null;
@@ -46,7 +49,10 @@ function checkBudget(vault: ActContext, person: Person, order: PersonsOrder): Bu
   return typeof budget === 'string' || hasBudgetLeft(budget) ? budget : 'spentBudget';
 }
 
-/** Decrypts the rows of those whose consent covers the use and whose budget the cost, and counts the others. */
+/**
+ * Decrypts the rows of each person whose consent covers the use and whose budget covers the cost. Counts the other
+ * persons by the reason for their exclusion.
+ */
 export function openPersons(vault: ActContext, sealed: readonly SealedRows[], order: PersonsOrder) {
   const opened: OpenedPerson[] = [];
   const excluded = new Map<Exclusion, number>();

@@ -12,23 +12,27 @@ type Settings = Pick<Artifact, 'mechanism' | 'noiseMultiplier' | 'samplingRate'>
 
 const stepsPattern = /^steps = (\d{1,15}) /u;
 
-/** One for each observer and unit of dp-fedavg. */
+/** An artifact has at most one guarantee for each observer and unit of privacy that dp-fedavg covers. */
 const guaranteesMax = 3;
 
 /** Another accountant, or a later version of this one, may round in another way. */
 const relativeTolerance = 0.001;
 
-/** What so many steps cost under a guarantee. One about a person holds also where a worker has several. */
+/**
+ * What a number of steps costs under a guarantee. A guarantee about one person also holds if a worker has several
+ * persons.
+ */
 function chargeUnder(settings: Settings, { unit, amplified }: Guarantee, steps: number): Charge {
   const charge = chargeOf({ ...settings, steps }, unit === 'worker' ? 1 : 2);
   return { ...charge, samplingRate: amplified ? settings.samplingRate : 1 };
 }
 
 /**
- * The assumption with all that an accountant needs beside δ. `steps` are those of all rounds together.
+ * Writes the assumption that gives an accountant every figure it needs except δ. `steps` counts the steps of all
+ * rounds.
  *
- * Its form is frozen, because stored artifacts are read by it: it begins with `steps = N`, and has `NAME = NUMBER` for
- * the other two figures.
+ * The form of this text is frozen, because stored artifacts are parsed by it: it begins with `steps = N`, and has
+ * `NAME = NUMBER` for the other two figures.
  */
 export function stepsAssumption(settings: Settings, guarantee: Guarantee, steps: number): string {
   const { noiseMultiplier, samplingRate } = chargeUnder(settings, guarantee, steps);

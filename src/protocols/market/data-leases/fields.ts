@@ -1,4 +1,7 @@
-/** What the calls, events and entries of data leases share. The schema of blocks loads it, so it cannot import that. */
+/**
+ * The fields that the calls, events and entries of data leases share. The schema of blocks imports this file, so this
+ * file must not import that schema.
+ */
 import * as Schema from 'effect/Schema';
 import { between, CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
@@ -9,7 +12,7 @@ export const dataLeaseLimits = {
   products: 128,
   openOfProduct: refundableCharges,
   openOfRequester: 16,
-  /** Ended leases that stay in the state. A further one deletes the oldest. */
+  /** The most ended leases that the ledger's state keeps. When another lease ends, the oldest is deleted. */
   ended: 256,
   rounds: 10_000,
   /** In bytes of UTF-8. */
@@ -26,11 +29,14 @@ export const listingFields = {
   name: Name,
   node: NodeIdSchema,
   purpose: Name,
-  /** Of one round. */
+  /** The price of one round. */
   price: AmountSchema,
   /** The most ε of one lease, in thousandths. The owner enforces it. */
   epsilonMaxMilli: CountSchema,
-  /** A lease's ε is spread over its rounds, so this sets the least price of `epsilonMaxMilli`. */
+  /**
+   * The fewest rounds of a lease. A lease's ε is spread over its rounds and each round is paid, so this sets the lowest
+   * price at which a requester gets `epsilonMaxMilli`.
+   */
   roundsMin: between(1, dataLeaseLimits.rounds),
   /** For readers: its columns, classes and installed models. */
   about: Schema.String.check(Schema.isMaxLength(dataLeaseLimits.aboutLength), Schema.makeFilter(fitsMessage)),
@@ -49,7 +55,7 @@ export const listingFields = {
 
 export type Listing = Schema.Struct<typeof listingFields>['Type'];
 
-/** The owner is on turn in the first two states, and the requester in the third. */
+/** The owner must make the next move in the first two states, and the requester in the third. */
 export const openStatuses = ['requested', 'running', 'delivered'] as const;
 /** The owner ends a lease as `refused` or, after accepting it, as `stopped`. */
 export const endStatuses = ['settled', 'refused', 'stopped', 'cancelled', 'expired'] as const;

@@ -24,7 +24,9 @@ export const policyExclusions = {
   masksRequired: ownerAdvice.masksRequired,
 } as const;
 
-/** Undefined if a product of so many persons may be used. */
+/**
+ * Why the policy forbids offering a product with this number of persons and these columns; undefined if it allows it.
+ */
 export function whyProductIsWithheld(
   policy: SitePolicy,
   persons: number,
@@ -32,14 +34,14 @@ export function whyProductIsWithheld(
 ): keyof typeof policyExclusions | undefined {
   if (forbidsLeases(policy)) return 'masksRequired';
   if (persons < policy.personsMin) return 'tooFewPersons';
-  // Without named columns, all of the file's are features.
-  if (columns === null) return policy.columns && 'forbiddenColumns';
+  // A product that names no columns uses all columns of its file, so any list of allowed columns forbids it.
+  if (columns === null) return policy.columns === undefined ? undefined : 'forbiddenColumns';
 
   const names = [...columns.map(({ column }) => column), ...(predicts === 'numbers' ? outputs : [label ?? 'label'])];
   return names.every((name) => allowsColumn(policy, name)) ? undefined : 'forbiddenColumns';
 }
 
-/** The limit of all leases together, beside each person's own. */
+/** The policy's privacy budget for all leases together. It applies in addition to each person's own budget. */
 export const limitOfPolicy = (policy: SitePolicy | undefined): Limit | undefined =>
   typeof policy?.epsilonMax === 'number' ? { epsilon: policy.epsilonMax, delta: siteDelta } : undefined;
 
@@ -60,7 +62,10 @@ export function whyLeaseIsDeclined(options: OwnerOptions, { model }: LeaseTraini
   return whyPolicyDeclines({ ...policy, masks }, { model, ...named, privacy: { mechanism: 'dp-sgd' } });
 }
 
-/** Noise hides the scores of fewer persons, so they are trained on, unless the policy has `heldOut`. */
+/**
+ * The fewest persons that are held out for scoring. Noise would drown the scores of fewer persons, so they are used for
+ * training instead, unless the policy states `heldOut`.
+ */
 const scoredPersonsMin = 10;
 
 /** Whether an owner tells requesters how good their models are. */

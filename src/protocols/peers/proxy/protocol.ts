@@ -47,8 +47,8 @@ function checkOptions(section: ValueMap, { counts }: PrepareInput): ValueMap {
 }
 
 /**
- * It does not rely on the reported route alone: a frame that was sent and received while the proxy was dead took
- * another one.
+ * No client's frame bypasses the proxy. The check does not trust the reported route alone: a frame that was sent and
+ * received while the proxy was dead must have taken another route.
  */
 const nothingGoesAround: Property<{ deadSince: Micros | null }> = property({
   name: 'nothing goes around the proxy',

@@ -25,12 +25,12 @@ const Name = Schema.String.check(Schema.isMaxLength(40));
 const Alone = Schema.optionalKey(Schema.Literal(true));
 const Vector = Schema.NullOr(BlobRefSchema);
 
-/** What goes with the model of a site. */
+/** The fields that a site sends along with its model. */
 const siteFields = {
-  /** Its count of rows, once it has trained. */
+  /** The site's number of rows, once it has trained. */
   samples: Schema.optionalKey(CountSchema),
   ...spendingFields,
-  /** Its latest evaluation, if figures may leave it. */
+  /** The site's latest evaluation, if figures may leave the site. */
   figures: Schema.optionalKey(ModelReportSchema),
   /** Under `result: full`: which sites are in the model. */
   contributions: Schema.optionalKey(ContributionsSchema),
@@ -54,7 +54,7 @@ const modelGossiped = defineMessage(
     ...siteFields,
   },
   ['round'],
-  // Top-k of most coordinates is larger than the plain vector, since it names them.
+  // A top-k vector that keeps most coordinates is larger than the plain vector, because it also lists their indexes.
   { exact: true, largestBlob: (config) => 8 * modelLengthOf(gossipOptionsOf(config)) + 64 },
 );
 
@@ -63,9 +63,9 @@ export type WholeModelWanted = Writable<typeof wholeModelWanted.Type>;
 const wholeModelWanted = defineMessage('WholeModelWanted', {});
 
 /**
- * With sites, noise or consents, each node sends this to all others once in every `wait`. `round` is that of its public
- * model. A stream keeps its order, so a neighbour that lacks that model knows that it was lost. `figures` are those of
- * the sender's last model.
+ * In a training with sites, noise or consents, each node sends this status to all others once in every `wait`. `round`
+ * is the round of the sender's public model. A stream keeps its order, so a neighbour that has not got that model knows
+ * that the model was lost. `figures` is the evaluation of the sender's last model.
  */
 export type SiteStatusSent = Writable<typeof siteStatusSent.Type>;
 const siteStatusSent = defineMessage(
@@ -76,16 +76,21 @@ const siteStatusSent = defineMessage(
     hasEnded: Schema.Boolean,
     wantsAnswer: Schema.Boolean,
     figures: siteFields.figures,
-    /** Asks the receiver to score that model, of which it was sent so many copies (scoring.ts). */
+    /**
+     * Asks the receiver to score the sender's last model, and says how many copies of it were sent there (scoring.ts).
+     */
     copiesToScore: Schema.optionalKey(CountSchema),
-    /** Set in a status that overtakes models. It shows only that its sender lives. */
+    /** Set in a status that is sent ahead of queued models. Such a status shows only that its sender is alive. */
     isHeartbeat: Schema.optionalKey(Schema.Literal(true)),
   },
   ['round'],
   { exact: true, isUrgent: ({ isHeartbeat }) => isHeartbeat === true },
 );
 
-/** A scorer says that none of so many copies has come, gets the model, and sends its figures. */
+/**
+ * A scorer asks for the last model if none of the sent copies has arrived. It is then sent the model, and returns its
+ * figures.
+ */
 export type ScoringMessage = Writable<MessageIn<typeof scoringMessages>>;
 const scoringMessages = [
   defineMessage('LastModelWanted', { copies: CountSchema }, ['copies']),

@@ -9,32 +9,47 @@ import type { TunnelOptions } from './options.ts';
 import { mimicPieceBytes, mimics } from './paces.ts';
 import type { Piece } from './records.ts';
 
-/** What a piece counts in buffers and windows. The fixed part bounds the number of small pieces. */
+/**
+ * The *weight* of a piece: how much it counts in buffers and windows. The fixed part limits the number of small pieces.
+ */
 export const weightOf = (bytes: number): number => bytes + 256;
 export const weightOfPiece = (piece: Piece): number => weightOf(piece.type === 'data' ? piece.bytes : 0);
 
 /** The weight that a flow may have unread. */
 export const flowWindow: number = 4 * weightOf(writeBytesMax);
-/** The weight that may be under way on a link. It bounds what a move has to repeat, and what HTX has to queue. */
+/**
+ * The most weight that may be in flight on a link. It limits what must be resent after a change of link, and what HTX
+ * must queue.
+ */
 const flightMax = flowWindow;
 
 type Buffered = Pick<TunnelOptions, 'buffer' | 'routes'>;
 
-/** The same for a carrier, where it is all that bounds the rate. A probe waits behind it, so mimicry keeps it small. */
+/**
+ * The most weight in flight when the tunnel is a carrier, where nothing else limits the rate. A probe waits behind the
+ * data in flight, so the limit is small on the slow routes of mimicry.
+ */
 export const carriedFlightMax = (options: Buffered): number =>
   mimics(options) ? 4 * weightOf(mimicPieceBytes) : Math.max(flightMax, Math.floor(options.buffer / 4));
 
-/** HTX returns credit when half a window is used, so a window of so many flights never holds one back. */
+/**
+ * A window holds this many full flights. HTX returns credit when half a window is used, so such a window never delays a
+ * flight.
+ */
 export const flightsPerWindow = 3;
 
 /**
- * A carrier acknowledges less weight than this only with other records. Its peer can still send a largest piece, also
- * one of an earlier release, whose narrower window tells of a smaller flight.
+ * Below this weight, a carrier sends no acknowledgement of its own, and only adds one to other records. The limit
+ * leaves its peer room for a piece of the largest size. That also holds for a peer of an earlier release, whose
+ * narrower window shows that it allows less in flight.
  */
 export const unreceiptedMax = (options: Buffered, peerWindowBytes = Infinity): number =>
   Math.min(carriedFlightMax(options), options.buffer, peerWindowBytes / flightsPerWindow) / 2;
 
-/** Data stops at `buffer`. Other pieces cannot wait and have a reserve; a session that exhausts it ends. */
+/**
+ * The most weight in an outbox. Data may fill it up to `buffer`. Other pieces cannot wait, so they have a reserve, and
+ * a session that exhausts the reserve ends.
+ */
 export const outboxWeightMax = ({ buffer, flowsMax }: Pick<TunnelOptions, 'buffer' | 'flowsMax'>): number =>
   buffer + 16 * flowsMax * weightOf(0);
 

@@ -5,7 +5,10 @@ export type Quality = {
   /** The smoothed round trip and its variation (RFC 6298, section 2); null before the first. */
   readonly rttUs: Micros | null;
   readonly variationUs: Micros;
-  /** The same without round trips under load. Routes are compared by it, or the one in use would always look worst. */
+  /**
+   * The smoothed round trip, without the samples taken under load. Routes are compared by this value, because otherwise
+   * the route in use would always look worst.
+   */
   readonly quietRttUs: Micros | null;
   /** The longest recent round trip. It fades with each shorter one. */
   readonly longestUs: Micros;
@@ -19,8 +22,8 @@ const smoothed = (before: Micros | null, sample: Micros): Micros =>
   Math.round(before === null ? sample : before + (sample - before) / 8);
 
 /**
- * Of a round trip, at most `countsUpToUs` goes into the averages: one long silence must not blunt the time-out for
- * long.
+ * Adds a measured round trip. It enters the averages with at most `countsUpToUs`, so that one long silence does not
+ * raise the time-out for a long time.
  */
 export function withRoundTrip(quality: Quality, tookUs: Micros, isQuiet: boolean, countsUpToUs = Infinity): Quality {
   const { rttUs, variationUs, quietRttUs, longestUs, loss } = quality;
