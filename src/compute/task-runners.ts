@@ -16,7 +16,10 @@ import { ThreadPool } from './threads.ts';
 /** Maximum size of the task cache of one process, in bytes. */
 const cacheBytesMax = 512 * 1024 * 1024;
 
-/** The same for a single run, which repeats only recent tasks, as when several nodes verify one result. */
+/**
+ * The cache's maximum size for a single run. One run repeats only recent tasks, as when several nodes verify one
+ * result.
+ */
 const singleRunBytesMax = 32 * 1024 * 1024;
 
 /** A task with fewer floating-point operations is light: it takes a few milliseconds. */

@@ -11,7 +11,7 @@ import { keyBytes, type Primitives } from './primitives.ts';
 import { standInPrimitives } from './stand-in-primitives.ts';
 
 export interface Bls {
-  /** Of 32 random bytes. */
+  /** Derives the public key from a secret of 32 random bytes. */
   readonly publicKey: (secret: Uint8Array) => Uint8Array;
   readonly sign: (secret: Uint8Array, bytes: Uint8Array) => Uint8Array;
   /** Undefined for no signatures, or if one is the identity or no point of the subgroup. */

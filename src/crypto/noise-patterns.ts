@@ -27,7 +27,7 @@ export interface Pattern {
   readonly knowsResponder: boolean;
   /** The initiator sends the first, then they alternate. */
   readonly messages: readonly MessagePattern[];
-  /** Of what each side sends right after the handshake. Null if it must not send. */
+  /** The security of what each side sends right after the handshake. Null if the responder must not send. */
   readonly transport: { readonly initiator: PayloadSecurity; readonly responder: PayloadSecurity | null };
 }
 

@@ -104,7 +104,7 @@ export class Vault {
   readonly #context: ActContext;
   readonly #entries = new Map<Handle, Stored>();
   #bytes = 0;
-  /** Of the open transaction, oldest first. */
+  /** What the open transaction has overwritten, oldest first, so that it can be undone. */
   #undo: { readonly handle: Handle; readonly before: Stored | null }[] = [];
   #changesDisk = false;
 

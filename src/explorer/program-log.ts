@@ -8,7 +8,7 @@ import { eventUpTo, type ShownRun } from './shown-run.ts';
 
 type Line = ProgramLog['lines'][number];
 
-/** The latest lines are kept, up to so many characters. */
+/** The latest lines are kept, up to this many characters. */
 const charactersMax = 32 * 1024 * 1024;
 const answerLinesMax = 5_000;
 const observationsPerBatch = 20_000;

@@ -9,7 +9,7 @@ import { Traffic } from '../programs/wire/traffic.ts';
 import { maskerOfText } from '../scenario/programs/program-secrets.ts';
 import type { ShownRun } from './shown-run.ts';
 
-/** Other requests are answered between so many events. */
+/** After each batch of this many events, the server answers other requests. */
 const eventsPerBatch = 5_000;
 
 const maskers = new WeakMap<ShownRun, Masker | undefined>();

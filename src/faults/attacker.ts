@@ -25,7 +25,7 @@ export interface AttackerWorld {
   entriesOf(node: NodeId): readonly VaultEntry[];
   /** All values in a node's memory and on its disk, without the bytes of blobs. */
   valuesOf(node: NodeId): readonly Value[];
-  /** Of all its incarnations, oldest first. */
+  /** The secrets that a node has marked in all its incarnations, oldest first. */
   markedBy(node: NodeId): readonly MarkedSecret[];
   /** Delivers a message under any sender's name. Injections arrive in order, each at least 1 µs later. */
   inject(from: NodeId, to: NodeId, message: Message): void;

@@ -46,7 +46,10 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   readonly lasts: 'none' | 'restart' | 'for' | 'open';
   /** Whether this effect is over once it has struck, although its kind may last. */
   isOver?(effect: Effect): boolean;
-  /** It watches from the start of the run for what it names, so it needs no `at`, and may strike nothing. */
+  /**
+   * Set if the fault watches from the start of the run for what it names. It then needs no `at`, and may strike
+   * nothing.
+   */
   readonly fromStart?: true;
 
   // What it does: something to each node that it concerns, or something to frames.
@@ -57,7 +60,9 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   betweenNodesUs?(effect: Effect): Micros | undefined;
   /** Ends it on a node; left out where nothing has to end. */
   relieve?(effect: Effect, node: NodeId, nodes: NodeFaults, fault: string): void;
-  /** It strikes only the selected nodes. By default it strikes all that share a machine with one of them. */
+  /**
+   * Set if the fault strikes only the selected nodes. By default it strikes all that share a machine with one of them.
+   */
   readonly sparesMates?: true;
   /** A hit ends the node's incarnation. */
   readonly endsLives?: true;
@@ -122,7 +127,7 @@ type SelectionField<Effect> = {
 /** Schemas of selectors for the roles that there are. */
 export interface SelectorSchemas {
   readonly who: Schema.Codec<SelectorWords, unknown>;
-  /** Of one side among several, which may be `rest`. */
+  /** The selector of one side among several, which may also be `rest`. */
   readonly side: Schema.Codec<SelectorWords, unknown>;
 }
 

@@ -21,9 +21,12 @@ export interface DrawnKind<Effect> {
    * would multiply when its moment is unknown begins by time alone.
    */
   readonly begins: 'by time' | 'by observation too' | 'with chaos';
-  /** It strikes links and no single node, so that it leaves the numbers of nodes struck at one time as they are. */
+  /**
+   * Set if the fault strikes links and no single node. It then does not count towards the nodes that are struck at one
+   * time.
+   */
   readonly strikesLinks?: true;
-  /** Its damage is permanent, so a seed always targets the same few nodes. */
+  /** Set if the fault's damage is permanent. A seed then always targets the same few nodes. */
   readonly sameNodes?: true;
   /** Whether an effect of this fault is one of these; all of the fault's others are of its first drawn kind. */
   matches?(effect: Effect): boolean;

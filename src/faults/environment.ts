@@ -21,7 +21,7 @@ export interface NetworkEnvironment {
   readonly latency: Latency;
   /** Chance that a transmission is lost: retransmitted on a stream, gone on a datagram. */
   readonly loss: number;
-  /** Of each node's ingress and egress, and of each pair. */
+  /** The bandwidth of each node's ingress and egress, and of each pair of nodes. */
   readonly bandwidthBitsPerSecond: number;
   /** Datagrams only. */
   readonly duplicate: number;
@@ -30,7 +30,7 @@ export interface NetworkEnvironment {
   readonly mtuBytes: number;
   /** First retransmission time-out of a stream; the k-th waits rto · 2^k. */
   readonly retransmitUs: Micros;
-  /** A stream that could not deliver for so long breaks. */
+  /** A stream that could not deliver for this long breaks. */
   readonly stallLimitUs: Micros;
   /** Silence after which an end of a connection declares it down. */
   readonly keepAliveUs: Micros;

@@ -37,7 +37,7 @@ export interface Frame {
   readonly message: Message;
   /** Canonical bytes of the message. */
   readonly bytes: Uint8Array;
-  /** Of a signed kind: the sender's Ed25519 signature, 128 hexadecimal digits (authoring/protocols/signed-frames). */
+  /** For a signed kind: the sender's Ed25519 signature, 128 hexadecimal digits (authoring/protocols/signed-frames). */
   readonly signature?: string;
   /** Message, blobs, envelope, and a signature if there is one. */
   readonly sizeBytes: number;

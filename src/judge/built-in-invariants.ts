@@ -36,7 +36,7 @@ type DiskState = {
   removals?: { [node: string]: string[] };
 };
 
-/** At least so many of a node's latest removals are checked. A compacted log has removals without end. */
+/** At least this many of a node's latest removals are checked. A compacted log has removals without end. */
 const removalsRemembered = 16_384;
 
 /** Acknowledged records come back after a restart unless a declared disk fault hit them. */

@@ -94,7 +94,7 @@ export class CauseRing {
     this.#open = this.#chunks.at(-1) ?? [];
   }
 
-  /** The input with so many before it, which is still there. */
+  /** The input that has `count` inputs before it. It must still be stored. */
   #inputAt(count: number): [sequence: number, at: Micros, cause: number, node: NodeId, event: string] {
     const chunk = this.#chunks.at(Math.floor(count / chunkInputs) - Math.ceil(this.#noted / chunkInputs))!;
     const place = (count % chunkInputs) * fields;

@@ -61,7 +61,7 @@ const advicePattern =
 
 /** Lines of a stack trace, which verdict.json has as well. */
 const placeInCode = /^\s*at /u;
-/** Those of a simulated program, whose paths begin at its project. */
+/** Lines of a simulated program's stack trace, whose paths are relative to its project. */
 const placeInProgram = /^ {4}at (?:.*\()?(?!node:|file:|[a-z]:|\/)[^\s()]+:\d+:\d+\)?$/iu;
 
 /** The report as text, without a final line break. */

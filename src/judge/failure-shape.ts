@@ -26,7 +26,7 @@ export interface FailureShape {
    * where it names others in between. Omitted where all nodes differ, however many there are.
    */
   readonly named?: string;
-  /** The same pattern for the nodes whose facts conflict. */
+  /** A pattern like `named`, for the nodes whose facts conflict. */
   readonly facts?: string;
 }
 

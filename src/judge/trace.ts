@@ -95,7 +95,7 @@ class SegmentChain {
   #first = 0;
   #parts = new Map<string, number>();
   #hash: Uint8Array;
-  /** The same chain with a fixed start value instead of the header's hash. */
+  /** A hash chain like `#hash`, which starts from a fixed value instead of the header's hash. */
   #bareHash: Uint8Array;
   readonly #headerHash: Uint8Array;
   /** Hashes of the finished segments, from which the chain follows under any header. */
@@ -231,7 +231,7 @@ export class TraceWriter {
   readonly #header: TraceHeader;
   readonly #trace: SegmentChain;
   readonly #observations: SegmentChain;
-  /** Of the record that is being written. */
+  /** Whether the record that is being written is an observation. */
   #isObservation = false;
   #finished = false;
 

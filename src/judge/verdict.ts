@@ -75,7 +75,7 @@ export function inOrderOfWeight(findings: readonly Finding[]): Finding[] {
 
 /** Why a run ended whose nodes did their work, as the end of a sentence. */
 export const concludedWords = 'every node that it waits for had finished';
-/** The same for a run that ends after its calls. */
+/** Why a run ended after its calls, as the end of a sentence. */
 export const calledWords = 'its calls and faults had been over for as long as limits.afterCalls';
 
 /** The heading of a verdict. A run that finished without an expected `eventually` did not stall, and is `UNMET`. */

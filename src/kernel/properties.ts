@@ -86,7 +86,9 @@ export interface Property<State extends Value = Value> {
   readonly kind: PropertyKind;
   /** Observation kinds that it looks at. */
   readonly watches: readonly string[];
-  /** Those of `watches` for which it names no protocol. A role must declare them, or a program print them. */
+  /**
+   * The kinds in `watches` for which the property names no protocol. A role must declare them, or a program print them.
+   */
   readonly watchesUndeclared?: readonly string[];
   /** Whether it also gets the observations of adversaries, which may be false. */
   readonly hearsAdversaries?: boolean;
@@ -225,9 +227,9 @@ export function factOf(observation: Observation, words: string): Fact {
 let isObserving = false;
 /** Violations whose `holds` no code has read. The error has the stack that made one, unless it is known to be lost. */
 type Unread = Map<PropertyOutcome, Error | 'lost'>;
-/** Those that this code has made. */
+/** The unread violations that the running property's code has made. */
 let unreadViolations: Unread | undefined;
-/** Those that other code has made since `forgetStrayViolation`. */
+/** The unread violations that other code has made since `forgetStrayViolation`. */
 let strayViolations: Unread | undefined;
 const strayViolationsMax = 1_000;
 /** Set from the first violation of a property's code until that code returns. */

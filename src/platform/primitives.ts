@@ -38,7 +38,7 @@ const scratchMemory = new ArrayBuffer(2_048);
 const scratch = new Uint8Array(scratchMemory);
 const scratchBuffer = Buffer.from(scratchMemory);
 const prefixes = Array.from<Uint8Array | undefined>({ length: scratch.length + 1 });
-/** Of both hashes. */
+/** Both hash functions have blocks of this size. */
 const blockBytes = 64;
 const digestBytes = 32;
 
@@ -193,7 +193,7 @@ function streamOf(cipher: Cipheriv, length: number): Uint8Array {
 const keySpace = scratch.subarray(0, keyBytes);
 const counterSpace = scratch.subarray(keyBytes, keyBytes + 16);
 
-/** Its keys are used once, so the imported key is not kept. */
+/** A key stream of AES-256-CTR. Each key is used only once, so the imported key is not cached. */
 function counterStream(key: Uint8Array, counter: Uint8Array, length: number): Uint8Array {
   keySpace.set(key);
   counterSpace.set(counter);

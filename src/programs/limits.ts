@@ -53,7 +53,7 @@ export const programLimits = {
   fileBytesMax: 512 * 1024 * 1024,
   filesMax: 250_000,
   openFilesMax: 65_536,
-  /** A change of a file is safe without fsync after this time, or once later changes weigh so much. */
+  /** A change of a file is safe without fsync after this time, or once later changes weigh this much. */
   writeBackUs: 30_000_000,
   unwrittenBytesMax: 64 * 1024 * 1024,
   /** The memory of SQLite in one process, and the statements that one connection keeps compiled. */

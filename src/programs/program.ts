@@ -101,7 +101,7 @@ export interface Image extends Bundle {
   /** For each importer, the files of those names that only TypeScript's rules resolve. */
   readonly aliases: Readonly<Record<string, Texts>>;
   readonly start: Start;
-  /** They run one after the other at each start of a node. */
+  /** The steps run one after the other at each start of a node. */
   readonly steps?: readonly StartStep[];
   /** Lines for the log of each process. */
   readonly notes: readonly string[];

@@ -24,7 +24,7 @@ function withLatest(observed: Summary['observed'], { kind, data }: RecordCommand
   return hasRoom ? { ...observed, [kind]: data } : observed;
 }
 
-/** The same object if the step has changed nothing of it. */
+/** The summary after a step. If the step has changed nothing in it, `before` itself is returned. */
 export function summaryAfter(
   before: Summary,
   { type }: MachineInput,

@@ -155,7 +155,7 @@ function describePhase(counts: PhaseCounts[FaultPhase]): string {
   return counts.retried === undefined ? outcomes : `${outcomes} (${groupDigits(counts.retried)} retried)`;
 }
 
-/** The same as a table, with a row for each operation and phase that had calls. */
+/** The outcomes of calls as a table, with a row for each operation and phase that had calls. */
 export function tabulateOperations(operations: OperationCounts): { columns: string[]; rows: (string | number)[][] } {
   const rows = Object.entries(operations).flatMap(([name, counts]) =>
     faultPhases

@@ -44,7 +44,7 @@ function endWords({ outcome, result, reason = '', detail }: CallEnd): string {
   return `${outcome === 'declined' ? outcome : 'left open'} (${abridged(reason, 200)}${said})`;
 }
 
-/** An operation is out of service once so many calls in a row have failed. */
+/** An operation is out of service once this many calls in a row have failed. */
 const outageCallsMin = 3;
 
 /** Later refusals often follow from the first ones. */

@@ -96,7 +96,7 @@ export class RunFolder implements RunRecorder {
   }
 
   witness(lastSequence: () => number): EventWriter {
-    // It shows which nodes communicated, so it is as private as the journal.
+    // This file shows which nodes communicated, so it is as private as the journal.
     const file = new BatchFile(this.#place.pathOf(runFiles.events), 0o600);
     this.#events = { file, writer: new EventWriter(file, lastSequence) };
     return this.#events.writer;

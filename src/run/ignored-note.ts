@@ -5,7 +5,7 @@ import { IgnoreRules } from '../platform/ignored-files.ts';
 
 /** More files of one ignored folder, such as the output of a build, are only counted. */
 const namesPerFolderMax = 5;
-/** The same for a folder that is not ignored as a whole, where a build writes beside the sources. */
+/** Replaces that limit in a folder that is not ignored as a whole, where a build writes beside the sources. */
 const singleNamesMax = 20;
 
 /** A sentence about these absolute paths. */

@@ -324,7 +324,7 @@ export class JobOutcomeWatch implements Pick<OutcomeWatch, keyof OutcomeWatch> {
   readonly #others: OutcomeWatch;
   /** By id. The world forgets the model of an ended job, so its bytes are kept here. */
   readonly #begun = new Map<string, { readonly watch: OutcomeWatch; model?: Uint8Array | undefined }>();
-  /** The same for the further models of all jobs, by SHA-256. */
+  /** The bytes of the further models of all jobs, by SHA-256. They are kept for the same reason. */
   readonly #further = new Map<string, Uint8Array | undefined>();
   #latest: OutcomeWatch;
 

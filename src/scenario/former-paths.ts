@@ -26,7 +26,7 @@ export interface FormerPath {
   readonly forwarder: string;
   /** The module that has the names which were neither moved nor renamed. */
   module?: string;
-  /** Those names. */
+  /** The names that were neither moved nor renamed. */
   readonly keptNames: ExportedName[];
   readonly aliases: Alias[];
 }

@@ -50,7 +50,7 @@ export function runId(scenario: ResolvedScenario, roleFiles: readonly string[], 
   return runIdOf(scenario, roleFiles.map(roleFileDigest), data);
 }
 
-/** The same from digests of the role files. */
+/** Like `runId`, given the digests of the role files instead of their paths. */
 export function runIdOf(scenario: ResolvedScenario, own: readonly Uint8Array[], data: ValueMap): string {
   const whole = encode([digestOfCode(), withoutPlaces(scenario), Object.keys(scenario.roles), own, data]);
   return toHex(sha256Node(whole)).slice(0, 12);

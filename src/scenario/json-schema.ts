@@ -91,7 +91,10 @@ class OwnRoles {
     return { ...opened, properties: { ...properties, as: { anyOf: [properties['as'], { type: 'string' }] } } };
   }
 
-  /** The same with any name where names of roles are keys: what is right for one of them is right for others. */
+  /**
+   * Copies a part of the schema so that it accepts any name where the keys are names of roles. What is valid for one
+   * role is valid for the others.
+   */
   #opened(part: unknown): unknown {
     if (Array.isArray(part)) return part.map((one) => this.#opened(one));
     if (!isJson(part)) return part;

@@ -89,7 +89,7 @@ export type Loaded =
       readonly scenario: ResolvedScenario;
       /** The scenario's own roles, and the built-in ones that it uses. */
       readonly registry: Registry;
-      /** The same with all roles of the loaded systems. */
+      /** Like `registry`, but with all roles of the loaded systems. */
       readonly available: Registry;
       /** The file's tree, with every change. */
       readonly root: SourceNode;

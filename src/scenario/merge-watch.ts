@@ -27,7 +27,7 @@ export interface MeasuredMerge {
   readonly attackerLengthMax: number;
   /** The distance of the result from the honest mean. */
   readonly distance: number;
-  /** Of the angle between the result and the honest mean; null if one of the two is 0. */
+  /** The cosine of the angle between the result and the honest mean; null if one of the two is 0. */
   readonly cosine: number | null;
   /** Present if an attacker has claimed another number of rows than it holds. Each number is a total. */
   readonly rows?: { readonly claimed: number; readonly held: number; readonly honest: number };

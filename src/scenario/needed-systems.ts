@@ -12,7 +12,7 @@ export interface UnloadedSystem extends SystemDefinition {
 
 export const isUnloaded = (system: SystemDefinition): system is UnloadedSystem => 'load' in system;
 
-/** The same list, in which each system with one of these roles is whole. Without names, every system is. */
+/** Returns the systems, after loading each one that has one of these roles. Without `roleNames`, all are loaded. */
 export async function loadSystems(
   systems: readonly SystemDefinition[],
   roleNames?: readonly string[],

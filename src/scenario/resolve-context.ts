@@ -16,7 +16,7 @@ export interface ResolveContext {
   readonly sections: Readonly<Record<string, ValueMap>>;
   /** Seed and salt of the run. */
   readonly key: DrawKey;
-  /** The same with the seed that the run begins with, which is another one for a warm run. */
+  /** Like `key`, but with the seed that the run begins with. In a warm run, that is another seed. */
   readonly startKey: DrawKey;
   /** Decides who lives in which region. */
   readonly latency: Latency;
@@ -40,7 +40,7 @@ export function reportUnknown(
 
 export const unprintedWords = 'no program has that text in quotes (if one computes it, list it under its `kinds`)';
 
-/** The same for a word that may also be a kind of observation that a program prints. */
+/** Like `reportUnknown`, for a word that may also be a kind of observation that a program prints. */
 export function reportUnknownKind(
   context: ResolveContext,
   path: KeyPath,

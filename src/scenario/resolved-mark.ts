@@ -5,7 +5,7 @@
  * a mark, in format 1. What people write has none and needs none, because words of scenarios are only added.
  */
 
-/** It grows when a word of resolved scenarios changes its meaning. */
+/** This version is raised when a word of resolved scenarios changes its meaning. */
 export const resolvedFormat = 1;
 
 export const resolvedMark = (format: number): string => `# Resolved scenario of Orrery, format ${format}`;

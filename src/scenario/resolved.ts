@@ -148,7 +148,7 @@ export interface ResolvedScenario {
   /** The run ends here even when its nodes have more to do. */
   readonly virtualTimeMaxUs: Micros;
   readonly eventsMax: number;
-  /** It ends, too, where nothing new has happened for so long and nodes have yet to finish; null for never. */
+  /** It ends, too, where nothing new has happened for this long and nodes have yet to finish; null for never. */
   readonly stalledAfterUs: Micros | null;
   /** Set if it ends instead once a role knows that its wait cannot end (`RoleDefinition.stalledAfter`). */
   readonly stallsWhenCertain?: true;

@@ -28,5 +28,5 @@ export function switchedIn(root: SourceNode, { sections }: Pick<Registry, 'secti
   return { keys, problems };
 }
 
-/** The same as values of `--set`, so that a pasted command needs no variable. */
+/** Writes the switched keys as values of `--set`, so that a pasted command needs no environment variable. */
 export const overridesOf = (switched: readonly string[]): string[] => switched.map((path) => `${path}=true`);

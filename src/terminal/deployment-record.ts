@@ -20,7 +20,10 @@ import { orRefuse } from '../platform/refused.ts';
 import { createFile, replaceFile } from '../platform/whole-file.ts';
 import { CommandRefused } from './command-refused.ts';
 
-/** It has no extension, because `kubectl apply -f FOLDER` takes every JSON file for a manifest, also a hidden one. */
+/**
+ * This name has no extension, because `kubectl apply -f FOLDER` takes every JSON file for a manifest, even a hidden
+ * one.
+ */
 const recordName = '.orrery-deploy';
 const formerRecordName = '.orrery-deploy.json';
 export const recordNames: readonly string[] = [recordName, formerRecordName];

@@ -38,7 +38,7 @@ import { AskedPorts } from './asked-ports.ts';
 import { configurationFor, type Surroundings } from './configuration.ts';
 import { InputScript } from './input-script.ts';
 
-/** They may hold Maps, Sets, BigInts and typed arrays. */
+/** These fields may hold Maps, Sets, BigInts and typed arrays. */
 type Fields = Readonly<Record<string, Value | bigint | object>>;
 
 /** The identity, configuration and disk with which `actorHarness` starts an actor. */

@@ -330,7 +330,10 @@ export function discardChecked(step: ServerStep, { result }: EventOf<'computed'>
 /** One bad update may come from an unlucky batch. */
 export const unfitMax = 3;
 
-/** It takes every worker, so Byzantine ones cannot end a training while an honest one is left. */
+/**
+ * Whether the training has diverged. That needs unfit updates from every able worker, so Byzantine workers cannot end a
+ * training while an honest one is left.
+ */
 export function hasDiverged(server: Server): boolean {
   const { unfit, options } = server;
   if (Object.keys(unfit).length === 0) return false;

@@ -19,7 +19,7 @@ import { aimAtSampledNodes } from './sampled-nodes.ts';
 
 const { isKind } = observing<FlowerData>();
 
-/** Devices differ in speed, so an app's wait must be so many times the usual time of a client. */
+/** Devices differ in speed, so an app's wait must be this many times the usual time of a client. */
 const waitFactor = 4;
 /** A run is made again only for a client time of at most this share of the last one. */
 const fittedShareMax = 0.7;

@@ -23,7 +23,7 @@ import { describeException, observeFailure, type EventOf } from './step.ts';
 
 const summaryLengthMax = 300;
 const callsBeforeLeavingMax = 4;
-/** A hunt takes one of so many chances to let an app count a restarted node twice. */
+/** A hunt uses one in this many opportunities to let an app count a restarted node twice. */
 const doubleCountOdds = 4;
 
 const linkErrors = {

@@ -18,7 +18,7 @@ export type Session = {
   readonly step: number;
   readonly tokens: number;
   readonly past: Past | null;
-  /** Of the latest step, once it is computed. A client that repeats the step gets it again. */
+  /** The result of the latest step, once it is computed. A client that repeats the step gets this result again. */
   readonly result: LayerStepDone | null;
   readonly heardAt: Micros;
 };

@@ -26,7 +26,8 @@ const effectsOf = ({ market, commands, isOver }: Advanced): Effects<Context> => 
 });
 
 const open = act<Context, RoleEvent>(({ context: { config, incarnation }, event }) => {
-  // It keeps no ledger on its disk, and a second genesis would contradict the first.
+  // A restarted marketplace stops, because it keeps no ledger on its disk and a second genesis would contradict the
+  // first.
   if (incarnation > 0) return { context: { isOver: true }, commands: [reject('marketplaceRestarted')] };
   return effectsOf(openMarket(config, event.dice));
 });

@@ -35,7 +35,7 @@ import {
 
 export const paceTimer = timerId('phone', 'pace');
 
-/** After so long without a piece of its recipient, a sender floods again. That is longer than a full lane takes. */
+/** After this long without a piece of its recipient, a sender floods again. That is longer than a full lane takes. */
 const trustedUs = 3_000_000;
 const seenMax = 512;
 const waysMax = 1_000;

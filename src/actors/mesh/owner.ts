@@ -17,7 +17,7 @@ export const waitTimer = timerId('phone', 'wait');
 const cardWaitUs = 8_000_000;
 /** With more, the call that has waited longest ends empty. */
 const readersMax = 64;
-/** With their texts in hexadecimal, so many messages fit into what a client reads. */
+/** With their texts in hexadecimal, this many messages fit into what a client reads. */
 const listedMax = 64;
 
 const readersOf = ({ state }: PhoneStep): Reader[] => (state.waiting ?? []).filter((one) => one.kind === 'receive');

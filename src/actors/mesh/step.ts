@@ -19,7 +19,9 @@ export type Neighbour = {
   readonly node: NodeId;
   readonly buckets: Buckets;
   readonly assemblies: readonly Assembly[];
-  /** Those of its announce, and the day on which they were computed; null before it. */
+  /**
+   * The tags in the neighbour's announce, and the day on which they were computed. The day is null before an announce.
+   */
   readonly tags: readonly string[];
   readonly tagsDay: number | null;
 };

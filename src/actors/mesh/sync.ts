@@ -39,7 +39,10 @@ export function requestSync(step: PhoneStep, neighbours: readonly Neighbour[], t
   }
 }
 
-/** Of two phones whose clocks differ too much, the one behind refuses the other's messages. Both tell their owners. */
+/**
+ * Warns the phone's owner that its clock differs too much from another phone's. Both phones do so, because the phone
+ * that is behind refuses the other's messages.
+ */
 export function warnOfClock(step: PhoneStep, other: string, side: 'ahead of' | 'behind'): void {
   // Phones without fixed neighbours are never live, and have no log.
   if (step.state.options.neighbours === undefined) return;

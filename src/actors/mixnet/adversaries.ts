@@ -33,7 +33,7 @@ const adding = (sent: Sent): IssuedCommand[] => [
 const hit = (what: string): AdversaryCommand => ({ type: 'act', what });
 const isTurn = (dice: Dice, oneIn: number): boolean => choose(dice, 'abuse', oneIn) === 0;
 
-/** It only records. The attacks run on its records when the run ends (protocols/mixnet/anonymity). */
+/** This adversary only records. The attacks run on its records when the run ends (protocols/mixnet/anonymity). */
 const linkObserver = defineAdversary<boolean>({
   name: 'link-observer',
   about: 'Sees the sender, receiver, times and size of each packet of a mixnet, on every link.',

@@ -24,7 +24,7 @@ interface Directory {
   readonly members: readonly NodeId[];
   /** 0 until the first one is on the disk. */
   epoch: number;
-  /** Of this epoch and the next, at most one of each for a node. */
+  /** The announced keys of this epoch and the next. A node has at most one key for each epoch. */
   keys: readonly Announcement[];
   /** Whether the keys of this epoch have changed since all nodes were told. */
   hasNews: boolean;

@@ -66,7 +66,7 @@ export function inboxRead(step: ClientStep, { operation, dueAt }: Reader, messag
   else setReaders(step, [...(step.state.readers ?? []), { operation, dueAt }]);
 }
 
-/** Those that may wait no longer end empty. */
+/** Stores the waiting readers. A reader whose time is up, or for which there is no room, gets an empty answer. */
 function setReaders(step: ClientStep, all: readonly Reader[]): void {
   const readers = all.filter(({ dueAt }) => dueAt > step.mono).slice(-readersMax);
   for (const reader of all) if (!readers.includes(reader)) step.answer(reader.operation, { messages: [] });

@@ -94,7 +94,7 @@ export const drawId = (dice: Dice): string => toHex(drawBytes(dice, 'id', 8));
 
 // Keys
 
-/** With `renewKeys`, an incarnation has room for so many keys of one epoch below the serials of the next one. */
+/** With `renewKeys`, an incarnation has room for this many keys of one epoch below the serials of the next one. */
 const serialsPerIncarnation = 1_024;
 
 /**

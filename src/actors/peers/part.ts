@@ -16,7 +16,7 @@ import type { Contact, Encryption, PeerName } from '../../protocols/peers/sessio
 
 export type { PeerName };
 
-/** Its entry in the vault is `sessionHandle(link, id)`. */
+/** Identifies a session. The session's entry in the vault is `sessionHandle(link, id)`. */
 export type SessionName = { readonly link: string; readonly id: string };
 
 /**

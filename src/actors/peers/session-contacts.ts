@@ -72,7 +72,9 @@ export function isConfigured({ profile: { options, known } }: SessionStep, { nam
   );
 }
 
-/** Of two contacts with one name or key, the configured one stays. */
+/**
+ * Restores the saved contacts. If a saved contact has the name or key of a configured one, the configured one is kept.
+ */
 export function restoreContacts(step: SessionStep, ofScenario: readonly Contact[], records: ValueMap): void {
   const found: Contact[] = [...step.profile.options.contacts.map((one) => ({ address: null, ...one })), ...ofScenario];
   for (const key of Object.keys(records)

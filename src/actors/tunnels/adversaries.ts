@@ -30,7 +30,7 @@ const activeProber = defineAdversary<number>({
       flipped(ticket, ticketBytes - 1),
       noise(dice, ticket.length),
     ];
-    // Its own links count down from the top, where the role's never come.
+    // The attacker numbers its links down from the largest integer, so that they never collide with the role's links.
     const opens = tickets.map((one, index) => ({
       kind: 'Open',
       link: Number.MAX_SAFE_INTEGER - probes - index,

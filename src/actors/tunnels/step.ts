@@ -356,7 +356,7 @@ export abstract class TunnelStep<L extends Link = Link, State extends EndState<L
     this.tell(id, { type: 'ack', next: state.expected, arrived: weightReceived });
   }
 
-  /** Acknowledges on a link what a carrier's session has received, if that weighs at least so much. */
+  /** Acknowledges on a link what a carrier's session has received, if that weighs at least `weightMin`. */
   #receipt(link: number, key: number | null, weightMin: number): void {
     if (key === null || !(key in this.state.sessions) || (this.peek(key).unreceipted ?? 0) < weightMin) return;
     const { state } = this.session(key)!;

@@ -89,7 +89,7 @@ function stepLines(number: string, title: string, parts: readonly string[]): rea
 const inboxName = /^to [\w-]+-\d+$/u;
 const messagesIn = (inbox: string): string[] => (inbox === '' ? [] : inbox.split(/; (?=[\w-]+-\d+: )/u));
 
-/** Of an inbox, only the messages that left it (-) or entered it (+). */
+/** Describes a change. For an inbox, it lists only the messages that left (-) or entered (+). */
 function changeTexts(change: Change): string[] {
   if (!inboxName.test(change.part)) return [changeText(change)];
   const entered = messagesIn(change.after);

@@ -75,7 +75,8 @@ export async function needsOf(request: NeedsRequest, failure: Failure, suspects:
   const areIdleSpare = idle.length > 2 && (await rerun(idle)) === 'fails alike';
   for (const id of ids) ends.set(id, areIdleSpare && idle.includes(id) ? 'fails alike' : await rerun([id]));
   const isWhole = ids.every((id) => ends.get(id) !== null);
-  // Of faults that each suffice, the earliest is kept: the later ones may have met damage that was already done.
+  // If each of several faults is enough for the failure, the earliest is kept, because the later ones may have met
+  // damage that was already done.
   const unneeded = [...suspects.toReversed(), ...idle].filter((id) => ends.get(id) === 'fails alike');
   const replaceable = isWhole ? await replaceableAmong(unneeded, rerun) : undefined;
   const faults = Array.from(words, ([id, text]): FaultNeed => {
@@ -101,7 +102,10 @@ function needOf(without: Without | null): Need {
   return without === 'fails alike' ? 'spare' : 'needed';
 }
 
-/** Of faults that can each be removed, those that must stay when the others go. Undefined if the time is over. */
+/**
+ * Each of the `unneeded` faults can be removed alone. Returns the ones that must stay when the others are removed
+ * together, or undefined if the time is up.
+ */
 async function replaceableAmong(unneeded: readonly string[], rerun: Rerun): Promise<string[] | undefined> {
   if (unneeded.length < 2) return [];
   const removed: string[] = [];

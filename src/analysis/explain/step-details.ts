@@ -217,7 +217,7 @@ export class StepDetails implements Witness {
   }
 }
 
-/** An explanation names so many records of one atomic save. */
+/** An explanation names this many records of one atomic save. */
 const changesShownMax = 16;
 
 const bySequence = (a: StepDetail, b: StepDetail): number => a.sequence - b.sequence;

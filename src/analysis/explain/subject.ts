@@ -93,7 +93,9 @@ export async function findSubject(request: SubjectRequest): Promise<FoundSubject
 export const expectsViolation = ({ scenario }: Subject): boolean =>
   scenario.expect.some(({ kind }) => kind === 'breaks');
 
-/** The same run, in which the violations that `breaks` expects are findings. The header of its trace differs. */
+/**
+ * Changes a run so that the violations which `breaks` expects become findings. That changes the header of its trace.
+ */
 export function withBreaksAsFailures(subject: Subject): Subject {
   const { scenario, registry } = subject;
   const expect = scenario.expect.map((line) =>

@@ -34,7 +34,7 @@ export interface BaselineSubject {
   readonly isWritten: (path: string) => boolean;
   /** See `ObservedBaseline`. */
   readonly edition?: number;
-  /** Plans the scenario with further overrides, and with the time limits that suit a run of so many seconds. */
+  /** Plans the scenario with further overrides, and with the time limits that suit a run of `wallSeconds`. */
   readonly plan: (overrides: readonly string[], wallSeconds?: number) => Promise<Planned>;
 }
 

@@ -66,7 +66,7 @@ export interface HuntPlan {
 
 /** Some seeds of one scenario. */
 export interface HuntWork {
-  /** Its index among the scenarios of the plan. */
+  /** The scenario's index in the plan. */
   readonly scenario: number;
   readonly seeds: readonly number[];
 }

@@ -154,7 +154,7 @@ export class WorkerProcess<Question extends WorkerMessage, Answer extends Worker
         settle({ lost: `aborted the run: ${answer.abort.message}`, wallSeconds: wallSeconds(), abort: answer.abort });
       };
       const exited = (code: number | null, by: NodeJS.Signals | null): void => {
-        // Its last output may not have been read yet.
+        // The process's last output may not have been read yet, so its death is reported when stderr has ended.
         finished(child.stderr!, () => lose(this.#deathWords(code, by), this.#troubleBehindDeath(by)));
       };
       const failed = (error: Error): void => lose(`could not be reached: ${error.message}`);

@@ -62,7 +62,7 @@ export class ResultTable {
     return { differs: rows[0]?.['differs'] === true };
   }
 
-  /** Those of the seeds that have a result. */
+  /** Returns which of these seeds already have a result. */
   async known({ code, scenario }: ResultFamily, seeds: readonly number[]): Promise<ReadonlySet<number>> {
     const { rows } = await this.#database.run(`SELECT seed FROM ${resultsSchema}.results r WHERE ${sameRun('r')}`, [
       code,

@@ -62,7 +62,7 @@ export class SearchTable {
     return this.#select('search = $1', search);
   }
 
-  /** The same for news with a find, of all searches whose ids begin with `prefix`. */
+  /** Like `read`, but only for news with a find, and from all searches whose ids begin with `prefix`. */
   readFinds(prefix: string): Promise<NewsRow[]> {
     return this.#select(`starts_with(search, $1) AND strpos(news, '"find":{') > 0`, prefix);
   }

@@ -13,7 +13,7 @@ const ContentsRow = Schema.Struct({
   differingRounds: Schema.Int,
   /** By column, the factors in each of these rounds. Null if the rounds are folded. */
   factors: Schema.NullOr(Factors),
-  /** The same in the run without faults. Null unless the row has factors and differs. */
+  /** The factors in the run without faults. Null unless the row has factors and differs. */
   withoutFaults: Schema.NullOr(Factors),
 });
 

@@ -54,9 +54,11 @@ export const Evidence = Schema.Struct({
       runs: Count,
       /** The runs that missed it, but under faults that a search does not hold against it. */
       excusedRuns: Count,
-      /** Of an `eventually` on a measure: the runs that met its bound, and missed it at their end. Absent if none. */
+      /**
+       * For an `eventually` on a measure: how many runs met its bound but missed it at their end. Absent if none did.
+       */
       lapsedRuns: Schema.optionalKey(Count),
-      /** Of an `always`: whether it applied after a fault in some complete run. Absent if none had a fault. */
+      /** For an `always`: whether it applied after a fault in some complete run. Absent if no such run had a fault. */
       isJudgedAfterFault: Schema.optionalKey(Schema.Boolean),
       /** Why one of the other runs could not judge it; empty if none gave a reason. */
       because: Schema.String,

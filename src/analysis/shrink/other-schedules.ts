@@ -11,7 +11,7 @@ import { neutralMoves, removingMoves, type Move } from './schedule-moves.ts';
 import { horizonOf } from './shorter-time.ts';
 import type { Smallest } from './smallest.ts';
 
-/** A schedule of at most so many faults and reseeds is short enough. */
+/** A schedule of at most this many faults and reseeds is short enough. */
 const entriesMin = 2;
 /** The walk ends after this many steps for each further entry, or this many events, without a removal. */
 const patience = { stepsPerEntry: 100, events: 1_000_000 };

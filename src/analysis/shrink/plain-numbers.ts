@@ -74,7 +74,7 @@ function significantDigits(value: number): number {
   return String(value).replace(/0+$/u, '').length;
 }
 
-/** The smallest number with at most so many significant digits that is not below `value`: 3,410,000 → 3,500,000. */
+/** The smallest number with at most `digits` significant digits that is not below `value`: 3,410,000 → 3,500,000. */
 export function roundedUp(value: number, digits = 2): number {
   if (String(value).length <= digits) return value;
   return neighbours(value, digits)[1];

@@ -168,7 +168,7 @@ class Shrinking {
     const removing = removingPasses(this.#found);
     const fairness = await this.#prepare();
     await this.#once(removing);
-    // Of a long schedule, mergers remove more than a second round does.
+    // In a long schedule, merging faults removes more of them than a second round of removals does.
     if (this.#smallest.scenario.faults.length < longScheduleFaultsMin) await this.#repeat(removing);
     // Correct code may miss a deadline or a bound under other faults.
     if (!fairness.isLack || this.#found.finding.class === 'stalled') await this.#once(replacingPasses);

@@ -58,7 +58,7 @@ export const controlPortsOf = ({ published, configuration: { control } }: Deploy
 
 export interface Deployment {
   readonly folders: readonly string[];
-  /** Those whose files were given; `peers` has all of the network. */
+  /** The nodes whose files were given. `peers` has all nodes of the network. */
   readonly nodes: readonly DeployedNode[];
   readonly peers: readonly Peer[];
   readonly loaded: LoadedScenario;

@@ -83,7 +83,10 @@ export async function checkSimulation(
 const hasRule = ({ loaded: { registry } }: Deployment, id: string): boolean =>
   registry.roles.get(parseNodeId(id)!.role)?.recovery !== undefined;
 
-/** It is a check of its own, so that its waiver does not excuse a missing or damaged backup of the other nodes. */
+/**
+ * Checks that every role can be backed up and restored. This is a separate check, so that waiving it does not excuse a
+ * missing or damaged backup of the other nodes.
+ */
 export function checkRecovery(deployment: Deployment): Outcome {
   const ids = deployment.peers.map(({ id }) => id).filter((id) => !hasRule(deployment, id));
   if (ids.length === 0) return passed('every role can be backed up and restored');

@@ -12,7 +12,7 @@ import type { DatagramSocket } from './sockets.ts';
 
 const beaconEveryMs = 1_000;
 
-/** It crosses every IPv6 path in one packet. */
+/** A datagram of this size crosses every IPv6 path in one packet. */
 const datagramBytesMax = 1_232;
 
 export interface BeaconRadioParts extends Pick<TransportOptions, 'id' | 'secret' | 'networkKey' | 'mayTalk'> {

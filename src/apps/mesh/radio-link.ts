@@ -23,9 +23,9 @@ const headBytes = 1 + tagBytes + numberBytes;
 /** The head, and the cipher's tag. */
 export const frameOverheadBytes = headBytes + 16;
 
-/** A link ends after so many beacons of its own without one of the neighbour. */
+/** A link ends once this node has sent this many beacons without hearing one from the neighbour. */
 const silentBeaconsMax = 5;
-/** A frame that so many later ones have overtaken may count as repeated. */
+/** A frame that this many later ones have overtaken may count as repeated. */
 const windowFrames = 256;
 
 const none = new Uint8Array(0);
@@ -72,7 +72,7 @@ interface Session {
   readonly theirs: Uint8Array;
   readonly sealing: Uint8Array;
   readonly opening: Uint8Array;
-  /** Of the neighbour's latest beacon. */
+  /** The number of the neighbour's latest beacon. */
   heard: number;
   silentBeacons: number;
   sent: number;

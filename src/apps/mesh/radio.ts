@@ -28,6 +28,6 @@ export interface RadioEvents {
   received(neighbour: NodeId, frame: Uint8Array): void;
   linkUp(neighbour: NodeId): void;
   linkDown(neighbour: NodeId, reason: string): void;
-  /** It has dropped something that it heard. */
+  /** Is called when the radio has dropped something that it heard. */
   dropped(reason: string): void;
 }

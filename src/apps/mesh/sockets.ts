@@ -46,7 +46,7 @@ function placesIn(addresses: readonly string[]): Place[] {
   });
 }
 
-/** It takes the bursts of sync and of pieces from several neighbours. The system may grant less. */
+/** This buffer has room for the bursts of sync and of pieces from several neighbours. The system may grant less. */
 const receiveBufferBytes = 4 << 20;
 
 /** Rejects with `NodeRefused`. */
@@ -104,7 +104,7 @@ class UdpSocket implements DatagramSocket {
     try {
       socket.setRecvBufferSize(receiveBufferBytes);
     } catch {
-      // Its default size loses more of a burst, which the mesh repairs.
+      // A buffer of the default size loses more of a burst, but the mesh repairs such losses.
     }
   }
 

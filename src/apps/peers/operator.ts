@@ -46,7 +46,7 @@ type Received<Text> = Readonly<{
 /** Peers that keep writing must not hold up one `chat.history` for ever. */
 const receivesMax = 4;
 
-/** They change nothing that another client sees. */
+/** These operations change nothing that another client sees. */
 const quiet = new Set(['chat.receive', 'chat.history']);
 
 const definitionOf = (name: string): PeerOperation =>

@@ -99,7 +99,7 @@ const ServerFile = Schema.Struct({
   decoyFolder: Schema.optionalKey(Text),
   routes: listOf(Schema.Struct({ name: Name, address: Text, shaping: Shaping }), 16),
   clients: listOf(Schema.Struct({ name: Name, key: PublicKey }), clientsMax),
-  /** Of each route. */
+  /** These limits apply to each route separately. */
   limits: withDefault(
     Schema.Struct({
       links: withDefault(between(1, 65_536), defaultCarrierLimits.sessionsMax),

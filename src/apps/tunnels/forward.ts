@@ -34,7 +34,7 @@ export class Connections {
     this.#refused = refused;
   }
 
-  /** Of a client: opens a flow for a connection. */
+  /** Opens a flow for a connection. Only a client calls this. */
   open(socket: Socket): void {
     if (!this.#hasRoom()) return abort(socket.on('error', () => {}));
     const refuse = ({ message }: Error): void => {
@@ -47,7 +47,7 @@ export class Connections {
     );
   }
 
-  /** Of a server: makes a connection for a flow. */
+  /** Makes a connection for a flow. Only a server calls this. */
   accept(flow: string, connect: () => Socket): void {
     if (!this.#hasRoom()) return void reset(flow, this.#operate);
     const socket = connect();

@@ -33,7 +33,7 @@ export interface InitOptions {
   readonly target: Endpoint;
   /** The name or address under which clients reach the server. */
   readonly host: string;
-  /** Of the first route. Each further route takes the next port. */
+  /** The port of the first route. Each further route takes the next port. */
   readonly port: number;
   readonly carriers: readonly CarrierName[];
   readonly shaping?: Shaping;

@@ -33,7 +33,7 @@ export interface CarrierTransportOptions {
   readonly events: TransportEvents;
   /** A link fails when more than this waits for its carrier. */
   readonly queueBytesMax: number;
-  /** Of a client. */
+  /** Set only at a client. */
   readonly dial?: Dial | undefined;
 }
 
@@ -44,7 +44,7 @@ interface Link {
   /** What the actor sent between its `Opened` and the arrival of the pipe. */
   readonly early: Uint8Array[];
   pipe?: Duplex;
-  /** Of a server, until the actor has judged the ticket. */
+  /** Set only at a server, and only until the actor has judged the ticket. */
   judged?: (isAdmitted: boolean) => void;
 }
 

@@ -8,7 +8,7 @@ export type SettingsByPath = ValueMap;
 
 /** A finished run, as a learner sees it. */
 export interface ObservedRun {
-  /** Those of the kinds that the learner watches. */
+  /** The run's observations of the kinds that the learner watches. */
   readonly observations: readonly Observation[];
   readonly sections: Readonly<Record<string, ValueMap>>;
   /** Whether the user's file or flags have a value at this path. */

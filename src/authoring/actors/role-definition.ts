@@ -244,7 +244,7 @@ export interface RoleOrigin {
 /** The kinds of observations that a program may print. */
 export interface PrintedKinds {
   has(kind: string): boolean;
-  /** Those that may be meant by a kind that it does not have. */
+  /** The printed kinds of which `kind` may be a misspelling. */
   near(kind: string): readonly string[];
 }
 
@@ -253,7 +253,7 @@ export interface OperationDefinition {
   readonly about: string;
   /** Whether it needs the owner's token even where reading does not. */
   readonly changes: boolean;
-  /** It only validates: the actor gets the input as it was sent. */
+  /** This schema only validates: the actor gets the input as it was sent. */
   readonly input: Schema.Struct<Schema.Struct.Fields>;
   /**
    * What the actor answers. The API's description shows it, and clients check it. Without it, a result may be any

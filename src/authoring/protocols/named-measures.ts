@@ -2,7 +2,7 @@
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { Measure } from './define.ts';
 
-/** A run's tables and charts show the first so many. */
+/** A run's tables and charts show at most this many named measures, and leave out the later ones. */
 export const namedMeasuresMax = 64;
 
 type Source = Pick<Measure, 'kind' | 'roundField' | 'namedBeside'>;

@@ -8,7 +8,7 @@ export const ownMessageBytesMax = 16_384;
 /** The control API waits ten seconds for an answer. */
 const waitMsMax = 9_000;
 
-/** The reason for which `send` declines a text of more than so many bytes. */
+/** The reason for which `send` declines a text of more than `bytesMax` bytes. */
 export const tooLong = (bytesMax: number): string => `tooLong: at most ${bytesMax} bytes`;
 
 const MessageId = Schema.String.check(Schema.isMaxLength(128));

@@ -53,7 +53,7 @@ export class NodeMoves {
   readonly #onFrames = new PairMemory<readonly NodeMove[]>();
   /** Moves that need no frame, by node state. */
   readonly #own: (readonly NodeMove[] | undefined)[] = [];
-  /** The same by node state and part. */
+  /** Moves that need no frame, by node state and part. */
   readonly #ownParts = new PairMemory<readonly NodeMove[]>();
   /** By the call and the node state. */
   readonly #onPlanned = new Map<PlannedCall, Map<number, readonly NodeMove[]>>();

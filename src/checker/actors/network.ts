@@ -27,7 +27,9 @@ export interface CheckedFrame {
 
 interface KnownFrame extends CheckedFrame {
   readonly event: InputEvent;
-  /** The same for frames that keep their order; negative for a datagram of a table that is `byProtocol`. */
+  /**
+   * Frames that keep their order have the same channel. It is negative for a datagram of a table that is `byProtocol`.
+   */
   readonly channel: number;
 }
 

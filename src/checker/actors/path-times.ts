@@ -12,7 +12,7 @@ import type { Micros } from '../../kernel/time.ts';
 export interface TimeConstraint {
   readonly earlier: number;
   readonly later: number;
-  /** May be negative: then `later` comes at most so much before `earlier`. */
+  /** May be negative: then `later` comes at most this much before `earlier`. */
   readonly byUs: Micros;
 }
 

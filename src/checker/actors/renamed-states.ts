@@ -167,7 +167,7 @@ function remembered(memory: Memory, number: number, work: (number: number) => nu
   return renamed;
 }
 
-/** The same cut after a renaming: of its two sides the one without the last node is named. */
+/** Renames the nodes in a cut of the network. A cut is identified by the side that does not have the last node. */
 function renamedSide(side: number, newNumberOf: readonly number[]): number {
   const last = newNumberOf.length - 1;
   const renamed = newNumberOf.reduce((bits, to, from) => bits | (((side >> from) & 1) << to), 0);

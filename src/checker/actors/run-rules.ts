@@ -37,7 +37,7 @@ export interface RunRules {
   readonly hasClock: boolean;
   /** Whether the budget of losses also breaks streams. */
   readonly breaksStreams: boolean;
-  /** Groups of nodes, by their places, of which only so many are down at once. */
+  /** Groups of nodes, by their places. At most `downMax` nodes of a group are down at once. */
   readonly atOnce: readonly { readonly places: readonly number[]; readonly downMax: number }[];
   readonly clients: CheckedClients | undefined;
   readonly simplifications: Simplifications;

@@ -46,14 +46,14 @@ export interface Machine {
   readonly start: string;
   /** One behaviour for each call. */
   behavioursOf(calls: readonly Call[]): Behaviour[];
-  /** Of a user's model: throws if it no longer answers as it did, also once it has seen these calls. */
+  /** Only for a user's model. Throws if the model no longer answers as it did, also once it has seen these calls. */
   checkPurity?(calls: readonly Call[]): void;
 }
 
 export interface HistoryModel {
   /** The operations that it judges. */
   readonly names: readonly string[];
-  /** Of a user's model: none of its operations can change the state, so every answer is evidence. */
+  /** True for a user's model in which no operation can change the state, so that every answer is evidence. */
   readonly isReadOnly?: boolean;
   keptInput(name: string, input: ValueMap): ValueMap;
   /** As `CallEnd.result`; undefined if the answer leaves open whether the call took effect. */
@@ -61,9 +61,9 @@ export interface HistoryModel {
   /** Calls of different parts do not affect each other. Undefined for a declined call that belongs to none. */
   partOf(call: Call): string | undefined;
   newMachine(): Machine;
-  /** Of a user's model with a partition: a machine that has one state for all keys. */
+  /** Only for a user's model with a partition. Creates a machine that has one state for all keys. */
   readonly newUnpartitioned?: () => Machine;
-  /** Of a user's model: a fresh state, as a function that applies a call to it and returns the result. */
+  /** Only for a user's model. Creates a fresh state, as a function that applies a call to it and returns the result. */
   newCopy?(): (call: Call) => unknown;
   /** The arguments of a call, for people. */
   argumentWords(call: Call): string;

@@ -37,7 +37,7 @@ export function relaxed(operations: readonly Operation[], isWaived: (operation: 
   });
 }
 
-/** The steps that a search of so many calls may take in all. */
+/** The total number of steps that a search may take for a given number of calls. */
 export const stepsFor = (calls: number, patience: number): number => 2 * patience + limits.orderStepsPerCall * calls;
 
 /** The earliest violation; undefined if the calls are linearizable. One answer may take `patienceMax` steps. */

@@ -15,7 +15,7 @@ import type { JudgedPart } from './explain.ts';
 import { absent, type Item, type Items } from './items.ts';
 import { tokenOf } from './tokens.ts';
 
-/** So many items that were added one after another form a candidate. Neighbouring windows overlap by half. */
+/** This many items that were added one after another form a candidate. Neighbouring windows overlap by half. */
 const windowItems = 4;
 const candidatesMax = 64;
 /** The attempts to leave one more item out of a projection that has a violation. */

@@ -21,14 +21,14 @@ export interface Call {
   /** The tokens of its key and of its item, value or amount; empty where it has none. */
   readonly key: string;
   readonly value: string;
-  /** Its `words` are the operation with its arguments. */
+  /** The fact of the call's beginning, whose `words` are the operation with its arguments. */
   readonly called: Fact;
   readonly beginTick: Tick;
   /** An `open` call has ended without telling whether it takes effect. */
   status: 'pending' | 'acknowledged' | 'declined' | 'open';
   /** 0 while it is pending. */
   endTick: Tick;
-  /** Its `words` are the result, where that matters. */
+  /** The fact of the call's end, whose `words` are the result where that matters. */
   ended: Fact | null;
   /** Why its first attempt with an unknown outcome failed, if it was retried after that. */
   retryReason?: string;

@@ -12,9 +12,9 @@ interface CounterData {
   /** The signed amount of each write whose input is a number. */
   readonly amounts: Map<CallIndex, number>;
   readonly pendingWrites: Set<CallIndex>;
-  /** Of the writes that have ended and were not declined. */
+  /** The sums of the writes that have ended and were not declined. */
   possible: Sums;
-  /** Of the acknowledged writes that a final read must count. */
+  /** The sums of the acknowledged writes that a final read must count. */
   certain: Sums;
   /** For each pending read, the writes that it must count. */
   readonly required: Map<CallIndex, Sums>;

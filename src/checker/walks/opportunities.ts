@@ -24,7 +24,7 @@ export interface Opportunity<Action> {
 type Lister<State, Action> = (state: State) => readonly Opportunity<Action>[];
 type Actions<State, Action> = Model<State, Action>['actions'] & { readonly opportunities?: Lister<State, Action> };
 
-/** They belong to the function `actions`, so that a model which replaces that function loses them too. */
+/** Attaches opportunities to the function `actions`, so that a model which replaces that function loses them too. */
 export function withOpportunities<State, Action>(
   actions: Actions<State, Action>,
   opportunities: Lister<State, Action>,

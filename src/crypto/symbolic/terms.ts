@@ -35,7 +35,7 @@ export type Constructor =
 export interface Term {
   readonly number: number;
   readonly is: Leaf | Constructor;
-  /** Of a leaf; for `bytes`, their hexadecimal digits. */
+  /** The name of a leaf. For `bytes`, it is their hexadecimal digits. */
   readonly name: string;
   readonly parts: readonly Term[];
   readonly bytes: Uint8Array;

@@ -79,7 +79,7 @@ export function findReportedError(result: unknown): string | undefined {
   return typeof result['error'] === 'string' ? result['error'] : 'error';
 }
 
-/** The same end, but an answer that only reports an error becomes a decline. */
+/** Turns an answer that only reports an error into a decline. Any other end is returned unchanged. */
 export function withErrorAsDecline(end: CallEnd): CallEnd {
   const reason = findReportedError(end.result);
   return reason === undefined ? end : { call: end.call, name: end.name, outcome: 'declined', reason };

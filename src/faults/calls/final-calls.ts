@@ -21,7 +21,7 @@ import { admitted, readInput } from './written-values.ts';
 const readsMax = 10_000;
 /** The most calls that a line with `until` makes at one node. */
 const repeatsMax = 100_000;
-/** A call that may be repeated is given up after so many failures in a row. */
+/** A call that may be repeated is given up after this many failures in a row. */
 const failuresMax = 3;
 
 type Read = Pick<NextCall, 'name' | 'input' | 'timeoutUs' | 'caller'> & { readonly role: string };

@@ -61,13 +61,13 @@ export type FinalCall = WrittenCall & { readonly until?: ExpectedEnd };
 
 /** What a run without faults has shown of the operations of services. */
 export type CallBaseline = {
-  /** Those that only final calls have made, with success. */
+  /** The operations that only final calls have made, and that succeeded. */
   readonly works?: readonly string[];
   /** Reads without input that always gave a list, so that 404 is a failure. */
   readonly lists?: readonly string[];
-  /** Those that the service may keep refusing with a status from 400 to 499. */
+  /** The operations that the service may keep refusing with a status from 400 to 499. */
   readonly declines?: readonly string[];
-  /** Those that never worked. */
+  /** The operations that never worked. */
   readonly fails?: readonly string[];
 };
 
@@ -95,7 +95,7 @@ export interface CallPlan {
   readonly ending?: EndingPlan;
   readonly written: readonly WrittenCall[];
   readonly workloads: readonly Workload[];
-  /** A run without a role that concludes ends so long after its last call and fault; null for never. */
+  /** A run without a role that concludes ends this long after its last call and fault; null for never. */
   readonly endsAfterUs: Micros | null;
 }
 

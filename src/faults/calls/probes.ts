@@ -41,7 +41,7 @@ const triesMax = 20;
 const timeoutsMax = 3;
 /** A login draws nothing, and hashing its password is costly. */
 const loginTriesMax = 5;
-/** After so many tries, the other probes have had their chance to free a value that is taken. */
+/** After this many tries, the other probes have had their chance to free a value that is taken. */
 const unchangedTriesMax = 4;
 /** The most keys of one operation that are probed. */
 const keysMax = 32;
@@ -74,7 +74,10 @@ type Probe = Target & {
   readonly purpose?: 'preparation' | 'newcomer';
   /** The values that its last try had in place of those of `input`. */
   readonly renewed?: ValueMap;
-  /** It is `repeating` new values that were accepted. If they are accepted again, it is `insisting` on the old ones. */
+  /**
+   * A probe is `repeating` while it sends accepted new values again. If they are accepted again, it is `insisting` on
+   * the old ones.
+   */
   readonly stage?: 'repeating' | 'insisting';
 };
 
@@ -109,7 +112,9 @@ export class Probes {
   readonly #clients: Clients;
   readonly #callers: Callers;
   readonly #fresh = new FreshInputs();
-  /** It is fed only if a workload has a generator, since nothing else takes its inputs from answers. */
+  /**
+   * These values are collected only if a workload has a generator, since nothing else takes its inputs from answers.
+   */
   readonly #issued = new IssuedValues();
   /** By `WORKLOAD OPERATION`, the last input that a generator made. */
   #generated = new Map<string, ValueMap>();

@@ -16,7 +16,7 @@ export interface FrameEffect {
   readonly kind: 'frame';
   readonly frame: string;
   readonly verdict: NamedFrameVerdict;
-  /** Of `delay`, and beside a verdict that lets the frame arrive. */
+  /** The length of a `delay`. It may also accompany another verdict that lets the frame arrive. */
   readonly delayUs?: Micros;
 }
 

@@ -80,10 +80,10 @@ export type CarriageEvent =
 /** The input of `carry.send`. */
 export type OutgoingPiece = { readonly to: NodeId; readonly content: Uint8Array };
 
-/** So many pieces are acknowledged at once; fewer wait a quarter of a round trip for a piece that goes back. */
+/** This many pieces are acknowledged at once; fewer wait a quarter of a round trip for a piece that goes back. */
 const piecesOfReceipt = 8;
 
-/** An idle link is tested so many times within the carrier's patience. */
+/** An idle link is tested this many times within the carrier's patience. */
 const probesOfPatience = 4;
 
 const probe: CarriedPiece['segments'] = [[0, new Uint8Array(0)]];

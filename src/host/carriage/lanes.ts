@@ -105,7 +105,7 @@ function nextWriting({ waiting, usual, fast }: Channel): Writing | undefined {
   return fast;
 }
 
-/** Takes up to so many bytes from the front of `parts`. */
+/** Takes up to `bytesMax` bytes from the front of `parts`. */
 function takeBytes(parts: Uint8Array[], bytesMax: number): Uint8Array {
   let length = 0;
   for (let index = 0; index < parts.length && length < bytesMax; index += 1) length += parts[index]!.length;
@@ -124,7 +124,7 @@ function takeBytes(parts: Uint8Array[], bytesMax: number): Uint8Array {
   return taken;
 }
 
-/** The same without a copy, where the first part has more than enough. */
+/** Like `takeBytes`, but makes no copy if the first part has more than enough bytes. */
 function takeView(parts: Uint8Array[], bytesMax: number): Uint8Array {
   const first = parts[0]!;
   if (first.length <= bytesMax) return takeBytes(parts, bytesMax);
@@ -132,7 +132,7 @@ function takeView(parts: Uint8Array[], bytesMax: number): Uint8Array {
   return first.subarray(0, bytesMax);
 }
 
-/** The segments of one piece, of so many bytes at most. Channels take turns. */
+/** Takes the segments of one piece, which has at most `bytesMax` bytes. Channels take turns. */
 export function takeSegments(outgoing: OutgoingLanes, bytesMax: number): LaneSegment[] {
   const segments: LaneSegment[] = [];
   let room = bytesMax;

@@ -29,7 +29,10 @@ function refsIn(message: Value): BlobRef[] {
   return [...refs.values()];
 }
 
-/** The same, in the order in which a receiver finds them: encoding sorts the fields of a message. */
+/**
+ * The blobs that a parcel names, in the order in which a receiver finds them. That order may differ from the sender's,
+ * because encoding sorts the fields of a message.
+ */
 export const namedBy = ({ bytes, isData }: ParcelLabel): BlobRef[] =>
   isData ? [] : refsIn(decodeMessage(bytes) ?? null);
 

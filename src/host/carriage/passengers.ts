@@ -6,7 +6,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeSpecification } from '../node-specification.ts';
 import type { OperationOutcome } from '../operations.ts';
 
-/** After a carrier has declined an operation, the next one of that name waits so long. */
+/** After a carrier has declined an operation, the next one of that name waits this long. */
 export const afterDeclineUs = 100_000;
 
 /** Whether a role gets `linkUp` and `linkDown`. Datagrams have no links, carried or not. */

@@ -83,7 +83,7 @@ export function encodedText(text: string): EncodedText | undefined {
   return encoded;
 }
 
-/** It overwrites up to seven bytes behind the text. */
+/** Writes an encoded text, and returns the offset after it. Up to seven bytes beyond the text are overwritten too. */
 export function putEncoded(view: DataView, at: number, encoded: EncodedText): number {
   for (let index = 1; index < encoded.length; index += 1) view.setFloat64(at + 8 * index - 8, encoded[index]!, true);
   return at + (encoded[0]! | 0);

@@ -44,7 +44,7 @@ class Heads {
   }
 }
 
-/** Whether canonical bytes hold more than so many values and keys. Each takes far more memory once it is decoded. */
+/** Whether canonical bytes hold more than `itemsMax` values and keys. Each takes far more memory once it is decoded. */
 export function hasMoreItems(bytes: Uint8Array, itemsMax: number): boolean {
   if (bytes.length <= itemsMax) return false;
   const heads = new Heads(bytes);

@@ -17,7 +17,10 @@ export function readLink(link: string): { readonly address: string; readonly met
   return { address: metIn === undefined ? link : link.slice(0, link.lastIndexOf('?')), metIn };
 }
 
-/** Of a host, `HOST:PORT` or a WebSocket URL. A name counts as public unless only a local resolver can know it. */
+/**
+ * The range of a host, a `HOST:PORT` or a WebSocket URL. A name counts as public unless only a local resolver can know
+ * it.
+ */
 export function rangeOf(address: string): AddressRange {
   const host = canonicalHost(address);
   if (host.startsWith('[')) return rangeOfIpv6(groupsOf(host.slice(1, -1)));

@@ -25,7 +25,7 @@ export interface RecoveryRule {
   readonly omits?: readonly string[];
   /** @internal Prefixes of handles that every backup holds, whatever `omits` says. */
   readonly keptHandles?: readonly string[];
-  /** Of so many nodes of the role, how many may be restored at one time without a rewind. */
+  /** Given the number of the role's nodes, how many of them may be restored at one time without a rewind. */
   readonly atOnceMax?: (nodes: number) => number;
   /** Whether a rewind is safe only if no node of the role keeps its storage. */
   readonly rewindsOnlyAll?: boolean;

@@ -15,7 +15,7 @@ const spareBytesMax = 4 * reusedBlobBytesMax;
 
 const holderCounts = new WeakMap<ArrayBufferLike, number>();
 
-/** They have one length, since the updates of a run have. */
+/** The spare buffers all have the same length, because the updates of a run do. */
 let spares: Uint8Array[] = [];
 let takenBytes = 0;
 let reusesPlainMemory = false;

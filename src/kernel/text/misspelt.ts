@@ -39,7 +39,7 @@ export function looksLike(name: string, right: string): boolean {
   return isNear(name, right, hasSlip);
 }
 
-/** The same where other letters may replace some, for names that are known to be wrong. */
+/** Like `looksLike`, but letters may also be replaced by others. Use it for names that are known to be wrong. */
 export function mayMean(wrong: string, right: string): boolean {
   return isNear(wrong, right, (part, rightPart) => editDistance(part, rightPart) <= mostEdits(rightPart));
 }

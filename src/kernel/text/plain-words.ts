@@ -23,7 +23,7 @@ export function printable(text: string): string {
   return isPlainAscii.test(text) ? text : text.replaceAll(unprintable, '\uFFFD');
 }
 
-/** The same for text that may have several lines and tabs. */
+/** Like `printable`, but keeps line breaks and tabs. */
 export function printableLines(text: string): string {
   return text.replaceAll(unprintable, (character) => (character === '\n' || character === '\t' ? character : '\uFFFD'));
 }

@@ -27,7 +27,7 @@ interface Call {
   readonly isOwn: boolean;
 }
 
-/** So many characters on each side of a call are read. */
+/** This many characters on each side of a call are read. */
 const contextLength = 2_000;
 const stringOrCommentPattern = /\/\/.*|\/\*[^]*?\*\/|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`[^`]*`/gu;
 

@@ -57,7 +57,7 @@ export interface RestartPolicy {
   readonly backOffUsMax: Micros;
   /** How long a program may keep failing while no fault is in force. */
   readonly loopUs: Micros;
-  /** The same in a run that ends while it is failing. */
+  /** Replaces `loopUs` in a run that ends while the program is failing. */
   readonly loopAtEndUs: Micros;
 }
 

@@ -73,7 +73,7 @@ interface Answer {
   readonly text: string;
 }
 
-/** Those of built-in roles are far shorter. */
+/** The largest answer that the client reads. The answers of built-in roles are far shorter. */
 export const answerBytesMax = 4 * 1_048_576;
 /** JSON takes up to six bytes for one of a text. */
 const resultBytesMax = 6 * limits.resultBytesMax + 64;
@@ -143,7 +143,7 @@ export class ControlClient<Operations extends OperationDefinitions = Record<neve
 
   /** The OpenAPI description of this node, with the operations of its role. */
   async description(options?: CallOptions): Promise<Readonly<Record<string, unknown>>> {
-    // Its keys `$ref` and `$bytes` are no escapes.
+    // In this document, the keys `$ref` and `$bytes` are ordinary keys and not escapes.
     const text = await this.#textOf('GET', '/openapi.json', undefined, options);
     const parsed = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Record(Schema.String, Schema.Unknown)))(
       text,

@@ -12,7 +12,7 @@ export interface NodePlace {
 /** `/dns4/HOST/tcp/PORT`, or `/ip4/…`. */
 export const addressAt = ({ host, port }: NodePlace): string => `/${isIPv4(host) ? 'ip4' : 'dns4'}/${host}/tcp/${port}`;
 
-/** The same with the peer id of an Ed25519 public key, so that no other node is accepted there. */
+/** Like `addressAt`, but adds the peer id of an Ed25519 public key, so that no other node is accepted there. */
 export function addressOfPeer(place: NodePlace, publicKey: Uint8Array): string {
   return `${addressAt(place)}/p2p/${peerIdFromPublicKey(publicKeyFromRaw(publicKey)).toString()}`;
 }

@@ -65,7 +65,7 @@ export class WorkingTimeline {
     if (isNext) this.#wait();
   }
 
-  /** The same after a delay. The returned function cancels it. */
+  /** Runs an action after a delay. The returned function cancels the action. */
   after(delayUs: Micros, action: () => void): () => void {
     let isWanted = true;
     this.at(this.now + Math.max(0, delayUs), () => isWanted && action());

@@ -45,7 +45,7 @@ export function refusalOf(error: unknown): NodeRefused | undefined {
     : new NodeRefused(`cannot listen on port ${port} of ${host}: ${words}`, { cause: error });
 }
 
-/** The same for its control server. */
+/** Explains why a node's control server cannot listen; undefined if the error has another cause. */
 export function controlRefusalOf(error: unknown, { host, port }: ControlAddress): NodeRefused | undefined {
   const words = listenWords[(error as NodeJS.ErrnoException).code ?? ''];
   if (words === undefined) return undefined;

@@ -151,7 +151,7 @@ function requireRehearsal({ name }: Attack, { rehearse }: Knowledge): Rehearsal 
   return clampRehearsed(rehearse);
 }
 
-/** The same rehearsal, of the forgeries as they would be sent. */
+/** Wraps a rehearsal so that it gets the forgeries clamped, as they would be sent. */
 export function clampRehearsed(rehearse: Rehearsal): Rehearsal {
   return (forged) =>
     rehearse(

@@ -19,7 +19,7 @@ export interface Codec {
 
 /** 2^64, which no value may reach, before compression or after it. Below it, no norm overflows. */
 export const magnitudeMax = 18_446_744_073_709_551_616;
-/** The same as the bits of a float32. */
+/** `magnitudeMax` as the bits of a float32. */
 export const magnitudeBitsMax = 0x5f80_0000;
 
 export const unfit = (index: number, value: number): CompressionRefused =>

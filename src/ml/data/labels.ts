@@ -28,7 +28,9 @@ export function labelsOfBytes(classes: number, bytes: Uint8Array): LabelArray {
   return classes > byteClassesMax ? new Uint16Array(new Uint8Array(bytes).buffer) : bytes;
 }
 
-/** Whether so many different labels are rather a measured quantity, or the names of the samples. */
+/**
+ * Whether there are so many different labels that they are probably a measured quantity, or the names of the samples.
+ */
 export function areHardlyClasses(classes: number, samples: number): boolean {
   return classes > byteClassesMax && samples < 2 * classes;
 }

@@ -167,7 +167,7 @@ function givenSplit(samples: OwnSamples, firstTested: number): Split {
   return { train: rows.slice(0, firstTested), test: rows.slice(firstTested) };
 }
 
-/** Throws `DatasetRefused` if so many rows do not fit into a blob. */
+/** Throws `DatasetRefused` if the given number of rows does not fit into a blob. */
 export function refuseTooLarge(
   { name, shape: { channels, height, width }, kind, classes, readTargets }: OwnSamples,
   rows: number,

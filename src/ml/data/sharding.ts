@@ -20,7 +20,7 @@ export function rankWords(key: DrawKey, count: number): Uint32Array {
   return rankWordsOf(key, numbersBelow(count));
 }
 
-/** The same ranks for a subset of the items, given as ascending indices. */
+/** The ranks that `rankWords` gives, for a subset of the items. `things` are their ascending indices. */
 function rankWordsOf(key: DrawKey, things: Uint32Array, ranks = new Uint32Array(things.length)): Uint32Array {
   const words: PhiloxBlock = [0, 0, 0, 0];
   let drawn = -1;

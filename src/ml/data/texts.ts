@@ -62,6 +62,6 @@ export const joinText = (parts: readonly TextDataset[]): Uint8Array => concatByt
 
 const madeUpTexts = ['This is a made-up text.', 'It stands for the texts of a site.', 'Nothing is learned from it.'];
 
-/** So many texts, on which a trainer can be tried without seeing those of a site. */
+/** Makes up `count` texts, on which a trainer can be tried without seeing the texts of a site. */
 export const makeUpTexts = (count: number): Pick<TextDataset, 'values' | 'text'> =>
   packTexts(Array.from({ length: count }, (_, at) => madeUpTexts[at % madeUpTexts.length]!));

@@ -2,7 +2,7 @@
 import { printable } from '../../kernel/text/plain-words.ts';
 import { ModelRefused } from '../models/model-refused.ts';
 
-/** Its message says what is wrong and what to do. */
+/** A language model cannot be used. The message says what is wrong and what to do. */
 export class LanguageModelRefused extends ModelRefused {
   static override readonly name = 'LanguageModelRefused';
   override readonly name = 'LanguageModelRefused';

@@ -22,7 +22,7 @@ export type TokenizerFiles = {
   readonly chatTemplate: string | null;
 };
 
-/** Its functions throw `LanguageModelRefused`. */
+/** Converts between texts and tokens. Its functions throw `LanguageModelRefused`. */
 export interface Tokenizer {
   /** With the tokens that the model expects around a text, such as Llama's first token. */
   readonly encode: (text: string) => number[];

@@ -41,7 +41,7 @@ export type Leakage = MembershipLeak & {
   readonly control: number;
 };
 
-/** Of each victim, so many rows are scored. */
+/** How many rows of each victim are scored. */
 export const rowsPerVictim = 50;
 const commonDirections = 128;
 

@@ -58,7 +58,7 @@ export interface PartialSum {
 /** With this unit, the samples of a merge are still a safe integer. */
 export const samplesUnitMax = 34_359_738_368; // 2^35
 
-/** The least unit with which a merge can weigh so many samples. */
+/** The smallest unit with which a merge can weigh a given number of samples. */
 export function samplesUnitFor(samples: number): number {
   let unit = 1;
   while (unit < samplesUnitMax && unit * mergedSamplesMax <= samples) unit *= 2;

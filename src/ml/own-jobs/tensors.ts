@@ -99,7 +99,7 @@ export function findShapeDifference(found: Shapes, wanted: Shapes, ownerOfWanted
   return extra === undefined ? undefined : `a tensor ${extra}, which ${ownerOfWanted} lacks`;
 }
 
-/** A model that is only so many numbers, for the rules and attacks that need no more of it. */
+/** A model that is only a flat vector, for the rules and attacks that need no more of it. */
 export function makeFlatModel(numbers: number): Model {
   return { name: 'process', tensors: [{ name: 'numbers', shape: [numbers] }], inputs: 1, classes: 1 };
 }

@@ -20,7 +20,7 @@ import {
   type PartialSum,
 } from '../merging/merge.ts';
 
-/** The numbers of a contribution for an update of so many coordinates. */
+/** The length of the contribution for an update with `dimensions` coordinates. */
 export const contributionLength = (dimensions: number): number => dimensions + 1;
 
 /** Throws `UpdateRefused`. Its message may be told to others, so it names no coordinate. */

@@ -25,7 +25,7 @@ export interface DpSgdOptions extends Pick<PersonClipping, 'skipsUnfit'> {
   /** Each step takes each person independently with this probability. */
   readonly samplingRate: number;
   readonly steps: number;
-  /** The rows of the shard belong to persons, in order: so many consecutive rows each, at least 1. */
+  /** How many consecutive rows of the shard belong to each person, in order. Each person has at least one row. */
   readonly rowsOfPersons: readonly number[];
   /** Secret. Sampling, noise and dropout come from it, never from the seed. */
   readonly entropy: Entropy;

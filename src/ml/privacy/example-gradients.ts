@@ -86,7 +86,7 @@ function rowByRow(loaded: LoadedModel, count: number, skipsUnfit: boolean): Exam
       } catch (error) {
         if (!(error instanceof ModelRefused)) throw error;
         if (skipsUnfit) continue;
-        // Its message may quote the row or its gradient.
+        // The original error is dropped, because its message may quote the row or its gradient.
         throw new TaskRefused(dpSgdFailures.unfitExample);
       }
       const factor = factorOf(row, kernels.squaredNorm(gradients, count));

@@ -17,7 +17,7 @@ interface Strips {
   readonly bits: number;
   /** The cumulative distribution of the strips, each weighted by its first magnitude, in units of 2^−256. */
   readonly bounds: readonly bigint[];
-  /** The same in units of 2^−24, rounded down. */
+  /** `bounds` in units of 2^−24, rounded down. */
   readonly heads: Int32Array;
   /** By the first 10 bits of a uniform number: the strip at which the search begins. */
   readonly guide: Uint16Array;

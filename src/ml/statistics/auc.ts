@@ -77,7 +77,9 @@ function distributionOf(cells: readonly bigint[]): (place: number) => number {
   };
 }
 
-/** Placement values are rounded to so many steps. With finer ones, a forged histogram could read many bins in one sum. */
+/**
+ * Placement values are rounded to this many steps. With finer ones, a forged histogram could read many bins in one sum.
+ */
 const placementSteps = 256;
 
 /** A site's tallies in the second sum. `pooled` are those of the first. */
@@ -133,7 +135,10 @@ export function aucOf(inside: Tally, outside: Tally): { readonly auc: number | n
   return { auc: clamped(auc, 0, 1), isCorrected };
 }
 
-/** Half of the share of pairs that lie in one bin. They count as ties, so the AUC may be off by so much. */
+/**
+ * The largest error of the AUC that ties cause: half of the share of pairs that lie in one bin, since those count as
+ * ties.
+ */
 export function errorOfTies(inside: Tally, outside: Tally): number {
   const tied = inside.cells.reduce((sum, cell, bin) => sum + Number(cell) * Number(outside.cells[bin]), 0);
   return clamped(tied / rowsIn(inside) / rowsIn(outside), 0, 1) / 2;

@@ -95,7 +95,7 @@ export function histogramTally(groups: readonly Group[], pooled: Moments): Tally
   return { ...emptyTally, cells: binned(groups, binCounts.exact.column, (at) => Math.floor(at / width) - first) };
 }
 
-/** With noise, a value counts as if it were at most so many declared deviations from the declared mean. */
+/** With noise, a value counts as if it were at most this many declared deviations from the declared mean. */
 export const deviationsMax = 4;
 
 /** The column's sums before noise. `shares` are those of `sharesOf`. Numbers count in units of their bound. */

@@ -12,10 +12,10 @@ export interface PersonalValues {
   readonly persons: Uint32Array;
 }
 
-/** So many rows, which count as if they had the value `at`. */
+/** A number of rows, which count as if they all had the value `at`. */
 export type Group = { readonly at: number; readonly rows: number };
 
-/** Whether there are at least so many different persons. */
+/** Whether there are at least `least` different persons. */
 export function hasPersons(persons: Iterable<number>, least: number): boolean {
   const seen = new Set<number>();
   for (const person of persons) if (seen.add(person).size >= least) return true;
@@ -68,7 +68,7 @@ export function groupsOf(rows: PersonalValues, groupMin: number, widthMin: numbe
   return groups;
 }
 
-/** The rows of each of so many bins. The first and the last bin also take the groups beyond them. */
+/** Counts the rows in each bin. The first and the last bin also take the groups beyond them. */
 export function binned(groups: readonly Group[], bins: number, binOf: (value: number) => number): bigint[] {
   const cells = Array<bigint>(bins).fill(0n);
   for (const { at, rows } of groups) cells[clamped(binOf(at), 0, bins - 1)]! += BigInt(rows);

@@ -8,7 +8,7 @@ import type { Tally } from './tallies.ts';
 
 const unitExponent = -1_074;
 
-/** A site rounds its sums to so many bits below its deviation. Further bits would tell more of single values. */
+/** A site rounds its sums to this many bits below its deviation. Further bits would tell more of single values. */
 const keptBits = 44;
 
 const bits = new DataView(new ArrayBuffer(8));

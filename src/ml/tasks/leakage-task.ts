@@ -17,7 +17,7 @@ import { defineLearningTask, type LearningTaskDefinition } from './task-definiti
 import { Blob } from './task-inputs.ts';
 
 export const victimsMax = 16;
-/** Of one victim. */
+/** The most views of one victim. */
 export const viewsMax = 20;
 
 /** `update` holds a worker's floats, or with `isTotal` the binary64 integers of an unmasked sum. */

@@ -182,7 +182,10 @@ export function faultOfSteps(data: Dataset, steps: number, batch: number): strin
   return `${steps} steps of ${batch} samples are more than the ${samplesMax} samples that a round can hold: take fewer local steps`;
 }
 
-/** The fields of a training's input for so many steps. Shuffling several passes together would put a row twice into a batch. */
+/**
+ * The fields of a training's input for a given number of steps. Shuffling several passes together would put a row twice
+ * into a batch.
+ */
 export function makeStepsInput(steps: number, batch: number, rows: number): Pick<Input, 'steps' | 'keepsOrder'> {
   const takesRowsTwice = rows > 0 && steps * Math.min(batch, rows) > rows;
   return takesRowsTwice ? { steps, keepsOrder: true } : { steps };
@@ -234,7 +237,7 @@ function dataOf(input: Input, context: TaskContext): Pick<BegunTraining, 'data' 
   return { ...parts, ...poisoned, samples: data.labels.length };
 }
 
-/** Draws which of so many `rows` are held out; undefined if none is. At least one row is left to train on. */
+/** Draws the rows that are held out; undefined if none is. At least one row is left to train on. */
 export function chooseHeldOut(rows: number, share: number, seed: number): Split | undefined {
   const tested = share > 0 ? Math.min(rows - 1, Math.max(1, Math.round(share * rows))) : 0;
   if (tested <= 0) return undefined;

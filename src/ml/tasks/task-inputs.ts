@@ -87,7 +87,7 @@ export const TrainInput = Schema.Struct({
   momentum: number(0, 1),
   /** With it, the update is the momentum that the worker keeps between rounds: see worker-momentum.ts. */
   workerMomentum: Schema.optionalKey(WorkerMomentum),
-  /** Set for an attacker that holds no data. Nothing is trained: the update is 0, and weighs so many samples. */
+  /** Set for an attacker that holds no data. Nothing is trained: the update is 0, and weighs this many samples. */
   claimedSamples: Schema.optionalKey(Samples),
   /** Flipped labels are an attack: see attacks/flipped-labels.ts. */
   labels: Schema.optionalKey(Schema.Literals(['given', 'flipped'])),

@@ -22,7 +22,7 @@ import { readDataset, readVector } from './task-blobs.ts';
 import { defineLearningTask } from './task-definition.ts';
 import { EvaluateInput, FirstWeightsInput, TrainInput } from './task-inputs.ts';
 
-/** A token of a usual tokeniser has about so many bytes. */
+/** A token of a usual tokeniser has about this many bytes. */
 const tokenBytes = 4;
 
 /** Estimates a dataset's samples, or its tokens of text, from its encoded length; the quadratic model has a fixed count. */

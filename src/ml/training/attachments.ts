@@ -11,7 +11,7 @@ export const noteBytes = 4_096;
 
 const mebibyte = 1_048_576;
 
-/** The limit of what a strategy sends to workers with a model of so many weights. */
+/** The limit of what a strategy sends to workers, given the number of the model's weights. */
 export const broadcastBytesMax = (weights: number): number => 8 * weights + mebibyte;
 
 /** The limit of a strategy's state: eight vectors of float64, and small values. */

@@ -33,7 +33,7 @@ const rankAmong = ({ placed }: ClassRows, score: number): number =>
 const sumRanks = (placed: readonly ScoreGroup[], others: ClassRows): number =>
   addUp(placed.map(([score, rows]) => rows * rankAmong(others, score)));
 
-/** The two scores that give a group its mean and its deviation, if so many of its rows have the lower one. */
+/** The two scores that give a group its mean and its deviation, if `lowerRows` of its rows have the lower one. */
 function splitInTwo([score, rows, deviation]: ScoreGroup, lowerRows: number): ScoreGroup[] {
   const upperRows = rows - lowerRows;
   return [

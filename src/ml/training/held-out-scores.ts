@@ -33,7 +33,7 @@ export const ProbabilityScores = Schema.Struct({
 export type WantedScores = {
   /** Whether it gives `probabilities`, and `whyUnscored`. */
   readonly wantsAllFigures?: boolean;
-  /** If this is given too, the sums have groups of scores, each of at least so many persons. */
+  /** If this is given too, the sums have groups of scores, each of at least this many persons. */
   readonly groupMin?: number;
 };
 

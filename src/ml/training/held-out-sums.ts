@@ -127,7 +127,7 @@ function areGroupsPossible(groups: ScoreGroups, rows: number): boolean {
   return groups.sites === 1 && grouped === rows && groups.wins <= countPairs(groups);
 }
 
-/** Whether these can be one site's sums of so many rows. */
+/** Whether these can be one site's sums over the given number of rows. */
 export function areSumsPossible({ classRows, recall, targets, scoreGroups }: HeldOutSums, rows: number): boolean {
   if (scoreGroups !== undefined && !areGroupsPossible(scoreGroups, rows)) return false;
   if (classRows !== undefined && addUp(classRows) !== rows) return false;

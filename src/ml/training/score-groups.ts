@@ -32,7 +32,7 @@ const Score = Schema.Int.check(Schema.isBetween({ minimum: -scoreMax, maximum: s
 const Deviation = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: scoreMax }));
 const Groups = Schema.Array(Schema.Tuple([Score, Count, Deviation])).check(Schema.isMaxLength(groupsMax));
 
-/** So many rows of one class, with the mean and the standard deviation of their scores. */
+/** A number of rows of one class, with the mean and the standard deviation of their scores. */
 export type ScoreGroup = readonly [score: number, rows: number, deviation: number];
 
 /** The groups of both classes. */
@@ -271,7 +271,10 @@ export function countRowsAbove(groups: GroupsByClass, score: number): Record<key
   };
 }
 
-/** Of the rows in one bin: their mean `predicted` probability, and the `observed` share of positives. */
+/**
+ * The rows in one bin of a calibration curve: their mean `predicted` probability, and the `observed` share of
+ * positives.
+ */
 export type CalibrationBin = { readonly predicted: number; readonly observed: number; readonly samples: number };
 
 /** The nearer of the tied scores around a score. A score beyond all of them stays as it is. */

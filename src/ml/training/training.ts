@@ -31,7 +31,7 @@ export interface LocalTrainingOptions extends DescentOptions, OptimizerOptions {
   readonly tag?: string;
   /** Passes over the shard. */
   readonly epochs: number;
-  /** For a trainer process that reads its own data: it takes so many full batches, in place of `epochs`. */
+  /** For a trainer process that reads its own data: it takes this many full batches, in place of `epochs`. */
   readonly localSteps?: number;
   /** Only for a trainer process. */
   readonly attached?: Attachments;

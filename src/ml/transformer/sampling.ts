@@ -11,7 +11,10 @@ export type Sampling = {
   readonly temperature: number;
   /** Keeps this many of the most likely tokens (Fan et al. 2018); 0 keeps all. */
   readonly topK: number;
-  /** Of those, keeps the fewest whose probabilities reach this share (Holtzman et al. 2020); 1 keeps all. */
+  /**
+   * Among the tokens that `topK` leaves, keeps the fewest whose probabilities reach this share (Holtzman et al. 2020);
+   * 1 keeps all.
+   */
   readonly topP: number;
   /** From 0 to 2^53 − 1. */
   readonly seed: number;
@@ -22,7 +25,10 @@ export const greedy: Sampling = { temperature: 0, topK: 0, topP: 1, seed: 0 };
 /** Tokens that are less likely than e^−30 times the best are left out; a million of them weigh less than 10^−7. */
 const leastLogWeight = -30;
 
-/** Of equal logits, the lower token counts as the more likely. Throws `ModelRefused` if a logit is not finite. */
+/**
+ * Draws the next token. If two logits are equal, the lower token counts as the more likely. Throws `ModelRefused` if a
+ * logit is not finite.
+ */
 export function sampleToken(
   logits: Float32Array,
   { temperature, topK, topP, seed }: Sampling,

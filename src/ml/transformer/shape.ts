@@ -20,7 +20,7 @@ export type TransformerShape = {
   /** Fewer than `heads` in grouped-query attention (Ainslie et al. 2023). */
   readonly keyValueHeads: number;
   readonly headWidth: number;
-  /** Of the feed-forward network. */
+  /** The width of the hidden layer of the feed-forward network. */
   readonly hiddenWidth: number;
   readonly vocabulary: number;
   readonly contextTokens: number;

@@ -23,9 +23,9 @@ export interface Site {
 
 export interface Stage {
   readonly forward: readonly Kernel[];
-  /** They write the gradients of the layer's tensors. */
+  /** The kernels that write the gradients of the layer's tensors. */
   readonly learn: readonly Kernel[];
-  /** They write the gradient of its input. */
+  /** The kernels that write the gradient of the layer's input. */
   readonly passBack: readonly Kernel[];
 }
 

@@ -38,7 +38,7 @@ export interface DownloadRequest {
   readonly attemptsMax: number;
   /** The wait before the second attempt, in milliseconds; it doubles from attempt to attempt. */
   readonly retryMs: number;
-  /** A connection that is silent for so long counts as broken. */
+  /** A connection that is silent for this long counts as broken. */
   readonly silenceMsMax: number;
   readonly signal: AbortSignal;
   /** Told how many bytes are there, and the length of the file where the server says it. */

@@ -135,7 +135,7 @@ function stopParsing({ parser }: Socket & { readonly parser?: { onIncoming: () =
 }
 
 export class GatedServer {
-  /** It does not listen yet. */
+  /** The server, which does not listen yet. */
   readonly server: Server;
   readonly #service: HttpService;
   readonly #options: GatingOptions;

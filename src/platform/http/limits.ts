@@ -16,7 +16,7 @@ export interface HttpLimits extends GateLimits {
   /** Whether a new connection past the limit takes the place of another, and guests' later requests take turns. */
   readonly favoursNewcomers: boolean;
   readonly headerBytes: number;
-  /** It can only lower the limit of a server. */
+  /** The largest body of a request. This setting can only lower a server's own limit. */
   readonly bodyBytes: number;
   /** The time for receiving a whole request. */
   readonly receiveMs: number;

@@ -46,7 +46,9 @@ export interface PoolOptions {
   readonly processes: number;
 }
 
-/** Those of one pool only: a study of many commands must not keep a process for each. */
+/**
+ * The idle processes. Only one pool may keep any, because a study of many commands must not keep a process for each.
+ */
 let idle: { readonly pool: ProgramPool; readonly processes: ProgramProcess[] } | undefined;
 const stopping = new Set<Promise<void>>();
 

@@ -33,7 +33,7 @@ const lineBytesMax = 1024 * 1024;
 const bodyBytesMax = 4 * limits.weightsMax;
 const quotedMax = 300;
 const outputTailMax = 16_384;
-/** So many characters before its end may say why a process ended. */
+/** This many characters before its end may say why a process ended. */
 const lastWordsMax = 2_048;
 /** A start may take this long even where calls are to be short: importing PyTorch takes seconds. */
 const startMsMin = 60_000;

@@ -29,7 +29,7 @@ interface Entry {
   readonly found: FoundBundle;
 }
 
-/** The clock of a file system runs behind that of a process by up to so much. */
+/** The clock of a file system runs behind that of a process by up to this much. */
 const tickMs = 20;
 
 export const digestOfBundle = (bundle: Bundle): string => hash('sha256', JSON.stringify(bundle), 'hex');
@@ -78,7 +78,7 @@ function stampOf(
   }
 }
 
-/** Of data files, which the bundle holds already, only the names are kept. */
+/** The text of a source file. It is empty for a data file, because the bundle already holds that file's content. */
 const textOf = (path: string): string => (/\.[cm]?[jt]sx?$/u.test(path) ? readFileSync(path, 'utf8') : '');
 
 function textsOf(root: string, inputs: readonly string[]): FoundBundle['texts'] {

@@ -49,7 +49,7 @@ export function debuggedBundle({ bundle, texts, source, isCurrent }: ProgramCode
   return { ...bundle, code: bundle.code + linkMap(bundle.map) };
 }
 
-/** V8 names at most so many at a time. */
+/** V8 lists at most this many locations in one answer. */
 const locationsPerAnswer = 1_000;
 
 /** Where a debugger can stop in the program's own files, as opposed to its packages. */

@@ -27,7 +27,7 @@ const Head = Schema.Struct({
   format: Schema.Int,
   /** The program's first file, as seen from the folder of this one. */
   source: Schema.String,
-  /** Of the second line. */
+  /** The SHA-256 of the file's second line. */
   sha256: Schema.String,
 });
 

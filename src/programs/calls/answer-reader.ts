@@ -25,7 +25,7 @@ export class AnswerReader {
   #awaited: Awaited = 'head';
   #unread: Buffer = Buffer.alloc(0);
   #takenBytes = 0;
-  /** Of the body, or of this chunk. */
+  /** How many bytes of the body, or of the current chunk, have yet to arrive. */
   #missingBytes = 0;
   #head: Omit<Answer, 'body'> | undefined;
 

@@ -4,7 +4,7 @@ import type { Origin } from './origin.ts';
 
 /** A longer chain is cut, so that an endless loop does not keep all of its stacks. */
 const depthMax = 1_000;
-/** So many of the promises that an answer settles are kept. */
+/** This many of the promises that an answer settles are kept. */
 const settledMax = 32;
 
 /** Makes the waits of one run. */

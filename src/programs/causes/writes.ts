@@ -10,7 +10,7 @@ export const keyOfWay = ({ connection, toClient }: Way): string => `${connection
 /** The other direction. */
 export const reverse = ({ connection, toClient }: Way): Way => ({ connection, toClient: !toClient });
 
-/** So many waits are searched for one in the program's own files. */
+/** This many waits are searched for one in the program's own files. */
 const searchedWaitsMax = 200;
 
 /** The nearest of a wait and those that led to it whose stack has a line of the program's own files. */

@@ -4,7 +4,7 @@ import * as Schema from 'effect/Schema';
 const HelloSchema = Schema.Struct({
   standInForTls: Schema.Literals(['client', 'server']),
   serverName: Schema.String,
-  /** Those that a client offers, or the one that a server has chosen. */
+  /** The protocols that a client offers, or the one that a server has chosen. */
   protocols: Schema.Array(Schema.String),
   /** The alert with which a server refuses, or an empty text. */
   alert: Schema.String,

@@ -40,7 +40,7 @@ export class Tcp implements Stack {
   readonly #connections = new Map<string, Connection>();
   /** Connections that this process has had. The end of the previous one has not closed them. */
   readonly #removed = new Set<string>();
-  /** Those that write to the loopback, and those that write to other nodes. */
+  /** The connections with writes to flush: `local` ones write to the loopback, and `remote` ones to other nodes. */
   readonly #unflushed = { local: new Set<Connection>(), remote: new Set<Connection>() };
   /** Connections that a `ConnectionOwner` holds, such as the client of a scenario's calls. */
   readonly #owned = new WeakSet<Connection>();

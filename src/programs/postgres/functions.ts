@@ -31,7 +31,7 @@ export interface Attempt {
   readonly namesSetConfig: boolean;
   /** What functions have run that may change the session. */
   readonly nestedStatements: Set<string>;
-  /** That of the backend when the attempt or its latest transaction began. */
+  /** The backend's next transaction id at the time when the attempt or its latest transaction began. */
   nextTransactionId: number;
 }
 

@@ -143,7 +143,7 @@ export class Internals {
     return this.#read(this.readGlobal('MyProc') + offsets.process.waitStatus) === 1;
   }
 
-  /** It grows when a transaction first writes, or locks a row. */
+  /** This id grows when a transaction first writes, or locks a row. */
   get nextTransactionId(): number {
     return Number(this.call('ReadNextFullTransactionId'));
   }

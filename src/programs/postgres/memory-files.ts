@@ -71,7 +71,7 @@ const folderMode = 0o40700;
 const fileMode = 0o100600;
 /** ENOSPC, as Emscripten numbers it. */
 const noSpace = 51;
-/** So many unchanged bytes divide a write into two changes. */
+/** This many unchanged bytes divide a write into two changes. */
 const gapBytes = 64;
 /** Files that PostgreSQL removes or ignores when it starts after a crash. */
 const transientPattern = /pg_internal\.init|postmaster\.pid|pgsql_tmp|\/pg_stat\//u;

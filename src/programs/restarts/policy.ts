@@ -16,9 +16,9 @@ export type Streak = {
 
 /** The fewest failures of a crash loop: systemd's `StartLimitBurst`. */
 export const loopFailuresMin = 5;
-/** A process that has run so long has come up: supervisord's `startsecs`. */
+/** A process that has run this long has come up: supervisord's `startsecs`. */
 export const startedUs: Micros = microsPerSecond;
-/** A process that has run so long resets the back-off, as under Docker. */
+/** A process that has run this long resets the back-off, as under Docker. */
 export const stableUs: Micros = 10 * microsPerSecond;
 
 const readDuration = (text: string): Micros => present(readQuantity(text, dimensions.duration), `the time ${text}`);

@@ -114,7 +114,7 @@ interface HookBinding {
   setPromiseHooks(...hooks: readonly unknown[]): void;
 }
 
-/** Those of Orrery's own process, while a program's are in their place. */
+/** The promise hooks of Orrery's own process, kept here while a program's hooks are in their place. */
 let displacedHooks: readonly unknown[] | undefined;
 
 /** Sets V8's hooks of promises until the end of the step. */

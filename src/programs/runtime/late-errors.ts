@@ -5,7 +5,7 @@
 
 const maker = 'function E(';
 
-/** It is one line, so that the lines of the module keep their numbers. */
+/** This code is inserted as one line, so that the lines of the module keep their numbers. */
 const lateMaker = `const lateCodes = new primordials.SafeMap();
   function E(...given) { lateCodes.set(given[0], given); }
   primordials.ObjectSetPrototypeOf(codes, new primordials.Proxy({}, {

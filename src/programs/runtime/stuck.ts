@@ -10,7 +10,7 @@ import { takeIsolateBack } from './isolate.ts';
 const attemptsSeconds = [0.3, 1.5, 8];
 const samplesMin = 50;
 
-/** It stays open, because closing it would also stop a test runner's coverage. */
+/** The inspector's session stays open, because closing it would also stop a test runner's coverage. */
 let session: Session | undefined;
 
 function profileOf(step: () => void, seconds: number): Profiler.Profile {

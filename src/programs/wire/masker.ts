@@ -10,7 +10,7 @@ export const mask = '***';
 const secretLengthMin = 4;
 /** A shorter secret is masked only where it is a whole word. */
 const distinctLengthMin = 8;
-/** So long a beginning of a secret is masked even without an ellipsis. */
+/** The beginning of a secret is masked even without an ellipsis, if it has at least this length. */
 const cutLengthMin = 16;
 /** The name of a field is sought so far before a range of bytes. */
 const contextBytes = 16_384;

@@ -16,7 +16,7 @@ export interface WireMessage {
 
 /** Later messages of a stream are not decoded. */
 export const messagesMax = 100_000;
-/** So much of a body, a statement or a value is shown. */
+/** This much of a body, a statement or a value is shown. */
 export const contentBytesMax = 8_192;
 
 const decoder = new TextDecoder();

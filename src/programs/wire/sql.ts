@@ -13,7 +13,7 @@ export type SqlParameters = readonly unknown[] | Readonly<Record<string, unknown
 /** The columns of a row with their values. */
 export type Row = readonly (readonly [column: string, value: unknown])[];
 
-/** So many values of a statement or row, and so many rows of an answer, are shown. */
+/** At most `valuesMax` values of a statement or row are shown, and at most `rowsMax` rows of an answer. */
 export const valuesMax = 32;
 export const rowsMax = 3;
 const valueLettersMax = 80;

@@ -196,7 +196,7 @@ export class Traffic {
     return span && this.describe(span, lettersMax);
   }
 
-  /** The same in full, with the headers of HTTP. */
+  /** Like `describeMessage`, but in full and with the headers of HTTP. */
   describeInFull(message: ValueMap): string | undefined {
     const span = spanOf(message);
     const texts = span && this.messagesIn(span).map(({ summary, detail }) => detail ?? summary);

@@ -21,7 +21,7 @@ export const updateCounts = {
 } as const;
 type UpdateCounts = Schema.Struct.Type<typeof updateCounts>;
 
-/** Those of the counts that a result or submission has. */
+/** Copies the counts of a result or submission, and leaves out the ones that it lacks. */
 export const countsOf = ({ samples, ...spending }: UpdateCounts): UpdateCounts => ({
   ...(samples !== undefined && { samples }),
   ...spendingOf(spending),
@@ -32,7 +32,7 @@ const SavedModel = Schema.Struct({
   weights: BlobRefSchema,
   /** The weights of the version before, for rules that start from the last aggregate. */
   before: BlobOrNone,
-  /** That of the strategy. */
+  /** The state of the strategy. */
   state: BlobOrNone,
   /**
    * For each worker in id order, as a float64, the last assignment whose update is in this model. Null in version 0.
@@ -86,7 +86,7 @@ const Ending = Schema.Struct({
   stopped: Schema.optionalKey(Schema.String),
   /** The spending of all updates that have arrived. It is saved only if it adds to the model's. */
   ...spendingFields,
-  /** That of the model, with the reasons of the sites that were left out. */
+  /** The model's lineage, with the reasons of the sites that were left out. */
   lineage: SavedModel.fields.lineage,
 });
 export type Ending = typeof Ending.Type;

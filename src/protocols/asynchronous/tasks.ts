@@ -89,7 +89,7 @@ const BufferInput = Schema.Struct({
   /** A further factor of every update; 1 if left out. */
   scale: Schema.optionalKey(Schema.Finite),
   updates: listOf(Submission, bufferMax),
-  /** Of the workers in the order of the tally, unless they count from 0. */
+  /** The workers' indices in the order of the tally. They are left out if they simply count from 0. */
   indices: Schema.optionalKey(listOf(Schema.Int, limits.nodesMax)),
 });
 type BufferInput = typeof BufferInput.Type;

@@ -19,7 +19,9 @@ export const DeviceReportSchema = Schema.Struct({
 
 export type DeviceReport = typeof DeviceReportSchema.Type;
 
-/** Of a device on mains power and a free link, and of one that has not reported. */
+/**
+ * The report of a device on mains power and an unmetered link. It is also assumed for a device that has not reported.
+ */
 export const fitReport: DeviceReport = { duty: 'serving', reason: 'none', isOnBattery: false, isMetered: false };
 
 /** A hot device serves again only when it has cooled by this much more, so that it does not flap. */

@@ -50,7 +50,7 @@ type Records = readonly (readonly [name: string, kind: string, items: [key: stri
 /** The keys under which Flower's two kinds of apps state their rows. */
 const rowKeys: ReadonlySet<string> = new Set(['num-examples', 'num_examples']);
 
-/** The same blob of records with a multiple of its rows; undefined if it states none. */
+/** Multiplies the number of rows that a blob of records claims; undefined if the blob states no such number. */
 function claimRows(blob: Uint8Array, factor: number): Uint8Array | undefined {
   const { head, body } = present(parseReply(blob), 'the first line of a blob of records');
   const counts = (head['records'] as Records).flatMap(([, , items]) => items).filter(([key]) => rowKeys.has(key));

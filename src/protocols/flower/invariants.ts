@@ -166,7 +166,7 @@ function requireOfPython(
   });
 }
 
-/** They hold without any `expect`. */
+/** These properties are checked in every run, without any `expect`. */
 export const flowerInvariants: readonly Property[] = [
   serverRaisesNothing,
   clientsRaiseNothing,

@@ -20,7 +20,7 @@ interface ProjectTexts {
   readonly server: string;
 }
 
-/** Flower's strategies wait for so many nodes by default. */
+/** Flower's strategies wait for this many nodes by default. */
 const stockMinimum = 2;
 
 /** A longer dotted key is none of Flower's. */

@@ -7,7 +7,7 @@ import { counted } from '../../kernel/text/plain-words.ts';
 import type { FlowerData } from './observations.ts';
 import { ruleNames } from './rules.ts';
 
-/** A model that was sent, after so many rounds of training. */
+/** A model that was sent after `trained` rounds of training. */
 type Sent = { readonly at: readonly number[]; readonly trained: number };
 
 type State = {

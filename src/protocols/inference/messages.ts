@@ -61,7 +61,10 @@ const layerStep = defineMessage(
     model: DigestSchema,
     from: CountSchema,
     to: CountSchema,
-    /** Of the first new token: 0 opens the session, and a position that it has passed rolls it back. */
+    /**
+     * The position of the first new token. 0 opens the session, and a position that the session has passed rolls it
+     * back.
+     */
     position: CountSchema,
     /** The digest of the tokens up to the last new one. */
     prefix: DigestSchema,

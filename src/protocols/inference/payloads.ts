@@ -46,7 +46,7 @@ export function positionsIn(
   return tokens.length === 0 && Number.isInteger(count) && areFinite(activations) ? count : null;
 }
 
-/** Of a well-formed payload. */
+/** The rows of a payload, each a token or its activations. The payload must be well-formed. */
 export function rowsOf(shape: TransformerShape, { tokens, activations }: Payload): readonly Row[] {
   return activations.length === 0 ? tokens : cut(concatBytes(...activations), rowBytesOf(shape));
 }

@@ -64,7 +64,7 @@ export type Read = {
 type Opened = Read & { readonly note?: { readonly from: NodeId; readonly text: Uint8Array } };
 
 const ownersMark = 0;
-/** It gives equal texts different ids, and keeps an id from confirming a guess of its text. */
+/** A salt gives equal texts different ids, and keeps an id from confirming a guess of its text. */
 const saltBytes = 16;
 
 /** What a phone sends for a text of its owner. */

@@ -13,7 +13,9 @@ export const NeighbourWords = Schema.Union([
 
 type Neighbours = typeof NeighbourWords.Type;
 
-/** Those of `phones`, which are in id order, that are linked to `self`. A link that one end names holds for both. */
+/**
+ * The phones that are linked to `self`. `phones` must be in id order. A link that one end names holds for both ends.
+ */
 export function neighboursIn(words: Neighbours, phones: readonly NodeId[], self: NodeId): NodeId[] {
   const own = phones.indexOf(self);
   return phones.filter((phone, index) => {

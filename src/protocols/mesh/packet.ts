@@ -158,5 +158,5 @@ export const signedBytes = (packet: Packet): Uint8Array =>
 /** 16 bytes of SHA-256, in hexadecimal. */
 export const shortDigest = (bytes: Uint8Array): string => toHex(sha256Pure(bytes).subarray(0, 16));
 
-/** It covers the signature too, so a forged copy never has the id of the genuine packet. */
+/** The id of a packet. It covers the signature too, so a forged copy never has the id of the genuine packet. */
 export const packetId = (packet: Packet): string => shortDigest(encodePacket({ ...packet, ttl: 0, isResponse: false }));

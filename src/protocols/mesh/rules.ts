@@ -28,7 +28,7 @@ export function withSeen(seen: readonly Seen[], entry: Seen): Seen[] {
  */
 export const jitterUs = (uniform: number): Micros => 10_000 + Math.floor(uniform * 210_000);
 
-/** A relay of a post is cancelled once so many further neighbours have sent it. */
+/** A relay of a post is cancelled once this many further neighbours have sent it. */
 export const duplicatesThatCancel = 2;
 
 /** The neighbours that get a post: 1 + ⌈log₂ n⌉ of n, chosen by its id, so that each post takes other links. */

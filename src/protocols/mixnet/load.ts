@@ -21,7 +21,10 @@ export interface Traffic {
   readonly bitsPerSecond: number | undefined;
 }
 
-/** After so many packets a mix replaces its key. The other half of `tagsMax` is for senders that still use the key. */
+/**
+ * The number of packets after which a mix replaces its key. The other half of `tagsMax` is for senders that still use
+ * the key.
+ */
 export const renewalThreshold = ({ tagsMax }: MixnetOptions): number => Math.ceil(tagsMax / 2);
 
 /**

@@ -10,7 +10,7 @@ import {
 } from '../../authoring/protocols/define.ts';
 import { limits } from '../../kernel/limits.ts';
 
-/** The keys of so many mixes and clients fit into one message. */
+/** The keys of this many mixes and clients fit into one message. */
 export const membersMax = 256;
 export const epochMax = 0xffff_ffff;
 

@@ -102,7 +102,7 @@ const replyHandle = (replyId: Uint8Array): Handle => `mixnet/reply/${toHex(reply
 const replyIdOf = (id: string, attempt: number): Uint8Array =>
   fromHex(id + attempt.toString(16).padStart(replyIdBytes, '0'));
 
-/** Of so many attempts of a message, a late reply can still be read. */
+/** A late reply can still be read for this many attempts to send a message. */
 const blocksKept = 4;
 
 export type Wrapping = {

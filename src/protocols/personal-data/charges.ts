@@ -2,7 +2,7 @@
 import { exp } from '../../kernel/arithmetic.ts';
 import { withCharge, type Charge } from './budget.ts';
 
-/** So many of the newest charges can be taken back: one for each lease that a product may have open. */
+/** This many of the newest charges can be taken back: one for each lease that a product may have open. */
 export const refundableCharges = 4;
 
 export const chargesMax = 32;

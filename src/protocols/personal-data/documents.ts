@@ -63,7 +63,7 @@ export const DayOrTimestamp = Schema.String.annotate({ expected: dayForm }).chec
 
 export const nameForm = 'a name of 1 to 128 letters, digits and . _ : @ -';
 
-/** Of a person, a data product or a purpose. */
+/** The name of a person, a data product or a purpose. */
 export const Name = Schema.String.annotate({ expected: nameForm }).check(
   Schema.isPattern(/^[A-Za-z0-9][A-Za-z0-9._:@-]{0,127}$/u, { expected: nameForm }),
 );

@@ -76,7 +76,7 @@ export function describeUnmatched(subjects: readonly string[]): string {
   return `${counted(subjects.length, 'manifest')} ${verb} no row: there are no rows of ${fewOf(subjects)}`;
 }
 
-/** Why one worker cannot hold so many persons; undefined if it can. */
+/** Why one worker cannot hold `count` persons; undefined if it can. */
 export function whyTooManyPersons(count: number): string | undefined {
   return count > personsMax ? `a worker holds at most ${personsMax} persons, and these are ${count}` : undefined;
 }

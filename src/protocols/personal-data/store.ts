@@ -225,7 +225,7 @@ export type Account = Person & {
   readonly charges: readonly Charge[];
 };
 
-/** Of every person that has a consent or a budget, in the order of their names. */
+/** The account of every person who has a consent or a budget, in the order of their names. */
 export function accountsOf(vault: ActContext, node: NodeId, at: string): Account[] {
   const names = ['personal/consent/', 'personal/budget/'].flatMap((prefix) =>
     vault.list(prefix).map((one) => one.slice(prefix.length)),

@@ -128,7 +128,7 @@ function commandIn(data: ValueMap): string {
     .join(', ');
 }
 
-/** The same text for equal values: members may hold the keys of a command in different orders. */
+/** Gives equal values the same text, although members may hold the keys of a command in different orders. */
 const textOf = (value: Value): string =>
   typeof value === 'object' ? JSON.stringify(decode(encode(value))) : String(value);
 

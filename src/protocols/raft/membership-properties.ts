@@ -17,7 +17,7 @@ function changesAfter(changes: Changes, { index, before, members, learners }: Ra
   return { index, members, learners, removed: [...changes.removed, ...removed] };
 }
 
-/** It also requires that a new member was a learner before. */
+/** This property also requires that a new member was a learner before. */
 export const membersChangeSingly: Property<{ changes: Changes }> = property({
   name: 'members change one at a time',
   kind: 'always',

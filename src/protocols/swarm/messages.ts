@@ -32,11 +32,11 @@ const PeerSiteStatusSchema = Schema.Struct({
 });
 
 const status = {
-  /** Of the state that the peer holds. */
+  /** The round of the state that the peer holds. */
   round: CountSchema,
   samples: CountSchema,
   digest: DigestSchema,
-  /** Its device has failed or it is left out, so no update of it is to come. */
+  /** Whether the peer's device has failed or the peer is left out, so that no update will come from it. */
   isResting: Schema.Boolean,
   /** The state is that of the last round, and on its disk: it will not need the others again. */
   hasFinished: Schema.Boolean,

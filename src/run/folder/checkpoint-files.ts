@@ -36,7 +36,7 @@ export function writeCheckpointFiles(run: string, checkpoint: CheckpointFile, st
 }
 
 function writePieces(path: string, pieces: readonly Uint8Array[]): void {
-  // It holds the states of single nodes, so it is as private as the journal.
+  // This file holds the states of single nodes, so it is as private as the journal.
   const file = new BatchFile(path, 0o600);
   try {
     for (const piece of pieces) file.append(piece);

@@ -44,7 +44,7 @@ export function compressFile(path: string): void {
 
 function writeCompressed(source: FileSource, path: string): void {
   const { blockBytes } = compressedFormat;
-  // It is as private as the plain file.
+  // The compressed file is as private as the plain one.
   const file = new BatchFile(path, 0o600);
   try {
     for (let offset = 0; offset < source.length; offset += blockBytes) {

@@ -31,7 +31,7 @@ export const eventTailBytesMax = 64 * 1_048_576;
 /** Maximum number of node starts, of node ends and of changes of labels that are listed; later ones are omitted. */
 export const livesMax = 100_000;
 
-/** The tail lists so many calls. */
+/** The tail lists this many calls. */
 export const listedCallsMax = 10_000;
 
 export const CallOutcome = Schema.Literals(['answered', 'declined', 'unknown']);

@@ -34,7 +34,7 @@ export interface OpenRun {
   /** null where the run has none, `trace=-`. */
   readonly trace: StoredTrace | null;
   readonly observations: StoredTrace | null;
-  /** It ends in `.gz` if the journal is compressed. `linesOf` reads both forms. */
+  /** This path ends in `.gz` if the journal is compressed. `linesOf` reads both forms. */
   readonly journalPath: string;
   /** Closes the files that readers hold. */
   close(): void;

@@ -417,7 +417,7 @@ export function recoverKilled(run: string): void {
   const old = `${path}.old`;
   if (look(left)?.isDirectory() === true && livingOwner(left) !== undefined) return;
   if (look(left) === undefined || foreignIn(left) !== undefined) return;
-  // It was killed between the two renamings of `putInPlace`.
+  // An earlier process was killed between the two renamings of `putInPlace`.
   if (look(path) === undefined && typeof storedVerdict(old) === 'object') {
     orRefuse('move', old, () => renameSync(old, path));
   }
@@ -437,7 +437,7 @@ export function recoverKilled(run: string): void {
  */
 function takeTemporary(path: string): number {
   const prepared = `${path}.${process.pid}`;
-  // One that is there already was left by a killed process that had the same pid.
+  // If this path exists already, it was left by a killed process that had the same pid.
   if (look(prepared) !== undefined) orRefuse('remove', prepared, () => rmSync(prepared, { recursive: true }));
   orRefuse('make', path, () => mkdirSync(prepared));
   try {

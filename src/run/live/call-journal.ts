@@ -19,7 +19,7 @@ export type CallEntry = {
   readonly entry: { readonly entry: 'observed'; readonly at: Micros; readonly kind: string; readonly data: ValueMap };
 };
 
-/** Its path, beside the folders of the nodes in `place`. */
+/** The path of the journal of calls, beside the folders of the nodes in `place`. */
 export const callJournalIn = (place: string): string => join(place, 'calls.journal');
 
 export const callEntryOf = (stored: Value): CallEntry => stored as CallEntry;

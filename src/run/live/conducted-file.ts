@@ -7,7 +7,7 @@
 import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import type { InjectorEvent } from './fault-injection/fault-injector.ts';
 
-/** Its name, beside the folders of the nodes. */
+/** The name of the file, which lies beside the folders of the nodes. */
 export const conductedFile = 'conducted.jsonl';
 
 export function noteConducted(path: string, event: InjectorEvent): void {

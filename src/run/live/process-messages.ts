@@ -21,7 +21,7 @@ export type ToNodeProcess =
   | { readonly kind: 'leave' };
 
 export type FromNodeProcess =
-  /** It knows its network, and can host nodes. */
+  /** The process knows its network, and can host nodes. */
   | { readonly kind: 'ready' }
   | { readonly kind: 'report'; readonly node: NodeId; readonly report: NodeReport }
   /** `heardAt` is when the process got the request, before it measured anything. */

@@ -24,7 +24,7 @@ export const NodeVitals = Schema.Struct({
   ...ProcessVitals.fields,
   /** Since the incarnation began. */
   inputs: Schema.Finite,
-  /** Of the steps since the last sample. */
+  /** The median duration of the steps since the last sample. */
   stepMedianUs: Measured,
   stepMaxUs: Measured,
   /** The encoded size of the actor's latest snapshot. */

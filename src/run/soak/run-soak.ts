@@ -46,7 +46,7 @@ const turnUsMin = 60_000;
 /** A full collection costs too much for every sample. */
 const samplesPerCollection = 8;
 
-/** The reference is probed after every so many nodes, so that it meets the same load as they do. */
+/** The reference is probed once for this many nodes, so that it meets the same load as they do. */
 const nodesPerReference = 8;
 
 /** Resolves when the soak is over and its processes have left. Throws `FolderRefused` or `SectionRefused`. */

@@ -64,7 +64,7 @@ const SoakLine = Schema.Union([
     ...NodeVitals.fields,
     /** From the supervisor's request until the node's event loop handled it. */
     probeUs: Schema.Finite,
-    /** Its folder without the journals. */
+    /** The size of the node's folder without the journals. */
     diskBytes: Schema.Finite,
   }),
   line('supervisor', ProcessVitals.fields),

@@ -147,7 +147,7 @@ export class SoakedNetwork {
   }
 }
 
-/** Of the files directly in a node's folder, which leaves out its journals. */
+/** The total size of the files directly in a node's folder, which leaves out its journals. */
 function bytesOfFiles(folder: string): number {
   return readdirSync(folder, { withFileTypes: true })
     .filter((entry) => entry.isFile())

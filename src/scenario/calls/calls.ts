@@ -42,7 +42,7 @@ import type { CallWords, EndingWords, WorkloadWords } from './call-words.ts';
 import { needsEnding, resolveEnding, spanOf, type BeforeEnding } from './ending.ts';
 
 const firstCallUs = microsPerSecond;
-/** An owner repeats the call of a steward for so long. */
+/** An owner repeats the call of a steward for this long. */
 const stewardTimeoutDefaultUs = 300_000_000;
 const workloadDefaults = {
   clients: 4,
@@ -140,7 +140,7 @@ class CallReader {
     this.#endUs = virtualTimeMaxUs;
   }
 
-  /** Those of each version of a role, since an upgrade may change them. */
+  /** The operations of each version of a role, since an upgrade may change them. */
   #versionsOf(role: string): OperationDefinitions[] {
     return versionsOf(this.#context.vocabulary, role).map(operationsOf);
   }

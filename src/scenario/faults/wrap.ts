@@ -268,7 +268,10 @@ class EntryResolver {
     return present(adversary, 'the adversary that the schema let pass');
   }
 
-  /** Of the options that the adversary reads, written ones go before `chosen` ones, and these before its defaults. */
+  /**
+   * Builds a wrap with the options that the adversary reads. Written options override `chosen` ones, and those override
+   * the adversary's defaults.
+   */
   #makeWrap(adversary: AdversaryDefinition, chosen: OptionValues, nodes: readonly NodeId[], fromRound: number): Wrap {
     const { name, reads, measure } = adversary;
     const known = listOptionsRead(adversary);

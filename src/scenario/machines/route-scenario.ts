@@ -60,7 +60,7 @@ export interface RoutedMachine {
   readonly registrar: NodeId;
   /** What problems call the route. */
   readonly source: string;
-  /** It must exist, and gets the certificates. */
+  /** An existing folder, into which the certificates are written. */
   readonly folder: string;
 }
 

@@ -15,7 +15,7 @@ import { listSecrets, makeMasker, maskerOfWords } from './program-secrets.ts';
 
 /** A longer file is taken for code or data, and not for settings. */
 const settingsLengthMax = 16_384;
-/** So many credentials are taken from the files of one program, which may have a table of test users. */
+/** This many credentials are taken from the files of one program, which may have a table of test users. */
 const fileSecretsMax = 64;
 
 /** Learns from a scenario, as it is written or resolved. */
@@ -99,7 +99,7 @@ export function listSecretsOfBundle({ bundle, texts }: Omit<FoundBundle, 'digest
 
   const ofFiles = new Set([...files, ...modules.filter(isSmall)].flatMap(listSecretsOfFile));
   const ofStart = isImage(bundle) ? [bundle.start, ...(bundle.steps ?? [])].flatMap((one) => listSecrets(one)) : [];
-  // Of `${NAME:-default}`, the default is the secret.
+  // In `${NAME:-default}`, the default is the secret.
   return [
     ...ofStart.map((secret) => fillVariables(secret, {})).filter(Boolean),
     ...[...ofFiles].slice(0, fileSecretsMax),

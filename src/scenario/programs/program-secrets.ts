@@ -90,10 +90,10 @@ export function maskerOfWords(scenario: Value, further: readonly string[] = []):
   return makeMasker(secrets, [String(name), ...Object.keys(nodes ?? {})]);
 }
 
-/** The same for a scenario as it is written. */
+/** Like `maskerOfWords`, for a parsed scenario file. */
 export const maskerOfSource = (root: SourceNode): Masker | undefined => maskerOfWords(plainValue(root) as Value);
 
-/** The same for the text of a scenario. */
+/** Like `maskerOfWords`, for the text of a scenario. */
 export function maskerOfText(scenarioText: string, further: readonly string[] = []): Masker | undefined {
   if (further.length === 0 && !mayHoldCredentials(scenarioText)) return undefined;
   const parsed = parseSource(scenarioText, 'scenario');

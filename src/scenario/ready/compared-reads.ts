@@ -53,7 +53,7 @@ export interface ReadRules extends Tolerance {
   readonly roles: readonly string[];
 }
 
-/** Beyond so many written words and numbers, no more serve as evidence. */
+/** Beyond this many written words and numbers, no more serve as evidence. */
 const writtenMax = 100_000;
 
 /** The log of a run that has made no call. */

@@ -51,7 +51,7 @@ export function roleFilesOf(scenario: ResolvedScenario, scenarioFile: string): s
   return Object.values(scenario.roles).map((file) => resolve(dirname(scenarioFile), file));
 }
 
-/** The same by name, for threads that load them. */
+/** The scenario's own role files with the names of their roles, for threads that load them. */
 export const ownRolesOf = (scenario: ResolvedScenario, scenarioFile: string): OwnRole[] =>
   Object.entries(scenario.roles).map(([name, file]) => ({ name, path: resolve(dirname(scenarioFile), file) }));
 

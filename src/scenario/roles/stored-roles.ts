@@ -21,7 +21,7 @@ export const rolesFolder = 'roles';
 const manifestName = 'package.json';
 
 const Manifest = Schema.Struct({
-  /** That of the project, by which Node knows what a .js or .ts file is. */
+  /** The `type` in the project's package.json, by which Node knows what a .js or .ts file is. */
   type: Schema.optionalKey(Schema.Literals(['module', 'commonjs'])),
   orrery: Schema.Struct({
     format: Schema.Literal(1),
@@ -229,7 +229,10 @@ const secretPattern = new RegExp(
   ].join('|'),
   'iu',
 );
-/** The same of modules, which may well be about tokens or the sharing of secrets. */
+/**
+ * The names of modules that look secret. This pattern is narrower, because a module may well be about tokens or the
+ * sharing of secrets.
+ */
 const secretModulePattern = /^\.|(?:^|[._-])(?:secrets?|credentials?|passwords?|api[-_]?keys?)\.[^.]+$/iu;
 const modulePattern = /\.[cm]?[jt]s$/u;
 

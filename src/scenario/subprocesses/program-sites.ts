@@ -41,7 +41,7 @@ export function programSitesOf(
   return { nodeField, first: paths[0], byNode: new Map(paths.map((path, index) => [makeNodeId(role, index), path])) };
 }
 
-/** Beyond so many bytes of a site, files count only by name and size. */
+/** Beyond this many bytes of a site, files count only by name and size. */
 const hashedBytesMax = 64 * 1024 * 1024;
 
 /** Names the data of the sites for the id of a run, wherever they lie. Throws `FolderRefused`. */

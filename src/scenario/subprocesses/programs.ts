@@ -40,7 +40,7 @@ export interface Program {
   readonly definition: ProgramDefinition;
   /** Its processes, or why none may be started, as a sentence. */
   readonly pool: ProgramPool | string;
-  /** Of the command, the program's files and its first reply; empty where no answer is kept. */
+  /** A digest of the command, the program's files and its first reply; empty if no answer is kept. */
   readonly digest: string;
   readonly opening?: { readonly reply: ProgramReply; readonly output: string };
   /** The answers of the stored run that is repeated. */

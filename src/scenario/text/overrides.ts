@@ -165,7 +165,7 @@ function merge(written: SourceNode, defaults: SourceNode, levels: number): Sourc
   return { ...written, entries };
 }
 
-/** The same tree, every place of it being the flag. */
+/** Copies a tree and gives every part of it the position `at`, so that messages point to the flag. */
 function placedAt(node: SourceNode, at: Position): SourceNode {
   if (node.kind === 'scalar') return { ...node, at };
   if (node.kind === 'list') return { ...node, at, items: node.items.map((item) => placedAt(item, at)) };

@@ -11,7 +11,10 @@ import { allowanceLeft, type DeviceReading } from '../../kernel/node/device.ts';
 import { microsPerSecond, type Micros } from '../../kernel/time.ts';
 import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
 
-/** Speed falls linearly over so many degrees above the throttling temperature, to the least share of the full speed. */
+/**
+ * Above the throttling temperature, speed falls linearly over `overCelsius` degrees, to the share `leastSpeed` of the
+ * full speed.
+ */
 const throttling = { overCelsius: 5, leastSpeed: 0.25 } as const;
 
 /** What a device has used since the run began. `busySeconds` sums the durations of its tasks. */

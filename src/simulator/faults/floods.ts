@@ -31,7 +31,7 @@ export interface FloodsParts {
 const stepUs = 10_000;
 /** An honest frame is served if its receiver's role gets it within this time. */
 const deadlineUs = microsPerSecond;
-/** Load is dropped while so much of it waits for a link or a processor. */
+/** Load is dropped while this much of it waits for a link or a processor. */
 const backlogUsMax = 10 * microsPerSecond;
 
 type Active = {

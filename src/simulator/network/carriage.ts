@@ -197,7 +197,7 @@ export class SimCarriage implements WorldExtension {
   #deliver(from: NodeId, to: NodeId, { label, blobs }: FrameParcel): void {
     const { frames } = this.#framesUnderWay.get(from)!.get(to)!;
     const frame = frames.get(label.serial);
-    // It has been taken for lost.
+    // The frame has already been treated as lost.
     if (frame === undefined) return;
     frames.delete(label.serial);
     if (this.#parts.supervisor?.letIn(frame) === false) return;

@@ -170,7 +170,7 @@ export class NetworkWorld {
     this.#parts.recorder.hit(fault, what, frame.from, frame);
   }
 
-  /** So many bytes of what a frame names were carried before, and are not sent again. */
+  /** Notes that `bytes` of the blobs that a frame names were carried before, and are not sent again. */
   discountBytes(frame: Frame, bytes: number): void {
     this.#parts.recorder.discountBytes(frame, bytes);
   }
@@ -240,7 +240,7 @@ export function linkDownOf(parts: NetworkParts, connection: SimConnection, node:
   return { ...event, since: Math.max(0, world.node(node).clock.mono(world.now) - silentUs) };
 }
 
-/** Queues a frame at its sender, with so many bytes of blobs; returns when its last bits have left. */
+/** Queues a frame at its sender, with `blobBytes` of blobs. Returns the time at which its last bits have left. */
 export function queueAtSender(
   { world, environment, links }: NetworkParts,
   frame: Frame,

@@ -162,7 +162,7 @@ export class SimStreams {
     channel.lastWords = messageAt;
     let arrival = messageAt;
     if (!frame.urgent) {
-      // Its blobs follow its message, delayed by their transmission time.
+      // A frame's blobs follow its message, delayed by their transmission time.
       arrival = Math.max(messageAt + left.whole - left.message, before.arrival, channel.lastArrival + 1);
       channel.lastArrival = arrival;
     }

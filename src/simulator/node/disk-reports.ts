@@ -43,7 +43,7 @@ export function recordHitsOfThrown(recorder: Recorder, nodes: readonly SimNode[]
   if (node !== undefined) recordFullHits(recorder, node);
 }
 
-/** Of several faults that wait for a file call, the first to have begun is served first. */
+/** The state of a node's disk. If several faults wait for a file call, the one that began first applies first. */
 function stateOf(node: SimNode, disk: FileDisk): DiskState {
   const killPoint = [...node.diskFaults.values()].find((fault) => 'killPoint' in fault)?.killPoint;
   return { ...disk.state(node.diskFault, lyingSyncFaultOf(node)), ...(killPoint !== undefined && { killPoint }) };

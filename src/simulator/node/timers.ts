@@ -103,7 +103,7 @@ export class SimTimers {
   retime(node: SimNode): void {
     const mono = node.clock.mono(this.#parts.timeline.now);
     for (const timer of node.hosted.timers.armed()) {
-      // One that is not in the queue has been due, and waits in the mailbox.
+      // A timer that is not in the queue has already fired, and its event waits in the mailbox.
       if ((this.#known(node, timer.id)?.slot ?? none) === none) continue;
       this.arm(node, timer, Math.max(0, timer.dueMono - mono));
     }

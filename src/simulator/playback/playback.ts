@@ -29,7 +29,7 @@ import {
 export interface Recreation {
   /** Inputs of the live run. */
   readonly recorded: number;
-  /** Those that were given again, at their moment. */
+  /** The inputs that were given again, each at its recorded moment. */
   readonly recreated: number;
   /** Inputs that followed the scenario's own model. */
   readonly unmatched: number;
@@ -174,7 +174,7 @@ export class Playback implements WorldExtension {
     return this.endsAsRecorded(ended, now) && this.isAsRecorded(peer, now);
   }
 
-  /** Of a node that dies now as recorded, how many unanswered saves its disk keeps. */
+  /** How many unanswered saves a node's disk keeps, if the node dies now as recorded. */
   savesKept(node: PlayedNode, now: Micros): number | undefined {
     return this.endsAsRecorded(node, now) ? this.#followedLife(node)!.savesKept : undefined;
   }

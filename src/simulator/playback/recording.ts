@@ -27,7 +27,7 @@ export interface RecordedLife {
   readonly until: Micros;
   /** Records that came back damaged when it began. */
   readonly damaged: readonly string[];
-  /** Of the saves that were unanswered when it died, how many its disk had kept. */
+  /** How many of the saves that were unanswered when the node died its disk had kept. */
   readonly savesKept: number;
   /** In time order; no two have the same time. */
   readonly inputs: readonly RecordedInput[];

@@ -163,7 +163,7 @@ export class StallDetector implements WorldExtension {
     else this.noteInputOfType(node, type);
   }
 
-  /** The same for an input that answers no save or task. */
+  /** Notes an input that answers no save or task, by its type alone. */
   noteInputOfType(node: number, type: string): void {
     const numbers = this.#typeNumbers;
     const number = numbers.get(type) ?? (numbers.size < typesWithBitsMax ? numbers.add(type, numbers.size) : undefined);

@@ -44,7 +44,7 @@ export interface SeenRequest {
 export interface SeenServer {
   readonly name: NodeId;
   readonly stints: Stint[];
-  /** Those that have not ended, with the number of requests that use each. */
+  /** The server's stints that have not ended, with the number of requests that use each. */
   readonly open: Map<Stint, number>;
   readonly states: ViewChange[];
   isConvicted: boolean;

@@ -11,7 +11,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { InferenceHistory, paceOf, type Reading, type SeenRequest, type Stint } from './history.ts';
 
-/** Of a longer list of tokens, stints or readings, the page gets the first ones. */
+/** The page gets at most this many tokens, stints or readings. A longer list is cut at its end. */
 const listMax = 8_192;
 const lowPercent = 15;
 

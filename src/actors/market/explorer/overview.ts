@@ -43,7 +43,7 @@ export type MemberSummary = { readonly account: string; readonly role: string; r
 export interface Overview {
   readonly height: number;
   readonly names: ReadonlyMap<string, string>;
-  /** Of all kinds: `rounds`, `work` and `data`. */
+  /** The jobs of all three kinds: `rounds`, `work` and `data`. */
   readonly jobs: readonly JobSummary[];
   readonly workLeases: readonly WorkLease[];
   readonly dataLeases: readonly LeaseOfData[];

@@ -14,7 +14,7 @@ import type { ChainStep } from '../../chain/client/step.ts';
 import { accountOf } from '../../chain/client/wallet.ts';
 import { changeHeldLease, type HeldLease, type LeasingState } from './state.ts';
 
-/** Each dispute that the owner survives may cost a deposit, so the requester ends a lease after so many. */
+/** Each dispute that the owner survives may cost a deposit, so the requester ends a lease after this many. */
 const disputesMax = 3;
 
 /** The faults that an auditor would find too. */

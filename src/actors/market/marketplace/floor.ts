@@ -44,7 +44,7 @@ export type Trader = Player & {
   readonly isMortal: boolean;
   /** Whether it belongs to the self-dealer. */
   readonly deals: boolean;
-  /** Of a sponsor: the heights at which its jobs arrive. */
+  /** The heights at which a sponsor's jobs arrive. */
   arrivals: readonly number[];
   identities: readonly Identity[];
   /** Banned identities that still hold tokens. */
@@ -98,7 +98,7 @@ export const deriveAccount = (salt: Digest, name: string, number: number): strin
 export class Floor {
   readonly setting: MarketSetup;
   readonly ledger: Ledger;
-  /** Of the block that is being made. */
+  /** The height of the block that is being made. */
   readonly height: number;
   readonly participants: readonly Trader[];
   readonly desks: { [job: Digest]: Desk };

@@ -81,7 +81,10 @@ function draft(floor: Floor, { account, name: node, arrivals, deals }: Trader, d
   }
 }
 
-/** It waits while the base fee is above its limit, and offers no more than one block can take. */
+/**
+ * Funds a sponsor's drafts. The sponsor waits while the base fee is above its limit, and offers no more than one block
+ * can take.
+ */
 function fund(floor: Floor, { account }: Trader, drafts: readonly MarketJob[]): void {
   const {
     workload: { baseFeeMax, steps },

@@ -82,7 +82,7 @@ function train(floor: Floor, me: Trader, { paid }: Member, job: Leased): number 
   return floor.compute(me, 'training', trained * work.stepGas);
 }
 
-/** Of a lease with a challenge. */
+/** How far the audit of a lease would expose its worker. The lease must have a challenge. */
 export function exposureAt(floor: Floor, job: Leased): Exposure {
   const isInRing = (account: string): boolean => floor.ownerOf(account).strategy === 'colluding';
   const isFriend = (auditor: string): boolean => isInRing(job.lease.worker) && isInRing(auditor);

@@ -17,7 +17,7 @@ import type { Absence, ProviderState } from './state.ts';
 const missesMin = 2;
 /** The time until a provider waits for the sponsor again doubles with each further miss, at most so often. */
 const doublingsMax = 2;
-/** Each decline costs a fee. A provider that cannot pay so many fees declines slowly, to save them for its work. */
+/** Each decline costs a fee. A provider that cannot pay this many fees declines slowly, to save them for its work. */
 const reservedFees = 500n;
 
 /** The blocks for which a provider does not wait. They outlast a sweep, after which declined jobs are offered again. */

@@ -26,7 +26,7 @@ export function isPosting(state: RequesterState): boolean {
 /** Where a post stands on the ledger. */
 type Placement = Pick<Post, 'number' | 'consent' | 'order'>;
 
-/** Those of these jobs that the ledger has, and whose posts the requester has lost. */
+/** The jobs among `ids` that the ledger has, but whose posts the requester has lost. */
 export const listLostJobs = (state: RequesterState, ids: readonly Digest[]): MarketJob[] =>
   ids
     .flatMap((id) => (isOwnersJob(state, id) && !isFiledPiece(state, id) ? state.folders[id]! : []))

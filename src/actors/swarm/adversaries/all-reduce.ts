@@ -83,7 +83,10 @@ const silentSender = adversary(
     isContribution(message, me) ? { say: [{ type: 'act', what: 'withheld a contribution' }] } : undefined,
 );
 
-/** Its own peer does not get the result either, so it holds the same state as the others and stays in their group. */
+/**
+ * The attacker's own peer does not get the result either, so it holds the same state as the others and stays in their
+ * group.
+ */
 const silentReducer = defineAdversary<null>({
   name: 'silent-reducer',
   about: 'Contributes to the other parts, but never sends the result of its own.',

@@ -102,7 +102,10 @@ async function search(
   return { summary, isComplete: done.check.isComplete && summary.check !== 'crash', met };
 }
 
-/** Of a complete search. A `sometimes` was written for whole runs, so it does not fail for lying beyond the budgets. */
+/**
+ * Adds to the summary of a complete search what that search could not decide. A `sometimes` was written for whole runs,
+ * so it stays open and does not fail if it lies beyond the budgets.
+ */
 function withGaps(summary: CheckSummary, gaps: readonly string[]): CheckSummary {
   const reasons = [...gaps, ...(summary.check === 'fail' ? ['a `sometimes` was not seen: raise the budgets'] : [])];
   if (reasons.length === 0) return summary;

@@ -36,7 +36,7 @@ const paces = [
   { gapUs: 10_000, saveUs: 1_000_000 },
 ];
 const triedSeeds = Array.from({ length: 16 }, (_, place) => place + 1);
-/** The run goes on so long after the last step, so that a retry can replace a frame which met a closed connection. */
+/** The run goes on this long after the last step, so that a retry can replace a frame which met a closed connection. */
 const afterPathUs = 3_000_000;
 
 const recordingNote =

@@ -8,7 +8,7 @@ import { formatFactor, type ContentsRow, type ContentsTable } from '../../result
 const columnLettersMax = 66;
 /** The letters of a factor such as `0.00123`, and of the space between two columns. */
 const letters = { factor: 7, gap: 2 };
-/** Of the rows that differ, so many of the latest are shown, and so many others that differ most. */
+/** How many differing rows are shown: the `latest` ones, and among the others those with the `largest` difference. */
 const shownRows = { latest: 3, largest: 3 };
 const remarksMax = 4;
 

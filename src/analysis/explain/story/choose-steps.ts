@@ -26,7 +26,9 @@ export interface Material extends Evidence {
   readonly mainFaults: readonly FaultImpact[];
 }
 
-/** Of a value that comes and goes, a node's latest moves before each fact are told. */
+/**
+ * If a node gains and loses a value repeatedly, the story tells only this many of its latest moves before each fact.
+ */
 const movesPerFact = 3;
 /** Where a value reaches many nodes, those without a fact or a fault are background. */
 const fewNodes = 5;
@@ -148,7 +150,9 @@ function* findLastChanges({ steps, facts }: Material): Generator<Choice> {
   for (const sequence of lastByField.values()) yield [sequence, 'cause'];
 }
 
-/** Of the steps with the same node and kind of input, the latest few. */
+/**
+ * Chooses steps of the causal slice. Among steps with the same node and kind of input, only the latest few are chosen.
+ */
 function* stepsOfSlice({ cut, steps }: Material): Generator<Choice> {
   const alike = Map.groupBy(cut.steps, ({ step }) => `${step.node} ${step.event}`);
   const latest = [...alike.values()].flatMap((group) => group.slice(-alikeStepsMax));

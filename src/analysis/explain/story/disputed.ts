@@ -22,7 +22,9 @@ export interface DisputedValue {
   readonly words: string;
   /** The names under which it counts; null for any. */
   readonly names: ReadonlySet<string> | null;
-  /** Of a value with several fields, such as a client and its request: all of them, which one object must have. */
+  /**
+   * Set if the value has several fields, such as a client and its request. One object must have all of these fields.
+   */
   readonly fields?: readonly Leaf[];
   /** Least for the values on which the facts disagree and that the failure's message names. */
   readonly remoteness: number;
@@ -40,7 +42,7 @@ export interface Evidence {
 const valuesMax = 12;
 const missingInputsMax = 3;
 const remotenessMax = 8;
-/** Names are learnt from so many observations, and from so many direct causes of each. */
+/** Names are learnt from at most `samplesMax` observations, and from `causesMax` direct causes of each. */
 const samplesMax = 24;
 const causesMax = 3;
 const agreeingShareMin = 0.7;

@@ -21,7 +21,7 @@ export interface FaultSources {
   readonly endAt: Micros;
 }
 
-/** So many faults are told even if they are untested. Where more are needed, most of them only shift the timing. */
+/** This many faults are told even if they are untested. Where more are needed, most of them only shift the timing. */
 export const usualMainFaultsMax = 12;
 const mainFaultsMax = 50;
 

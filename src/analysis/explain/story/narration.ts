@@ -12,7 +12,7 @@ type Line = NodeNarration & Pick<Observation, 'at' | 'node' | 'sequence'>;
 
 const keptLinesMax = 100_000;
 const toldLinesMax = 300;
-/** So many lines before the failure are shown although nothing in them is unusual. */
+/** This many lines before the failure are shown although nothing in them is unusual. */
 const lastLines = 16;
 
 /** Leaves out the rounds after the one that a failure is about. */

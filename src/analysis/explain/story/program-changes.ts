@@ -18,7 +18,7 @@ export interface DataChange {
 
 /** A value that more changes carry does not single any out. */
 const carriersMax = 12;
-/** So many of the activities that serve one request are told. */
+/** This many of the activities that serve one request are told. */
 const servingMax = 12;
 
 const splitWords = (text: string): string[] => text.match(/(?<![$\p{L}\d])[\p{L}\d]+(?:[-_.@][\p{L}\d]+)*/gu) ?? [];

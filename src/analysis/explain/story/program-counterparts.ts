@@ -13,7 +13,7 @@ interface Printed {
   readonly observation: Observation;
 }
 
-/** So many of the latest observations are compared, and those of so many nodes are told. */
+/** The latest `comparedMax` observations are compared, and the story tells those of at most `nodesMax` nodes. */
 const comparedMax = 2_000;
 const nodesMax = 3;
 

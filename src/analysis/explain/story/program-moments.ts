@@ -30,10 +30,12 @@ export interface ProgramSources extends DeliverySources {
 type Calls = ReadonlySet<string | undefined>;
 type Chosen = Map<Activity, Reason>;
 
-/** So many told steps back from a fact are main ones, and so many are told at all. */
+/**
+ * Counting back from a fact, the story tells up to `distanceMax` steps, and the nearest `mainDistance` are main ones.
+ */
 const mainDistance = 6;
 const distanceMax = 14;
-/** A chain ends where it has met the same thing so often, as in a loop. */
+/** A chain ends once it has met the same thing this often, as in a loop. */
 const repeatsMax = 3;
 const rivalsMax = 3;
 const cutShortMax = 2;

@@ -146,7 +146,7 @@ function followValues(sources: Sources, counterpart: readonly number[]): Move[] 
   return movesOf(steps.values(), new Disputed(values));
 }
 
-/** Of the values that move, those that the failure is most about. */
+/** Selects, among the values that nodes gain or lose, the ones that are most closely related to the failure. */
 function selectMainValues(moves: readonly Move[]): Disputed {
   const values = [...new Set(moves.map(({ value }) => value))];
   const leastRemoteness = Math.min(...values.map(({ remoteness }) => remoteness));
@@ -185,7 +185,7 @@ function describeSteps(material: Material, mainMoves: readonly Move[], messages:
     .sort(([a], [b]) => a - b);
 
   return chosen.map(([event, reason]) => {
-    // Of a step before the window of full steps, only the causal slice knows something.
+    // A step before the window of full steps is known only from the causal slice.
     const step = steps.get(event);
     const { at, node } = step ?? sliceSteps.get(event)!.step;
     const { words: input, effects } =

@@ -42,7 +42,7 @@ const originBytesMax = 8_192;
 
 function valuesKeyOf({ scenario, subject, keyedRoot = subject.root }: Planned, folder: string): string {
   const values = Object.entries(plainValue(keyedRoot) ?? {}).filter(([key]) => key !== 'about');
-  // The same paths mean other role files in another folder.
+  // The paths of role files are relative, so equal paths in another folder name other files.
   const place = scenario.roleFiles.length === 0 ? [] : relative(folder, dirname(scenario.file)).split(sep);
   return keyOf([values, place]);
 }

@@ -39,7 +39,7 @@ export function hubNameOf(text: string): HubName | undefined {
 }
 
 interface Hub extends Required<HubOptions> {
-  /** Of the repository. */
+  /** The address of the repository. */
   readonly url: string;
   readonly cache: HubCache;
   /** Becomes that of the stored login when the hub asks for one. */

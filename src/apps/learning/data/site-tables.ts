@@ -151,7 +151,7 @@ async function listSite(root: string, formats: readonly OwnFormat[]): Promise<Li
 /** The entries of a site, and the files in its folder that are no tables. */
 export interface SiteTables extends TableEntries {
   readonly strays: readonly string[];
-  /** That of the main table; undefined where there is no file. */
+  /** The format of the main table; undefined if there is no file. */
   readonly format: OwnFormat | undefined;
 }
 

@@ -12,7 +12,7 @@ import { isFolder } from '../../../platform/site-folders.ts';
 const batchBytesMax = 256 * 1024 * 1024;
 const LogEntry = Schema.Struct({ path: Schema.String, action: Schema.optionalKey(Schema.String) });
 
-/** It has a code and a path, and so is reported as errors of the file system are. */
+/** An error with a code and a path, so that it is reported like an error of the file system. */
 const unreadableLog = (code: string, path: string): Error =>
   Object.assign(new Error(`${code}: ${path}`), { code, path });
 

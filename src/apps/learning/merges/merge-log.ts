@@ -2,7 +2,9 @@
 import { compareText, type NodeId } from '../../../kernel/ids.ts';
 import type { MeasuredMerge, RunMerges } from '../../../scenario/merge-watch.ts';
 
-/** Of a longer training, the rounds whose results lay furthest from the honest mean are kept. */
+/**
+ * The most rounds that are kept. A longer training keeps the rounds whose results lay furthest from the honest mean.
+ */
 const roundsMax = 2_000;
 const notesMax = 8;
 

@@ -15,7 +15,7 @@ import { syncFolder } from '../../../platform/whole-file.ts';
 
 const releaseLogName = 'releases.jsonl';
 
-/** A release is sent again until it is acknowledged. So many of the latest are remembered, and logged only once. */
+/** A release is sent again until it is acknowledged. This many of the latest are remembered, and logged only once. */
 const rememberedMax = 64;
 
 /** Why the existing log in a node's folder cannot be opened. A full disk shows only when a line is written. */

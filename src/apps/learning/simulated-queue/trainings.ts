@@ -39,7 +39,7 @@ export const readAssignment = (assignment: ValueMap): Assignment => assignment a
 
 interface Training extends Pick<Prepared, 'sections' | 'specifications'> {
   readonly scenario: ResolvedScenario;
-  /** Those that its sections name. The deployed training has its blobs in the world. */
+  /** The blobs that the training's sections name. The deployed training has its blobs in the world instead. */
   readonly blobs?: BlobStore;
 }
 

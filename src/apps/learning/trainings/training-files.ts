@@ -38,7 +38,7 @@ export class TrainingFiles {
   readonly #inputs: string;
   readonly #uploads: string;
   readonly #resultNames: readonly string[];
-  /** Of the results that were asked for, by path. */
+  /** The digests of the results that were asked for, by path. */
   readonly #digests = new Map<string, { readonly stamp: string; readonly sha256: Promise<string | undefined> }>();
 
   /** `resultNames` are the files that a training leaves in the node's folder. */

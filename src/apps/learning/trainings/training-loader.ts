@@ -47,7 +47,7 @@ function withoutTrainersWords(problem: Problem): Problem {
 const refusalOfSite = (message: string): TrainingRefused =>
   new TrainingRefused([{ at: { file: 'site' }, path: '', message }]);
 
-/** Its methods may throw anything, which `declineFor` turns into a refusal. */
+/** Loads a node's trainings. The methods may throw anything, which `declineFor` turns into a refusal. */
 export class TrainingLoader implements ScenarioPort, OwnerPort {
   /** The node in the current training, once that is loaded. */
   loaded: LoadedNode | undefined;

@@ -4,7 +4,7 @@ import { receiveFile, sha256OfFile } from './pieces.ts';
 import type { FileKind, FilePort } from './queue-ports.ts';
 import type { TrainingFiles } from './training-files.ts';
 
-/** Its body is the input of the operation `training.read`. */
+/** The question that asks for a piece of a training's file. Its body is the input of the operation `training.read`. */
 export const pieceQuestion = 'training-piece';
 
 interface TransferParts {

@@ -14,7 +14,7 @@ import type { DeviceTraining } from './train-task.ts';
 
 /** The process is asked whether it is alive, or to train. */
 export type ToDevice = 'alive' | DeviceTraining;
-/** Its first answer is the name of its device. A failure may come at any time. */
+/** What the device's process sends. Its first answer is the name of its device. A failure may come at any time. */
 export type FromDevice = 'alive' | { readonly answer: string | LocalTrainingResult } | { readonly failure: string };
 
 const probeMs = 5_000;
@@ -48,7 +48,7 @@ export class DeviceProcess implements DeviceHolder {
     this.#child = child;
     child.on('exit', guardProcess(child.pid));
     child.on('close', (code, signal) => fail(`the process of the device ended with ${signal ?? `code ${code}`}`));
-    // Of a process that is ending, `close` says more.
+    // Only a failed start is reported here. If a started process ends, its `close` event says more.
     child.on('error', ({ message }) => child.pid === undefined && fail(notStarted(message)));
     child.on('message', (message: FromDevice) => {
       if (message === 'alive') unanswered = 0;

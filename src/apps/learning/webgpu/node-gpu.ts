@@ -2,7 +2,7 @@
 import { createRequire } from 'node:module';
 import { DeviceFailure } from '../../../ml/backend.ts';
 
-/** It stays referenced: Node crashes when it is collected while one of its devices lives. */
+/** This reference is kept because Node crashes if the object is garbage-collected while one of its devices lives. */
 let gpu: GPU | undefined;
 
 /** Throws `DeviceFailure` if the package is absent, or has no build for this machine. */

@@ -34,13 +34,13 @@ export interface SeedLinksOptions {
   readonly failed: (error: unknown) => void;
 }
 
-/** Beyond so many walks of Kademlia at once, a frame goes only to the connected seeds. */
+/** Beyond this many walks of Kademlia at once, a frame goes only to the connected seeds. */
 const walksMax = 8;
 
 const ignore = (): void => {};
 const neverGone = new AbortController().signal;
 
-/** It lasts as long as the process, across the incarnations of the role. */
+/** A peer's links to the seeds. They last as long as the process, across the incarnations of the role. */
 export class SeedLinks {
   readonly #options: SeedLinksOptions;
   /** This peer, if it is a seed. */

@@ -32,7 +32,7 @@ export const ownSeedId: NodeId = seedIdAt(seedsMax);
 export interface SeedTransportOptions extends Required<Pick<TransportOptions, 'events' | 'log'>> {
   /** All other seeds, the named ones first. */
   readonly seeds: readonly SeedPlaces[];
-  /** Those that the owner has named. The node stays connected to them, and a seed names them to its peers. */
+  /** The seeds that the owner has named. The node stays connected to them, and a seed names them to its peers. */
   readonly named: readonly Seed[];
   /** For a seed: its key, where it listens, and the host that others dial. */
   readonly own: { readonly secret: Uint8Array; readonly listen: Listen; readonly host: string } | undefined;

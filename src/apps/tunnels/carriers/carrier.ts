@@ -111,7 +111,7 @@ export interface CarrierLimits {
   readonly connectionsOfNetworkMax: number;
   /** Time for a dial, and for a new connection to send the head of its first request. */
   readonly openMs: number;
-  /** A pipe fails, and a visitor's connection is closed, after so long a silence. */
+  /** A pipe fails, and a visitor's connection is closed, after a silence of this length. */
   readonly idleMs: number;
 }
 

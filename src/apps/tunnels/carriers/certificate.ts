@@ -15,7 +15,8 @@ export async function makeCertificate(hosts: readonly string[], days = 825, key?
     privateKey: key,
     publicKey: String(createPublicKey(key).export({ type: 'spki', format: 'pem' })),
   };
-  // Of two trusted certificates with one subject, OpenSSL tries only the first. A client trusts two during a renewal.
+  // Each subject is unique, because a client trusts two certificates during a renewal. If those had the same subject,
+  // OpenSSL would try only the first.
   const subject = [
     { name: 'commonName', value: hosts[0] ?? 'localhost' },
     { shortName: 'OU', value: randomBytes(8).toString('hex') },

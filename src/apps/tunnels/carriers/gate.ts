@@ -55,7 +55,7 @@ class Places {
 /** A bound socket of any carrier. */
 export interface Bound {
   readonly port: number;
-  /** Of the carriers that use TLS. */
+  /** Replaces the certificate. Only the carriers that use TLS have this method. */
   renew?(certificate: Certificate): void;
   close(): Promise<void>;
 }

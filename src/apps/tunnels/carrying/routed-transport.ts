@@ -8,14 +8,14 @@ import type { Listener, ListenOptions } from '../carriers/carrier.ts';
 import type { CarrierTransport } from '../transport.ts';
 
 export class RoutedTransport implements Transport {
-  /** Of a server. */
+  /** Only a server has listeners. */
   readonly listeners: Listener[] = [];
   /** Follows the certificate, if a route uses TLS. */
   renewal: { stop(): void } | undefined;
   /** Only if one of the `gateways` is there. */
   libp2p: Transport | undefined;
   readonly #real: CarrierTransport;
-  /** Those that are reached over a link. */
+  /** The gateways that are reached over a link. */
   readonly #gateways: ReadonlySet<NodeId>;
   readonly #begun = Promise.withResolvers<void>();
 

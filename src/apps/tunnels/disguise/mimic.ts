@@ -43,7 +43,7 @@ const jumpShare = 0.5;
 const spread = { opening: 0.02, bytes: 0.1, delay: 0.2 };
 /** Smaller messages have a fixed form, such as an acknowledgement, so a varied size would stand out. */
 const variedBytesMin = 128;
-/** Runs come from so many similar scripts, because a real session keeps its pace and the form of its messages. */
+/** Runs come from this many similar scripts, because a real session keeps its pace and the form of its messages. */
 const neighbours = 10;
 
 function parseScript(text: string): Script {

@@ -46,7 +46,7 @@ export interface Traffic extends CaptureSummary {
 /** Shorter silences concern no rule. */
 const silenceMsMin = 1_000;
 const entriesMax = 100_000;
-/** Of all hellos together, measured as JSON. */
+/** The largest size of all hellos together, measured as JSON. */
 const hellosBytesMax = 32 * 1_048_576;
 
 /** A ticket has at least 105 bytes, which are 140 characters of base64. */

@@ -113,7 +113,7 @@ export interface AttackedResult {
   readonly options: OptionValues;
   /** The prepared sections. */
   readonly sections: Readonly<Record<string, ValueMap>>;
-  /** Those of the delivered model; undefined if the run has none. */
+  /** The weights of the delivered model; undefined if the run has none. */
   readonly weights: Uint8Array | undefined;
   readonly read: BlobReader;
 }
@@ -143,11 +143,11 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
    * refuses.
    */
   readonly acts?: readonly AnyAct[];
-  /** It attacks only secrets, so it may wrap a role whose protocols tolerate no Byzantine node. */
+  /** Whether the adversary attacks only secrets. It may then wrap a role whose protocols tolerate no Byzantine node. */
   readonly isCurious?: boolean;
-  /** It changes only the data that a node learns from or sends, and so may wrap such a role too. */
+  /** Whether the adversary changes only the data that a node learns from or sends. It may then wrap such a role too. */
   readonly attacksOnlyData?: boolean;
-  /** It uses nothing that its node has learned, so it also works with `holdsData: false`. */
+  /** Whether the adversary uses nothing that its node has learned. It then also works with `holdsData: false`. */
   readonly needsNoData?: boolean;
   /** Options of `wrap` that it reads, with their defaults. */
   readonly reads: { readonly [name in OptionName]?: OptionValues[name] };

@@ -21,7 +21,7 @@ export interface HandlerContext extends JobContext {
   readonly known: Readonly<Record<string, readonly NodeId[]>>;
   isCarrying?: true;
   state: object;
-  /** Of the timers that repeat. */
+  /** The period of each timer that repeats. */
   periods: Readonly<Record<string, Micros>>;
   saving: PendingSaves;
   finished: boolean;

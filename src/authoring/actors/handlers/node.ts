@@ -130,7 +130,7 @@ class HandlerNode implements Node, WithState {
     Object.defineProperty(this, 'state', stateField);
   }
 
-  /** It is inherited, so a step does not pay for defining it, and `{ ...node }` opens no draft. */
+  /** This getter is inherited, so a step does not pay for defining it, and `{ ...node }` opens no draft. */
   get draft(): object {
     return this[stateKey].draft.root.proxy;
   }

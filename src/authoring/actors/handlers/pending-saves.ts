@@ -9,7 +9,7 @@ import type { RecordChange } from '../../../kernel/contract.ts';
 import type { IssuedCommand } from '../define.ts';
 
 export interface AwaitedSave {
-  /** Of a single record with a fixed key; null where there are `changes`. */
+  /** The value, if a single record with a fixed key is saved; null if there are `changes`. */
   readonly value: Value;
   readonly changes?: readonly RecordChange[];
   /** What waits until the save is durable. */
@@ -18,7 +18,7 @@ export interface AwaitedSave {
 
 type Ticket = `save-${number}`;
 
-/** It has no field while no save is under way. */
+/** The saves that a node waits for. The object is empty while no save is under way. */
 export interface PendingSaves {
   readonly [ticket: Ticket]: AwaitedSave;
   readonly more?: Branch;

@@ -223,7 +223,7 @@ export function makeCheckedCommands(
       const message = Object.assign(toPlain(Object.assign<ValueMap, unknown>({}, data)), { kind });
       const isValid = accepts(message) && !Object.hasOwn(data ?? message, '__proto__');
       if (!isValid) throw makeFieldsError(`the message ${kind}`, fields.messages[kind]!, { ...data });
-      // It is encoded after the step, so a later change of a list in it would be sent too.
+      // The message is encoded only after the step, so without `keep` a later change of a list in it would be sent too.
       return send(to, keep(message, kind));
     },
     observe(kind, data) {

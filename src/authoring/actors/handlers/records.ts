@@ -62,7 +62,10 @@ export type RecordChanges<Disk> = { readonly [Key in Fixed<Disk>]?: Frozen<Disk[
   Record<string, AnyValue<Disk>>
 >;
 
-/** The same as a Map or a list. In one union with `RecordChanges`, the result of a `map` is not inferred as pairs. */
+/**
+ * The changes of an atomic save, as a Map or a list of pairs. This is a type of its own, because in a union with
+ * `RecordChanges` the result of a `map` is not inferred as pairs.
+ */
 export type RecordPairs<Disk> = Iterable<readonly [key: string, value: AnyValue<Disk>]>;
 
 /** The disk as `start` gets it. */

@@ -82,7 +82,7 @@ interface BoundCheck {
   readonly groups: readonly (readonly [key: string, ids: readonly NodeId[]])[];
 }
 
-/** A failure shows so many nodes, and so many characters of each field. */
+/** A failure shows at most `shownNodesMax` nodes, and `fieldCharactersMax` characters of each field. */
 const shownNodesMax = 8;
 const fieldCharactersMax = 120;
 

@@ -57,7 +57,10 @@ export interface CarriedTimeout {
   readonly overtakes?: boolean;
   /** Set where the default allows for the latency of `slowestLine` if the line is unknown. */
   readonly allowsFarLine?: boolean;
-  /** The same for its bandwidth, up to `blindWaitUsMax`. This is for a role that gets no signs of life. */
+  /**
+   * Like `allowsFarLine`, for the bandwidth of that line, up to `blindWaitUsMax`. This is for a role that gets no signs
+   * of life.
+   */
   readonly allowsSlowLine?: boolean;
   /** Set for the period of messages that would fill a narrow line. A carrier raises it only with `queueUsMax`. */
   readonly sparesLine?: boolean;

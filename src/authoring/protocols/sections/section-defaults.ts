@@ -10,7 +10,7 @@ export interface DefaultsInput {
   readonly beside: ValueMap;
   /** The ids or indices of the nodes of each role. */
   readonly nodes?: ReadonlyMap<string, readonly (string | number)[]>;
-  /** That of the scenario's simulated network. */
+  /** The bandwidth of the scenario's simulated network. */
   readonly bandwidthBitsPerSecond: number;
   /** Its usual one-way latency, in microseconds. */
   readonly latencyUs?: number;

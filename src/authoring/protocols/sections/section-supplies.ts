@@ -51,7 +51,7 @@ export interface ProgramDefinition {
   readonly isPacked?: boolean;
   /** The wall-clock limit of one call. */
   readonly timeoutMs: number;
-  /** What the user is told once if an answer takes so long. */
+  /** What the user is told once if an answer takes longer than `afterMs`. */
   readonly slowWarning?: { readonly afterMs: number; readonly words: string };
   readonly processes: number;
   /** Whether each simulated node has a process of its own from the start of each run. */

@@ -22,7 +22,7 @@ export interface ControlOptions {
   readonly token: string | undefined;
   /** The work that the node's network can do. */
   readonly work: WorkDefinition;
-  /** Those of the node's role, if it has any. */
+  /** The operations of the node's role, if it has any. */
   readonly operations?: ServedOperations | undefined;
   /** The nodes of a machine, by their ids. */
   readonly members?: ReadonlyMap<string, ControlledMember>;

@@ -35,7 +35,7 @@ export interface ServedOperations {
   readonly takesLarge?: boolean;
 }
 
-/** Of a built-in role, and of a caller without the token. */
+/** The largest body of a request to a built-in role, or from a caller without the token. */
 export const bodyBytesMax = smallBodyBytesMax;
 
 /** A body up to this size is read although it is too large, so that the refusal can name its field. */

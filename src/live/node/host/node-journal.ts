@@ -29,7 +29,10 @@ export interface NodeCounters {
 /** Number of inputs between two snapshots: small enough to find where a replay diverged. */
 const inputsPerState = 64;
 
-/** A large snapshot comes more seldom, so that a step costs no more as the state grows: one input for so many bytes. */
+/**
+ * A large state is snapshotted less often, so that a step costs no more as the state grows. The interval is one input
+ * for this many bytes of state.
+ */
 const stateBytesPerInput = 256;
 
 /**

@@ -32,7 +32,7 @@ export class Dock implements Conveyor {
   readonly #timers = new Map<string, NodeJS.Timeout>();
   /** The members that have left gracefully, and have not come back. */
   readonly #departed = new Set<NodeId>();
-  /** Those who wait for a change of the carriage or of the members. */
+  /** The callbacks that wait for a change of the carriage or of the members. */
   #watchers: (() => void)[] = [];
   readonly #events: CarriageEvent[] = [];
   #isCarryingOut = false;

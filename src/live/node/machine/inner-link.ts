@@ -60,7 +60,10 @@ interface Session {
   disconnectTimer?: ReturnType<typeof setTimeout>;
 }
 
-/** With so many bytes that the node has not taken, a link is full. A local one holds no copies, and counts frames. */
+/**
+ * A link is full once it holds this many bytes that the node has not taken. A local link holds no copies, and counts
+ * frames instead.
+ */
 const waitingBytesMax = 4 * 1_048_576;
 
 /** A peer whose frames are ignored is cut off after this time, in which it gets the greeting that tells it why. */

@@ -11,7 +11,7 @@ import { hostOf } from '../transport/connection-gater.ts';
 /** The IP addresses of a name. */
 export type LookUp = (name: string) => Promise<readonly { readonly address: string; readonly family: number }[]>;
 
-/** Of one stranger, so many names are looked up, and so many addresses of each are tried. */
+/** The most names that are looked up for one stranger, and the most addresses that are tried for each name. */
 const namesMax = 4;
 
 const isRelayed = (address: string): boolean => address.includes('/p2p-circuit');

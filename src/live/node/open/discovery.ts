@@ -23,7 +23,7 @@ export interface DiscoveryParts extends StrangersParts {
   readonly self: NodeId;
   readonly open: OpenOptions;
   readonly bootstrap: readonly string[];
-  /** Those to the nodes of the roster. */
+  /** The links to the nodes of the roster. */
   readonly links: ReadonlyMap<NodeId, Link>;
 }
 
@@ -33,7 +33,7 @@ export class OtherNetwork extends Error {}
 const recordsOfAnswerMax = 12;
 const searchesOfKindMax = 8;
 const publicKeyBytes = 32;
-/** A node looks for its holders again after so many rounds of upkeep, and whenever its connections have changed. */
+/** A node looks for its holders again after this many rounds of upkeep, and whenever its connections have changed. */
 const renewalRounds = 30;
 
 export class Discovery {

@@ -15,7 +15,7 @@ import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { sha256Node } from '../../../platform/sha256.ts';
 import type { Roster } from '../transport/roster.ts';
 
-/** Kademlia's k: so many nodes of the roster hold the addresses of a stranger. */
+/** Kademlia's k: this many nodes of the roster hold the addresses of a stranger. */
 export const holdersCount = 8;
 
 export function streamNameIn({ identity }: NetworkOpening, purpose: 'kad' | 'records'): string {

@@ -10,7 +10,7 @@ import type { TransportEvents } from '../transport/transport.ts';
 import { workOf } from './options.ts';
 import { isVisitor } from './stranger-keys.ts';
 
-/** Resolves when so much work of a stranger has its turn. Rejects if too much is waiting. */
+/** Resolves when this amount of a stranger's work has its turn. Rejects if too much is waiting. */
 export type Charge = (work: number) => Promise<void>;
 
 /** What all strangers share. */

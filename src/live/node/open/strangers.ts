@@ -114,7 +114,7 @@ export class Strangers {
     return link;
   }
 
-  /** One that has left, or else one of the network that has the most places. */
+  /** Chooses the link to give up: that of a stranger who has left, or else one from the network with the most links. */
   #leastNeeded(): StrangerLink {
     const { limits, now } = this.#parts;
     const all = [...this.links.values()];

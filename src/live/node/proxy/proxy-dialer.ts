@@ -9,7 +9,10 @@ import { endpointText, isEndpoint, type Endpoint, type Proxy } from './proxy.ts'
 
 export type ProxyFailure = 'proxyUnreachable' | 'proxyRefused' | 'proxyTimeout' | 'proxyMalformed';
 
-/** It has no `cause`, because the errors of the library `socks` carry the password. */
+/**
+ * A connection through the proxy has failed. The error has no `cause`, because the errors of the library `socks` carry
+ * the password.
+ */
 export class ProxyFailed extends Error {
   override readonly name = 'ProxyFailed';
   readonly reason: ProxyFailure;

@@ -13,7 +13,7 @@ export interface Proxy extends Endpoint {
   readonly credentials?: () => { readonly userId: string; readonly password: string };
 }
 
-/** Its message never quotes the text, which may hold a password. */
+/** The text of a proxy is invalid. The message never quotes that text, which may hold a password. */
 export class InvalidProxy extends Error {
   override readonly name = 'InvalidProxy';
 

@@ -80,7 +80,7 @@ export function writeBackup(folder: string, nodes: Iterable<NodeToBackUp>): void
     keepFolderOutOfGit(folder);
     const draft = draftOf(join(folder, manifestName));
     writeFileSync(draft, '', { mode: 0o600 });
-    // Of two commands that began together, the second fails here.
+    // If two commands began together, the second fails here.
     mkdirSync(join(folder, 'blobs'), { mode: 0o700 });
     try {
       writeFiles(folder, nodes, draft, passphrase);

@@ -112,7 +112,7 @@ export function copyStorage(folder: string): StorageCopy {
   });
 }
 
-/** The same with the node's key, which must be the one of `publicKey`. */
+/** Copies a node's storage, its files and its secret key. The key must belong to `publicKey`. */
 export function copyNode(folder: string, publicKey: Uint8Array, fileNames: FileNames): NodeCopy {
   return {
     secret: openIdentity(folder, { publicKey }, true),

@@ -100,7 +100,7 @@ export interface RecordStore {
    * they were requested. Rejects with `SaveFailed` (`diskFull`, `damaged`).
    */
   save(key: string, value: Value, readBlob: ReadBlob): Promise<void>;
-  /** The same for several records, all or none. */
+  /** Like `save`, for several records. Either all are stored or none. */
   saveAll(changes: readonly RecordChange[], readBlob: ReadBlob): Promise<void>;
 }
 

@@ -8,7 +8,7 @@
 import type { Frame } from '../../../host/frames.ts';
 import { encodeEnvelope } from './envelope.ts';
 
-/** Of all pieces but the last. */
+/** The size of each piece of a large frame, except the last. */
 const pieceBytes = 65_000;
 const announcementBytes = 6;
 

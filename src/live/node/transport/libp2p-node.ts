@@ -157,7 +157,7 @@ export interface NodeParts {
   readonly roster: Roster;
   /** What bounds a new connection of the peer. */
   readonly buffersOf: (peer: PeerId) => Buffers;
-  /** Those of an open network. */
+  /** The libp2p services that an open network needs. */
   readonly services?: Libp2pOptions['services'];
   readonly key: PrivateKey;
   readonly gater: Gater;

@@ -32,7 +32,7 @@ export class OutgoingFrames {
   /** Settles when the stream is open, or cannot be opened. */
   #opened: Promise<void>;
   #queue: Frame[] = [];
-  /** Of the first frame in the queue. */
+  /** How many pieces of the first frame in the queue have been written. */
   #writtenPieces = 0;
   #stream: Stream | undefined;
   #isPumpDue = false;

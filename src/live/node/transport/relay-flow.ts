@@ -8,7 +8,7 @@ import type { Stream, StreamMessageEvent } from '@libp2p/interface';
 import { assert } from '../../../kernel/assert.ts';
 import { reportHeld, resume } from './framing.ts';
 
-/** With so many bytes that the receiver has not taken, the sender is paused. */
+/** With this many bytes that the receiver has not taken, the sender is paused. */
 const backlogBytesMax = 256 * 1_024;
 
 /** The private methods of libp2p's relay that make a circuit. Both get the same `options` for one circuit. */

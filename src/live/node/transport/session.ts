@@ -155,7 +155,7 @@ export class Session {
     if (this.#connections.has(connection)) return;
     this.#connections.add(connection);
     connection.addEventListener('close', () => this.#lost(connection));
-    // It may have closed before the listeners were added.
+    // The connection may have closed before the listeners were added.
     if (connection.status !== 'open') return this.#lost(connection);
     const isFirstDirect =
       connection.direct && [...this.#connections].every((other) => other === connection || !other.direct);

@@ -36,7 +36,7 @@ export interface Transport {
   readonly addresses: readonly string[];
   /** Peers with a connection to this node. */
   readonly connected: readonly NodeId[];
-  /** Those of them whose connection leads through a relay. */
+  /** The connected peers whose connection leads through a relay. */
   readonly relayed: readonly NodeId[];
   /** The actor has started, and takes events from now on. */
   begin?(): void;

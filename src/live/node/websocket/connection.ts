@@ -26,7 +26,9 @@ export interface ConnectionParts {
   readonly ended: (reason: string) => void;
 }
 
-/** So much of an unfinished message is a sign of life. A peer that trickles single bytes still loses its connection. */
+/**
+ * This much of an unfinished message is a sign of life. A peer that trickles single bytes still loses its connection.
+ */
 const progressBytesMin = 16 * 1_024;
 
 /** `ws` reports only whole messages, so this asks its TCP socket. */

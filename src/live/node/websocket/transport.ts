@@ -48,7 +48,7 @@ export class WebSocketTransport implements Transport {
   readonly #now: MonotonicClock;
   readonly #listener: Listener;
   readonly #links = new Map<NodeId, Connection>();
-  /** Those of `#links`, and those that the role has ended and that are still closing. */
+  /** The connections in `#links`, and the ones that the role has ended and that are still closing. */
   readonly #connections = new Set<Connection>();
   #proxy: ProxyDialer | undefined;
   #pause: PromiseWithResolvers<void> | undefined;

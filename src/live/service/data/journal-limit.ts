@@ -8,7 +8,9 @@ import type { JournalEntry } from '../../node/host/journal-entry.ts';
 import type { NodeWatcher } from '../../node/host/watcher.ts';
 import { journalBytes, removeJournal } from '../../node/storage/journals.ts';
 
-/** The file's size is checked after so many entries, or after so much time, because a few entries may be very large. */
+/**
+ * The file's size is checked after a number of entries, and also after a time, because a few entries may be very large.
+ */
 const entriesPerLook = 64;
 const lookIntervalUs = 20_000;
 

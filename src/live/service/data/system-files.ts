@@ -4,7 +4,7 @@ import { liveServices, type NodeFiles } from '../live-services.ts';
 
 const declared = liveServices.flatMap(({ nodeFiles }) => nodeFiles ?? []);
 
-/** Those of all systems together. */
+/** The files that all systems together declare for a node's folder. */
 export const systemFiles: Required<NodeFiles> = {
   ofNetwork: declared.flatMap((files) => files.ofNetwork),
   ofMember: declared.flatMap((files) => files.ofMember),

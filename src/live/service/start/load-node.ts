@@ -78,9 +78,9 @@ export interface LoadNodeOptions extends Pick<LoadRequest, 'variables' | 'givenR
   readonly systems: readonly SystemDefinition[];
   /** The search path for data files, separated as in PATH. */
   readonly dataFolders: string | undefined;
-  /** That of the process, if it has opened one already. */
+  /** The membership of the process, if the process has opened one already. */
   readonly membership?: Membership | undefined;
-  /** Of a scenario that came over the network; null if it has no summary. */
+  /** The path of the summary of a scenario that came over the network; null if it has no summary. */
   readonly summaryPath?: string | null;
   /** Is added to the actor's configuration. */
   readonly config?: ValueMap;

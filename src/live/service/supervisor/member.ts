@@ -38,7 +38,7 @@ export type MachineLoaded =
   | { readonly kind: 'loaded'; readonly machine: LoadedMachine }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
-/** The same for one of its members. */
+/** The outcome of reading the files of one member of a machine. */
 export type MemberLoaded =
   | { readonly kind: 'loaded'; readonly member: LoadedMember }
   | Extract<MachineLoaded, { kind: 'refused' }>;

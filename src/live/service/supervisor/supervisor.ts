@@ -109,7 +109,7 @@ export class Supervisor<Incarnation extends { readonly node: LiveNode }> {
     void this.#current?.node.stop();
   }
 
-  /** The same, but an actor that rests goes on resting. */
+  /** Like `start`, but an actor that rests goes on resting. */
   restart(): void {
     if (this.isActive) this.start();
   }

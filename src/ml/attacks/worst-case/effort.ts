@@ -6,7 +6,7 @@ export interface TimeLimit {
   readonly readSeconds: () => number;
 }
 
-/** Even the costliest rule gets so many trials in a step. */
+/** Even the costliest rule gets this many trials in a step. */
 const trialsMin = 4;
 
 /** The cost of a trial is estimated from this share of the time, or this share of the trials, whichever ends first. */

@@ -65,9 +65,12 @@ export interface ForgeryPlan {
   readonly placement: (typeof placements)[number];
   /** The attackers take these parts in the order of their ids. */
   readonly parts: readonly PlanPart[];
-  /** The attackers are honest in so many rounds at first, as to earn a rule's trust; 0 by default. */
+  /** The attackers are honest for this many rounds at first, to earn a rule's trust; 0 by default. */
   readonly honestRounds?: number;
-  /** The forgeries then grow to their full size in so many rounds, as to shift what a rule takes for usual; 1 by default. */
+  /**
+   * The forgeries then grow to their full size over this many rounds, to shift what a rule takes for usual; 1 by
+   * default.
+   */
   readonly growingRounds?: number;
 }
 

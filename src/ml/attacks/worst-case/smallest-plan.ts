@@ -22,7 +22,7 @@ function joinEqualParts(parts: readonly PlanPart[]): PlanPart[] {
   return joined;
 }
 
-/** Keeps so many digits of each number, and leaves out what has its default. */
+/** Rounds each number to `digits` significant digits, and leaves out what has its default. */
 function roundPlan(
   { placement, parts, honestRounds = 0, growingRounds = 1 }: ForgeryPlan,
   digits: number,

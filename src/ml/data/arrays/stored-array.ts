@@ -9,7 +9,7 @@ export interface StoredArray {
   readonly strides: readonly number[];
   /** The value at a position in the order of the file; NaN for a text. */
   readonly numberAt: (position: number) => number;
-  /** The same as a string, with every digit of a 64-bit integer. */
+  /** The value at a position as a string, with every digit of a 64-bit integer. */
   readonly textAt: (position: number) => string;
 }
 

@@ -16,7 +16,7 @@ export interface SearchedFile {
   readonly rows: Iterable<readonly string[]>;
 }
 
-/** In so many rows of each file, a cell such as "I consent" or "I agree" is noticed under any name. */
+/** In this many rows of each file, a cell such as "I consent" or "I agree" is noticed under any name. */
 const searchedRowsMax = 100;
 
 /** The cells of each row as texts; only those at `places` if they are given. Throws `DatasetRefused`. */

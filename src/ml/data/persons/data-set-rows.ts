@@ -16,7 +16,7 @@ export interface ScreenedDataSet {
   readonly leftOut: ReadonlySet<number>;
   /** The columns that clearly ask for consent. One that is a feature leaves out nobody, unless it is declared. */
   readonly questions: readonly string[];
-  /** One that begins with "warning: " says that rows without a consent are used. */
+  /** A note that begins with "warning: " says that rows without a consent are used. */
   readonly notes: readonly string[];
 }
 

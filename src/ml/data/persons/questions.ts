@@ -17,7 +17,7 @@ export interface Question {
 /** The subjects of a form's sentences, and verbs that have their subject in their ending. */
 const pronoun = /^(?:i|you|we|ich|sie|du|je|j|vous|yo|usted|eu|voce|ik|jag|jeg|я|вы|doy|dou|wyrazam)$/u;
 
-/** A header with so many words is a sentence, even without a pronoun or a question mark. */
+/** A header with this many words is a sentence, even without a pronoun or a question mark. */
 const sentenceWordsMin = 6;
 
 /** The words with which a request may begin before it says what it asks for. */

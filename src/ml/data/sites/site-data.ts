@@ -23,7 +23,7 @@ import { countPersons, countRowsByPerson, type Persons } from './site-split.ts';
 export interface SiteParts {
   /** Under DP-SGD with named persons it has `owners`, and each person's rows follow each other. */
   readonly train: Dataset;
-  /** It may have no sample. */
+  /** The test set, which may be empty. */
   readonly test: Dataset;
   /** With `wantsScoredRows`: the held-out rows behind a noised score, in the form of `train`. None if too few. */
   readonly scored?: Dataset;
@@ -33,9 +33,9 @@ export interface SiteParts {
   readonly isTestReleasable: boolean;
   /** Whether each class of `test` has at least `groupMin` persons. */
   readonly areClassesReleasable: boolean;
-  /** Where persons are named: any so many rows of `train` are of at least `personsMin` persons. */
+  /** Set if persons are named. Any set of this many rows of `train` comes from at least `personsMin` persons. */
   readonly rowsMin?: number;
-  /** The same for `groupMin` persons. It is left out if so many rows are enough. */
+  /** Like `rowsMin`, for `groupMin` persons. It is left out if `groupMin` rows are enough. */
   readonly batchMin?: number;
   /** Sentences for the site's owner alone. */
   readonly notes: readonly string[];

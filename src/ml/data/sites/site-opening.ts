@@ -58,7 +58,7 @@ export interface Misfits {
 export interface OpenedSite {
   /** All rows, with their gaps. */
   readonly samples: OwnSamples;
-  /** Of a table; empty for other data. */
+  /** The columns of a table; empty for other data. */
   readonly columns: readonly DeclaredColumn[];
   /** Whether the row's class, or each number to predict, is there and fits the scenario. */
   readonly isLearnable: (row: number) => boolean;

@@ -26,7 +26,7 @@ export interface PersonRules {
   readonly treatsRowsSingly?: boolean;
 }
 
-/** So many rows without a person are named by their place. */
+/** This many rows without a person are named by their place. */
 const namedRowsMax = 20;
 
 /**
@@ -46,7 +46,9 @@ function consentColumnsOf({ consentColumns }: SiteTable, policy: SitePolicy): Da
     }));
 }
 
-/** Those of the `kept` rows whose person has refused in another row, if `likelyIds` names the persons. */
+/**
+ * Finds the `kept` rows whose person has refused in another row. It finds none unless `likelyIds` names the persons.
+ */
 function findRowsOfRefusers(
   { likelyIds }: SiteTable,
   kept: readonly number[],

@@ -76,7 +76,7 @@ class ColumnBuilder extends Numbers {
   }
 }
 
-/** So many numbers that show their decimal mark decide that of a file. */
+/** A file's decimal mark is decided by this many numbers that have one. */
 const decimalVotes = 25;
 
 /** The mark that most of the first numbers show; undefined where none does. */

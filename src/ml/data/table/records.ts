@@ -10,7 +10,7 @@ import type { TableText } from './text.ts';
 import { Totals } from './totals.ts';
 import { isMissing } from './values.ts';
 
-/** So many lines tell whether the first column has numbers. Then a row that begins with "#" is a comment. */
+/** This many lines tell whether the first column has numbers. Then a row that begins with "#" is a comment. */
 const inspectedLines = 1_000;
 
 /** Hears of the lines below the header that are no rows. */

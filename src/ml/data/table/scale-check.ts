@@ -1,6 +1,6 @@
 /** Finds a column in another unit, by comparing its numbers with the scale of a scenario or a model. */
 
-/** Patients differ between sites, but seldom by so much. Units do: mg/dL and mmol/L of glucose by a factor of 18. */
+/** Patients differ between sites, but seldom by this much. Units do: mg/dL and mmol/L of glucose by a factor of 18. */
 const shiftMaxInDeviations = 3;
 const spreadRatioMax = 4;
 /** Scales from pooled statistics include a site's other unit, which then lies only one or two deviations away. */
@@ -16,7 +16,7 @@ export interface ColumnScale {
 }
 
 export interface ScaleMismatch {
-  /** Of the column's own numbers. */
+  /** The scale of the column's own numbers. */
   readonly own: ColumnScale;
   /** Whether they merely vary less, as those of a chosen group do. */
   readonly isOnlyNarrower: boolean;

@@ -44,7 +44,7 @@ export type TableFile = TextFile | TypedFile;
 
 export const isText = (file: TableFile): file is TextFile => 'text' in file;
 
-/** So many rows are enough to find the one column of texts, which is the label where none is named. */
+/** This many rows are enough to find the one column of texts, which is the label where none is named. */
 const sampledRows = 200;
 
 function typedLayoutOf(name: string, { rows, columns }: TypedTable, asked: AskedLabel, hasProse: boolean): Layout {

@@ -1,7 +1,7 @@
 /** The arithmetic of keys that OpenSSL would make from its own generator. None of it takes constant time. */
 import { checkPrimeSync } from 'node:crypto';
 
-/** Gives so many random bytes. */
+/** Returns `count` random bytes. */
 export type Draw = (count: number) => Uint8Array;
 
 export const numberOf = (bytes: Uint8Array): bigint => BigInt(`0x0${Buffer.from(bytes).toString('hex')}`);

@@ -37,7 +37,7 @@ function listMembers(code: string, binding: string): string[] {
   return matches.flatMap(([, member, list]) => member ?? listKeys(list!));
 }
 
-/** So many characters before and after an `import()` show what is read of its result. */
+/** This many characters before and after an `import()` show what is read of its result. */
 const contextLength = 400;
 
 function listDynamicNames(code: string, { importStart, importEnd }: DynamicImport): string[] {

@@ -126,7 +126,10 @@ function removeTypeExports(graph: ModuleGraph, module: Module, code: string): st
   });
 }
 
-/** Those of `names` that code uses and does not declare. One that it probes with `typeof` may be missing. */
+/**
+ * Finds which of `names` the code uses without declaring them. A name that it probes with `typeof` may be missing, and
+ * is left out.
+ */
 async function findFreeNames(code: string, names: readonly string[]): Promise<string[]> {
   const used = names.filter((name) => code.includes(name) && !code.includes(`typeof ${name}`));
   if (used.length === 0) return [];

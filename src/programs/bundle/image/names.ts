@@ -16,7 +16,7 @@ export interface ModuleName {
 const quotedPattern = /(['"`])([\p{L}\d_@#.~$][^'"`\\\n(){},;=]{0,255})(?=\1)/gu;
 const importedPattern = /\b(?:from|import)\s*$|\b(?:import|meta\.resolve)\s*\(\s*(?:\/\*.*\*\/\s*)?$/u;
 const requiredPattern = /[rR]equire[\w$]*(?:\([^()]*\))?(?:\.resolve)?\s*\(\s*$/u;
-/** So many characters before a name show how it is used. */
+/** This many characters before a name show how it is used. */
 const leadLength = 48;
 
 /** All texts in quotes that could name a module. */

@@ -7,7 +7,10 @@ import { realModule } from '../../runtime/internals.ts';
 
 type Resolver = { defaultResolve(name: string, context: { parentURL: string; conditions: string[] }): { url: string } };
 
-/** Those of a simulated process. Orrery's own may have others, such as `development` under vitest. */
+/**
+ * The export conditions of a simulated process. Orrery's own process may have others, such as `development` under
+ * vitest.
+ */
 const usualConditions = ['node', 'module-sync', 'node-addons'];
 
 /** Resolves a name by the rules of Node; undefined if they find nothing. */

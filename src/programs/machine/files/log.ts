@@ -43,7 +43,7 @@ export class ChangeLog {
   #baseWeight: number;
   #log: Entry[] = [];
   #nextNumber: number;
-  /** So many entries at the start of the log are safe. */
+  /** This many entries at the start of the log are safe. */
   #safeCount = 0;
   #safeWeight = 0;
   #unsafeWeight = 0;

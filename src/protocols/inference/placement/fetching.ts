@@ -14,7 +14,7 @@ import { serversOf, without } from './view.ts';
 /** A server runs at most this many downloads at once, and as many uploads. */
 const concurrentTransfersMax = 4;
 const doublingsMax = 8;
-/** In so many beats an asker gets at most twice the model. */
+/** In this many beats an asker gets at most twice the model. */
 const allowanceBeats = 60;
 /** The rate of a link that has carried no weights yet. */
 export const assumedBitsPerSecond = 100_000_000;

@@ -49,7 +49,10 @@ const causes = [
   'layers-not-loaded',
 ];
 
-/** It judges by what servers load, not by their plans. It suits scenarios whose spans are fetched within seconds. */
+/**
+ * This property judges by what servers load, not by their plans. It suits scenarios whose spans are fetched within
+ * seconds.
+ */
 const serversRest: Property<{ disturbedAt: number }> = {
   name: `servers stop moving within ${restsAfterSeconds} s of a change`,
   kind: 'always',

@@ -16,7 +16,7 @@ export type LayerCosts = {
   readonly count: number;
   readonly memoryBytes: readonly number[];
   readonly flops: readonly number[];
-  /** Of one token's activations. */
+  /** The size of one token's activations. */
   readonly rowBytes: number;
 };
 

@@ -11,7 +11,7 @@ import type { PlacementStep, Watch, WatchSetup } from './view.ts';
 
 export type PlacementSetup = WatchSetup & {
   readonly incarnation: number;
-  /** They get its first offer unasked, because they may not know this server. */
+  /** The clients that get the server's first offer unasked, because they may not know this server. */
   readonly clients: readonly NodeId[];
   readonly hasAllWeights: boolean;
   /** For how many tokens each block keeps keys and values. */
@@ -39,7 +39,7 @@ export type Placement = Watch & {
 
   readonly reading: DeviceReading | null;
   readonly device: DeviceReport;
-  /** It only falls. */
+  /** This amount never rises. */
   readonly memoryBytes: number;
   readonly flopsPerSecond: number | null;
   readonly bitsPerSecond: number | null;

@@ -22,7 +22,7 @@ import { serialsKept } from './settlement.ts';
 import { lostAfter, recordsUnder, type Terms, type ReceiptsStep } from './step.ts';
 
 export const debtorsMax = 1_024;
-/** Of one client. Older steps are written off. */
+/** The most unpaid steps that are remembered for one client. Older steps are written off. */
 export const stepsOwedMax = 2_048;
 export const stepAgeMax: Micros = 600_000_000;
 /** Beyond this the oldest one is forgotten, a settled one first. */

@@ -48,7 +48,10 @@ const receiptSigned = defineMessage('ReceiptSigned', { ask: CountSchema, steps, 
 export type WorkUnknown = typeof workUnknown.Type;
 const workUnknown = defineMessage('WorkUnknown', { ask: CountSchema }, ['ask'], inline);
 
-/** It has the server's signature too, so that a server which has restarted can tell that it offered this receipt. */
+/**
+ * A receipt that the client has signed. It has the server's signature too, so that a restarted server can tell that it
+ * offered this receipt.
+ */
 export type ReceiptCountersigned = typeof receiptCountersigned.Type;
 const receiptCountersigned = defineMessage(
   'ReceiptCountersigned',

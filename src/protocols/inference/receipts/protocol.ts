@@ -25,7 +25,7 @@ export const receiptsProtocol = defineProtocol({
   measures: [],
 });
 
-/** It has no messages of its own: servers send transactions of the chain. */
+/** This protocol has no messages of its own, because servers send transactions of the chain. */
 export const settlementProtocol = defineProtocol({
   name: 'receipt-settlement',
   about: 'Servers cash their countersigned receipts on the ledger.',

@@ -21,7 +21,7 @@ export const raisesMax = 4;
 
 const noTab: TabEntry = { floor: 0, serials: [], paid: 0, raises: 0 };
 
-/** Of all that a pair has paid, so that rounding favours no small payments. */
+/** The burned share is computed from all that a pair has paid, so that rounding does not favour small payments. */
 const burnedOf = (paid: Unsigned): Unsigned => shareOf(paid, receiptBurnBps);
 
 export function settleReceipt(draft: Draft, payee: string, { payer, receipt }: ActionOf<'settle-receipt'>): Refusal {

@@ -56,7 +56,7 @@ export const LeftOutSchema = Schema.Struct({
   evaluates: Schema.optionalKey(Schema.Literal(true)),
 });
 
-/** Each attempt costs budget, so a site gives up once its task has refused so many trainings in a row. */
+/** Each attempt costs budget, so a site gives up once its task has refused this many trainings in a row. */
 export const failedTrainingsMax = 3;
 
 /** What others hear of that. The task's own reason may quote rows. */

@@ -41,7 +41,10 @@ export interface LocalSteps {
   readonly round: number;
   /** Which of its trainings this is, from 1, for a worker that does not train once in every round. */
   readonly turn?: number;
-  /** That of the previous result, or null at first. Where it is left out, the optimiser starts from 0 each time. */
+  /**
+   * The optimiser's state from the previous result, or null at first. If it is left out, the optimiser starts from 0
+   * each time.
+   */
   readonly optimizerState?: StoredOptimizerState | null;
 }
 
@@ -88,7 +91,7 @@ export type Compressed = { readonly update: BlobRef; readonly residual?: BlobRef
 
 export interface UpdateToSend {
   readonly update: BlobRef;
-  /** That of the previous result, or null at first. */
+  /** The residual from the previous result, or null at first. */
   readonly residual: BlobRef | null;
   /** These two key the draws of stochastic rounding. */
   readonly worker: NodeId;

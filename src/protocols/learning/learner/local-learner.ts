@@ -88,9 +88,9 @@ export interface LocalTrainingOrder extends Omit<LocalSteps, 'worker'> {
 
 /** Why a learner gives no update. */
 export interface LearnerRefusal {
-  /** That of the training which the vault refused. */
+  /** The key of the training that the vault refused. */
   readonly key?: string;
-  /** It quotes nothing of the rows, so other nodes may hear it. */
+  /** The reason quotes nothing from the rows, so other nodes may hear it. */
   readonly reason: string;
   /** False if only the disk has failed. Nothing was charged then, and a later order may succeed. */
   readonly isFinal: boolean;

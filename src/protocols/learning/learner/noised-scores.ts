@@ -22,7 +22,7 @@ export const NoisedScores = Schema.Struct({
   isRegression: Schema.Boolean,
   /** As `measureRow` orders them. */
   sums: listOf(Schema.Finite, summedOutputsMax + 3),
-  /** Of the error of each sum. */
+  /** The variance of the error in each sum. */
   variance: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)),
 });
 
@@ -43,7 +43,7 @@ export const NoisedReport = Schema.Struct({
   ),
 });
 
-/** The sum of the reports of so many `sites`. Some of them may have given no scores. */
+/** The sum of several sites' reports. `sites` is their number, although some of them may have given no scores. */
 export type NoisedPool = typeof NoisedPool.Type;
 export const NoisedPool = Schema.Struct({
   sites: CountSchema,

@@ -42,7 +42,9 @@ const slowLine = { bitsPerSecond: 1_000_000, latencyUs: 200_000 } as const;
 /** The rounds of earlier editions, in which each message had one vector. */
 const slowLineRounds = 20;
 
-/** Of all sites together. That of scikit-learn's linear models is between 1 and 2 in these terms. */
+/**
+ * The penalty of all sites together. In these terms, the penalty of scikit-learn's linear models is between 1 and 2.
+ */
 const totalPenalty = 3;
 /** The `adaptivePenalty` of all sites together, for each column. Each further column lets a network fit more noise. */
 const adaptivePenaltyOfColumn = 3.5;

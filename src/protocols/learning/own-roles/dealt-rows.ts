@@ -20,7 +20,7 @@ export const setAsideFields = {
   ),
 } as const;
 
-/** Those keys, decoded. */
+/** The decoded values of `setAsideFields`. */
 export type SetAside = Schema.Struct.Type<typeof setAsideFields>;
 
 /** The two parts of a share, as places in the training set, in the order in which jobs see them. */

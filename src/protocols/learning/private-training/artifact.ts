@@ -258,7 +258,7 @@ export function artifactOf(options: PrivateTraining, finished: FinishedTraining)
 
 type PayingTerms = Pick<PrivateTerms, 'isAtSites' | 'countsSteps'> & { readonly privacy: PrivacyOptions };
 
-/** A reported count of steps is capped at so many whole budgets, because a Byzantine node may have made it up. */
+/** A reported count of steps is capped at this many whole budgets, because a Byzantine node may have made it up. */
 const resetsMax = 100;
 
 /**

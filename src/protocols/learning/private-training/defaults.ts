@@ -52,7 +52,7 @@ function chooseStepSizes({ sites, model, trainer }: RawOptions): (typeof stepSiz
   return model === 'softmax' && trainer === undefined ? stepSizes.linearClasses : stepSizes.classes;
 }
 
-/** About how many times further a momentum carries each gradient, if it is kept for so many steps. */
+/** About how many times further a momentum carries each gradient, if it is kept for the given number of steps. */
 const gainOfMomentum = (momentum: number, steps: number): number => Math.min(1 / (1 - momentum), (steps + 1) / 2);
 
 /** What a way of training adds to the defaults under DP-SGD, so that its rounds average the sites' steps plainly. */
@@ -166,14 +166,14 @@ export type PreparedPrivateTraining = {
   readonly plannedTrainings?: number;
 };
 
-/** The deviation of the noise in the sum over all persons of so many sites, in persons, averaged over all steps. */
+/** The deviation of the noise in the sum over all persons of all sites, in persons, averaged over all steps. */
 function noiseInPersons(privacy: PrivacyOptions, trainings: number, sites: number): number {
   return (privacy.noiseMultiplier * Math.sqrt(sites)) / (privacy.samplingRate * Math.sqrt(privacy.steps * trainings));
 }
 
 const roundUp = (count: number): number => 10 * Math.ceil(count / 10);
 
-/** A site that holds out the usual 20% trains on so many persons for each one whom it scores. */
+/** A site that holds out the usual 20% trains on this many persons for each one whom it scores. */
 const trainedPerScored = 4;
 
 /** Warns of a model that may be worse than a guess. `noised` is what the sites have reported of it. */

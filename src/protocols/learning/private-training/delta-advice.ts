@@ -29,7 +29,7 @@ export function adviseOnLargeDelta(
   ];
 }
 
-/** Of dealt rows; undefined where a worker's whole share is one person's. */
+/** How many of the dealt rows belong to one person; undefined if a worker's whole share is one person's. */
 const rowsPerPersonOf = ({ privacy, consent }: RawOptions): number | undefined =>
   consent?.rowsPerPerson ?? (privacy?.mechanism === 'dp-sgd' ? 1 : undefined);
 

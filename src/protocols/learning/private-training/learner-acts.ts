@@ -4,7 +4,7 @@ import { grantScore } from './site-score.ts';
 import { countSpending, countSteps } from './step-count.ts';
 import { applyWithdrawals, chargeSite, openShard, sealShard } from './worker-acts.ts';
 
-/** Those for trainings and scores. A role that takes revocations also needs `revokeSubject`. */
+/** The vault's acts for trainings and scores. A role that takes revocations also needs `revokeSubject`. */
 export const learnerActs: readonly AnyAct[] = [
   sealShard,
   applyWithdrawals,

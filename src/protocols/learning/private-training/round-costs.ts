@@ -2,7 +2,7 @@
 import { epsilonOf, type Charge } from '../../personal-data/budget.ts';
 import { chargeOf, type PrivacyOptions } from './options.ts';
 
-/** The ε of so many rounds, whether or not a budget allows them. */
+/** The ε of a given number of rounds, whether or not a budget allows them. */
 export const epsilonOfRounds = (charge: Charge, rounds: number, delta: number): number =>
   rounds === 0 ? 0 : epsilonOf([{ ...charge, steps: charge.steps * rounds }], delta);
 

@@ -47,7 +47,7 @@ const PrivateTrainInput = Schema.Struct({
   }),
 });
 
-/** The floating-point operations of DP-SGD on so many rows. */
+/** The floating-point operations of DP-SGD on a given number of rows. */
 export function workOfDpSgd(model: Model, rows: number, samplingRate: number, steps: number): number {
   const batch = samplingRate * rows;
   return Math.ceil(steps * (4 * forwardOperations(model) * batch + operationsOfNoise * parameterCount(model)));
@@ -65,7 +65,7 @@ export const trainPrivatelyTask = defineLearningTask({
   run: trainOnOrder,
 });
 
-/** The result of a training that changes nothing, and counts so many samples. */
+/** The result of a training that changes nothing, and reports the given number of samples. */
 export const zeroUpdateTask: TaskDefinition = {
   name: 'learning/zero-update',
   small: () => true,

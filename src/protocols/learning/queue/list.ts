@@ -4,7 +4,7 @@ import { isSignatureOf, type Document } from '../../../authoring/protocols/roste
 import type { VerifySignature } from '../../../crypto/identity.ts';
 import { hasTrainingEnded, TrainingFile, trainingFields, trainingStates } from '../training-operations.ts';
 
-/** So many fit into one answer between nodes. */
+/** This many trainings fit into one answer between nodes. */
 export const trainingsMax = 1_000;
 export const reasonLengthMax = 500;
 export const listFormat = 1;

@@ -13,7 +13,9 @@ const lossFactorMin = 1.03;
 /** Divided by the root of the held-out rows, this is about how far the losses of two equally good models differ. */
 const chanceDifference = 0.25;
 
-/** Without a rise, the training loss must be below this part of the held-out loss, and differ by so much. */
+/**
+ * Without a rise, the training loss must be below `lossPart` of the held-out loss, and differ from it by `difference`.
+ */
 const wideGap = { lossPart: 0.5, difference: 0.15 } as const;
 
 /** What is known of a training beside its result. */

@@ -64,7 +64,7 @@ export class SiteResultsWatch {
   readonly #comparisons = new Map<NodeId, Comparison>();
   /** By site, the SHA-256 of its newest personal layers. */
   readonly #layers = new Map<NodeId, string>();
-  /** The same for the sites that have the finished model. */
+  /** Like `#layers`, but only for the sites that have the finished model. */
   readonly #finalLayers = new Map<NodeId, string>();
 
   constructor(section: ValueMap) {

@@ -45,7 +45,10 @@ export type NoteTrialsInput = {
   readonly history: BlobRef | null;
   readonly round: number;
   readonly selected: BlobRef;
-  /** Of the workers that delivered. The other selected ones have no utility, and count as having taken `waitedUs`. */
+  /**
+   * The trials of the workers that delivered. The other selected workers have no utility, and count as having taken
+   * `waitedUs`.
+   */
   readonly trials: readonly Trial[];
   readonly waitedUs: number;
 };

@@ -19,7 +19,7 @@ export type Commitment = { readonly seedDigest: Uint8Array; readonly maskKey: Ui
 export type BySeat<Item> = ReadonlyMap<number, Item>;
 
 export interface Unmasking {
-  /** Of the clients that dealt shares. */
+  /** The commitments of the clients that dealt shares. */
   readonly dealers: BySeat<Commitment>;
   readonly survivors: readonly number[];
   /** What survivors sent as their results of `reveal`. Unchecked. */

@@ -24,7 +24,7 @@ export const ContributionsSchema = listOf(ContributionSchema, listedSitesMax);
 export type ModelLineage = typeof LineageSchema.Type;
 export const LineageSchema = Schema.Struct({ hasMoved: Schema.Boolean, sites: Schema.NullOr(ContributionsSchema) });
 
-/** That of the first weights. */
+/** The lineage of the first weights, to which no site has contributed. */
 export const firstLineage: ModelLineage = { hasMoved: false, sites: [] };
 
 /** An update of one round, and what it weighs beside the others. */

@@ -150,7 +150,7 @@ function notesOnEarlierModel(
 }
 
 export interface LoadedParts extends DatasetSplit {
-  /** Of data of a user. */
+  /** Set only for a user's own data. */
   readonly encoding?: Encoding;
   /** Sentences on what differs from the data of the earlier model. */
   readonly differences?: readonly string[];

@@ -78,7 +78,7 @@ export function progressOf(
   return patience !== undefined && round - best.round >= patience ? { best, earlyEnd: 'patience' } : { best };
 }
 
-/** The same by the evaluation of a test set. */
+/** Like `progressOf`, with the score taken from the evaluation of a test set. */
 export function progressAfter(
   options: EarlyStopping,
   before: Best | undefined,

@@ -44,7 +44,10 @@ export const withEpochs = (section: ValueMap): ValueMap =>
 
 type WorkOptions = Pick<RawOptions, 'localSteps' | 'localStepsMin' | 'batch'> & { readonly localEpochs: number };
 
-/** The steps that a worker with so many rows takes a round; undefined if it makes `localEpochs` passes instead. */
+/**
+ * The steps that a worker takes in a round, given its number of rows; undefined if it makes `localEpochs` passes
+ * instead.
+ */
 export function chooseSteps(options: WorkOptions, rows: number): number | undefined {
   const { localSteps, localStepsMin = 0, localEpochs, batch } = options;
   if (localSteps !== undefined) return localSteps;

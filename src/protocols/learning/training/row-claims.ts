@@ -27,7 +27,9 @@ export function prepareRowClaims(
   return { rowClaims: { workers: rowClaimers, rowsMax: rule.name === 'mean' ? ofMean : claimedRowsMax } };
 }
 
-/** The most rows for which the update of a worker counts, to which the committee has `assigned` so many. */
+/**
+ * The most rows for which the update of a worker counts. `assigned` is the number of rows that the committee gave it.
+ */
 export function findRowsMax({ rowClaims }: RowClaimOptions, worker: NodeId, assigned: number): number {
   return rowClaims?.workers.includes(worker) === true ? Math.max(assigned, rowClaims.rowsMax) : assigned;
 }

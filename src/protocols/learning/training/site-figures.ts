@@ -22,7 +22,7 @@ const ofTraining = 'train.';
 const optionalFigure = Schema.optionalKey(Schema.Finite);
 const Name = Schema.String.check(Schema.isPattern(/^[\w@./+ -]{1,70}$/u));
 
-/** What a site measured on so many samples. */
+/** What a site measured, and on how many samples. */
 export type MeasuredFigures = typeof FiguresSchema.Type;
 const FiguresSchema = Schema.Struct({
   samples: CountSchema,
@@ -36,7 +36,10 @@ const FiguresSchema = Schema.Struct({
   probabilities: Schema.optionalKey(ProbabilityScores),
 });
 
-/** Of a round's model on held-out data, and of the site's training in that round. It is empty if none may leave. */
+/**
+ * A site's figures for one round: of the model on held-out data, and of the site's training. The report is empty if no
+ * figures may leave the site.
+ */
 export type SiteReport = typeof SiteReportSchema.Type;
 export const SiteReportSchema = Schema.Struct({
   test: Schema.optionalKey(FiguresSchema),
@@ -55,7 +58,7 @@ const counts = {
   samples: CountSchema,
   failed: CountSchema,
   sums: FiguresSchema.fields.sums,
-  /** Those sites by name, unless they are too many. */
+  /** The names of those sites, unless there are too many. */
   evaluators: Schema.optionalKey(listOf(NodeIdSchema, listedSitesMax)),
   noised: Schema.optionalKey(NoisedPool),
 } as const;
@@ -127,7 +130,10 @@ export function faultOfFigures(figures: MeasuredFigures, sites: Sites): string |
   return absurd === undefined ? faultOfCount(figures.samples, sites) : `its ${absurd[0]} is ${absurd[1]}`;
 }
 
-/** Of a site's own probability scores, only the Brier score has a mean that describes the rows of all sites. */
+/**
+ * Names a site's probability scores for pooling. Only the Brier score has a mean that describes the rows of all sites,
+ * so the AUC is named `meanSiteAuc`.
+ */
 function nameForPool({ probabilities = {}, ...figures }: MeasuredFigures): MeasuredFigures {
   const { auc, brier } = probabilities;
   return { ...figures, metrics: { ...defined({ meanSiteAuc: auc, brier }), ...figures.metrics } };

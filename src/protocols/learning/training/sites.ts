@@ -411,7 +411,7 @@ function notesOnBatch(raw: RawOptions, parts: SiteParts, policy: SitePolicy): st
   return used === batch ? [] : [`It takes batches of ${used}, so that none has fewer ${unit} than its groupMin.`];
 }
 
-/** Beyond so many sites, only warnings are shown. */
+/** Beyond this many sites, only warnings are shown. */
 const notedSitesMax = 10;
 
 function notesOnSite(

@@ -262,6 +262,6 @@ export function hasAllSums(
   return rounds === 1 || modelBefore.blob !== start?.blob;
 }
 
-/** Of an AUC, the model that is measured; otherwise the model itself. */
+/** For the statistic `auc`, returns the model whose AUC is measured. Any other model is returned unchanged. */
 export const learningModelOf = (model: Model): Model =>
   model.name === 'statistics' && model.of === 'auc' ? model.scored : model;

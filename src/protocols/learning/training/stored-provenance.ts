@@ -16,7 +16,7 @@ import { applyEntry } from '../round-commit/ledger.ts';
 import type { CheckpointState } from '../round-commit/messages.ts';
 import { describeModel, provenanceMetadataKeys } from './provenance.ts';
 
-/** Terms beyond so many periods count as not recorded. */
+/** Terms beyond this many periods count as not recorded. */
 export const periodsMax = 64;
 
 /** Terms that were in force at a node or one of its peers. */

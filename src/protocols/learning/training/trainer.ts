@@ -93,7 +93,7 @@ function adviceOnKinds({ privacy }: RawTrainerOptions, tensors: unknown): readon
   return [`training.privacy keeps the first values of untrained tensors without a kind: ${fewOf(names)}. ${remedy}`];
 }
 
-/** From so many untrained weights on, the user is advised to keep them in the trainer, as a frozen *base* model. */
+/** From this many untrained weights on, the user is advised to keep them in the trainer, as a frozen *base* model. */
 const travellingWeightsMax = 1_000_000;
 
 const countWeights = (tensors: ProcessModel['tensors']): number =>
@@ -143,7 +143,7 @@ function flowerRequest(
   return { head: { ...head, flower }, body };
 }
 
-/** From so many weights on, the plain time-outs are too short for common lines. */
+/** From this many weights on, the plain time-outs are too short for common lines. */
 const unstretchedWeightsMax = 5_000_000;
 
 function adviceOnTimeouts(raw: RawTrainerOptions, tensors: unknown): readonly string[] {

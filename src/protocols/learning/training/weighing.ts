@@ -28,7 +28,10 @@ export function prepareWeighing(raw: RawOptions, { train }: LearningOptions, inp
   return { enrolledWeights: prepareEnrolledWeights(raw.consent!.rowsAt, workers, role) };
 }
 
-/** Of the built-in strategies, only SCAFFOLD reads which share of all samples a round has merged. */
+/**
+ * Whether the strategy may read which share of all samples a round has merged. SCAFFOLD is the only built-in one that
+ * does.
+ */
 function mayReadShare(raw: RawOptions): boolean {
   const name = String(strategyChoiceOf(raw)['name']);
   return name === 'scaffold' || !builtInStrategies.has(name);

@@ -62,7 +62,7 @@ const partOffered = defineMessage(
     fingerprint: CountSchema,
     /** Which updates are in it. */
     counted: listOf(CountedUpdateSchema, workersPerFrameMax),
-    /** The same as a blob, where lists are blobs (round-commit/sizes.ts): `counted` then travels empty. */
+    /** `counted` as a blob, if lists are sent as blobs (round-commit/sizes.ts). `counted` itself then travels empty. */
     list: Schema.optionalKey(BlobRefSchema),
     /**
      * How many of its workers reported that they cannot deliver, and the most common reason. Sent in a separate frame,

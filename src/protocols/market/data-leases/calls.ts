@@ -14,7 +14,7 @@ export const dataCallSchemas = [
   /** Also updates the sender's product of that name. */
   typed('offer-product', listingFields),
   typed('withdraw-product', { product: DigestSchema }),
-  /** It repeats `price` and `manifests`, so that it fails if the owner changes them first. */
+  /** This call repeats `price` and `manifests`, so that it fails if the owner changes them first. */
   typed('lease-data', {
     number: CountSchema,
     node: NodeIdSchema,

@@ -23,7 +23,7 @@ export const ProductSchema = Schema.Struct({
   owner: DigestSchema,
   /** A withdrawn product stays until its leases have ended. */
   isOffered: Schema.Boolean,
-  /** Those that have not ended, oldest first. */
+  /** The product's leases that have not ended, oldest first. */
   leases: listOf(DigestSchema, dataLeaseLimits.openOfProduct),
 });
 
@@ -44,7 +44,7 @@ const SeatSchema = Schema.Struct({
 export type RoundDispute = typeof RoundDisputeSchema.Type;
 const RoundDisputeSchema = Schema.Struct({
   openedAt: CountSchema,
-  /** It is 0 after the verdict. */
+  /** The deposit is 0 after the verdict. */
   deposit: AmountSchema,
   /** The first round of the beacon that opens after the dispute. */
   beaconRound: CountSchema,

@@ -226,7 +226,7 @@ export const refundedRoundsStaySecret: Property<ById<string>> = property({
   },
 });
 
-/** It holds only while no owner is out of reach for a whole dispute, so a scenario must ask for it. */
+/** This property holds only while no owner is out of reach for a whole dispute, so a scenario must ask for it. */
 export const honestOwnersKeepStake: Property<{ nodes: ById<string>; liars: ById<boolean> }> = property({
   name: 'no honest owner is convicted',
   kind: 'always',

@@ -35,7 +35,7 @@ import { storeUntil } from './turns.ts';
 
 type Ending = { readonly status: DataLeaseEnd; readonly reason: string; readonly by: string | null };
 
-/** Undefined if no account could hold so much. */
+/** The escrow for all rounds of a lease; undefined if no account could hold that amount. */
 export const escrowOf = (price: Unsigned, rounds: number): Unsigned | undefined => checkedScale(price, rounds, 1);
 
 function beginTurn(draft: Draft, lease: DataLease, status: OpenStatus): void {

@@ -63,7 +63,7 @@ export function offerProduct(draft: Draft, owner: string, call: DataCalls['offer
   return undefined;
 }
 
-/** Its open leases go on. */
+/** Stops offering a product. The product's open leases go on. */
 export function withdrawProduct(draft: Draft, from: string, call: DataCalls['withdraw-product']): Refusal {
   const product = draft.get(productKey(call.product));
   if (product?.isOffered !== true) return 'unknownProduct';

@@ -21,7 +21,9 @@ export type Shirking = {
   readonly saved: number;
   /** The expected gain over checking. */
   readonly advantage: number;
-  /** The same for an auditor that opens no wrong seal, before the share of its stake that silence costs. */
+  /**
+   * The `advantage` of an auditor that opens no wrong seal, before deducting the share of its stake that silence costs.
+   */
   readonly advantageIfSealed: number;
   /** The least fine that deters; null if none within its bounds does. */
   readonly fineBpsMin: number | null;

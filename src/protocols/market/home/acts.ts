@@ -82,7 +82,10 @@ function storedOf({ held }: Home, vault: ActContext): Stored {
   return bytes && sealed ? { sealed, encodings: readRowEncodings(bytes) } : { sealed: [], encodings: new Map() };
 }
 
-/** It costs next to nothing, but makes the accountant use the looser bound that a lease with other noise would meet. */
+/**
+ * This charge costs next to nothing, but makes the accountant use the looser bound that a lease with other noise would
+ * meet.
+ */
 const otherCharge: Charge = { samplingRate: 1, noiseMultiplier: 10_000, steps: 1 };
 const usableShare = 0.9;
 

@@ -13,7 +13,7 @@ export type OwnerData = {
   'lease-rows-opened': {
     readonly lease: string;
     readonly round: number;
-    /** That of the lease's proof. */
+    /** The height of the lease's proof. */
     readonly height: number;
     readonly terms: string;
     readonly manifests: string;
@@ -134,7 +134,7 @@ function dropRound({ charges, rounds }: Charged, { lease, round }: OwnerData['le
 
 const roundingError = 1e-9;
 
-/** It keeps its own accounts, and so notices a charge that the vault skipped or lost. */
+/** This property keeps its own accounts, and so notices a charge that the vault skipped or lost. */
 const withinBudgets: Property<Record<string, Charged>> = property({
   name: "all leases together stay within each person's budget",
   kind: 'always',

@@ -7,7 +7,7 @@ import { BlobRefSchema, CountSchema, defineMessage, DigestSchema } from '../../.
 import { ReasonSchema } from '../data-leases/fields.ts';
 import { LeaseTraining } from './terms.ts';
 
-/** Of the first weights, and of the trained model. */
+/** The largest file of first weights, and the largest file of a trained model. */
 export const modelFileBytesMax = 64 * 1024 * 1024;
 const encodingBytesMax = 4 * 1024 * 1024;
 

@@ -51,7 +51,7 @@ export type Plan = {
   readonly joint?: { readonly encoding: BlobRef; readonly rows: number };
 };
 
-/** Their file fits into a message. */
+/** The file of a model with this many parameters still fits into a message. */
 const parametersMax = 16_000_000;
 /** The requester of a joint lease keeps every owner's model of every round. */
 const partsBytesMax = 512 * 1024 * 1024;
@@ -85,7 +85,10 @@ function checkStart(file: Uint8Array, model: Model, { columns, outputs }: Encodi
 
 const estimateRows = ({ shape, rowsEach = 1 }: Stock): number => shape.rows * rowsEach;
 
-/** A late round is not paid, so many small steps must count against the owner's limit. */
+/**
+ * The fixed costs of a round's steps. A late round is not paid, so a large number of small steps must count against the
+ * owner's limit.
+ */
 function overheadOf({ training, stock }: Planning, model: Model): number {
   const ofStep = model.name === 'process' ? overhead.trainerStep : overhead.step;
   return stepsOfRound(training) * (overhead.draw * stock.shape.persons + ofStep);

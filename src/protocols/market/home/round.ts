@@ -50,7 +50,7 @@ export type RoundResult = {
   readonly artifact: BlobRef;
   readonly hash: string;
   readonly chunks: readonly Uint8Array[];
-  /** Those in the model's file. */
+  /** The scores that are stored in the model's file. */
   readonly scores?: NoisedScores;
 };
 

@@ -124,7 +124,7 @@ const movesOn = (name: string, ...states: readonly JobStatus[]) =>
       }
       return before !== undefined && height > before.deadline ? true : undefined;
     },
-    // It tells the height where no node reports `block-finalized`.
+    // This observation gives the height in runs where no node reports `block-finalized`.
     'block-settled': () => undefined,
     atNewBlock(waiting, { height, parameters }) {
       if (parameters === null || height <= waiting.earliest + parameters.sweepBlocks) return undefined;

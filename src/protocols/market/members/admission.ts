@@ -10,7 +10,7 @@ import { admissionKey, beaconKey, type Admission } from '../entries.ts';
 import type { MarketParameters } from '../parameters.ts';
 import { asertTarget, ticketDigest } from '../work-proof/difficulty.ts';
 
-/** It names the account, so a copied ticket is worthless. */
+/** The challenge of an admission ticket. It includes the account, so a copied ticket is worthless. */
 export const ticketChallenge = (seed: Digest, account: string): Digest => digestOf('market-ticket', [seed, account]);
 
 /** The target of a ticket in the block of this height. Time is height, which no proposer can forge. */

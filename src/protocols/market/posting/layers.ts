@@ -17,7 +17,7 @@ type Shaped = { readonly input: Shape; readonly output: Shape };
 type Weighted = Shaped & { readonly inputs: number; readonly outputs: number; readonly hasBias: boolean };
 
 export type Dense = Weighted & { readonly kind: 'dense' };
-/** Its `inputs` are the values under one window, and its `outputs` are the filters. */
+/** A convolutional layer. Its `inputs` are the values under one window, and its `outputs` are the filters. */
 export type Convolution = Weighted & { readonly kind: 'conv'; readonly sliding: Sliding };
 export type Pooling = Shaped & { readonly kind: 'maxpool' | 'avgpool'; readonly sliding: Sliding };
 export type WindowLayer = Convolution | Pooling;

@@ -16,7 +16,9 @@ const { NullOr: orNull, optionalKey: optional, String: Text, Struct: struct } = 
 
 /** As hexadecimal digits, a piece fits the body of a request. */
 export const pieceBytesMax = 120 * 1024;
-/** Of all uploads that a requester holds. A table has twice the bytes of its batches, and its test rows. */
+/**
+ * The most bytes in all uploads that a requester holds. A table has twice the bytes of its batches, and its test rows.
+ */
 export const uploadBytesMax = 160 * 1024 * 1024;
 
 export type PostInput = typeof PostSchema.Type;
@@ -61,7 +63,10 @@ const JobSummarySchema = struct({
   model: orNull(DigestSchema),
   endedAt: orNull(CountSchema),
   accuracy: orNull(Schema.Finite),
-  /** Of a job on several providers. `pieces` are its ledger jobs so far, and its model is the mean of the `averaged`. */
+  /**
+   * Set for a job on several providers. `pieces` are its ledger jobs so far, and its model is the mean of the
+   * `averaged` ones.
+   */
   sharding: optional(
     struct({
       shards: CountSchema,

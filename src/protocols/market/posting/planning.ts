@@ -20,7 +20,7 @@ export type PlannedJob = Tried & { readonly stepGas: number; readonly sharding?:
 /** What the ledger knows of a job's contract and data. */
 export type WorkDigests = Pick<Terms, 'contract' | 'data'>;
 
-/** The trial of an owner's contract takes each batch once, and at least so many steps. */
+/** The trial of an owner's contract takes each batch once, and at least this many steps. */
 const triedStepsMin = 64;
 
 /** The limits for which the jobs of a market are made. Undefined before rules 5. */

@@ -43,7 +43,7 @@ export type Estimate = {
     readonly fine?: Unsigned;
   };
   readonly leases: number;
-  /** Of the training alone, without offers, the beacon and reviews. */
+  /** The duration of the training alone, in blocks, without offers, the beacon and reviews. */
   readonly blocks: number;
 };
 

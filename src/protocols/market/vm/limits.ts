@@ -5,9 +5,9 @@ export const stackMax = 256;
 export const localsMax = 256;
 export const rankMax = 2;
 export const dimensionMax = 65_536;
-/** Of one tensor. */
+/** The most elements of one tensor. */
 export const elementsMax = 1 << 20;
-/** Of all tensors on the stack and in locals. Each copy counts. */
+/** The most elements of all tensors on the stack and in locals. Each copy counts. */
 export const heldMax = 1 << 22;
 /** Instructions in one run. */
 export const stepsMax = 1 << 20;

@@ -146,7 +146,7 @@ function surrogate(stream: Stream): Made {
   return { source: surrogateSource, state: lanes(), batches: Array.from({ length: surrogateBatches }, lanes) };
 }
 
-/** The same options give the same bytes on every machine. Throws `JobRefused`. */
+/** Builds a job of a built-in kind. The same options give the same bytes on every machine. Throws `JobRefused`. */
 export function makeJob(kind: JobKind, options: JobOptions): Job {
   const stream = streamOf(childKey(seedKey(options.seed, 0), 'job'));
   const { source, batches, state } = kind === 'surrogate' ? surrogate(stream) : network(kind, options, stream);

@@ -189,7 +189,9 @@ function occasion(name: string, period: TheftPeriod, read: boolean): Property<nu
   };
 }
 
-/** They guard `secret` against a thief that has nothing to try, or can read nothing. */
+/**
+ * These properties keep `secret` from passing only because the thief had nothing to try, or could read nothing at all.
+ */
 export const theftOccasions: readonly Property[] = [
   occasion('the thief failed to read an earlier message', 'earlier', false),
   occasion('the thief read a later message', 'later', true),

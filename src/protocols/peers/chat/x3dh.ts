@@ -54,7 +54,7 @@ export function initiate(
   );
 }
 
-/** The same secret, from the responder's three secret keys. */
+/** Computes the initiator's secret on the responder's side, from the responder's three secret keys. */
 export function respond(
   primitives: Primitives,
   identity: Uint8Array,

@@ -41,7 +41,7 @@ const addressWanted = defineMessage('AddressWanted', { key: KeySchema });
 export type AddressFound = typeof addressFound.Type;
 const addressFound = defineMessage('AddressFound', { key: KeySchema, address: AddressSchema });
 
-/** It is idle without `sessions.discovery`. */
+/** This protocol is idle unless `sessions.discovery` is set. */
 export const discoveryProtocol: ProtocolDefinition = defineProtocol({
   name: 'peer-discovery',
   about: 'Peers tell seeds their addresses, and ask them for a contact that does not answer.',

@@ -16,7 +16,7 @@ export type Tally = {
   readonly test: BlobRef;
   readonly first: string;
   readonly sites: Contributions | null;
-  /** Those of a named model, whose code may be out of reach when the result is made. */
+  /** The scores of a named model. They are kept because its code may be out of reach when the result is made. */
   readonly scores?: Omit<Evaluated, 'weights'>;
 };
 

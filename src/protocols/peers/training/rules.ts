@@ -129,7 +129,10 @@ export function excessOf(settings: Settings, shardBytes: number): string | undef
 
 const tableDefaults = { stepsPerRound: 100, rate: 0.2, featuresAtFullRate: 100 } as const;
 
-/** The epochs and the rate for shards of a table with so many rows. A gradient grows with the number of features. */
+/**
+ * The epochs and the rate for the shards of a table, given its number of rows. A gradient grows with the number of
+ * features.
+ */
 export function fitToTable(
   rows: number,
   { inputs, batch }: Pick<Settings, 'inputs' | 'batch'>,

@@ -12,7 +12,7 @@ import {
 import { limits } from '../../../kernel/limits.ts';
 
 export const membersMax: number = 64;
-/** Of one member. The weights of a whole group add up exactly. */
+/** The largest weight of one member. It is low enough that the weights of a whole group add up exactly. */
 export const weightMax: number = 1_000_000_000_000;
 /** The numbers in the sketch of one part. */
 export const sketchBuckets: number = 32;

@@ -59,7 +59,7 @@ export const allReduceWords = {
 
 export type AllReduceWords = Schema.Struct.Type<typeof allReduceWords>;
 
-/** The same for all members of a group. */
+/** The settings of an all-reduce. All members of a group must have the same ones. */
 export type AllReduceSettings = {
   readonly topology: 'butterfly' | 'ring';
   readonly rule: AggregationRule;

@@ -14,13 +14,13 @@ import type { Member, Plan } from './plan.ts';
 export type Beginning = {
   /** Names this attempt of this group, and no other. */
   readonly group: string;
-  /** The same list for all members, this one included. */
+  /** The group's members, including this node. Every member has the same list. */
   readonly members: readonly Member[];
   /** Float32. */
   readonly vector: BlobRef;
   /** A whole number from 1, such as samples. A robust rule counts every member once instead. */
   readonly weight: number;
-  /** That of the last outcome; null at first. */
+  /** The residual from the last outcome; null at first. */
   readonly residual: BlobRef | null;
   /**
    * A whole number that all members share, and that rises by 1 each round. It places the parts, and seeds rounding and
@@ -65,7 +65,7 @@ export type AllReduceCommand = SendCommand | ComputeCommand | RecordCommand | Re
 export type Collection = {
   /** What came round the ring. */
   readonly passed: Mean | null;
-  /** Those that came directly, each with one contributor. One that was refused has no values. */
+  /** The contributions that came directly, each from one contributor. A refused contribution has no values. */
   readonly offers: readonly Mean[];
   /** Whether it still waits for the ring. */
   readonly awaitsRing: boolean;

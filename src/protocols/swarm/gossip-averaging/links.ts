@@ -17,7 +17,7 @@ export type Link = {
   /** The round of its last message; 0 before the first. */
   readonly round: number;
   readonly isLate: boolean;
-  /** It has sent a malformed model, and no mix has accepted one since. */
+  /** Whether the neighbour has sent a malformed model, and no mix has accepted one from it since. */
   readonly isSuspect: boolean;
   /** By its last message, it hears none of its neighbours. */
   readonly isAlone: boolean;

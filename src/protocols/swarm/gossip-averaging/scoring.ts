@@ -62,7 +62,7 @@ export function awaitsScores(learner: Learner): boolean {
   return siteOf(learner).others.some((other) => isAlive(other) && lacksScore(learner, other.site));
 }
 
-/** Sends the last model to a site that has none of so many copies. */
+/** Sends the last model to a site that has received none of the `copies` that it was sent. */
 export function offerModel(step: GossipStep, to: NodeId, copies: number): void {
   const { state } = step;
   if (askForScore(state, to).copiesToScore !== copies) return;

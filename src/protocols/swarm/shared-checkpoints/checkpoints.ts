@@ -32,7 +32,7 @@ export type CheckpointInput =
   /** Every `retryAfter`, while `needsTicks`. */
   | { readonly type: 'tick' }
   | { readonly type: 'message'; readonly from: NodeId; readonly message: CheckpointMessage }
-  /** Those of other records and tasks change nothing. */
+  /** Events that concern other records and tasks change nothing. */
   | Extract<HostEvent, { type: 'restored' | 'saved' | 'saveFailed' | 'computed' | 'computeFailed' }>;
 
 export function startCheckpoints(self: NodeId, peers: readonly NodeId[], options: CheckpointOptions): Checkpoints {

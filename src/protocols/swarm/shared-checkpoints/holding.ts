@@ -233,7 +233,7 @@ export function lendShares(step: CheckpointStep): Offer[] {
   return shares.map(offerOf);
 }
 
-/** A small request brings a large answer, so a peer gets at most so many shares between two ticks. */
+/** A small request brings a large answer, so a peer gets at most this many shares between two ticks. */
 const servedMax = 4;
 
 export function giveShare(step: CheckpointStep, to: NodeId, id: string): void {

@@ -21,7 +21,7 @@ export const keptMax = 16;
 /** A manifest of the most holders with the longest ids fits, and so does a state without its blobs. */
 export const manifestBytesMax = 65_536;
 
-/** A peer's word that it has a share of a checkpoint with so many `holders`. */
+/** A peer's claim that it has a share of a checkpoint. `holders` is the number of that checkpoint's holders. */
 export type Offer = typeof OfferSchema.Type;
 const OfferSchema = Schema.Struct({
   step: CountSchema,

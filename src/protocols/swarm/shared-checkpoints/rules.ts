@@ -1,7 +1,7 @@
 /** The thresholds of a checkpoint with a given number of holders, and the order of checkpoints. */
 import { compareText } from '../../../kernel/ids.ts';
 
-/** How many of so many peers may be lost or lie. */
+/** How many peers may be lost or lie, given the number of all peers. */
 export const thirdOf = (peers: number): number => Math.floor(peers / 3);
 
 /**

@@ -26,7 +26,7 @@ export type Held = CheckpointShare & {
   readonly isSaved: boolean;
   /** The other holders; none after a restart, so that only a newer checkpoint can become complete. */
   readonly others: readonly NodeId[];
-  /** Those of them that have announced their share. */
+  /** The other holders that have announced their share. */
   readonly confirmed: readonly NodeId[];
   readonly ticksLeft: number;
 };

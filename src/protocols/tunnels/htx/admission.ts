@@ -16,11 +16,11 @@ export type TicketRefusal = TicketFault | 'tooManyTickets' | 'replayedTicket' | 
 export interface Presented {
   readonly profile: ProfileName;
   readonly ticket: Uint8Array;
-  /** Those who share it share a rate limit: for an IP address, its `sourcePrefix`. */
+  /** Callers with the same source share a rate limit. For an IP address, the source is its `sourcePrefix`. */
   readonly source: string;
   /** As in `makeTicket`. */
   readonly wallUs: Micros;
-  /** Of a clock that never goes back. */
+  /** The time on a monotonic clock. */
   readonly nowUs: Micros;
   readonly rate?: TicketRate | undefined;
 }
@@ -90,7 +90,7 @@ export function admitTicket(vault: ActContext, own: KeyPair, presented: Presente
   return typeof admitted === 'string' ? admitted : null;
 }
 
-/** The same for any kind of ticket. It returns what `verify` has found, or the refusal. */
+/** Admits a ticket of any kind, which `verify` checks. Returns what `verify` has found, or the refusal. */
 export function admitBy<Verified extends { readonly hour: number; readonly proof: Uint8Array }>(
   vault: ActContext,
   own: KeyPair,

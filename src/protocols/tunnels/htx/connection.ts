@@ -33,7 +33,7 @@ export type Connection = Handshaking | OpenConnection;
 export interface Surroundings {
   readonly primitives: Primitives;
   readonly random: (bytes: number) => Uint8Array;
-  /** Of a clock that never goes back. */
+  /** The time on a monotonic clock. */
   readonly nowUs: Micros;
 }
 

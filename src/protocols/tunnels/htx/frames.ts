@@ -27,7 +27,7 @@ export type Payload = { readonly type: WireType; readonly stream: number; readon
 export const pingBytes = 8;
 /** Flags, offset and length in a STREAM frame of 1.2. */
 export const dataPrefixBytes = 11;
-/** Of a frame that is neither data nor padding. */
+/** The size limit for a frame that is neither data nor padding. */
 export const signalBytesMax = 512;
 /** The first byte of a CONTROL frame, in the profile that has no CLOSE. */
 const controls = { close: 0, application: 1 } as const;

@@ -14,7 +14,7 @@ const announced = ['connectionWindowBytes', 'streamWindowBytes', 'streamsMax', '
 export type Limits = Pick<HtxSettings, (typeof announced)[number]>;
 
 const limitsBytes = 4 * announced.length;
-/** Of each message, the key with which it begins, and its payload. */
+/** For each message of the handshake: the size of the key with which it begins, and the size of its payload. */
 const parts = [
   [keyBytes, 0],
   [keyBytes, limitsBytes],

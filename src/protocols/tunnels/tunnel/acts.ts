@@ -62,7 +62,7 @@ const callingHandle = (link: number): Handle => `tunnel/calling/${link}`;
 const stream = 1;
 
 export const digestOf = (bytes: Uint8Array): string => toHex(sha256Pure(bytes).subarray(0, 8));
-/** Of the proof, which is the only part of a ticket that nothing can alter. */
+/** Identifies a ticket by the digest of its proof, which is the only part of a ticket that nobody can alter. */
 export const digestOfTicket = (ticket: Uint8Array): string =>
   digestOf(ticket.subarray(ticketBytes - keyBytes, ticketBytes));
 
@@ -157,7 +157,10 @@ export const admitLink = defineAct('tunnel/admit', ({ link, htx, ...presented }:
   return { ticket: digestOfTicket(presented.ticket) };
 });
 
-/** The same for a carrier. It also returns the client that has signed the ticket, and the server's first bytes. */
+/**
+ * Admits a signed ticket at a carrier. It also returns the client that has signed the ticket, and the server's first
+ * bytes.
+ */
 export const admitSigned = defineAct(
   'tunnel/admit-signed',
   ({ link, htx, server, ...given }: Caller & { readonly server: NodeId }, vault): Admission => {
@@ -293,7 +296,7 @@ export const keepContent = defineAct(
   },
 );
 
-/** The same for a carried piece. Returns its length. */
+/** Keeps a carried piece in the vault's memory, and returns its length. */
 export const keepPiece = defineAct('tunnel/keep-piece', (given: { content: PrivateRef; handle: Handle }, vault) => {
   const content = bytesIn(vault, given.content);
   if (content.length === 0 || content.length > carriedPieceBytesMax) throw new ActRefused('wrongLength');

@@ -22,7 +22,7 @@ const { property } = observing<TunnelData>();
 const broken = (observation: Observation, words: string): PropertyOutcome =>
   violated(`${observation.node} ${words}`, factOf(observation, words));
 
-/** Its state holds what each direction of each flow has written and not read. */
+/** This property's state holds what each direction of each flow has written and not read. */
 const deliveredOnce: Property<Record<string, string[]>> = property({
   name: 'a tunnel loses, doubles and reorders nothing',
   kind: 'always',

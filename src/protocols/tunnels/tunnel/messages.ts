@@ -18,7 +18,7 @@ const Chunk = Schema.Uint8Array.check(Schema.isMaxLength(chunkBytes));
 export const routeMessages = {
   Open: { link: CountSchema, ticket: Chunk },
   Opened: { link: CountSchema },
-  /** It gives no reason, so that a prober learns nothing. */
+  /** A refusal gives no reason, so that a prober learns nothing. */
   Refused: { link: CountSchema },
   /** Only after `Opened`. A route may cut and join the bytes as it likes. */
   Bytes: { link: CountSchema, chunks: listOf(Chunk, chunksMax) },

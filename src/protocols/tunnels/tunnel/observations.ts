@@ -18,7 +18,7 @@ export const tunnelObservations = {
   },
   'tunnel-server-started': {},
   'tunnel-link-dialled': { route: Text },
-  /** Its handshake is done, or it answers again. */
+  /** A link's handshake is done, or the link answers again. */
   'tunnel-link-ready': { route: Text },
   'tunnel-link-silent': { route: Text },
   'tunnel-link-closed': { route: Text, reason: Text },

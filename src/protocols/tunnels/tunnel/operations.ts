@@ -34,9 +34,9 @@ export const tunnelInputs = {
     ticketSecret: PrivateRefSchema,
     clients: listOf(PublicKey, 1_024),
   }),
-  /** Of the client. Answers `{ flow }` at once, even while no route works. */
+  /** Opens a flow at the client. Answers `{ flow }` at once, even while no route works. */
   'tunnel-open': Schema.Struct({}),
-  /** Of the server, one at a time. Answers `{ flow, client }` when a client has opened a flow. */
+  /** Waits at the server, one call at a time. Answers `{ flow, client }` when a client has opened a flow. */
   'tunnel-accept': Schema.Struct({}),
   /** `bytes` is the length of `content`. Answers null when the content is in the session's buffer. */
   'tunnel-write': Schema.Struct({ flow, content: PrivateRefSchema, bytes: between(1, writeBytesMax) }),
@@ -46,7 +46,7 @@ export const tunnelInputs = {
   'tunnel-end': Schema.Struct({ flow }),
   /** Aborts both directions. Answers null. */
   'tunnel-reset': Schema.Struct({ flow }),
-  /** Of the client: the charge from 0 to 1. Answers null. */
+  /** Tells the client its battery's charge, from 0 to 1. Answers null. */
   'tunnel-battery': Schema.Struct({ level: numberBetween(0, 1) }),
   /** Answers `ClientStatus` or `ServerStatus`. */
   'tunnel-status': Schema.Struct({}),

@@ -47,7 +47,7 @@ export const mimicTimes = {
   giveUpAfter: 30_000_000,
 };
 
-/** Of a route that mimics: its rate in the slower direction, and the round trip of a piece. */
+/** The rate of a mimicking route in its slower direction, and the round trip of a piece; undefined for other routes. */
 export function mimicFiguresOf(
   route: Route,
 ): { readonly bytesPerSecond: number; readonly roundTripUs: Micros } | undefined {

@@ -20,7 +20,7 @@ interface Read {
   readonly notes: readonly string[];
 }
 
-/** Of a standardised float32 value. */
+/** The largest rounding error that is expected in a standardised float32 value. */
 const roundingErrorMax = 1e-4;
 
 /** Two digits of the deviation are enough for a scaling, and tell other sites little. */

@@ -138,7 +138,7 @@ interface Share {
   readonly worker: string;
   readonly samples: number;
   readonly classes: readonly number[];
-  /** Of each number to predict, in the units of the file; null for a worker without samples. */
+  /** The mean of each number to predict, in the units of the file; null for a worker without samples. */
   readonly means: readonly (number | null)[] | undefined;
   readonly clients: readonly string[] | undefined;
 }

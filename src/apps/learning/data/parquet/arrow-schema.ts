@@ -3,7 +3,7 @@
  * durations. It is a FlatBuffer (format/Message.fbs and format/Schema.fbs of Apache Arrow).
  */
 
-/** Of one column; of a list, of its items. */
+/** What the Arrow schema says about one column. For a column of lists, it describes their items. */
 export interface ArrowField {
   readonly isDictionary: boolean;
   /** Set for a duration. */

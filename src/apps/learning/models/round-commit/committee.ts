@@ -161,7 +161,7 @@ export class Committee {
       const last = this.#isStream ? Math.min(1, messages.length) : messages.length;
       for (let position = 0; position < last; position += 1) {
         const message = messages[position]!;
-        // Of equal messages it makes no difference which one arrives.
+        // If several messages are equal, it makes no difference which one arrives.
         if (position > 0 && messages[position - 1] === message) continue;
         const input = this.parts.hearing(from, message);
         if (this.parts.echoes?.isIdle(state, to, input)) continue;

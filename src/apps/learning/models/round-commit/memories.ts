@@ -19,7 +19,7 @@ const promises = roundCommitProtocol.invariants;
 const electionKinds: ReadonlySet<string> = new Set(['vote-granted', 'leader-elected', 'member-returned']);
 const isOfElections = promises.map(({ watches }) => watches.every((kind) => electionKinds.has(kind)));
 
-/** Of each property what it remembers, and which of them does not hold, if any. */
+/** What each property remembers, and which property does not hold, if any. */
 export type Memory = {
   readonly remembered: readonly Value[];
   readonly broken: { readonly promise: string; readonly because: string } | null;

@@ -21,11 +21,11 @@ interface Known {
   readonly state: State;
   readonly overview: Overview;
   readonly own: readonly OwnJob[];
-  /** Those of `own` that the state lacks, newest first. */
+  /** The jobs in `own` that the state lacks, newest first. */
   readonly unproved: readonly OwnJob[];
 }
 
-/** Of the proved ones, and of the others. JSON has all. */
+/** The most rows for ended jobs, counted separately for proved and unproved ones. JSON output has all jobs. */
 const endedRowsMax = 20;
 
 const nameOf = ({ own }: Known, id: string): string | null => own.find(({ job }) => job === id)?.name ?? null;

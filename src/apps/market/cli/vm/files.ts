@@ -37,7 +37,7 @@ export function textOf(file: string, bytes: Uint8Array): string {
 export interface Loaded {
   readonly code: Uint8Array;
   readonly program: Program;
-  /** Of the instructions, if the file is source text. */
+  /** Where each instruction stands in the file, if the file is source text. */
   readonly places?: readonly Place[];
   readonly checkpoint?: Checkpoint;
 }

@@ -77,7 +77,7 @@ export class StateDraft implements Scope, DraftAccess {
   #mirrors: Map<RealTable, TableDraft> | undefined;
   /** At the end of the step, the stored form of each mutable object, to find those that have two places. */
   #placed: Map<object, Value> | undefined;
-  /** The same for read-only objects, throughout the step. */
+  /** Like `#placed`, but for read-only objects, and kept throughout the step. */
   #placedReadOnly: Map<object, Value> | undefined;
   #changedShared: Map<Value, string> | undefined;
 

@@ -24,7 +24,7 @@ export type StoredList = readonly Value[] | LargeArray;
 export const isStoredList = (value: Value): value is StoredList =>
   isList(value) || (isRecord(value) && value['$rich'] === 'LargeArray');
 
-/** It is frozen, so that `freezeDeep` of kernel/values/plain-values does not walk its tree. */
+/** The result is frozen, so that `freezeDeep` of kernel/values/plain-values does not walk its tree. */
 const largeArray = ({ height, root }: SparseTree, start: number, end: number): LargeArray =>
   Object.freeze({ $rich: 'LargeArray', start, end, height, root });
 

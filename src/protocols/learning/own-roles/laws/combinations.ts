@@ -59,12 +59,12 @@ export interface KnownVector extends Combination {
 /** A vector with its factor in a sum. */
 export type Term = readonly [vector: Combination, factor: number];
 
-/** A vector states the factors of so many trainings. That is two rounds of 1,000 learners. */
+/** A vector states the factors of this many trainings. That is two rounds of 1,000 learners. */
 export const trainingsMax = 2_048;
 const vectorsMax = 50_000;
 /** The factors of all vectors take at most 64 MiB. */
 const factorsMax = 8 * 1_024 * 1_024;
-/** A history is followed through at most so many vectors. */
+/** A history is followed through at most this many vectors. */
 const historyMax = 256;
 
 /** A smaller factor is what rounding leaves where two terms cancel. */

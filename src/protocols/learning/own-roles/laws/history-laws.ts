@@ -27,7 +27,7 @@ export interface Delivery extends UsedModel {
   readonly observation: Observation;
 }
 
-/** A node's history has at most so many names of models, rounds of each, and models of each round. */
+/** A node's history has at most this many names of models, rounds of each, and models of each round. */
 const historyMax = 64;
 
 /** A training with a smaller factor may be lost to rounding, as when gossip has diluted it. */

@@ -15,7 +15,7 @@ import {
 } from './catalogue.ts';
 import { LawJudge, type LawfulProtocol } from './judge.ts';
 
-/** A law is learned only from at least so many checks. */
+/** A law is learned only from at least this many checks. */
 const checksMin = 4;
 /** A law that was broken in no more than this share of its checks may show a bug that needs no fault. */
 const rareShare = 0.2;

@@ -9,7 +9,7 @@ import type { Training } from './combinations.ts';
 
 /** A learner takes regular turns if no more rounds than these begin from one of its trainings to the next. */
 const usualGapMax = 2;
-/** A learner is left out if it has missed so many rounds, of which the last `quietRoundsMin` had no fault. */
+/** A learner is left out if it has missed this many rounds, of which the last `quietRoundsMin` had no fault. */
 const missedRoundsMin = 5;
 const quietRoundsMin = 4;
 /** A learner with timers may have to announce itself again. It gets twice its longest timer for that, and at least this. */

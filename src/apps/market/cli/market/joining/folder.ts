@@ -73,7 +73,7 @@ export interface Contents {
   readonly role: string;
   readonly genesis: OpenGenesis;
   readonly scenarioText: string;
-  /** That of `--wallet`. */
+  /** The wallet that `--wallet` names. */
   readonly wallet: Wallet | undefined;
 }
 
