@@ -38,7 +38,7 @@ interface StartedHunt {
 export class Hunts {
   readonly #root: string;
   readonly #dependencies: RunDependencies;
-  /** The hunt that is running or has broken down. One that has ended is read from its file. */
+  /** The hunt that is running or has broken down. A hunt that has ended is read from its file. */
   #current: StartedHunt | undefined;
   readonly #closing = new AbortController();
 

@@ -210,7 +210,7 @@ export type FrameFault =
 
 /** Replacements that the shrinker may try for an effect. Shorter durations and fewer nodes need not be declared. */
 export interface WeakerForms<Effect extends BasicEffect> {
-  /** Simpler effects. One that ends must still end, so `mayStayDead` is always false. */
+  /** Simpler effects. If the effect ends, the simpler ones must end too, so `mayStayDead` is always false. */
   plainer?(effect: Effect, mayStayDead: boolean): readonly Effect[];
   /** Numbers that may be smaller, always in the same order. */
   amounts?(effect: Effect): readonly Amount<Effect>[];

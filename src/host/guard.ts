@@ -200,7 +200,7 @@ export class AbuseGuard {
     return true;
   }
 
-  /** Decides about a connection that has proved the key of a peer. One without an IP address has no ticket. */
+  /** Decides about a connection that has proved the key of a peer. A connection without an IP address has no ticket. */
   prove(peer: NodeId, ticket: number | undefined): GuardRefusal | undefined {
     const refusal = this.#admitPeer(peer);
     if (ticket === undefined) return refusal;

@@ -35,7 +35,7 @@ export interface Expectation {
 export interface EvaluationOptions {
   /** Properties that hold in every run that has their roles. */
   readonly invariants: readonly Property[];
-  /** Properties of this scenario. One with the name of an invariant replaces it. */
+  /** Properties of this scenario. A property with the name of an invariant replaces that invariant. */
   readonly expectations: readonly Expectation[];
   readonly faults: readonly DeclaredFault[];
   /** Whether calls are drawn, so that an inconclusive history makes the run vacuous. */

@@ -46,7 +46,10 @@ export function wasStuck({ findings }: { readonly findings: readonly { readonly 
 
 const threadCpuUsage = process.threadCpuUsage.bind(process);
 
-/** Throws `RunAborted` if a stopped slice mostly waited for a processor. One that used next to none was blocked. */
+/**
+ * Throws `RunAborted` if a stopped slice mostly waited for a processor. A slice that used almost no processor time was
+ * blocked.
+ */
 export function requireProcessorShare(usedSeconds: number, secondsMax: number): void {
   if (secondsMax < stuckSecondsMax || usedSeconds < secondsMax / 60 || usedSeconds > secondsMax / 5) return;
   const what = `a step got only ${usedSeconds.toFixed(1)} s of a processor in ${secondsMax} s`;

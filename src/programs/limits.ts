@@ -26,7 +26,7 @@ export const programLimits = {
   busyPauseUs: 1_000,
   /** What a connection holds for a program that does not read, before its writer has to wait. */
   receiveBufferBytes: 512 * 1024,
-  /** A segment fits into a frame. Those without an acknowledgement are few against the world's send queue. */
+  /** A segment fits into a frame. The unacknowledged segments are few compared with the world's send queue. */
   segmentBytesMax: 60_000,
   segmentsInFlightMax: 64,
   /** A fragment of a datagram fits into the default `network.mtu`. */

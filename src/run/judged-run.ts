@@ -106,7 +106,7 @@ export interface Judged {
 
 /** The result of a run in any world, before formatting. */
 export interface FinishedRun extends Judged {
-  /** Findings of the run itself: crash, stall, interruption. Those of properties are in `summary`. */
+  /** Findings of the run itself: crash, stall, interruption. The findings of properties are in `summary`. */
   readonly findings: readonly Finding[];
   readonly complete: boolean;
   /** Inputs that actors were given, and messages among them. */
@@ -131,7 +131,7 @@ export class JudgedRun {
   readonly #ports: JudgedRunPorts;
   readonly #writer: TraceWriter;
   readonly #evaluation: Evaluation;
-  /** Follows the laws that only warn. Those that fail a run are among its properties. */
+  /** Follows the laws that only warn. The laws that fail a run are among its properties. */
   readonly #laws: LawWatch | undefined;
   readonly #causes = new CauseRing();
   readonly #outcome: OutcomeWatch | JobOutcomeWatch;

@@ -267,7 +267,9 @@ export function configurationOf(
   return config;
 }
 
-/** Public keys in hexadecimal, by node. Those of simulated nodes take long to derive, and most are never looked at. */
+/**
+ * Public keys in hexadecimal, by node. The keys of simulated nodes take long to derive, and most are never looked at.
+ */
 export function keysOf(
   roles: readonly string[],
   ids: Readonly<Record<string, readonly NodeId[]>>,

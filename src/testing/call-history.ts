@@ -6,7 +6,7 @@ import type { Micros } from '../kernel/time.ts';
 import { fromPlain, isRecord } from '../kernel/values/rich-values.ts';
 import type { WorldData } from '../kernel/verdicts/world-kinds.ts';
 
-/** A call of a run. One that was still open at the end is `unknown`, and has no `endedAt`. */
+/** A call of a run. A call that was still open at the end is `unknown`, and has no `endedAt`. */
 export interface RunCall extends Pick<CallEnd, 'call' | 'name' | 'outcome' | 'reason'> {
   readonly client: string;
   readonly node: NodeId;

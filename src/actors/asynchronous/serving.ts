@@ -214,7 +214,7 @@ export function poll(step: ServerStep): void {
   assign(step);
 }
 
-/** Takes a site's answer. One that trains no more gives up its assignment. */
+/** Handles a site's answer. A site that no longer trains gives up its assignment. */
 export function hearSite(step: ServerStep, event: EventOf<'SiteAnswered'>): void {
   sites.takeAnswer(step, event);
   const latest = step.state.latest[event.from];
@@ -224,7 +224,10 @@ export function hearSite(step: ServerStep, event: EventOf<'SiteAnswered'>): void
 
 // Updates
 
-/** Repeats the verdict on an update that the server no longer awaits. One in the inbox gets its verdict later. */
+/**
+ * Repeats the verdict on an update that the server no longer awaits. An update that is still in the inbox gets its
+ * verdict later.
+ */
 function judgeAgain(step: ServerStep, worker: NodeId, assignment: number): void {
   if (step.state.inbox.some((entry) => entry.worker === worker && entry.assignment === assignment)) return;
   step.send(worker, { kind: 'ResultJudged', assignment, isCounted: step.state.counted[worker] === assignment });

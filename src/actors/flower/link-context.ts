@@ -13,7 +13,7 @@ export interface LinkContext {
   readonly options: FlowerOptions;
   /** In the order of Flower's ids. */
   readonly nodes: readonly Registration[];
-  /** In the order of their pushes. One that gets its reply moves to the end. */
+  /** The messages in the order of their pushes. A message that gets its reply moves to the end. */
   readonly messages: readonly StoredMessage[];
   /** What Python will be told at the next resumption. */
   readonly untold: readonly ToldReply[];

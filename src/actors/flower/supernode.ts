@@ -142,7 +142,10 @@ function callClient(step: NodeStep, { message }: EventOf<'FlowerMessage'>): void
   } satisfies ClientInput);
 }
 
-/** The key of the current task. That of a call which a restart of the server has cut short differs. */
+/**
+ * The key of the current task. It includes the server's restarts, so that it differs from the key of a call that a
+ * restart has cut short.
+ */
 function nameCall({ serial, restarts }: NodeContext): string {
   return restarts === undefined ? `message-${serial}` : `message-${restarts}-${serial}`;
 }

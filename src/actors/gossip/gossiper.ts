@@ -122,7 +122,7 @@ function passOn(step: GossiperStep, { teller, number, hopsLeft, text }: Omit<Rum
   }
 }
 
-/** Handles a pushed rumour. One that arrives out of order is dropped, and the missing ones are requested. */
+/** Handles a pushed rumour. A rumour that arrives out of order is dropped, and the missing ones are requested. */
 function take(step: GossiperStep, { from, message }: EventOf<'RumourPassed', GossipMessage>): void {
   const { teller, number, text } = message;
   const { heard } = step.state;

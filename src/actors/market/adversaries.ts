@@ -1,4 +1,7 @@
-/** Parties that cheat in the exchange of a leased round for its pay. Those of jobs are under `market.strategies`. */
+/**
+ * Parties that cheat in the exchange of a leased round for its pay. The ways to cheat in jobs are under
+ * `market.strategies`.
+ */
 import { defineAdversary, type AdversaryDefinition } from '../../authoring/actors/adversaries/define.ts';
 import { send } from '../../authoring/actors/define.ts';
 import { parseNodeId } from '../../kernel/ids.ts';

@@ -50,7 +50,7 @@ export class OpenJobs {
     }
   }
 
-  /** One for each open job. */
+  /** For each open job, the reason why it has not ended. */
   reasons(): string[] {
     const active = (role: string): number =>
       [...this.#members.values()].filter((one) => one.isActive && one.role === role).length;

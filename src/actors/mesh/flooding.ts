@@ -17,7 +17,7 @@ export function flood(step: PhoneStep, packet: Packet): void {
   );
 }
 
-/** Queues a relay. One of the same packet that still waits is replaced. */
+/** Queues a relay. It replaces any relay of the same packet that is still waiting. */
 export function queueRelay(step: PhoneStep, relay: Relay): void {
   const { state } = step;
   const earlier = state.relays.find(({ id }) => id === relay.id);

@@ -65,7 +65,10 @@ export function partAnswered(step: ClientStep, id: string, receipt: Uint8Array):
   } else if (openParts(step.state, id).length === 0) queueParts(step, id);
 }
 
-/** A message beyond its lifetime may have arrived all the same. One without a birth gets it now. */
+/**
+ * Abandons the messages that have outlived their lifetime, although they may have arrived. A message without an epoch
+ * of birth gets the current one.
+ */
 export function abandonOld(step: ClientStep): void {
   const { sends = {}, epoch, options } = step.state;
   for (const id of Object.keys(sends).sort()) {

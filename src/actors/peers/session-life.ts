@@ -283,7 +283,10 @@ export function judgeCaller(step: SessionStep, { key, link }: Session): string {
   return makeRoom(step, contact?.name) ? 'admit' : 'tooManyConnections';
 }
 
-/** A contact keeps its first address. One that it announced from outside becomes usable when it calls from inside. */
+/**
+ * Whether a contact takes over a session's route. A contact keeps its first address, but an address that it announced
+ * from a public network becomes usable when it calls from a private one.
+ */
 function takesRoute(contact: Contact, session: Session): boolean {
   if (contact.address === null) return session.address !== null;
   return contact.address === session.address && contact.metIn === 'public' && callerRoute(session).metIn !== 'public';

@@ -47,7 +47,7 @@ export interface NeedsRequest extends Pick<TrialOptions, 'registry' | 'files'> {
   readonly scenario: ResolvedScenario;
   readonly trials: TrialRunner;
   readonly signal: AbortSignal;
-  /** Without it, no fault is tested. */
+  /** Without `reruns`, no fault is tested. */
   readonly reruns?: Reruns | undefined;
 }
 

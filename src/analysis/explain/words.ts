@@ -190,7 +190,7 @@ function momentLines(
   return [first, ...lines].flatMap((line) => folded(line, `${indent}    `, hasPrograms)).map(shortened);
 }
 
-/** A line that is too long as two, if possible parted between its phrases. One that `isKeptWhole` may take more. */
+/** Breaks a line that is too long into two, between phrases if possible. With `isKeptWhole`, it may take more lines. */
 function folded(line: string, indent: string, isKeptWhole: boolean): string[] {
   if (line.length <= reportColumnsMax) return [line];
   const phrase = Math.max(

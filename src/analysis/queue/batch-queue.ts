@@ -126,7 +126,7 @@ export class BatchQueue {
     });
   }
 
-  /** Sends batches and gives their ids. One that is there already stays as it is. */
+  /** Sends batches and returns their ids. A batch that is already in the queue is left unchanged. */
   async send(batches: readonly Batch[], takeOverAfterSeconds: number): Promise<readonly string[]> {
     const jobs = batches.map((batch) => ({
       id: batchId(batch),

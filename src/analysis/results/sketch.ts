@@ -13,7 +13,8 @@ import { sketchStory, type FailureSketch } from './story.ts';
 export function identifyFailure(scenario: ResolvedScenario, finding: Finding): string {
   const { name, seed, nodes, sections, weather, faults, wrap } = scenario;
   const settings = encode([name, seed, nodes, sections, weather, faults, wrap] as unknown as Value);
-  // Edited code or data may change only the message. That of a crash has paths, which differ in a run's folder.
+  // Edited code or data may change only the message. A crash's message is left out, because it has paths, which differ
+  // in a run's folder.
   const message = finding.class === 'fail' ? finding.message.split('\n')[0] : '';
   return keyOf([toHex(settings), finding.property, finding.at, finding.event, message]);
 }

@@ -97,7 +97,7 @@ export class QuietTimes {
   }
 }
 
-/** The spans of a run's faults. One that waits for an observation or a frame counts from its first hit. */
+/** The spans of a run's faults. A fault that waits for an observation or a frame counts from its first hit. */
 export function listFaultSpans(faults: readonly Fault[], { firstHits }: RunNotes): FaultSpan[] {
   return faults.flatMap((fault) => {
     const fromUs = startOf(fault) ?? firstHits.get(fault.id);

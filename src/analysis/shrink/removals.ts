@@ -20,7 +20,9 @@ import { adversariesOf, withAdversaries, withNodes } from './without-nodes.ts';
 /** Counts of removals by outcome; `same` is 0 for a 1-minimal scenario. */
 export type RemovalCounts = Readonly<Record<Answer, number>>;
 
-/** Tries each removal. One that still fails in the same way is kept, and ends the search. */
+/**
+ * Tries each removal. The first removal after which the run still fails in the same way is kept, and ends the search.
+ */
 export async function tryRemovals(smallest: Smallest): Promise<RemovalCounts> {
   const counts: Record<Answer, number> = { same: 0, other: 0, pass: 0, refused: 0 };
   for (const smaller of removals(smallest.scenario, smallest.registry)) {

@@ -15,7 +15,9 @@ import { act, type GuardArguments } from './define.ts';
  */
 export const timerId = (chart: string, timer: string): string => `xstate.after.${timer}.${chart}.running`;
 
-/** Whether an alarm has to be set again for a deadline. One that rings too early does no harm, and is left alone. */
+/**
+ * Whether an alarm has to be set again for a deadline. An alarm that rings too early does no harm, and is left alone.
+ */
 export const isBeforeAlarm = (deadline: Micros, alarmAt: Micros | null): boolean => deadline < (alarmAt ?? Infinity);
 
 /** The delay of a chart's timer that fires at `deadline` or just after it, and never within the same instant. */

@@ -394,7 +394,7 @@ export interface SectionDefinition {
   readonly castStandIns?: CastStandIns;
   /** The keys that have no effect beside certain other values. */
   readonly idleKeys?: readonly IdleKeys[];
-  /** Other warnings about a valid section, one sentence each. One that begins with a key's path gets its line. */
+  /** Other warnings about a valid section, one sentence each. A warning that begins with a key's path gets its line. */
   readonly advise?: (
     section: ValueMap,
     counts: PrepareInput['counts'],

@@ -255,7 +255,9 @@ function explainUnread({ verb }: Call, reason = 'error'): string | null {
   return meaning === 'redirect' || (meaning === 'absence' && verb === 'dequeue') ? null : reason;
 }
 
-/** Whether an answer reports a failure in place of declining the call. That of a dequeue may mean `empty`. */
+/**
+ * Whether an answer reports a failure in place of declining the call. For a dequeue, such an answer may mean `empty`.
+ */
 function reportsFailure({ verb }: Call, result: unknown): boolean {
   if (!isReading(verb)) return isNegative(verb, result);
   return verb !== 'dequeue' && isError(result);

@@ -43,7 +43,7 @@ export function applySave(records: Map<string, Value>, save: Changing): void {
   }
 }
 
-/** The save as a disk gets it. One that must fail loses its data, which no journal or trace has room for. */
+/** The save as a disk gets it. A save that must fail loses its data, which no journal or trace has room for. */
 export function admitSave(save: SaveCommand): SaveCommand {
   const refused = refusalOf(listRecordChanges(save));
   return refused === undefined ? save : { ...save, value: null, changes: [], refused };

@@ -41,7 +41,7 @@ export type WorldData = {
     /** Present if the node lacks the operation or its schema refuses the input, which is then left empty. */
     isMalformed?: true;
   };
-  /** A call that is `unknown` may have taken effect, or may do so later. One that is `declined` never does. */
+  /** A call that is `unknown` may have taken effect, or may do so later. A call that is `declined` never does. */
   'world-operation-ended': {
     call: string;
     name: string;

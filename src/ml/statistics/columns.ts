@@ -8,7 +8,7 @@ import { binCounts, emptyTally, type Tally } from './tallies.ts';
 /** The counts of a site's policy. */
 export type Minimums = { readonly personsMin: number; readonly groupMin: number };
 
-/** A site's values of one column. One that is not finite is a gap. */
+/** A site's values of one column. A value that is not finite is a gap. */
 export interface ColumnValues extends PersonalValues {
   /** Of categories, which `values` number as the site does: the cell of each in the tally. */
   readonly cellOf?: readonly number[];

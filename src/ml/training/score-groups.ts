@@ -53,7 +53,10 @@ export const ScoreGroups = Schema.Struct({
 /** The score of these log-odds, before any rounding. */
 export const scoreOfLogOdds = (logOdds: number): number => clamped(logOdds, -logOddsMax, logOddsMax) * stepsPerLogOdds;
 
-/** The probability of the second class. That of the first follows from the negated score, without cancellation. */
+/**
+ * The probability of the second class. The first class's probability follows from the negated score, without
+ * cancellation.
+ */
 export const probabilityOf = (score: number): number => 1 / (1 + exp(-score / stepsPerLogOdds));
 
 /** The rows of all these groups. */

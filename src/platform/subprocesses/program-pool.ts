@@ -152,7 +152,7 @@ export class ProgramPool {
     }
   }
 
-  /** Takes back a caller's processes. Those that can clear their variables serve another caller. */
+  /** Takes back a caller's processes. A process that can clear its variables serves another caller. */
   release(own: OwnProcesses): void {
     for (const child of own.values()) {
       if (!child.canRestart) child.kill();

@@ -262,7 +262,7 @@ export class Follower {
     return deed;
   }
 
-  /** A call that did not wait has returned. One that printed, as loggers do, is told only by its lines. */
+  /** A call that did not wait has returned. A call that printed, as loggers do, is told only by its lines. */
   endsFileCall(deed: FileCall): void {
     deed.isDone = true;
     const deeds = this.current?.deeds ?? [];

@@ -75,7 +75,7 @@ export class ReceiveWindow {
   #announcedLimit: number = receiveBufferBytes;
   #unansweredSegments = 0;
 
-  /** Returns false if a piece before this one is missing. One that has come before is left out. */
+  /** Returns false if a piece before this one is missing. A piece that has already arrived is ignored. */
   take(piece: Piece): boolean {
     if (piece.offset > this.#offset) return false;
     this.#unansweredSegments += 1;

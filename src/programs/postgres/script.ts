@@ -13,7 +13,7 @@ type Remedy = (backend: Backend) => void;
 const connectPattern = /^\\c(?:onnect)?\s+(?:-reuse-previous=on\s+"dbname='(.*)'"|"(.*)"|([^\s;]+))/;
 const remediesMax = 1_000;
 
-/** A dump has no attributes of roles. One that owns something may also create, as the owner of the database can. */
+/** A dump has no attributes of roles. A role that owns something may also create, as the owner of the database can. */
 function createRole(backend: Backend, name: string, statements: readonly Statement[]): void {
   const isOwner = statements.some(({ text }) => {
     const index = text.search(/\b(?:to(?<=owner\sto)|authorization)\s/i);

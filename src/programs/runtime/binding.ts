@@ -1,4 +1,7 @@
-/** Bindings are Node's way to native code. Those of a simulated process have nothing that was not simulated or lent. */
+/**
+ * Bindings are Node's way to native code. The bindings of a simulated process have nothing that was not simulated or
+ * lent.
+ */
 import { realBinding } from './internals.ts';
 import type { Call } from './realm.ts';
 import { refusalsOfBindings, type Refusal } from './refusals.ts';
@@ -9,7 +12,7 @@ export const ignore = (): void => undefined;
 /** A class for requests, whose fields Node's library sets. */
 export const requestClass = (): (() => void) => function Request() {};
 
-/** Functions of a real binding, for a simulated one. Those that this version of Node lacks are left out. */
+/** Functions of a real binding, for a simulated one. Functions that this version of Node lacks are left out. */
 export function lent({ realm }: Runtime, binding: string, names: readonly string[] | 'all'): Record<string, Call> {
   const real = realBinding(binding);
   const members: Record<string, Call> = {};

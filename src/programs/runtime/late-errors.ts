@@ -19,7 +19,7 @@ const lateMaker = `const lateCodes = new primordials.SafeMap();
 
 let changed: string | undefined;
 
-/** The text of `internal/errors` with late classes. One of an unknown form stays as it is, and is only slower. */
+/** The text of `internal/errors` with late classes. A text of an unknown form stays as it is, and is only slower. */
 export function withLateErrors(source: string): string {
   if (changed !== undefined) return changed;
   const isKnown = source.split(maker).length === 2 && source.includes('const codes = {};');

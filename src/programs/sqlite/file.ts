@@ -39,7 +39,7 @@ interface Opening {
   readonly shared: SharedState;
 }
 
-/** The methods of `sqlite3_io_methods`. Those that can fail return a result code. */
+/** The methods of `sqlite3_io_methods`. The methods that can fail return a result code. */
 export class SqliteFile {
   readonly locks: FileLocks;
   readonly holder: Holder;

@@ -95,7 +95,7 @@ export class Traffic {
     this.masker = masker;
   }
 
-  /** Adds bytes as they are sent. Those that are sent again are ignored. */
+  /** Adds bytes as they are sent. Bytes that are sent again are ignored. */
   add({ connection, toClient, start, end }: Span, bytes: Uint8Array): void {
     if (this.#keptBytes > keptBytesMax) return;
     if (!this.#conversations.has(connection)) {

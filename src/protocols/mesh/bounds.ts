@@ -34,7 +34,7 @@ const rates = {
   pieces: { everyUs: 8_000, burst: 512 },
 } as const;
 
-/** For each bucket, when it will be full again. One that is left out is full. */
+/** For each bucket, when it will be full again. A bucket that is not listed is full. */
 export type Buckets = Readonly<Partial<Record<keyof typeof rates, Micros>>>;
 
 export const fullBuckets: Buckets = { frames: 0, floods: 0, syncs: 0 };

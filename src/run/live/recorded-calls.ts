@@ -26,7 +26,7 @@ export interface TakenCall {
 /** `wasLeftOpen` says that its outcome was unknown to the live run. */
 export type RecordedCall = WrittenCall & { readonly wasLeftOpen: boolean };
 
-/** The calls with their original ids. Those that timed out do so again; the others may wait until `endAt`. */
+/** The calls with their original ids. Calls that timed out do so again; the others may wait until `endAt`. */
 export function recordedCalls(taken: readonly TakenCall[], { observations }: OpenRun, endAt: Micros): RecordedCall[] {
   if (taken.length === 0) return [];
   const timedOutAt = new Map<string, Micros>();

@@ -90,7 +90,7 @@ function checkHeal(healAtUs: Micros, { faults, chaosUntilUs = 0 }: BeforeEnding,
   }
 }
 
-/** The end of the last fault. One without a known beginning or end may use the time of chaos and the workloads. */
+/** The end of the last fault. A fault without a known beginning or end may use the time of chaos and the workloads. */
 function defaultHeal({ faults, chaosUntilUs, workloads }: BeforeEnding, report: (text: string) => void): Micros {
   const workloadEnds = workloads.map(({ fromUs, untilUs }) => untilUs ?? fromUs + countedWorkloadUs);
   const busyUntilUs = Math.max(chaosUntilUs ?? 0, ...workloadEnds);

@@ -187,7 +187,7 @@ class Drawing {
     return fault;
   }
 
-  /** The kinds of this seed. One that strikes is always among them. */
+  /** The kinds of this seed. They always include a kind that strikes. */
   #swarm(): readonly ChaosKind[] {
     const { kinds, swarm } = this.#plan;
     const kept = kinds.filter((kind) => !this.#draws.chance(`without ${kind.name}`, swarm));

@@ -74,7 +74,7 @@ export class SimRadio implements WorldExtension {
   readonly #fixed: readonly (readonly number[] | undefined)[];
   /** For each node, the index of the device whose battery it shares: the first on its machine. */
   readonly #batteries: readonly (number | undefined)[];
-  /** By the index of their node. Those of other nodes stay unused. */
+  /** The devices, by the index of their node. The entries of other nodes stay unused. */
   #devices: Device[] = [];
 
   /** Undefined for a run without a radio. `nodes` are in id order. */

@@ -29,7 +29,9 @@ interface Onward {
   refuse(frame: Frame, reason: string): void;
 }
 
-/** A frame waits until `at`, and while `heldBy` names a fault. One that is not judged yet waits behind a held one. */
+/**
+ * A frame waits until `at`, and while `heldBy` names a fault. A frame that is not judged yet waits behind a held one.
+ */
 type Waiting = { readonly frame: Frame; readonly at: Micros; readonly heldBy: string; readonly isJudged: boolean };
 
 const pairOf = (from: NodeId, to: NodeId): string => `${from} ${to}`;

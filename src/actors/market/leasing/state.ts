@@ -126,7 +126,7 @@ const untouched = { saving: null, calls: [], proved: null, refusal: null, asks: 
 export const hasLeaseEnded = ({ lease, absence }: LeaseRecord): boolean =>
   absence !== null || (lease !== null && !isOpen(lease.status));
 
-/** Whether a lease is known to have cost nothing. One that the ledger deleted unseen may have cost anything. */
+/** Whether a lease is known to have cost nothing. A lease that the ledger deleted unseen may have cost anything. */
 export const endedWithoutCost = (kept: LeaseRecord): boolean =>
   hasLeaseEnded(kept) && kept.absence?.status !== 'unknown' && (kept.lease?.spent ?? 0) === 0;
 

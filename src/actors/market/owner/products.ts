@@ -70,7 +70,10 @@ export function dueOfProduct(step: ChainStep, state: OwnerState, id: Digest): Du
   return { id, at, call: { type: 'offer-product', ...listing } };
 }
 
-/** Takes the proof of a product. One that has vanished without a call of the owner was displaced by another's. */
+/**
+ * Handles the proof of a product. If the product has vanished without a call of the owner, another owner's product has
+ * displaced it.
+ */
 export function takeProductProof(step: ChainStep, own: Own<OwnerState>, id: Digest, entry: Product | null): void {
   const { products, refused, ordered } = own.state;
   own.set({ products: { ...products, [id]: { entry, at: step.height } } });

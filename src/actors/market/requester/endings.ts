@@ -220,7 +220,10 @@ export function saveEnd(step: ChainStep, own: Own<RequesterState>, filing: Ended
   step.save(`${endedPrefix}${filing.summary.number % endedKept}`, filing);
 }
 
-/** Saves the record of an ended job once it is complete. That of a piece goes into the folder of its sharded job. */
+/**
+ * Saves the record of an ended job once the record is complete. A piece's record goes into the folder of its sharded
+ * job.
+ */
 function recordEnd(step: ChainStep, own: Own<RequesterState>, id: Digest, number: number): void {
   if (!maySaveEnd(step, own.state) || isLostPiece(own.state, own.state.folders[id]!)) return;
   const end = gatherEnd(step, own, id, number);

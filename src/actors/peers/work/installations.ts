@@ -118,7 +118,7 @@ export function computeWithModel<Input extends ValueMap>(
 
 const ignored = continuation<null>('ignored', () => {});
 
-/** Ends the processes of bundles. Those that are still installed start again with their next task. */
+/** Ends the processes of bundles. A bundle that is still installed starts again with its next task. */
 export function stopBundleCode(node: WorkNode): void {
   node.vault(ignored(null), stopBundles.call({}));
 }

@@ -14,7 +14,10 @@ export function beginTally({ state }: WorkNode, first: string): Pick<Training, '
   return { tally: { test, first, sites: shards.map(({ key }) => ({ site: key, rounds: 0, weight: 0 })) } };
 }
 
-/** Adds a round, and why workers were absent from it. One that `failed` in it may have answered a probe since. */
+/**
+ * Adds a round, and why workers were absent from it. A worker that `failed` in the round may have answered a probe
+ * since.
+ */
 export function addRound(
   node: WorkNode,
   tally: Tally,

@@ -144,7 +144,7 @@ function foldRows(rows: readonly ContentsRow[], rounds: readonly Round[]): Conte
   return folded;
 }
 
-/** The latest remarks. Those that the model without faults has too are usual, and are left out. */
+/** The latest remarks. A remark that also applies to the model without faults is left out. */
 function listRemarks(rounds: readonly Round[], isAlone: boolean): string[] {
   const remarks = rounds.flatMap(({ here, there }) =>
     [...here.values()]

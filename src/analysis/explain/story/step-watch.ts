@@ -32,7 +32,7 @@ export interface FullStep {
   /** Whether it reads the disk after a restart. Its changes are then those since the end of the life before. */
   readonly isRestart: boolean;
   readonly changes: Change[];
-  /** Changes of records, whose keys begin the paths. Those of a restart are the saves that the disk has lost. */
+  /** Changes of records, whose keys begin the paths. At a restart, the changes are the saves that the disk has lost. */
   readonly saves: Change[];
   /** How many of its saves the disk has not confirmed. */
   unfinishedSaves: number;
@@ -168,7 +168,7 @@ export class StepWatch {
   }
 }
 
-/** Takes the disk's answer to a save. One that failed stays unfinished. */
+/** Handles the disk's answer to a save. A save that failed stays unfinished. */
 function finishSave({ saving }: WatchedNode, event: InputEvent): void {
   const place = saving.findIndex(({ key, ticket }) => key === event['key'] && ticket === event['ticket']);
   if (place < 0) return;

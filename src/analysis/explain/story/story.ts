@@ -123,7 +123,10 @@ function findFirstHitUs({ hits }: Sources, messages: readonly MetMessage[]): num
   return timesUs.length === 0 ? 0 : Math.min(...timesUs);
 }
 
-/** The messages that a fault or the network disrupted before the failure. Those of programs are named by content. */
+/**
+ * The messages that a fault or the network disrupted before the failure. A program's messages are named by their
+ * content.
+ */
 function listDisruptedMessages({ hits, endAt, traffic, programNodes }: Sources): MetMessage[] {
   return hits.messages
     .filter(({ at }) => at <= endAt)

@@ -14,7 +14,7 @@ export class ByteQueue {
     return this.#buffer.length;
   }
 
-  /** Copies the bytes. Those that were taken earlier are never overwritten. */
+  /** Copies the bytes. Bytes that were taken earlier are never overwritten. */
   push(bytes: Uint8Array): void {
     if (this.#end + bytes.length > this.#buffer.length) {
       const larger = Buffer.allocUnsafeSlow(this.length * 2 + bytes.length);

@@ -44,7 +44,9 @@ function describeRoute({ name, host, protocol, port }: RealRoute, server: NodeId
   return `${need} It listens on 127.0.0.1 and is not published: run Tor in the network namespace of ${server}.`;
 }
 
-/** Keeps the present one while it fits. One with another key is the user's own, and is never replaced. */
+/**
+ * Keeps the present certificate while it fits. A certificate with another key is the user's own, and is never replaced.
+ */
 async function chooseCertificate(
   server: NodeId,
   hosts: readonly string[],

@@ -4,7 +4,7 @@ import type { CarrierName, Shaping } from '../../../protocols/tunnels/tunnel/add
 import type { Shaper } from '../carriers/carrier.ts';
 import { mimicShaper, type Side } from './mimic.ts';
 
-/** Least and greatest values. Those of idle time and dummies are Betanet 1.1's. */
+/** Least and greatest values. The values for idle time and dummies come from Betanet 1.1. */
 const cover = { idleMs: [200, 1_200], dummyBytes: [0, 3_072], paddingBytes: [0, 255], jitterMs: [0, 5] } as const;
 
 const within = ([least, most]: readonly [number, number]): number => randomInt(least, most + 1);

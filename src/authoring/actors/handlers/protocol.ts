@@ -47,7 +47,7 @@ export interface ProtocolParts<
   readonly keys?: NoInfer<{ readonly [Kind in keyof Messages]?: readonly (keyof Messages[Kind] & string)[] }>;
   /** Kinds that are refused unless they are sent by `sendSealed`. */
   readonly sealed?: NoInfer<readonly (keyof Messages & string)[]>;
-  /** Kinds whose frames the sender's host signs. One with a wrong signature is refused. */
+  /** Kinds whose frames the sender's host signs. A frame with a wrong signature is refused. */
   readonly signed?: NoInfer<readonly (keyof Messages & string)[]>;
   readonly measures?: readonly Measure[];
 }

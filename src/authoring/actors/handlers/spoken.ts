@@ -53,7 +53,9 @@ export function joinProtocols(protocols: readonly Protocol[]): Protocol {
   };
 }
 
-/** What a protocol adds to `node.options`. One of `typedProtocol` adds its section under that section's key. */
+/**
+ * What a protocol adds to `node.options`. A protocol made by `typedProtocol` adds its section under that section's key.
+ */
 function optionsOf(
   { name, section, nestsOptions }: Protocol & { readonly nestsOptions?: boolean },
   config: ValueMap,

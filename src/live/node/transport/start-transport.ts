@@ -156,7 +156,7 @@ class Libp2pTransport implements Transport {
     else link.streamOpened();
   }
 
-  /** What bounds a new connection. Those of one stranger are bounded together. */
+  /** What bounds a new connection. The connections of one stranger are bounded together. */
   buffersOf(remotePeer: PeerId): Buffers {
     const { roster, events, node, options } = this.#parts;
     const stranger = this.open?.strangers.linkOf(remotePeer);

@@ -16,7 +16,10 @@ import { listStaleWarnings, readShare } from './node-shares.ts';
 import { shareFileOf } from './share-files.ts';
 
 export interface NodeSupplies extends Extract<DataFiles, { kind: 'read' }> {
-  /** Its sections can be prepared from `files`. Those that the node does not use stay as they were decoded. */
+  /**
+   * The registry's sections can be prepared from `files`. Sections that the node does not use stay as they were
+   * decoded.
+   */
   readonly registry: Registry;
   readonly program: Program | undefined;
   /** Set if the node has a share: the name of the data from which it was cut. */

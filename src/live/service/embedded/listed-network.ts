@@ -104,7 +104,10 @@ function namesake(name: string, { machine }: RoleDefinition): RoleDefinition {
   return { name, about: 'A role of other nodes.', machine, protocols: [], knows: [], tasks: [] };
 }
 
-/** The sections that the role reads. Those of the peers' roles are left out, so that all nodes can get one object. */
+/**
+ * The sections that the role reads. The sections of the peers' roles are left out, so that all nodes can get one
+ * object.
+ */
 function sectionsOf(role: RoleDefinition, otherRoles: readonly string[], options: Sections): Sections {
   const keys = [role, ...role.protocols].flatMap(({ section }) => section?.key ?? []);
   const unknown = Object.keys(options).find((key) => !keys.includes(key) && !otherRoles.includes(key));

@@ -1,4 +1,4 @@
-/** Lets any number of callers wait for the next change of something. One that gives up leaves nothing behind. */
+/** Lets any number of callers wait for the next change of something. A caller that gives up leaves nothing behind. */
 export class Changes {
   readonly #waiting = new Set<() => void>();
 

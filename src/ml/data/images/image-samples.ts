@@ -85,7 +85,7 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
     readRow: (row, into) => {
       const image = images[row]!;
       writeChannels(levelsOf(image.planes, image.bits, bits), height * width, channels, into);
-      // Raw pixels lie between 0 and 1. Those of 8 bits are divided when a batch is made.
+      // Raw pixels lie between 0 and 1. Pixels of 8 bits are divided when a batch is made.
       if (bits === 16 && options.features === 'raw') into.set(into.map((value) => value / 0xffff));
     },
     readTargets: undefined,

@@ -14,7 +14,7 @@ import { describeWho, screenRows, type ScreeningRules } from './row-screening.ts
 export interface ScreenedDataSet {
   /** The rows that must not be used, counted through all files. */
   readonly leftOut: ReadonlySet<number>;
-  /** The columns that clearly ask for consent. One that is a feature leaves out nobody, unless it is declared. */
+  /** The columns that clearly ask for consent. A column that is a feature leaves out nobody, unless it is declared. */
   readonly questions: readonly string[];
   /** A note that begins with "warning: " says that rows without a consent are used. */
   readonly notes: readonly string[];

@@ -23,7 +23,7 @@ import {
 import { meansNoEnd, readEarliestTimes } from './dates.ts';
 import { readQuestion } from './questions.ts';
 
-/** A column of a table of data. One that the model uses leaves nobody out, unless its answers are declared. */
+/** A column of a table of data. A column that the model uses leaves nobody out, unless its answers are declared. */
 export type DataColumn = TextColumn & { readonly isUsedByModel?: boolean };
 
 /** What holds for all columns of a table. */

@@ -253,7 +253,7 @@ function withCopies(rows: readonly number[], isUsable: (row: number) => boolean)
   );
 }
 
-/** Under DP-SGD no row may count twice. One that cannot be learned gets a random class, or the declared means. */
+/** Under DP-SGD no row may count twice. A row that cannot be learned gets a random class, or the declared means. */
 function withDrawnLabels({ samples, isLearnable, persons }: OpenedSite, { encoding }: SiteReading): OwnSamples {
   const { classes, labels, readTargets } = samples;
   if (readTargets === undefined) {

@@ -22,7 +22,7 @@ export interface ScaleMismatch {
   readonly isOnlyNarrower: boolean;
 }
 
-/** Undefined if the values fit the scale. Those that are not finite are passed over. */
+/** Undefined if the values fit the scale. Values that are not finite are ignored. */
 export function compareWithScale(values: Float64Array, scale: ColumnScale): ScaleMismatch | undefined {
   const numbers = values.filter((value) => Number.isFinite(value));
   if (numbers.length === 0) return undefined;

@@ -7,7 +7,7 @@ export const computedArgument = String.raw`\((?!\s*(?:/\*.*?\*/\s*)?(?:"[^"]*"|'
 export const withoutComments = (text: string): string =>
   text.replaceAll(/^[ \t]*(?:\/\/.*|\*(?: (?!as ).*)?|\/\*(?:(?!\*\/).)*(?:\*\/)?)$/gmu, '');
 
-/** A name of a module. One that is only `quoted` may reach `require` or `import()` through a variable. */
+/** A name of a module. A name that is only `quoted` may reach `require` or `import()` through a variable. */
 export interface ModuleName {
   readonly name: string;
   readonly use: 'import' | 'require' | 'quoted';

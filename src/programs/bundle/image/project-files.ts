@@ -62,7 +62,7 @@ export function findCommandIn(folder: string, command: string): string | undefin
   return typeof file === 'string' ? join(folder, file) : undefined;
 }
 
-/** The entries of a folder but for hidden ones, in the order of their names. One that cannot be read has none. */
+/** The entries of a folder except hidden ones, in the order of their names. A folder that cannot be read has none. */
 export function listFolder(folder: string): Dirent[] {
   try {
     const entries = readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !name.startsWith('.'));

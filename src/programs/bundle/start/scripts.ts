@@ -198,7 +198,7 @@ export function isStartable(program: string): boolean {
   return existsSync(dirname(program)) && findCommand(dirname(program), basename(program)) !== undefined;
 }
 
-/** The project of an image. That of a file in a package is the one that has installed it. */
+/** The project of an image. For a file in a package, it is the project that has installed the package. */
 export function findImageRoot(program: string): string {
   if (isFile(join(program, 'package.json'))) return realpathSync(program);
   const [outer = program] = program.split(`${sep}node_modules${sep}`);

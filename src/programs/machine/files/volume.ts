@@ -11,7 +11,7 @@ import { piecesOf } from './pages.ts';
 import { fail } from './paths.ts';
 import { kinds, type Inode, type Tree } from './tree.ts';
 
-/** Base64, by absolute path. That of an empty folder ends with a slash. */
+/** Base64, by absolute path. The path of an empty folder ends with a slash. */
 export type BundleFiles = Readonly<Record<string, string>>;
 
 const firstFolders = [programFolder, '/tmp', '/root'];

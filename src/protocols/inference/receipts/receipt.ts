@@ -28,7 +28,7 @@ export type Receipt = Parties &
     readonly model: string;
     /** The server chooses it, above all its earlier ones. The receipts of one serial number are paid once together. */
     readonly serial: number;
-    /** `positions` were computed between `first` and `end`. One that was computed again counts again. */
+    /** `positions` were computed between `first` and `end`. A position that was computed again counts again. */
     readonly first: number;
     readonly end: number;
     readonly positions: number;

@@ -47,7 +47,7 @@ export function sitesAbsent(options: LearnerOptions, absent: readonly NodeId[]):
   return observation('sites-absent', { warning: `the training waits for ${who}, at most for the time of awaitSites` });
 }
 
-/** Why a site trains no more. One that has trained before still evaluates, and gets the model. */
+/** Why a site trains no more. A site that has trained before still evaluates, and gets the model. */
 export type LeftOutReason = typeof LeftOutSchema.Type;
 export const LeftOutSchema = Schema.Struct({
   reason: ShortTextSchema,

@@ -119,7 +119,9 @@ const caveats = {
 const versionForm = 'Orrery {}, which wrote this artifact, accounts correctly';
 const versionAssumption = (orrery: string): string => fillForm(versionForm, orrery);
 
-/** Finds the version of Orrery that an artifact names. Those of 0.1.0, of data leases and without noise name none. */
+/**
+ * Finds the version of Orrery that an artifact names. Artifacts of 0.1.0, of data leases and without noise name none.
+ */
 export function findVersion({ guarantees }: Artifact): string | undefined {
   const [version = ''] = readForm(versionForm, guarantees[0]?.assumes.at(-1) ?? '') ?? [];
   return /^[\w.+-]{1,64}$/u.test(version) ? version : undefined;
@@ -363,7 +365,7 @@ export function artifactLines({ guarantees, delta, notPrivateBecause }: Artifact
   return [...guarantees.map((guarantee) => describeGuarantee(guarantee, delta)), ...source, ...verdict];
 }
 
-/** A line each. One that only a later guarantee needs names it. */
+/** One line for each assumption. If only a later guarantee needs an assumption, its line names that guarantee. */
 export function assumptionLines(guarantees: readonly Guarantee[]): string[] {
   return guarantees.flatMap(({ observer, assumes }, index) => {
     const isNew = (words: string): boolean => index === 0 || !guarantees[0]!.assumes.includes(words);

@@ -129,7 +129,7 @@ export const onlyFinalModel: Property<Newest> = {
   },
 };
 
-/** A site that is `absent` was never admitted. One that has `left` went by its own or the coordinator's wish. */
+/** A site that is `absent` was never admitted. A site that has `left` went by its own or the coordinator's wish. */
 type DeliveryStatus = 'absent' | 'admitted' | 'refused' | 'left' | 'served';
 type DeliveryStatuses = { sites: { [site: string]: DeliveryStatus } };
 

@@ -115,7 +115,7 @@ export function measuredFiguresOf(
 const entriesOf = ({ loss, accuracy, metrics, probabilities }: MeasuredFigures): [string, number][] =>
   Object.entries({ ...probabilities, ...metrics, ...defined({ loss, accuracy }) });
 
-/** All figures of a report by name. Those of the training begin with `train.`. */
+/** All figures of a report by name. The names of the training's figures begin with `train.`. */
 export function figuresByName({ test, training }: SiteReport): Record<string, number> {
   const trained = (training ? entriesOf(training) : []).map(([name, figure]) => [ofTraining + name, figure] as const);
   return Object.fromEntries([...(test ? entriesOf(test) : []), ...trained]);

@@ -62,7 +62,7 @@ function whyNotNoised({ privacy, sites, result }: RawOptions): string | undefine
   return result === 'full' ? undefined : 'a noised score needs result: full';
 }
 
-/** Whether nodes exchange what a full result needs. Those of a release without edition 5 cannot. */
+/** Whether nodes exchange what a full result needs. Nodes of a release without edition 5 cannot. */
 export const hasFullResult = ({ result }: Pick<RawOptions, 'result'>): boolean => result === 'full';
 
 /** Whether nodes compute every figure that follows from a model's outputs. At sites, that needs a full result. */

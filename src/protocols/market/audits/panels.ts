@@ -11,7 +11,10 @@ const roundsUntilDraw = 3;
 export const drawDeadline = ({ height, parameters }: Books): number =>
   height + roundsUntilDraw * (parameters.beaconBlocks + 1);
 
-/** Engages the next panel of the drawn auditors. One that has withdrawn its stake since the draw would risk nothing. */
+/**
+ * Engages the next panel of the drawn auditors. An auditor that has withdrawn its stake since the draw is skipped,
+ * because it would risk nothing.
+ */
 export function seatNextPanel(books: Books, job: Digest, drawn: readonly string[], seats: readonly Seat[]): Seat[] {
   const added = drawn
     .filter((account) => !seats.some((seat) => seat.account === account))

@@ -101,7 +101,9 @@ export function timeOutTrial(books: Books, overdue: Leased): void {
   advanceTrial(books, job);
 }
 
-/** A seat with the worker's root has confirmed the lease. One with another root stays open, to dispute or concede. */
+/**
+ * A seat with the worker's root has confirmed the lease. A seat with another root stays open, to dispute or concede.
+ */
 function withRootsCompared(books: Books, revealed: Leased, committed: string): Leased {
   let job = revealed;
   for (const { account, root } of revealed.lease.seats) {

@@ -41,7 +41,7 @@ export const isHolder = (job: MarketJob, node: NodeId): boolean =>
 export const lacksRoomFor = (job: MarketJob, worker: string): boolean =>
   marksOf(job).length >= marksMax && !marksOf(job).some((mark) => mark.worker === worker);
 
-/** Whether an auditor has confirmed the work. One that dissented has only conceded. */
+/** Whether an auditor has confirmed the work. An auditor that dissented has only conceded. */
 export const isAudited = ({ challenge, seats }: Lease): boolean =>
   challenge!.cause !== null && seats.some(({ finding, dissents }) => finding === 'sound' && dissents !== true);
 

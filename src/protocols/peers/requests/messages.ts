@@ -83,7 +83,7 @@ const requestFields = {
   StopWork: { miner },
   /** `bundle` is a STIM container, and `root` the Merkle root of its files. */
   Deploy: { bundle: BlobRefSchema, root: DigestSchema },
-  /** A UEPS packet. One with the intent `compute` names the digest of `weights` in its payload. */
+  /** A UEPS packet. A packet with the intent `compute` names the digest of `weights` in its payload. */
   Packet: { packet: Schema.Uint8Array, weights: Schema.NullOr(BlobRefSchema) },
   /** From a worker to its coordinator. `shard` is the digest of the worker's shard, and so names the data set. */
   SubmitUpdate: { update: BlobRefSchema, shard: DigestSchema, samples: between(1, 0xffff_ffff) },

@@ -1,4 +1,4 @@
-/** Properties of sessions. Those of the handshakes' cryptography are in authoring/protocols/security. */
+/** Properties of sessions. The properties of the handshakes' cryptography are in authoring/protocols/security. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import {

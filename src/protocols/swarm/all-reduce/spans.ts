@@ -11,7 +11,7 @@ import type { Range } from '../../../ml/models/tensor-kinds.ts';
 
 type Method = Compression | null;
 
-/** The coordinates of an untrained tensor. One that is not sent is 0 in every update. */
+/** The coordinates of an untrained tensor. A tensor that is not sent is 0 in every update. */
 export type UntrainedRange = Range & { readonly isSent: boolean };
 
 /** The coordinates of a part. Its length is 0 where a member's share rounds to nothing. */

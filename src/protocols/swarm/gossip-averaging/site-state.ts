@@ -115,7 +115,7 @@ export function changeSite(step: GossipStep, changes: Partial<SiteState>): void 
   step.set({ site: { ...siteOf(step.state), ...changes } });
 }
 
-/** Whether a site neither sends nor gets models. One that has only spent its budget goes on mixing. */
+/** Whether a site neither sends nor gets models. A site that has only spent its budget goes on mixing. */
 export const isExcluded = ({ leftOut }: Pick<OtherSite, 'leftOut'>): boolean => leftOut?.wantsModel === false;
 
 /** Others leave once a site has ended, so it says so only when a crash can no longer take its model. */

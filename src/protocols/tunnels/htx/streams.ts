@@ -24,7 +24,7 @@ type Stream = Flow & {
 };
 
 export type Streams = Flow & {
-  /** The stream that sent last is last. One that both ends have ended is removed. */
+  /** The open streams, with the one that sent last at the end. A stream is removed once both sides have ended it. */
   readonly open: readonly Stream[];
   /** The first id of each end that is not yet used. The client's are odd. */
   readonly ownNext: number;

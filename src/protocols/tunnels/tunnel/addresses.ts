@@ -16,7 +16,7 @@ export interface CarrierAddress {
   /** Without the brackets of IPv6. */
   readonly host: string;
   readonly port: number;
-  /** With its first slash. That of `dns` names the zone. */
+  /** The path with its first slash. For `dns`, it names the zone. */
   readonly path: string;
 }
 

@@ -74,7 +74,9 @@ const buffersHold: Property<null> = property({
 });
 
 type Client = TunnelObserved<'tunnel-client-started'> & {
-  /** By route. One without an entry has never been tried, or was closed although it worked. */
+  /**
+   * The state of each route's link. A route without an entry has never been tried, or was closed although it worked.
+   */
   readonly links: Record<string, 'opening' | 'ready' | 'failed'>;
   active: string | null;
   /** The accounts in a row at which the client had something to change. */

@@ -36,7 +36,7 @@ export function pacesOf({ shaping = 'none', address = '' }: Route): Paces | unde
 export const mimics = ({ routes }: { readonly routes: readonly { readonly shaping?: string }[] }): boolean =>
   routes.some(({ shaping }) => shaping === 'mimic');
 
-/** The largest carried piece where a route mimics. One of the usual size would hold up all others for minutes. */
+/** The largest carried piece where a route mimics. A piece of the usual size would hold up all others for minutes. */
 export const mimicPieceBytes = 2_048;
 
 /** A route that mimics pauses for seconds, which the usual defaults would take for a failure. */

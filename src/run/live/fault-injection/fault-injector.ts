@@ -204,7 +204,7 @@ export class FaultInjector {
     this.#standing.spread();
   }
 
-  /** Starts a node that does not join later. Its actor waits for `begin`. One that cannot start ends the run. */
+  /** Starts a node that does not join later. Its actor waits for `begin`. A node that cannot start ends the run. */
   async start(id: NodeId): Promise<void> {
     const node = this.#node(id);
     assert(node.status === 'waiting', () => `${id} has been started`);

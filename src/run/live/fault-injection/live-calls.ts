@@ -135,7 +135,7 @@ export class LiveCalls {
     this.#nodes.idle(calmUs > Math.max(this.#plan.endsAfterUs ?? Infinity, waitUs));
   }
 
-  /** Makes no more calls. Those that are open stay so. */
+  /** Makes no more calls. Calls that are open stay open. */
   close(): void {
     const journal = this.#journal;
     this.#journal = undefined;

@@ -85,7 +85,9 @@ function withExactValues(element: SchemaElement): SchemaElement {
 /** For INT96, whose nanoseconds the library computes. */
 const parsers = { ...DEFAULT_PARSERS, timestampFromNanoseconds: (nanoseconds: bigint) => nanoseconds };
 
-/** The values of a page. Those of a list lack its gaps, and come with the levels of the format. */
+/**
+ * The values of a page. For a list, they leave out its gaps, and come with Parquet's definition and repetition levels.
+ */
 export interface DecodedPage {
   readonly values: ArrayLike<unknown>;
   readonly definitions: ArrayLike<number>;

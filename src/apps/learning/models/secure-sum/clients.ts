@@ -271,7 +271,7 @@ export class Clients {
     });
   }
 
-  /** Shares are recognised by their bytes. Those of LightSecAgg are added up, so only their list is known. */
+  /** Shares are recognised by their bytes. LightSecAgg adds its shares up, so only their list is known. */
   #reveal({ seat, entries, dealt }: Client, signatures: ReadonlyMap<number, Uint8Array>): Given | null {
     const done = this.#ask(seat, entries, dealt!.attempt, 'unmask', writeTable(signatures));
     if (done === undefined) return null;

@@ -69,7 +69,7 @@ export async function ownJobsOf(call: Call): Promise<OwnJob[]> {
   return (await Promise.all(requestersOf(call).map((place) => recordsAt(call, place)))).flat();
 }
 
-/** The fields of a proved job. Those that the record lacks are null. */
+/** A job's record with the fields of a proved job. Fields that the record lacks are null. */
 export function recordJson(record: OwnJob) {
   const { job, name, kind, status, done, steps, endedAt, reason, model, reward, spent, sharding } = record;
   return {

@@ -35,7 +35,7 @@ export const lifeCyclePlants = {
   // An escrow stays in its job.
   P1: { ...sound, endEscrow: (books, { id, escrow }) => void books.putJob({ ...books.job(id)!, escrow }) },
 
-  // Only a sponsor pays its deposit. That of an auditor is merely booked.
+  // Only a sponsor pays its deposit. An auditor's deposit is merely booked.
   P2: withCalls({
     dispute(books, from, call) {
       const refusal = sound.calls.dispute(books, from, call);
