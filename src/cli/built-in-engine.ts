@@ -15,6 +15,23 @@ const writeReport: ReportWriter = async (folder, registry) => {
   return writeRunReport(folder, registry);
 };
 
+const readSummaryTables: Engine['readSummaryTables'] = async (folder, registry, tell) => {
+  const hasTables = registry.systems.some(({ report }) => report?.listings?.some(({ isInSummary }) => isInSummary));
+  if (!hasTables) return [];
+
+  const { maskMaterial, readRunMaterial } = await import('../report/run-report.ts');
+  const { alignedLines } = await import('../kernel/text/table.ts');
+  try {
+    const { tables } = await maskMaterial(readRunMaterial(folder, { registry, verifies: false }));
+    const shown = tables.listings.filter(({ isInSummary }) => isInSummary === true);
+    return shown.flatMap(({ title, table }) => [`${title}:`, ...alignedLines(table).map((line) => `  ${line}`)]);
+  } catch (error) {
+    // The run keeps its verdict, as it does when its report fails.
+    tell(`The tables of the run could not be read: ${error instanceof Error ? error.message : String(error)}`);
+    return [];
+  }
+};
+
 const executeScenario: Engine['executeScenario'] = async (scenario, registry, options) => {
   if (!isLiveWorld(scenario.world)) {
     const { simulateScenario } = await import('../run/simulate.ts');
@@ -32,4 +49,4 @@ const replayFolder: Engine['replayFolder'] = async (folder, roles, options) => {
   return replay(folder, roles, options);
 };
 
-export const engine: Engine = { systems, executeScenario, replayFolder, writeReport };
+export const engine: Engine = { systems, executeScenario, replayFolder, writeReport, readSummaryTables };

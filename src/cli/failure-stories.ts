@@ -83,8 +83,13 @@ export async function addRunStory(result: RunResult, options: RunOptions): Promi
   if (told?.explanation.trace !== verdict.trace) return result;
 
   await storeStory(told).catch((error: Error) => options.onReportFailed?.(error.message));
-  const needs = describeNeeds(condenseExplanation(told.explanation));
-  return { ...result, needLines: needs.map((line) => line.join(': ')) };
+  const story = condenseExplanation(told.explanation);
+  const attacks = new Set(told.subject.scenario.wrap.map(({ id }) => id));
+  return {
+    ...result,
+    needLines: describeNeeds(story).map((line) => line.join(': ')),
+    isCausedByAttack: story.faults.some(({ id, without }) => attacks.has(id) && without === 'passes'),
+  };
 }
 
 /** The pages of hunts that may show a failure of this scenario. */

@@ -136,6 +136,7 @@ function addHuntFlags(hunt: Command): void {
     .addOption(new Option('--junit <file>', 'write the results as JUnit XML').conflicts('mutate'))
     .addOption(new Option('--json', 'print the outcome as one line of JSON'))
     .addOption(new Option('--quiet', 'no progress on standard error'))
+    .option('--verbose', 'print up to 20 failures, what the runs judged and hit, and the coverage of each role')
     .option('--ledger <file>', 'the database of finished runs', 'hunts/ledger.sqlite')
     .option(
       '--again',

@@ -50,14 +50,15 @@ const ofChecks = (checks: readonly string[], flags: readonly string[]): IdleFlag
 const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
   run: [
     beside('--path', ['--steps', '--seed']),
+    beside('--quiet', ['--verbose']),
     unless('--world', ['sim', 'direct'], ['--stepper']),
     {
-      flags: ['--pack', '--from-journal'],
+      flags: ['--pack', '--from-journal', '--verbose'],
       when: 'on a model',
       isIdle: ({ operands: [file = ''] }) => /\.[cm]?[jt]s$/u.test(file),
     },
   ],
-  replay: [without('--break-at', ['--inspect-port'])],
+  replay: [without('--break-at', ['--inspect-port']), beside('--quiet', ['--verbose'])],
   export: [unless('--format', ['otel', 'tensorboard'], ['--begin'])],
   study: [
     beside('--measures', [
@@ -75,8 +76,8 @@ const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
   why: [without('--inevitable', ['--moments', '--redraws', '--jobs'])],
   hunt: [
     without('--mutate', ['--mutants', '--equivalent', '--kill-share']),
-    beside('--mutate', ['--minutes', '--ledger', '--again', '--out', '--first']),
-    unless('--search', ['seeds'], ['--ledger']),
+    beside('--mutate', ['--minutes', '--ledger', '--again', '--out', '--first', '--verbose']),
+    unless('--search', ['seeds'], ['--ledger', '--verbose']),
     {
       flags: ['--take-over-after', '--connect-within'],
       when: 'without --queue',

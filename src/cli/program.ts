@@ -55,6 +55,7 @@ function parsePack(text: string): number {
 
 const jsonOption = (): Option => new Option('--json', 'print the verdict as one line of JSON');
 const quietOption = (): Option => new Option('--quiet', 'no progress on standard error');
+const verboseOption = (): Option => new Option('--verbose', 'print all details of a failure');
 
 /**
  * Makes the program; `end` receives the exit code of the verb that ran. With `argv`, it may leave out what they do not
@@ -137,7 +138,7 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
     .addOption(setOption())
     .option('--out <dir>', 'folder of the run (default: runs/<scenario>/<seed>)')
     .option('--twice', 'run a second time in a fresh process and compare')
-    .option('--no-report', 'write no report.html into the folder')
+    .option('--no-report', 'write no report.html, and make no further runs to find the cause of a failure')
     .addOption(
       new Option('--kept-answers', 'for the second run of --twice: repeat what the trainer answered').hideHelp(),
     )
@@ -170,6 +171,7 @@ function addRun(program: Command, surroundings: Surroundings, end: (exitCode: nu
     .addOption(new Option('--steps <n>', 'models: maximum length of a random path (default: 50)').argParser(parseSteps))
     .addOption(jsonOption())
     .addOption(quietOption())
+    .addOption(verboseOption())
     .addHelpText(
       'after',
       examples(
@@ -201,6 +203,7 @@ function addReplay(program: Command, surroundings: Surroundings, end: (exitCode:
     )
     .addOption(jsonOption())
     .addOption(quietOption())
+    .addOption(verboseOption())
     .addHelpText(
       'after',
       examples(

@@ -1,6 +1,6 @@
 /**
- * The summary at the end of a run: the verdict, the expectations, what happened, the next commands, and the link to the
- * report.
+ * The full summary at the end of a run: the verdict, the expectations, what happened, the next commands, and the link
+ * to the report. failure-summary.ts makes a shorter one from its parts.
  */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ import { runFiles } from '../run/folder/place.ts';
 import type { ExpectationResult, RunResult } from '../run/result.ts';
 import type { RunFlags } from '../terminal/surroundings.ts';
 import { learningParts } from './progress-words.ts';
-import { verdictStyle, type Style, type StyledLine } from './styled-lines.ts';
+import { indented, plain, verdictStyle, yellow, type Style, type StyledLine } from './styled-lines.ts';
 
 const marks: Readonly<Record<ExpectationResult['status'], readonly [mark: string, style: Style, remark: string]>> = {
   met: ['✓', 'green', ''],
@@ -26,59 +26,67 @@ const marks: Readonly<Record<ExpectationResult['status'], readonly [mark: string
   undecided: ['?', 'yellow', ' (the run ended early)'],
 };
 
-const plain = (text: string): StyledLine => ({ text });
-
 /** The details of a failure come first, so that the summary stays in view on a small terminal. */
 export function summaryLines(result: RunResult, file: string, flags: RunFlags): StyledLine[] {
-  const {
-    verdict: { verdict, scenario, seed },
-    report,
-    folder,
-    notes = [],
-  } = result;
+  const { verdict, report, folder, notes = [] } = result;
   // The report's heading, which may be wrapped, is printed below in colour.
   const details = report?.replace(/^.*\n(?: {2}.*\n)?/u, '').split('\n') ?? [];
   const commandsAt = details.findIndex((line) => /^to [a-z ]+:$/u.test(line));
   const commands = commandsAt < 0 ? [] : details.splice(commandsAt);
-  const page = folder === null ? undefined : join(folder, runFiles.report);
   return [
     ...(details.length === 0 ? [] : ['', ...details].map(plain)),
     plain(''),
-    { text: `${headingOf(verdict, result.verdict.findings)}  ${scenario}, seed ${seed}`, style: verdictStyle(verdict) },
-    ...expectationLines(result),
-    ...(result.verdict.unexplored ?? []).map((what): StyledLine => ({
-      text: `  not explored: ${what}`,
-      style: 'yellow',
-    })),
-    ...listWeakenedLines(result.verdict),
-    ...listNeedLines(result).map(plain),
-    ...outcomeLines(result, flags).map(plain),
-    ...exitLines(result.verdict),
+    formatHeading(verdict),
+    ...underHeading('expected:', listExpectations(result)),
+    ...listExpectationWarnings(verdict),
+    ...listWeakenedAttacks(verdict),
+    ...listCauses(result),
+    ...outcomeLines(result, flags),
+    ...listExits(verdict),
     ...[...commands, ...nextCommands(result, file, flags)].map((text): StyledLine =>
       text[0] === ' ' ? { text, style: 'cyan' } : { text },
     ),
-    ...(result.disclosures ?? []).map((text): StyledLine => ({ text, style: 'yellow' })),
+    ...(result.disclosures ?? []).map(yellow),
     ...(folder === null ? [] : [...notes, `The run is in ${folder}.`].map(plain)),
-    ...(page !== undefined && existsSync(page) ? [plain(`Report: ${pathToFileURL(page).href}`)] : []),
+    ...linkToReport(result),
   ];
 }
 
-function listWeakenedLines({ weakened = [] }: RunResult['verdict']): StyledLine[] {
-  return weakened.flatMap(({ attack, cause, times, example }): StyledLine[] => {
+/** The lines below their heading; nothing if there are no lines. */
+export const underHeading = (heading: string, lines: readonly StyledLine[]): StyledLine[] =>
+  lines.length === 0 ? [] : [plain(heading), ...lines];
+
+/** `FAIL  hostile, seed 1` */
+export function formatHeading({ verdict, findings, scenario, seed }: RunResult['verdict']): StyledLine {
+  return { text: `${headingOf(verdict, findings)}  ${scenario}, seed ${seed}`, style: verdictStyle(verdict) };
+}
+
+/** The line with the address of report.html, if the run has one. */
+export function linkToReport({ folder }: RunResult): StyledLine[] {
+  const page = folder === null ? undefined : join(folder, runFiles.report);
+  return page !== undefined && existsSync(page) ? [plain(`Report: ${pathToFileURL(page).href}`)] : [];
+}
+
+/** A warning for each attack that fell short of its definition. It is true whether or not the model withstood it. */
+export function listWeakenedAttacks({ weakened = [] }: RunResult['verdict']): StyledLine[] {
+  return weakened.flatMap(({ attack, cause, times, example }) => {
     const what = `the attack ${attack} was weakened ${counted(times, 'time')} (${cause})`;
-    const lines = [`warning: ${what}, so the rule may look stronger than it is.`, `  first in ${example}`];
-    return lines.map((line) => ({ text: printable(line), style: 'yellow' }));
+    const lines = [`warning: ${what}, so at full strength it may do more harm.`, `  first in ${example}`];
+    return lines.map((line) => yellow(printable(line)));
   });
 }
 
-function listNeedLines({ needLines = [] }: RunResult): string[] {
-  const lines = needLines.flatMap((line) => wrapped(line, '  ', 3)).map((line) => `  ${line}`);
-  return lines.length === 0 ? [] : ['led there by:', ...lines];
+/** Which faults a failure needs, if that was examined. */
+export function listCauses({ needLines = [] }: RunResult): StyledLine[] {
+  return underHeading('cause:', needLines.flatMap((line) => wrapped(line, '  ', 3)).map(indented));
 }
 
-function expectationLines({ expectations = [], verdict }: RunResult): StyledLine[] {
+/** The marked line of an expectation. */
+export interface ExpectationLine extends StyledLine, Pick<ExpectationResult, 'kind' | 'name' | 'status'> {}
+
+/** A line for each written expectation, and for each other property that has a finding or was not judged. */
+export function listExpectations({ expectations = [], verdict }: RunResult): ExpectationLine[] {
   const reasons = new Map(Object.entries(verdict.unjudged ?? {}));
-  if (expectations.length + reasons.size === 0) return [];
   // Invariants and faults are checked without being listed under `expect`.
   const implied = verdict.findings
     .filter(({ property }) => property !== '' && !expectations.some(({ name }) => name === property))
@@ -93,24 +101,29 @@ function expectationLines({ expectations = [], verdict }: RunResult): StyledLine
   for (const name of reasons.keys()) {
     if (listed.every((line) => line.name !== name)) listed.push({ kind: 'implied', name, status: 'unexercised' });
   }
+  return listed.map(({ kind, name, status: judged, checks, isOnlyBeforeFaults, baseline }) => {
+    const reason = judged === 'undecided' ? undefined : reasons.get(name);
+    const status = reason === undefined ? judged : 'unexercised';
+    const [mark, style, usualRemark] = marks[status];
+    const remark = reason === undefined ? usualRemark : ` (${reason})`;
+    // The name of a bound on a measure begins with its kind.
+    const title = name.startsWith(`${kind} `) ? name.slice(kind.length + 1) : name;
+    const times = checks === undefined ? '' : ` (checked ${counted(checks, 'time')})`;
+    const when = isOnlyBeforeFaults === true ? ' (applied only before the first fault)' : '';
+    const against = baseline === undefined ? '' : ` (baseline ${Number(baseline.toPrecision(4))})`;
+    return { text: `  ${mark} ${kind}: ${title}${against}${remark}${times}${when}`, style, kind, name, status };
+  });
+}
+
+/** The expectations that were met but no longer hold, and what the run did not explore. */
+export function listExpectationWarnings({ lapsed = {}, unexplored = [] }: RunResult['verdict']): StyledLine[] {
   return [
-    plain('expected:'),
-    ...listed.map(({ kind, name, status, checks, isOnlyBeforeFaults, baseline }) => {
-      const reason = status === 'undecided' ? undefined : reasons.get(name);
-      const [mark, style, usualRemark] = marks[reason === undefined ? status : 'unexercised'];
-      const remark = reason === undefined ? usualRemark : ` (${reason})`;
-      // The name of a bound on a measure begins with its kind.
-      const title = name.startsWith(`${kind} `) ? name.slice(kind.length + 1) : name;
-      const times = checks === undefined ? '' : ` (checked ${counted(checks, 'time')})`;
-      const when = isOnlyBeforeFaults === true ? ' (applied only before the first fault)' : '';
-      const against = baseline === undefined ? '' : ` (baseline ${Number(baseline.toPrecision(4))})`;
-      return { text: `  ${mark} ${kind}: ${title}${against}${remark}${times}${when}`, style };
-    }),
-    ...Object.entries(verdict.lapsed ?? {}).map(([name, lapse]): StyledLine => ({
-      text: `warning: "${name}" was met, but no longer holds: ${lapse}. Write atEnd to judge the final value.`,
-      style: 'yellow',
-    })),
-  ];
+    ...Object.entries(lapsed).map(
+      ([name, lapse]) =>
+        `warning: "${name}" was met, but no longer holds: ${lapse}. Write atEnd to judge the final value.`,
+    ),
+    ...unexplored.map((what) => `  not explored: ${what}`),
+  ].map(yellow);
 }
 
 const withoutCalls = (measures: Readonly<Record<string, number>>): Record<string, number> =>
@@ -124,15 +137,16 @@ function callsLine({ answered, declined, open, medianMs, p99Ms }: NonNullable<Ru
   return `${ends}; median latency ${medianMs.toFixed(1)} ms, 99th percentile ${p99Ms.toFixed(1)} ms`;
 }
 
-function operationLines({ operations = {} }: RunResult['verdict']): string[] {
+function listUnanswered({ operations = {} }: RunResult['verdict']): string[] {
   const { ever, afterFaults } = findUnanswered(operations);
-  const lines = describeOperations(operations).map((line) => `  ${line}`);
+  const lines: string[] = [];
   if (ever.length > 0) lines.push(`No call of ${ever.join(' or ')} succeeded.`);
   if (afterFaults.length > 0) lines.push(`No call of ${afterFaults.join(' or ')} succeeded after the faults.`);
   return lines;
 }
 
-function exitLines({ exits = [] }: RunResult['verdict']): StyledLine[] {
+/** A line for each program that crashed or was restarted. */
+export function listExits({ exits = [] }: RunResult['verdict']): StyledLine[] {
   return exits.map(({ node, crashes, restarts, lastError, isFailing }) => {
     const counts = `${node} crashed ${counted(crashes, 'time')} and was restarted ${counted(restarts, 'time')}`;
     const state = isFailing ? ', and had not recovered when the run ended' : '';
@@ -140,10 +154,23 @@ function exitLines({ exits = [] }: RunResult['verdict']): StyledLine[] {
   });
 }
 
-function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
-  const { verdict, measures = {}, folder, calls, stopReason, artifactLines = [], reportLines = [] } = result;
+function outcomeLines(result: RunResult, flags: RunFlags): StyledLine[] {
+  const { verdict, resultLines = [], artifactLines = [], statisticsLines = [], reportLines = [] } = result;
   if (verdict.verdict === 'invalid') return [];
-  const { events, messages, virtualSeconds, world, rounds, faultHits, findings, recreation } = verdict;
+  const lines = [
+    describeWork(verdict),
+    ...listFigures(result, describeOperations(verdict.operations ?? {})),
+    ...resultLines,
+    ...artifactLines,
+    ...statisticsLines,
+    ...reportLines,
+    ...accelerationLines(verdict),
+    ...listComparisons(result, flags),
+  ];
+  return underHeading('happened:', lines.map(indented));
+}
+
+function describeWork({ events, messages, virtualSeconds, world, faultHits }: RunResult['verdict']): string {
   const many = (count: number, noun: string): string => `${groupDigits(count)} ${noun}${count === 1 ? '' : 's'}`;
   const time = `${virtualSeconds.toFixed(3)} s${world === 'sim' ? ' of virtual time' : ''}`;
   const hits = Object.values(faultHits);
@@ -155,16 +182,31 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
     world === 'direct'
       ? `${many(events, 'task')}, without a network or time`
       : `${many(events, 'event')} and ${many(messages, 'message')} in ${time}`;
-  const lines = [`${work}${faults}`];
+  return `${work}${faults}`;
+}
+
+/** How the calls, the rounds and the jobs ended. `operations` are lines to show below the counts of the calls. */
+export function listFigures(result: RunResult, operations: readonly string[]): string[] {
+  const { verdict, measures = {}, calls, refusals = [], stopReason, jobLines = [] } = result;
   const figures = [
-    ...(rounds === null ? [] : [counted(rounds, 'round')]),
+    ...(verdict.rounds === null ? [] : [counted(verdict.rounds, 'round')]),
     ...learningParts({ round: null, rounds: null, measures: calls === undefined ? measures : withoutCalls(measures) }),
   ];
-  if (calls !== undefined) lines.push(callsLine(calls), ...operationLines(verdict), ...(result.refusals ?? []));
+  const lines: string[] = [];
+  if (calls !== undefined) {
+    lines.push(callsLine(calls), ...operations.map((line) => `  ${line}`), ...listUnanswered(verdict), ...refusals);
+  }
   if (figures.length > 0) lines.push(figures.join(' · '));
   if (stopReason !== undefined) lines.push(stopReason);
-  lines.push(...(result.jobLines ?? []), ...(result.resultLines ?? []));
-  lines.push(...artifactLines, ...(result.statisticsLines ?? []), ...reportLines, ...accelerationLines(verdict));
+  return [...lines, ...jobLines];
+}
+
+/** How the run compares with its second run, with the stored run, or with the recording of a live run. */
+export function listComparisons(
+  { verdict: { findings, recreation }, folder }: RunResult,
+  { twice }: RunFlags,
+): string[] {
+  const lines: string[] = [];
   if (!findings.some((finding) => ['nondeterministic', 'aborted', 'interrupted'].includes(finding.class))) {
     if (twice === true) {
       lines.push('The two runs agreed: a fresh process gave the same trace, observations and results.');
@@ -182,7 +224,7 @@ function outcomeLines(result: RunResult, { twice }: RunFlags): string[] {
       `Of the ${counted(recorded, 'event')} of the recording ${recreated} happened again at the same moment; ${own}.`,
     );
   }
-  return ['happened:', ...lines.map((line) => `  ${line}`)];
+  return lines;
 }
 
 function nextCommands({ verdict, folder }: RunResult, file: string, { set, resume }: RunFlags): string[] {

@@ -14,6 +14,15 @@ export interface StyledLine {
   readonly style?: Style;
 }
 
+/** A line without a style. */
+export const plain = (text: string): StyledLine => ({ text });
+
+/** A line without a style below a heading. */
+export const indented = (text: string): StyledLine => ({ text: `  ${text}` });
+
+/** A line in the colour of warnings. */
+export const yellow = (text: string): StyledLine => ({ text, style: 'yellow' });
+
 /** Uses the styles only on a terminal with colours. */
 export function writeStyled({ screen, words }: Terminal, lines: readonly StyledLine[]): void {
   for (const { text, style } of lines) {

@@ -315,7 +315,7 @@ function findingOf(property: Property, observation: Observation, outcome: Proper
   const { timeline, signature } = outcome;
   const verdict = outcome.isUndecided === true ? 'bounded' : (outcome.verdict ?? 'fail');
   const facts = outcome.facts ?? [wordlessFact(observation, node)];
-  const message = outcome.because ?? `${property.name} does not hold`;
+  const message = outcome.because ?? `the expectation "${property.name}" does not hold`;
   return {
     class: verdict,
     property: property.name,

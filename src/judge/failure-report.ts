@@ -72,9 +72,10 @@ export function failureReport(input: FailureReportInput): string {
   const time = `${toSecondsText(input.virtualUs)} s${world === 'sim' ? ' of virtual time' : ''}`;
   const lines = [
     ...wrapped(`${headingOf(verdict, findings)}  ${scenario}, seed ${seed}, in the world "${world}"`, '  ', 2),
-    ...(first === undefined ? [] : findingLines(first)),
+    ...(first === undefined || first.property === '' ? [] : wrapped(`expectation: ${first.property}`, '  ', 2)),
+    ...(first === undefined ? [] : describeFinding(first)),
     ...listed('also found', others, othersMax, findingTitle),
-    ...listed('faults', input.faults, faultsMax, ({ id, words, hits }) => `${id} (${counted(hits, 'hit')}): ${words}`),
+    ...listActiveFaults(input.faults),
     ...listed('last steps, newest first', input.ancestors, ancestorsMax, ancestorText),
     `trace ${input.trace}`,
     `id ${input.id}, ${world === 'direct' ? counted(input.events, 'task') : `${input.events} events${numbers} in ${time}`}`,
@@ -94,14 +95,19 @@ export function failureReport(input: FailureReportInput): string {
 const withoutOpenHeading = (lines: readonly string[]): readonly string[] =>
   /^[a-z][a-z ]*:$/u.test(lines.at(-1) ?? '') ? lines.slice(0, -1) : lines;
 
-function findingLines(finding: Finding): string[] {
-  const { property, message, at, node, event, timeline } = finding;
+/** The faults under their heading, each with its hits. */
+export function listActiveFaults(faults: readonly ActiveFault[]): string[] {
+  return listed('faults', faults, faultsMax, ({ id, words, hits }) => `${id} (${counted(hits, 'hit')}): ${words}`);
+}
+
+/** The message of a finding with its place, and the facts or calls that show it. */
+export function describeFinding(finding: Finding): string[] {
+  const { message, at, node, event, timeline } = finding;
   // The lines after the first are the stack and the last output of a process.
   const [said, ...last] = message.split('\n');
   const who = node === '' ? '' : ` ${node},`;
   const saidMax = finding.class === 'invalid' || advicePattern.test(said!) ? adviceLinesMax : 3;
   return [
-    ...(property === '' ? [] : wrapped(`expectation: ${property}`, '  ', 2)),
     ...wrapped(
       `${said!} (${who.trimStart()} event ${event}, at ${toSecondsText(at)} s)`.replace('( ', '('),
       '  ',

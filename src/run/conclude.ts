@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { RunArtifact } from '../authoring/protocols/define.ts';
+import { failureReport } from '../judge/failure-report.ts';
 import { isEnabled } from '../kernel/editions.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import { abridged, counted, printable } from '../kernel/text/plain-words.ts';
@@ -26,7 +27,7 @@ import type { KeptInputs } from './keep-inputs.ts';
 import { withoutFinal, type Outcome } from './outcome.ts';
 import type { RunOptions, RunResult } from './result.ts';
 import { findingOfSecondRun } from './second-run.ts';
-import { isCutShort, reportOf, verdictFileOf, type Naming } from './verdict-of.ts';
+import { collectFailure, isCutShort, verdictFileOf, type Naming } from './verdict-of.ts';
 
 const bestModelNote = `${runFiles.bestModel} has the model of the best round, and ${runFiles.model} that of the last.`;
 
@@ -104,9 +105,11 @@ export async function concludeRun(
       }
     }
   }
+  const failure = collectFailure(scenario, execution, verdict, shown);
   return {
     verdict,
-    report: reportOf(scenario, execution, verdict, shown),
+    report: failure === undefined ? null : failureReport(failure),
+    ...(failure && { failure }),
     folder: shown,
     notes: [...inputs.notes, ...(execution.outcome.warnings ?? []), ...outputNotes, ...notes],
     disclosures,

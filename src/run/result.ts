@@ -6,6 +6,7 @@
  */
 import type { TaskCache } from '../compute/task-cache.ts';
 import type { StepperName } from '../host/stepper/stepper.ts';
+import type { FailureReportInput } from '../judge/failure-report.ts';
 import type { Finding } from '../judge/verdict.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
@@ -121,8 +122,12 @@ export interface RunResult {
   readonly abort?: Abort;
   /** The failure report, one screen of text; null when the run passed. */
   readonly report: string | null;
+  /** The data of `report`. It is missing where the report only says that a replay differs, or is of a live replay. */
+  readonly failure?: FailureReportInput;
   /** Which faults the failure needs, if that was examined. */
   readonly needLines?: readonly string[];
+  /** Whether that examination has shown that the run passes without one of its attacks. */
+  readonly isCausedByAttack?: boolean;
   /** The folder that was written, as the user would name it. */
   readonly folder: string | null;
   readonly expectations?: readonly ExpectationResult[];

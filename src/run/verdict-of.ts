@@ -1,7 +1,7 @@
 /** Formats an execution as verdict.json and the failure report. Pure. */
 import type { Fault } from '../faults/faults.ts';
 import { faultWords } from '../faults/naming.ts';
-import { failureReport } from '../judge/failure-report.ts';
+import { failureReport, type FailureReportInput } from '../judge/failure-report.ts';
 import { inOrderOfWeight, isCausedByItsEvent, isOwnFailure, verdictOf, type Finding } from '../judge/verdict.ts';
 import { microsPerSecond } from '../kernel/time.ts';
 import { isWindows, shellWord } from '../platform/user-shell.ts';
@@ -79,7 +79,18 @@ export function reportOf(
   verdict: VerdictFile,
   folder: string | null,
 ): string | null {
-  if (verdict.verdict === 'pass') return null;
+  const failure = collectFailure(scenario, execution, verdict, folder);
+  return failure === undefined ? null : failureReport(failure);
+}
+
+/** The data from which the failure report is made; undefined for a run that passed. */
+export function collectFailure(
+  scenario: ResolvedScenario,
+  execution: FinishedRun,
+  verdict: VerdictFile,
+  folder: string | null,
+): FailureReportInput | undefined {
+  if (verdict.verdict === 'pass') return undefined;
   const findings = verdict.findings.map((finding) => ({ facts: [], ...finding }));
   const first = findings[0];
   const hit = (fault: Fault): boolean =>
@@ -89,7 +100,7 @@ export function reportOf(
   commands.push(['run it again', verdict.replay]);
   // A direct run does not record the steps that lead to an event.
   const hasAncestors = first !== undefined && isCausedByItsEvent(first) && verdict.world !== 'direct';
-  return failureReport({
+  return {
     keepsCommandsWhole: isWindows(),
     verdict: verdict.verdict,
     scenario: verdict.scenario,
@@ -107,7 +118,7 @@ export function reportOf(
     lastEvent: execution.lastEvent,
     virtualUs: execution.virtualUs,
     commands,
-  });
+  };
 }
 
 /** What can be done with the folder of a run that did not pass. */

@@ -25,4 +25,10 @@ export interface Engine {
   ) => Promise<RunResult>;
   /** Writes the report of a run folder; without it runs have no report. */
   readonly writeReport?: ReportWriter;
+  /** Gives the same lines as `writeReport`, but writes nothing. If the folder cannot be read, it tells the reason. */
+  readonly readSummaryTables?: (
+    folder: string,
+    registry: Registry,
+    tell: (sentence: string) => void,
+  ) => Promise<readonly string[]>;
 }

@@ -56,6 +56,8 @@ export interface RunFlags {
   readonly steps?: number;
   readonly json?: boolean;
   readonly quiet?: boolean;
+  /** Prints all details of a failure in place of its summary. */
+  readonly verbose?: boolean;
 }
 
 /** Flags of `list`. */
@@ -64,7 +66,7 @@ export interface ListFlags {
 }
 
 /** Flags of `replay`. */
-export interface ReplayFlags extends Pick<RunFlags, 'seed' | 'set' | 'json' | 'quiet'> {
+export interface ReplayFlags extends Pick<RunFlags, 'seed' | 'set' | 'json' | 'quiet' | 'verbose'> {
   /** The event at which the replay stops in the debugger. */
   readonly breakAt?: number;
   readonly inspectPort: number;
@@ -187,6 +189,8 @@ export interface HuntFlags extends QueueFlags {
   readonly out?: string;
   readonly json?: boolean;
   readonly quiet?: boolean;
+  /** Prints the whole table of a hunt of seeds in place of its digest. */
+  readonly verbose?: boolean;
 }
 
 /** Flags of `why`. */

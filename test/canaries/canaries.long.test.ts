@@ -19,7 +19,7 @@ describe.each(sampled(canaries, Math.ceil(canaries.length / 2)))('$name', (canar
     const hunt = await orrery(['hunt', path, '--seeds', seeds, '--quiet', '--out', 'hunt'], { folder });
     expect(hunt.exitCode, hunt.stderr).toBe(20);
     expect(hunt.stdout).toMatch(/^hunt=found /mu);
-    expect(hunt.stdout).toContain(canary.property === '' ? canary.verdict : `"${canary.property}"`);
+    expect(hunt.stdout).toContain(canary.property === '' ? canary.verdict : `: ${canary.property} (`);
     const seed = /first with seed (?<seed>\d+)/u.exec(hunt.stdout)!.groups!['seed']!;
     const small = join(folder, 'small.yaml');
     const shrink = await orrery(['shrink', path, '--seed', seed, '--out', small, '--quiet'], { folder });

@@ -124,11 +124,11 @@ test.each([
 
 test('a training that stops before its end has a latest model, and no delivered one', async () => {
   const { orrery, project } = startProject({ expect: [{ eventually: { accuracy: '>= 0.9999' } }] });
-  expect(await orrery('run tuned.yaml --world direct --no-report', 20)).toContain('The delivered model:');
+  expect(await orrery('run tuned.yaml --world direct --no-report --verbose', 20)).toContain('The delivered model:');
 
   const wrap = { worker: { count: 1, as: 'non-finite', from: 'round 2' } };
   project.write('stuck.yaml', describeTraining({ training: { quorum: '100%' }, wrap }));
-  const printed = await orrery('run stuck.yaml --world direct --no-report', 22);
+  const printed = await orrery('run stuck.yaml --world direct --no-report --verbose', 22);
   expect(printed).toContain('The latest model of the unfinished training:');
   expect(printed).not.toContain('The delivered model');
 });

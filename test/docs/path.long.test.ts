@@ -30,6 +30,8 @@ test('a reader breaks a training, and writes, attacks, tests and deploys two rol
   expect(installation.at(-1)!.line).toMatch(/^npm install /u);
   const commands = path.flatMap(readCommands).slice(installation.length);
   expect(commands.length).toBeGreaterThan(15);
+  // Step 1 shows the cause of its failure, whose search a busy machine must not cut short.
+  await reader.follow('export ORRERY_STORY_SECONDS=600');
   for (const { line, shown } of commands) await reader.follow(await adaptToSharedMachine(line), shown);
 
   // Step 3 says that this line makes its property test fail.

@@ -45,7 +45,7 @@ const printedCommand = (verb: string, output: string): string =>
 
 test('the printed commands lead from a find to a small scenario, and a copied run starts no Python', async () => {
   const hunted = await run('hunt --search guided --first --runs 100 --jobs 1', 20);
-  const failed = await run(`${printedCommand('run', hunted)} --twice`, 20);
+  const failed = await run(`${printedCommand('run', hunted)} --twice --verbose`, 20);
   expect(failed).toContain('The two runs agreed');
   const shrunk = await run(printedCommand('shrink', failed), 0);
   expect(await run(printedCommand('why', shrunk), 0)).toContain('needs 1 of 1 fault');

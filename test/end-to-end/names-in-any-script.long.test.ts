@@ -31,7 +31,7 @@ test('a failure is found by either form of the name, replayed, reported, exporte
   expect(stdout, stderr).toContain(`verdict=fail scenario=${name} `);
   const { seed, trace } = project.readVerdict('runs/latest');
   const run = `runs/${name}/${seed}`;
-  expect(stderr).toContain(`npx orrery ui '${run}'`);
+  expect(stderr).toContain(`npx orrery why '${run}'`);
   expect(project.read(`${run}/report.html`)).toContain(`<h1>${name}</h1>`);
   expect((await project.orrery(`replay ${run}`)).stdout).toContain(`trace=${trace}`);
   expect(await project.run(`why ${run}`)).toContain(name);

@@ -102,6 +102,6 @@ test('the replay of a run that failed names the stored folder, which is still th
   await orreryHere(['run', file, '--quiet', '--out', 'my run'], { folder });
   const { stderr, exitCode } = await orreryHere(['replay', 'my run'], { folder });
   expect(exitCode, stderr).toBe(20);
-  expect(stderr).toContain("npx orrery replay 'my run'");
+  expect(stderr).toContain("Next: npx orrery why 'my run'");
   expect(stderr).not.toContain('orrery-replay-');
 });

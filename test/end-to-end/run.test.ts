@@ -88,7 +88,7 @@ test('a broken promise is verdict fail, exit code 20, with a report of one scree
   const { stdout, stderr, exitCode } = await orreryHere(['run', file, '--no-report'], { folder });
   expect({ exitCode, verdict: verdictLineOf(stdout)['verdict'] }, stderr).toEqual({ exitCode: 20, verdict: 'fail' });
   expect(stderr).toContain('✗ eventually: accuracy > 2');
-  expect(stderr).toContain('npx orrery replay');
+  expect(stderr).toContain('Next: npx orrery why');
   expect(stderr.split('\n').length).toBeLessThan(60);
 });
 

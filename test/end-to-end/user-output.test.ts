@@ -48,9 +48,12 @@ test.each([
   ['FAIL', "node.observe('read', { n: 1 })", '{ eventually: { count: "> 1" } }'],
 ])('a run headed %s cites only events that it has', async (heading, body, expectation) => {
   const folder = project(body);
-  const { stderr } = await orreryHere(['run', 'talk.yaml', '--no-report', '--set', `expect=[${expectation}]`], {
-    folder,
-  });
+  const { stderr } = await orreryHere(
+    ['run', 'talk.yaml', '--no-report', '--verbose', '--set', `expect=[${expectation}]`],
+    {
+      folder,
+    },
+  );
   expect(stderr.match(/^[A-Z]+(?= {2}talk)/gmu)).toEqual([heading]);
   await orreryHere(['export', 'latest', '--format', 'jsonl', '--out', 'steps'], { folder });
   const numbersIn = (text: string, pattern: RegExp): number[] =>

@@ -72,7 +72,7 @@ test('the commands of a failure have double quotes, and each has one line', asyn
     '--set',
     'expect=[{ sometimes: ticked }, { always: silent }]',
   ];
-  const { exitCode, stderr } = await onWindows(folderWith(clocks), ...words);
+  const { exitCode, stderr } = await onWindows(folderWith(clocks), ...words, '--verbose');
   expect(exitCode, stderr).toBe(20);
   expect(stderr).toContain(`npx orrery replay "${out}"`);
   expect(stderr).not.toMatch(/orrery .*'|\\$/mu);

@@ -134,7 +134,10 @@ describe('a violation without words', () => {
 
   it('still says who said what', () => {
     const [finding] = evaluationOf({ invariants: [never] }, [observed(5, 'worker-00', 'x')]).finish(end).findings;
-    expect(finding).toMatchObject({ message: 'never does not hold', facts: [{ words: 'worker-00 said x' }] });
+    expect(finding).toMatchObject({
+      message: 'the expectation "never" does not hold',
+      facts: [{ words: 'worker-00 said x' }],
+    });
   });
 
   it('is heard from the world, whoever it is about', () => {

@@ -124,7 +124,7 @@ nodes: { die: 2 }
 expect: [{ sometimes: thrown }]`,
   });
   const run = (line: string): ReturnType<Orrery> => orreryIn(folder)(line.split(' '));
-  expect(await run('hunt dice.yaml --seeds 1..2 --jobs 1')).toContain('fail "a die has six sides"');
+  expect(await run('hunt dice.yaml --seeds 1..2 --jobs 1')).toContain('fail: a die has six sides');
   expect(await run('run dice.yaml --out failed --no-report')).toContain('verdict=fail');
   writeFileSync(join(folder, 'app/eyes'), '6');
   expect(await run('hunt dice.yaml --seeds 1..2 --jobs 1')).toContain('hunt=clean');

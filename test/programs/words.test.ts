@@ -74,7 +74,7 @@ test('the processes of a hunt have the properties too', async () => {
   const role = '{ program: ./count.ts, properties: ./checks.ts, env: { TO: 3 } }';
   const file = fileOf(role, 'expect: [{ eventually: two is reached }]');
   const { stdout } = await orreryHere(['hunt', file, '--seeds', '1', '--jobs', '1'], { folder: dirname(file) });
-  expect(stdout).toContain('first with seed 1: fail "counts stay small"');
+  expect(stdout).toContain('fail: counts stay small (1 run, first with seed 1)');
 });
 
 test('an error in a property names its module', async () => {

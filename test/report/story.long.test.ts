@@ -32,7 +32,7 @@ afterEach(() => void vi.unstubAllEnvs());
 test('a failed run names the crash that it needs, on the terminal and in its report', async () => {
   const { folder, stderr } = await run(hasty, 600);
   expect(stderr.match(/FAIL/gu)).toHaveLength(1);
-  expect(stderr).toContain(`led there by:\n  ${needed}`);
+  expect(stderr).toContain(`cause:\n  ${needed}`);
   expect(readReport(folder)).toContain(needed);
   expect(readReport(folder)).toMatch(/stops it 50 ms after step \d;.*LOSES lease=9/u);
 });

@@ -62,7 +62,7 @@ const set = `--set roles.app.env.EXTRA_TOKEN=${planted}3`;
 
 test('a run of a service, and what is made of it', async () => {
   const folder = folderWith(service);
-  const output = await check(folder, `run s.yaml --out run --json ${set}`, 21);
+  const output = await check(folder, `run s.yaml --out run --json --verbose ${set}`, 21);
   expect(output).toContain('*** *** *** *** *** *** 128000 bert-base');
   expect(output).toContain("--set 'roles.app.env.EXTRA_TOKEN=***'");
   await check(folder, 'replay run', 21);

@@ -70,6 +70,8 @@ export const runFiles = Object.freeze({
   report: 'report.html',
   /** For a failed run: the faults that its failure needs, and its main steps. */
   story: 'story.json',
+  /** For a failed run: the text that `--verbose` prints. */
+  failure: 'failure.txt',
   /** For a run under attack: the sizes of the attackers' updates, and how far they moved each round's result. */
   merges: 'merges.json',
   /** For a run in progress: the data needed to read its unfinished files. */

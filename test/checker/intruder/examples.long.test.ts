@@ -85,8 +85,8 @@ describe('docs/guides/intruder.md', () => {
     const folder = temporaryFolder();
     writeFileSync(join(folder, 'login.ts'), /```ts\n(.*?)```/su.exec(page)![1]!);
     expect(orrery(folder, 'orrery check login.ts --out attack').stdout).toContain('agreement: FAILS, after 2 steps');
-    expect(orrery(folder, 'orrery run attack/counterexamples/agreement/scenario.yaml').stderr).toContain(
-      'expectation: agreement',
+    expect(orrery(folder, 'orrery run attack/counterexamples/agreement/scenario.yaml').stderr).toMatch(
+      /✗ \w+: agreement/u,
     );
     expect(orrery(folder, 'orrery check login.ts --set named=true').status).toBe(0);
   });

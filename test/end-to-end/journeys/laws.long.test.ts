@@ -28,7 +28,7 @@ test('laws: a hunt finds lost momentum, and the find repeats, shrinks and is exp
   const { exitCode, stdout, stderr } = await user.start('hunt clinics.yaml --search guided --runs 60 --first --jobs 1')
     .ended;
   expect(exitCode).toBe(20);
-  expect(stderr).toContain('state: the state of an optimiser survives a restart');
+  expect(stderr).toMatch(/Laws of training in force: .*\bstate\b/u);
   expect(stderr).toContain("declare in learning(…): staleness: 'none'; weighs: 'rows'");
   const sentence = /after the restart of server-00, its step of round \d carries nothing of the step of round \d/u;
   expect(stdout).toMatch(sentence);

@@ -42,7 +42,7 @@ test('without its fix, a hunt finds a stall that the same seed with the fix does
   const words = `hunt ${here}/unrestarted.yaml --seeds 1..3 --first --jobs 1 --run-seconds 1200 --quiet`;
   const { exitCode, stdout, stderr } = await orrery(words.split(' '), { folder: projectWithoutFix() });
   expect(exitCode, stdout + stderr).toBe(20);
-  expect(stdout).toContain(`fail "${talkAgain.name}"`);
+  expect(stdout).toContain(`fail: ${talkAgain.name}`);
   const seed = Number(/first with seed (\d+)/u.exec(stdout)![1]);
   const mended = await runScenario(join(repositoryRoot, here, 'unrestarted.yaml'), { seed, records: [] });
   expect([mended.verdict, mended.findings]).toEqual(['pass', []]);

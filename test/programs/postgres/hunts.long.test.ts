@@ -21,7 +21,7 @@ test.each([
     const scenario = join(packagesFolder, 'postgres', 'shop.yaml');
     return (await orrery(['hunt', scenario, ...flags], { folder: temporaryFolder() })).stdout;
   };
-  expect(await hunt(planted)).toContain('fail "set"');
+  expect(await hunt(planted)).toContain('fail: set (');
   expect(await hunt(twin)).toContain('hunt=clean');
 });
 

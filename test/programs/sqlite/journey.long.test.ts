@@ -20,7 +20,7 @@ test('WAL with synchronous = NORMAL loses an acknowledged write, and with FULL i
   }
 
   const found = await type('hunt normal.yaml --seeds 1..40 --first --jobs 1');
-  expect(found).toContain('fail "linearizable"');
+  expect(found).toContain('fail: linearizable');
   const seed = /--seed (\d+)/u.exec(found)![1]!;
   expect(await type(`run full.yaml --seed ${seed} --twice`)).toContain('verdict=pass');
   expect(await type('hunt full.yaml --search guided --runs 20 --jobs 2')).toContain('hunt=clean');

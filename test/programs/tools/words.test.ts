@@ -109,12 +109,12 @@ expect: [{ eventually: done }]\nlimits: { virtualTime: 20s }`;
 
 test('a run and a hunt say what happened, and which fields matter', async () => {
   const folder = project('other');
-  const run = await outputOf(folder, 'run', 's.yaml', '--no-report');
+  const run = await outputOf(folder, 'run', 's.yaml', '--no-report', '--verbose');
   expect(run).toMatch(/facts: \S+ s event \d+ primary-00: observed committed \{"op":"add","seq":2,"payload":"other"/u);
   expect(run).toMatch(/last steps, newest first: \S+ s event \d+ primary-00: an fsync ended/u);
   expect(run).toContain('✗ always: logs agree');
   expect(run).not.toContain('was given');
-  const hunt = await outputOf(folder, 'hunt', 's.yaml', '--seeds', '1..1', '--jobs', '1');
+  const hunt = await outputOf(folder, 'hunt', 's.yaml', '--seeds', '1..1', '--jobs', '1', '--verbose');
   expect(hunt).toMatch(/"logs agree" at primary after [^(]*an fsync ended/u);
 });
 

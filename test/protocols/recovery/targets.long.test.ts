@@ -9,7 +9,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 async function drill(scenario: string, ...set: readonly string[]) {
   const folder = temporaryFolder();
   writeFileSync(join(folder, 'total-loss.yaml'), blocksOf('recovery', 'yaml')[0]!);
-  const flags = ['--out', 'run', '--no-report', ...set.flatMap((one) => ['--set', one])];
+  const flags = ['--out', 'run', '--no-report', '--verbose', ...set.flatMap((one) => ['--set', one])];
   const { exitCode, stdout, stderr } = await orreryHere(['run', scenario, ...flags], { folder });
   const [columns] = readFileSync(join(folder, 'run', 'measures.csv'), 'utf8').split('\n');
   return { exitCode, printed: stdout + stderr, columns };

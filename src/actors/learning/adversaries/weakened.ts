@@ -60,7 +60,7 @@ function withWeakenedTable(reader: ReportReader): ReportReader {
 
 /** The same report with a section on weakened attacks. */
 export function withWeakenedAttacks(report: ReportDefinition): ReportDefinition {
-  const lead = 'In these rounds an attack was weaker than its definition, so the rule may look stronger than it is.';
+  const lead = 'In these rounds an attack was weaker than its definition, so at full strength it may do more harm.';
   return {
     ...report,
     listings: [...(report.listings ?? []), { title: 'Weakened attacks', lead, data: 'weakened' }],

@@ -13,6 +13,11 @@ type FailedRun = HuntReport['failedRuns'][number][number];
 /** The controls of one find get the time of this many runs. */
 const runsPerFind = 4;
 
+/** Whether the runs of a scenario attack its learning, by a written attack or by one that each seed chooses. */
+export function isHuntOfAttacks({ scenario, registry, root }: Planned['subject']): boolean {
+  return countLadderSeeds(root, registry) > 0 || listAttacksOnLearning(scenario, registry).length > 0;
+}
+
 /** The digests with controls for the first failures of each attacked scenario, or for its baseline if it has none. */
 export async function addAttackControls(
   digests: readonly ScenarioDigest[],
@@ -24,9 +29,7 @@ export async function addAttackControls(
   for (const [index, given] of digests.entries()) {
     const { subject, worstCase } = session.planned[index]!;
     const digest = addWorstCase(given, worstCase);
-    const { scenario, registry, root } = subject;
-    const isAttacked = countLadderSeeds(root, registry) > 0 || listAttacksOnLearning(scenario, registry).length > 0;
-    if (!isAttacked) continue;
+    if (!isHuntOfAttacks(subject)) continue;
     completed[index] =
       digest.verdict === 'clean'
         ? await addLowBaseline(digest, subject, evidence[index]!, session)

@@ -15,6 +15,7 @@ import { microsPerSecond } from '../../../kernel/time.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { checkCoveragePaths, writeCoverage } from '../../../report/hunt/coverage-files.ts';
 import { digestLines, shownFailuresMax } from '../../../report/hunt/digest-text.ts';
+import type { ScenarioDigest } from '../../../report/hunt/digest.ts';
 import { huntFiles, huntResultsKind } from '../../../report/hunt/files.ts';
 import { storeHuntFailure } from '../../../report/hunt/latest-failure.ts';
 import { defaultLedger, huntSummaryOf, storeRecentHunt } from '../../../report/hunt/recent.ts';
@@ -29,7 +30,7 @@ import type { HuntKind, HuntReport, HuntSession } from '../../hunt-session.ts';
 import { formatPace } from '../../paced-lines.ts';
 import { pasteLine } from '../../paste-line.ts';
 import { TimeLeft } from '../../time-left.ts';
-import { addAttackControls } from './find-controls.ts';
+import { addAttackControls, isHuntOfAttacks } from './find-controls.ts';
 
 /** Seeds of one batch of a queue: a few seconds of work, so that the end of a hunt finds every worker busy. */
 const seedsPerBatch = 10;
@@ -54,7 +55,8 @@ async function conduct(session: HuntSession, flags: HuntFlags, terminal: Termina
   // The default of 1,000 seeds may take long, so the user should learn this before the runs.
   for (const { scenario, subject } of session.planned) {
     const offer = offerFaults(scenario, subject.root);
-    if (offer !== undefined) tell(`${scenario.name} has no \`chaos\`, so its seeds draw no faults. To ${offer}`);
+    if (offer === undefined || isHuntOfAttacks(subject)) continue;
+    tell(`${scenario.name} has no \`chaos\`, so its seeds draw no faults. To ${offer}`);
   }
 
   const timeLeft = new TimeLeft();
@@ -120,15 +122,20 @@ async function writeResults(
   if (flags.ledger === defaultLedger) storeSummary(results, terminal);
 
   const result = huntResultOf(results);
-  const areProjects = results.plan.scenarios.every(({ isProject }) => isProject);
-  const showsAll = digests.every(({ failures }) => failures.length <= shownFailuresMax);
-  const isBrief =
-    (result === 'clean' || result === 'aborted' || (areProjects && showsAll)) && flags.coverage === undefined;
-  const lines = (): string[] => [
-    ...(isBrief ? digestLines(digests) : huntLines(results, digests)),
-    huntLastLine(results),
-  ];
+  const lines = (): string[] => [...listResultLines(results, digests, flags), huntLastLine(results)];
   return { result, digests, failedRuns, lines, json: () => huntJson(results) };
+}
+
+/** The digest of a hunt, or its whole table if the user asks for that or needs it to see why nothing was decided. */
+function listResultLines(results: HuntResults, digests: readonly ScenarioDigest[], flags: HuntFlags): string[] {
+  if (flags.verbose === true || flags.coverage !== undefined) return huntLines(results, digests);
+
+  const areProjects = results.plan.scenarios.every(({ isProject }) => isProject);
+  const isUndecided = ['vacuous', 'interrupted'].includes(huntResultOf(results));
+  if (isUndecided && !areProjects) return huntLines({ ...results, coverage: [] }, digests);
+
+  const hidesFailures = digests.some(({ failures }) => failures.length > shownFailuresMax);
+  return [...digestLines(digests), ...(hidesFailures ? ['Add --verbose to see more of the failures.'] : [])];
 }
 
 /** Only the explorer reads the summary, so a failure to write it must not change the hunt's last line or exit code. */

@@ -133,7 +133,7 @@ async function execute(
   { scenario, registry, place, root }: LoadedScenario,
   { files, notes }: Extract<DataFiles, { kind: 'read' }>,
   { file, flags, terminal }: RunRequest,
-  { executeScenario, writeReport }: Pick<Engine, 'executeScenario' | 'writeReport'>,
+  { executeScenario, writeReport, readSummaryTables }: Omit<Engine, 'systems'>,
 ): Promise<{ result: RunResult; adjusted: readonly string[] }> {
   const webGpu =
     flags.webgpu === undefined ? [] : (await import('./webgpu-nodes.ts')).webGpuNodes(flags.webgpu, scenario);
@@ -141,7 +141,7 @@ async function execute(
   const size = [
     describeNodes(scenario, registry),
     ...(byzantine === 0 ? [] : [`${byzantine} of them Byzantine`]),
-    scenario.world === 'direct' ? 'in the world direct' : counted(scenario.faults.length, 'fault'),
+    scenario.world === 'direct' ? 'in the world direct' : describeFaults(scenario),
     ...(scenario.warm === undefined ? [] : [`the warm start of seed ${scenario.warm.seed}`]),
   ].join(', ');
   // Notes appear together with the title, once the data are known to be usable, so that an error appears
@@ -194,6 +194,10 @@ async function execute(
   });
   const ended = await running.finally(() => progress.end());
   const result = { ...ended, notes: [...lateWarnings, ...(ended.notes ?? [])] };
+  // The writer of the report reads these tables in passing, so a run without a report has to read them itself.
+  if (flags.report === false && flags.quiet !== true && ended.folder !== null) {
+    result.reportLines = (await readSummaryTables?.(ended.folder, registry, terminal.words)) ?? [];
+  }
 
   const isWritten = (path: string): boolean => isDecided(root, path);
   const run = { observations: watch?.observations ?? [], sections: scenario.sections, isWritten };
@@ -208,6 +212,13 @@ function describeNodes({ nodes, sections }: ResolvedScenario, { systems }: Loade
   if (!isProject) return counted(Object.values(nodes).flat().length, 'node');
   const roles = Object.entries(nodes).map(([role, indices]) => counted(indices.length, role));
   return roles.join(', ');
+}
+
+/** Each attack under `wrap` counts as a fault, as it does at the end of the run and in `why`. */
+function describeFaults({ faults, wrap }: ResolvedScenario): string {
+  const attacks = wrap.filter(({ nodes }) => nodes.length > 0).length;
+  const all = counted(faults.length + attacks, 'fault');
+  return attacks === 0 ? all : `${all} counting the ${attacks === 1 ? 'attack' : 'attacks'}`;
 }
 
 /** Reports the roles whose charts run more slowly than others, with the reason. */

@@ -17,6 +17,8 @@ export function frameOfInput(node: NodeId, { input: { event }, frame }: InputTak
 const warningsMax = 1_000;
 /** Maximum number of peers whose lost connection is remembered. */
 const lostPeersMax = 1_000;
+/** Maximum number of senders for whom the same observation is logged. */
+const sendersMax = 1_000;
 
 /** Decides at which level the lines about incarnations and connections are logged. */
 export interface LinkLog {
@@ -53,8 +55,8 @@ export class LogWatcher implements NodeWatcher {
   #incarnation = 0;
   /** The input of the current step. */
   #input: InputTaken | undefined;
-  /** The last observation of each kind. */
-  readonly #noted = new Map<string, string>();
+  /** The last observation of each kind, and the senders whose messages have led to it. */
+  readonly #noted = new Map<string, { readonly words: string; readonly senders: Set<string> }>();
   /** The number of times that each warning occurred. */
   readonly #warnings = new Map<string, number>();
   readonly #links: LinkLog;
@@ -136,13 +138,27 @@ export class LogWatcher implements NodeWatcher {
     if (typeof data['warning'] === 'string' && !isPrivate) this.#warn(data['warning']);
     const levelOfNews = this.#levels.get(kind) ?? 'info';
     if (!this.#log.takes(levelOfNews)) return;
-    const words = valueToJson(data);
-    const isNews = this.#noted.get(kind) !== words;
-    this.#noted.set(kind, words);
+    const isNews = this.#note(kind, valueToJson(data));
     const level = kind.startsWith('world-') || !isNews || isPrivate ? 'debug' : levelOfNews;
     if (!this.#log.takes(level)) return;
     const frame = this.#input === undefined ? undefined : frameOfInput(this.#node, this.#input);
     this.#log.say(level, kind, { data, ...(frame === undefined ? {} : { frame }) });
+  }
+
+  /**
+   * Remembers an observation, and returns whether it is news: it differs from the last one of its kind, or it follows
+   * the message of a further sender. A server that observes the same for each of four updates thus logs four lines.
+   */
+  #note(kind: string, words: string): boolean {
+    const sender = this.#input?.frame === undefined ? undefined : String(this.#input.input.event['from']);
+    const last = this.#noted.get(kind);
+    if (last?.words !== words) {
+      this.#noted.set(kind, { words, senders: new Set(sender === undefined ? [] : [sender]) });
+      return true;
+    }
+    if (sender === undefined || last.senders.has(sender) || last.senders.size >= sendersMax) return false;
+    last.senders.add(sender);
+    return true;
   }
 
   /**

@@ -29,7 +29,7 @@ describe('orrery hunt', () => {
     const out = join(folder, 'out');
     const ledger = ['--ledger', join(folder, 'ledger.sqlite'), '--jobs', '1', '--quiet'];
     const argv = ['hunt', file, '--seeds', '4..5', '--set', 'mischief.ticks=2', ...ledger];
-    const { exitCode, results, words } = await orrery([...argv, '--out', out], engine);
+    const { exitCode, results, words } = await orrery([...argv, '--out', out, '--verbose'], engine);
     expect([exitCode, words]).toEqual([20, []]);
     expect(results[0]).toBe('mischief: 2 runs: crash 2');
     expect(results[1]).toBe('  1 distinct failure:');

@@ -1,5 +1,6 @@
 /** Lines of a node's log: one each, whatever is in them, and as long as somebody reads. */
 import { expect, it } from 'vitest';
+import type { InputTaken } from '../../../../src/live/node/host/journal-entry.ts';
 import { LogWatcher } from '../../../../src/live/service/monitoring/log-watcher.ts';
 import { NodeLog } from '../../../../src/live/service/monitoring/node-log.ts';
 
@@ -67,4 +68,26 @@ it('a lost connection is logged once until the link is up again', () => {
   });
   const lost = expect.stringMatching(/no connection to worker-04 any more: refused$/u);
   expect(lines).toEqual([lost, expect.stringMatching(/connected to worker-04$/u), lost]);
+});
+
+it('an observation that repeats is logged once for each sender whose message leads to it', () => {
+  const lines = logged('text', (log) => {
+    const watcher = new LogWatcher(log, 'server-00');
+    for (const from of ['device-00', 'device-01', 'device-00', 'device-02', undefined]) {
+      const brought = from === undefined ? undefined : { incarnation: 0, key: '', occurrence: 0 };
+      watcher.wrote({
+        at: 0,
+        entry: 'input',
+        input: { event: { type: 'Update', from } },
+        frame: brought,
+      } as InputTaken);
+      watcher.wrote({ at: 0, entry: 'observed', kind: 'counted', data: { round: 1 } });
+      watcher.settled();
+    }
+  });
+  expect(lines.map((line) => /counted round=1 \[(device-\d+)/u.exec(line)?.[1])).toEqual([
+    'device-00',
+    'device-01',
+    'device-02',
+  ]);
 });

@@ -7,7 +7,6 @@ import {
   declaredLawIds,
   learnedLawIds,
   learnedLaws,
-  nameLaw,
   type Declarations,
   type LawCheck,
   type LawId,
@@ -136,8 +135,9 @@ export function learnLaws(runs: Runs, protocol: LawfulProtocol, setting: LawSett
   const reasons = Map.groupBy(off, ([reason]) => reason);
   const suggested = suggestDeclarations(runs, protocol, setting, lessons);
   const notes = [
-    inForce.length === 0 ? 'No law of training is in force.' : `Laws of training in force${effect}:`,
-    ...inForce.map((id) => `  ${id}: ${nameLaw(id)}`),
+    inForce.length === 0
+      ? 'No law of training is in force.'
+      : `Laws of training in force${effect}: ${inForce.join(', ')}.`,
     ...Array.from(reasons, ([reason, laws]) => `Off: ${laws.map(([, id]) => id).join(', ')}, because ${reason}.`),
     ...(suggested.length === 0 ? [] : [`To judge more, declare in learning(…): ${suggested.join('; ')}.`]),
   ];
