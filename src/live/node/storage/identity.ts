@@ -12,6 +12,7 @@ import { ed25519Pure } from '../../../crypto/ed25519.ts';
 import { secretBytes } from '../../../crypto/identity.ts';
 import { assert } from '../../../kernel/assert.ts';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../../kernel/encoding/bytes.ts';
+import { detectTextEncoding } from '../../../kernel/text/text-encoding.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { createFile, syncFolder } from '../../../platform/whole-file.ts';
 import { IdentityRefused, OtherIdentity } from './refused.ts';
@@ -74,11 +75,20 @@ function expectKey(secret: Uint8Array, publicKey: Uint8Array | undefined, what: 
   throw new OtherIdentity(`${words}; nothing was changed: ${advice}`, path);
 }
 
+/**
+ * Restores the lines of a PEM text. A key that was kept in a password manager or a note may come back indented, on one
+ * line, or with other line ends, which OpenSSL refuses.
+ */
+function restorePemLines(text: string): string {
+  const [, begin, body, end] = /(-----BEGIN PRIVATE KEY-----)([^-]*)(-----END PRIVATE KEY-----)/u.exec(text) ?? [];
+  return body === undefined ? text : [begin, body.replaceAll(/\s/gu, ''), end].join('\n');
+}
+
 /** The secret seed in a key file. Throws `IdentityRefused`. */
 export function readKey(path: string): Uint8Array {
   const text = orRefuseAs(IdentityRefused, 'read', path, () => readPrivately(path));
   try {
-    const key = createPrivateKey(text);
+    const key = createPrivateKey(restorePemLines(text));
     if (key.asymmetricKeyType === 'ed25519') {
       return new Uint8Array(Buffer.from(key.export({ format: 'jwk' }).d!, 'base64url'));
     }
@@ -108,7 +118,9 @@ function readPrivately(path: string): string {
         path,
       );
     }
-    return size > fileBytesMax ? '' : readFileSync(file, 'utf8');
+    if (size > fileBytesMax) return '';
+    const bytes = readFileSync(file);
+    return new TextDecoder(detectTextEncoding(bytes)).decode(bytes);
   } finally {
     closeSync(file);
   }

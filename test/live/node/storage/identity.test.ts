@@ -4,7 +4,7 @@ import { chmodSync, readFileSync, readdirSync, statSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { ed25519Pure } from '../../../../src/crypto/ed25519.ts';
-import { identityFileName, openIdentity } from '../../../../src/live/node/storage/identity.ts';
+import { identityFileName, openIdentity, pemOfSecret } from '../../../../src/live/node/storage/identity.ts';
 import { checkWith, skipWithout } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
@@ -19,7 +19,7 @@ const refusal = (...words: string[]) =>
   });
 
 /** A folder whose key file holds some text. */
-function folderWith(text: string, mode = 0o600): string {
+function folderWith(text: string | Uint8Array, mode = 0o600): string {
   const folder = temporaryFolder();
   writeFileSync(join(folder, identityFileName), text, { mode });
   return folder;
@@ -74,6 +74,17 @@ describe('the key of a node', () => {
     }
     chmodSync(path, 0o400);
     expect(openIdentity(folder, {}, true)).toEqual(made);
+  });
+
+  const pem = pemOfSecret(secret);
+  it.each([
+    ['with the line ends of Windows', pem.replaceAll('\n', '\r\n')],
+    ['with carriage returns as line ends', pem.replaceAll('\n', '\r')],
+    ['on one line', pem.replaceAll('\n', ' ')],
+    ['indented below a note', `Recovery key:\n\n${pem.replaceAll(/^/gmu, '    ')}`],
+    ['as UTF-16', Buffer.from(`\uFEFF${pem}`, 'utf16le')],
+  ])('is read from a copy that was saved %s', (_, text) => {
+    expect(openIdentity(folderWith(text), {}, true)).toEqual(secret);
   });
 
   it('is refused where the file is no such key, and the file stays as it is', () => {
