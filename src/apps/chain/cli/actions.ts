@@ -54,9 +54,11 @@ export async function replaceKey(call: Call, name: string): Promise<Shown> {
     const { rules = 1 } = (await reader.need(chainKey)).entry;
     if (rules >= replacingRules) return;
     const advice = `upgrade every validator, and pass the proposal ledgerRules=${replacingRules}`;
-    throw new ChainFailed('declined', 'alreadyRegistered', `rules ${rules} of this chain replace no key: ${advice}`);
+    const problem = `this chain has ledger rules ${rules}, under which a vote key cannot be replaced`;
+    throw new ChainFailed('declined', 'alreadyRegistered', `${problem}: ${advice}`);
   });
-  const next = 'The old key votes until the next election. `orrery chain validators` shows whether that has come.';
+  const next =
+    'The old key votes until the next election. `orrery chain validators` shows whether the new key is elected.';
   return { ...shown, lines: [...shown.lines, next] };
 }
 

@@ -136,7 +136,8 @@ function keysOf(plan: GenesisPlan, call: Call, isFounded: boolean): NamedKeys {
       const given = Object.hasOwn(plan.keys, name) ? plan.keys[name]!.account : undefined;
       const account = given ?? (existsSync(wallet) ? readWallet(wallet).account : makeWallet(wallet));
       if (role === undefined) return [name, { account }];
-      // The genesis keeps a vote key that the validator has replaced since.
+      // A founded chain keeps the vote key of its genesis, even if the validator has replaced that key since. With the
+      // node's present key, the genesis would be that of another chain.
       const first = isFounded && given !== undefined ? plan.keys[name]!.vote : undefined;
       return [name, { account, vote: first ?? derivedKey(keysFolder, name, 'vote', plan.signatures) }];
     }),

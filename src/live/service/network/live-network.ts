@@ -64,8 +64,9 @@ const byRole = (ids: readonly NodeId[]): Record<string, NodeId[]> =>
   Object.fromEntries(Map.groupBy(ids, (id) => parseNodeId(id)!.role));
 
 /**
- * One node. Its configuration is the same under every version of a signed roster, so that its journals fold.
- * Only a replaced key of the registrar changes it, because no role may go on trusting that key.
+ * The specification of one node. Its configuration lists only the keys of the founders, so it stays the same when members
+ * join or leave, and the node's journals can still be replayed. The exception is a replacement of the registrar's key:
+ * the configuration then has the new key, because no role may go on trusting the old one.
  */
 export function specificationOf(network: Casting & Pick<LiveNetwork, 'membership'>, id: NodeId): NodeSpecification {
   const { scenario, registry, sections, membership } = network;

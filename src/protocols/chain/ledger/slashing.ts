@@ -46,8 +46,13 @@ function slash(draft: Draft, { account, node, power }: Member, offence: Offence,
 }
 
 /**
- * Slashes a double vote, and bars the account for ever. A key that has been replaced and has left the set costs its
- * account the stake, once, but does not bar it: otherwise the thief of that key could undo the replacement.
+ * Punishes a double vote: the account loses a share of its stake, and is barred from the validator set for ever.
+ *
+ * The account is not barred if it has replaced the offending key, and that key has left the set. It then only loses the
+ * share, once for each such key. Votes carry no date, so the thief of a replaced key can still sign a double vote for one
+ * of that key's epochs, and a bar would let the thief undo the replacement. The ledger cannot tell the thief from the
+ * owner, so a real offender also avoids the bar if its new key is elected before the evidence reaches a block. It gains
+ * little by that, because a barred owner can unstake and register from another account.
  */
 export function punishDoubleVote(draft: Draft, { key, first, second }: Evidence): Refusal {
   if (!isWellFormed(first.ballot) || !isWellFormed(second.ballot)) return 'malformedBallot';
