@@ -21,7 +21,7 @@ import {
   findRosterEntry,
   keyNumberOf,
   memberIdsOf,
-  networkKeyOf,
+  firstKeyOf,
   registrarKeyOf,
   roleOf,
   signRoster,
@@ -105,7 +105,7 @@ export class Owners {
 
   #secretOf(id: NodeId): Uint8Array {
     if (id === this.#supervisor.network.registrar && this.keyNumber > 0) {
-      return spareSecretOf(this.#recoveryKey, networkKeyOf(this.roster), this.keyNumber);
+      return spareSecretOf(this.#recoveryKey, firstKeyOf(this.roster), this.keyNumber);
     }
     const site = this.#supervisor.network.sites.find(({ mates }) => mates.includes(id));
     return site === undefined ? this.#drawSecret(`${id} key`) : secretOfMate(this.#secretOf(site.node), id);
@@ -316,7 +316,7 @@ export class Owners {
     }
     if (name === prepareKeys) {
       const scheme = vaultSignatureScheme(this.#supervisor.parts);
-      return { keys: deriveSpareKeys(this.#recoveryKey, networkKeyOf(this.roster), scheme) };
+      return { keys: deriveSpareKeys(this.#recoveryKey, firstKeyOf(this.roster), scheme) };
     }
     if (name !== invite || attempts === 0) return input;
 

@@ -2,7 +2,7 @@
 import { expect, onTestFinished } from 'vitest';
 import {
   findRosterEntry,
-  networkKeyOf,
+  firstKeyOf,
   type SignedRoster,
 } from '../../../src/authoring/protocols/roster/signed-roster.ts';
 import type { Value } from '../../../src/kernel/codec.ts';
@@ -20,7 +20,10 @@ const never = (): Promise<never> => new Promise(() => {});
 export function startSteward(
   [node, key]: [string, number],
   roster: SignedRoster,
-  { stored = {}, ...parts }: Partial<Pick<StewardParts, 'ask' | 'extension'>> & { stored?: Record<string, Value> } = {},
+  {
+    stored = {},
+    ...parts
+  }: Partial<Pick<StewardParts, 'ask' | 'extension' | 'opening'>> & { stored?: Record<string, Value> } = {},
 ) {
   const { registrar } = roster;
   const warnings: string[] = [];
@@ -30,7 +33,7 @@ export function startSteward(
   const recordOf = (name: string) => ({ value: saved[name]!, save: (value: Value) => void (saved[name] = value) });
   const steward = new LiveSteward({
     config: { node, registrar, upstream: registrar, build: null },
-    opening: { secret: secretOf(key), networkKey: networkKeyOf(roster), roster, isNew: false },
+    opening: { secret: secretOf(key), networkKey: firstKeyOf(roster), roster, isNew: false },
     records: Object.fromEntries(Object.keys(saved).map((name) => [name, recordOf(name)])),
     async carryOut({ task, input }) {
       orders.set(task, input);

@@ -71,8 +71,9 @@ function advance(step: QueueStep): void {
   const isUnderWay = ['listVerified', 'saveList', 'listSaved'].some((name) => step.awaits(name));
   if (proposal === undefined || isUnderWay) return;
   if (proposal.kind === 'offer') {
-    const networkKey = registrarKeyOf(roster!);
-    return step.act(verifyList.call({ offered: proposal.offered, networkKey }), ['listVerified', proposal.peer]);
+    const keyNumber = keyNumberOf(roster!);
+    const signer = { networkKey: registrarKeyOf(roster!), ...(keyNumber > 0 && { keyNumber }) };
+    return step.act(verifyList.call({ offered: proposal.offered, ...signer }), ['listVerified', proposal.peer]);
   }
   if (proposal.kind === 'renew') return sign(step, list.version + 1, list.trainings);
 
@@ -138,8 +139,9 @@ function takeVerifiedList(step: QueueStep, checked: CheckedList, peer: NodeId): 
 
   const offered = checked.list;
   const own = step.state.list;
+  // The steward may have adopted a roster with a later key while the list was verified.
   if (!maySignVersion(step.state.roster!, offered.version)) {
-    return refuse('badList', `has version ${offered.version}, which its key may not sign`);
+    return refuse('badList', 'is signed with a key that the registrar has replaced');
   }
   if (hasFormerSigner(step)) {
     // The node's own list may be the work of a thief, so the new one need not continue it.

@@ -7,7 +7,7 @@ import { NodeRefused } from '../../../live/service/node-refused.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { replaceFile, syncFolder } from '../../../platform/whole-file.ts';
-import { checkList, emptyList, type SignedList } from '../../../protocols/learning/queue/list.ts';
+import { checkList, emptyList, unsignedProblem, type SignedList } from '../../../protocols/learning/queue/list.ts';
 import { PlayResult, type Decline, type OwnResult } from '../../../protocols/learning/queue/supervision.ts';
 
 const fileBytesMax = 64 * 1_048_576;
@@ -32,16 +32,23 @@ function readJson(path: string): unknown {
   return parseJson(text) ?? null;
 }
 
-/** The list that one of the registrar's keys has signed. Throws `NodeRefused`. */
+/**
+ * The stored list. `keys` are those of the registrar, in their order. A list under a replaced key is still read, because
+ * the registrar signs it again, and a follower keeps it until it gets that list. Throws `NodeRefused`.
+ */
 export function readList(folder: string, ...keys: readonly string[]): SignedList {
   const path = listPathIn(folder);
   if (!existsSync(path)) return emptyList;
 
   const stored = readJson(path);
-  let checked = checkList(stored, keys[0]!, ed25519Node.verify);
-  for (const key of keys.slice(1)) if ('problem' in checked) checked = checkList(stored, key, ed25519Node.verify);
-  if ('list' in checked) return checked.list;
-  throw new NodeRefused(`${path} ${checked.problem}. If you move it away, the node gets the list from its peers`);
+  let problem: string = unsignedProblem;
+  for (const [keyNumber, key] of keys.entries()) {
+    const checked = checkList(stored, key, ed25519Node.verify, keyNumber);
+    if ('list' in checked) return checked.list;
+    problem = checked.problem;
+    if (problem !== unsignedProblem) break;
+  }
+  throw new NodeRefused(`${path} ${problem}. If you move it away, the node gets the list from its peers`);
 }
 
 /** Throws `FolderRefused`. */

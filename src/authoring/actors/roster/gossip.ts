@@ -105,9 +105,9 @@ function retryComparison(step: StewardStep, peer: NodeId): void {
 
 function checkRemoval(step: StewardStep, signature: string, offeredKeys: RegistrarKeys | undefined): void {
   const { roster, config } = step.state;
-  const networkKey = roster === null ? step.state.networkKey : registrarKeyOf(roster);
+  const knownKey = roster === null ? step.state.networkKey : registrarKeyOf(roster);
   const later = roster?.registrarKeys ? { spareKeys: spareKeysOf(roster) } : offeredKeys && { offeredKeys };
-  step.act(verifyRemoval.call({ networkKey, node: config.node, signature, ...later }), ['removalVerified']);
+  step.act(verifyRemoval.call({ networkKey: knownKey, node: config.node, signature, ...later }), ['removalVerified']);
 }
 
 function summaryAnswered(step: StewardStep, { peer, body, failure }: StewardReply): void {

@@ -49,8 +49,9 @@ export type StewardReply = { readonly peer: NodeId; readonly body: Value; readon
 
 export interface Steward {
   readonly config: StewardConfig;
-  /** The public keys of its node and of the registrar; empty until the supervisor has opened it. */
+  /** The public key of its node; empty until the supervisor has opened the steward. */
   key: string;
+  /** The registrar's key that the steward trusts until it has a roster (`OpenInput`). It need not be the first key. */
   networkKey: string;
   /** Whether its node had never run before this incarnation. */
   isNew: boolean;

@@ -30,10 +30,9 @@ import {
   forgottenBy,
   isSignatureOf,
   keyNumberOf,
-  networkKeyOf,
+  firstKeyOf,
   parseSignedRoster,
   registrarKeyOf,
-  registrarKeysOf,
   removalOf,
   signDocument,
   type RegistrarKeys,
@@ -64,7 +63,7 @@ export const takeKey = defineAct('roster/take-key', ({ secret }: { readonly secr
 });
 
 type Removal = {
-  /** The registrar's key in the node's roster. */
+  /** The registrar's present key, as far as the node knows it. */
   readonly networkKey: string;
   readonly node: NodeId;
   readonly signature: string;
@@ -76,10 +75,10 @@ type Removal = {
 
 /** Whether the registrar has signed the removal of a node, with the key that the node knows or a later one. */
 export const verifyRemoval = defineAct('roster/verify-removal', (input: Removal, vault): boolean => {
-  const { networkKey, node, signature, spareKeys = [], offeredKeys: offered } = input;
+  const { networkKey: knownKey, node, signature, spareKeys = [], offeredKeys: offered } = input;
   const { verify } = vaultSignatureScheme(vault);
-  const isListed = offered && isSignatureOf(networkKey, documentOfKeys(offered.keys), offered.signature, verify);
-  const keys = [networkKey, ...(isListed === true ? offered!.keys : spareKeys)];
+  const isListed = offered && isSignatureOf(knownKey, documentOfKeys(offered.keys), offered.signature, verify);
+  const keys = [knownKey, ...(isListed === true ? offered!.keys : spareKeys)];
   return keys.some((key) => isSignatureOf(key, removalOf(node), signature, verify));
 });
 
@@ -137,6 +136,7 @@ type Deciding = {
   readonly proposal: RosterProposal;
   /** Null at a site that has yet to join. */
   readonly roster: SignedRoster | null;
+  /** The registrar's key in the site's invitation. It is read only while `roster` is null. */
   readonly networkKey: string;
   readonly nowMs: number;
 };
@@ -176,7 +176,7 @@ function decide(input: Deciding, vault: ActContext): RosterDecision {
   const [node, ...mates] = idsToInvite(roster, proposal.role, proposal.isDirect);
   const registrar = findRosterEntry(roster, roster.registrar)!;
   const terms = { node: node!, mates, route: proposal.route, registrar, expiresMs: nowMs + proposal.validMs };
-  const invitation = newInvitation(terms, vault.random(secretBytes));
+  const invitation = newInvitation({ ...terms, firstKey: firstKeyOf(roster) }, vault.random(secretBytes));
   // The host erases the entries of an operation when that is answered.
   const handle = privateHandle(`operation/${proposal.call}/invitation`);
   vault.put(handle, new TextEncoder().encode(formatRosterInvitation(invitation)), 'memory');
@@ -187,17 +187,20 @@ function decide(input: Deciding, vault: ActContext): RosterDecision {
 }
 
 /** A peer's roster is taken if it continues the node's own. A refusal's message follows "the roster …". */
-function decideOffer(text: string, { roster: own, networkKey }: Deciding, vault: ActContext): RosterDecision {
+function decideOffer(
+  text: string,
+  { roster: own, networkKey: invitingKey }: Deciding,
+  vault: ActContext,
+): RosterDecision {
   const refusal = (message: string): RosterDecision => ({ declined: { reason: 'badRoster', message } });
   const offered = parseSignedRoster(text, vaultSignatureScheme(vault).verify);
   if (typeof offered === 'string') return refusal(offered);
-  // A site that joins knows only the key in its invitation, which need not be the registrar's first.
+  // A site that joins trusts the registrar's key in its invitation. That key must have signed the roster or its list of
+  // spare keys. To be named in the list proves nothing, because anyone can list a public key.
   const isOfNetwork =
     own === null
-      ? registrarKeysOf(offered)
-          .slice(0, keyNumberOf(offered) + 1)
-          .includes(networkKey)
-      : networkKeyOf(offered) === networkKeyOf(own);
+      ? [registrarKeyOf(offered), firstKeyOf(offered)].includes(invitingKey)
+      : firstKeyOf(offered) === firstKeyOf(own);
   if (!isOfNetwork) return refusal('is that of another network');
   if (own === null) return { roster: offered };
 
@@ -207,7 +210,8 @@ function decideOffer(text: string, { roster: own, networkKey }: Deciding, vault:
 
   const keepsSpareKeys = own.registrarKeys === undefined || offered.registrarKeys !== undefined;
   const continues = keepsSpareKeys && forgottenBy(offered, own).length === 0;
-  // What an earlier key has signed may be the work of its thief, so a later key need not continue it.
+  // What an earlier key has signed may be the work of its thief, so a later key need not continue it. A later key
+  // always has a higher version (`versionsPerKey`).
   const hasLaterKey = keyNumberOf(offered) > keyNumberOf(own);
   if (offered.version > own.version && (continues || hasLaterKey)) return { roster: offered };
   const hasNewKeys = own.registrarKeys === undefined && offered.registrarKeys !== undefined;

@@ -18,7 +18,7 @@ import {
   Id,
   KeyHex,
   IsoTime,
-  registrarKeysOf,
+  firstKeyOf,
   type RosterEntry,
   type SignedRoster,
 } from './signed-roster.ts';
@@ -31,6 +31,8 @@ const RosterInvitation = Schema.Struct({
   expires: IsoTime,
   secret: KeyHex,
   registrar: Schema.Struct({ id: Id, publicKey: KeyHex, addresses: Addresses }),
+  /** The registrar's first key, which names the network. It is absent while the registrar still signs with that key. */
+  firstKey: Schema.optionalKey(KeyHex),
   /** The other nodes of the site's machine. */
   mates: Schema.optionalKey(Schema.Array(Id)),
   /** What that machine needs to start, and to reach the registrar over a carrier. Only supervisors read it. */
@@ -40,11 +42,14 @@ export type RosterInvitation = typeof RosterInvitation.Type;
 
 export const invitationFileOf = (node: NodeId): string => `${node}.invitation`;
 
-/** Whether an invitation names one of the keys of this roster's registrar. */
-export const isInvitationTo = (roster: SignedRoster, { registrar }: RosterInvitation): boolean =>
-  registrarKeysOf(roster).includes(registrar.publicKey);
+/**
+ * Whether an invitation and a roster are of the same network. Only the first key shows that, because it has signed the
+ * roster or its list of spare keys. Any network can list another's public key as a spare key.
+ */
+export const isInvitationTo = (roster: SignedRoster, { registrar, firstKey }: RosterInvitation): boolean =>
+  firstKeyOf(roster) === (firstKey ?? registrar.publicKey);
 
-export interface InvitationTerms extends Pick<RosterInvitation, 'node' | 'mates'> {
+export interface InvitationTerms extends Pick<RosterInvitation, 'node' | 'mates' | 'firstKey'> {
   readonly route?: CarrierRoute | null;
   readonly registrar: RosterEntry;
   readonly expiresMs: number;
@@ -52,7 +57,7 @@ export interface InvitationTerms extends Pick<RosterInvitation, 'node' | 'mates'
 
 /** `secret` is 32 random bytes. */
 export function newInvitation(terms: InvitationTerms, secret: Uint8Array): RosterInvitation {
-  const { node, mates = [], route = null, expiresMs } = terms;
+  const { node, mates = [], route = null, firstKey, expiresMs } = terms;
   const { id, publicKey, addresses = [] } = terms.registrar;
   return {
     format: 1,
@@ -60,6 +65,7 @@ export function newInvitation(terms: InvitationTerms, secret: Uint8Array): Roste
     expires: isoTextOf(expiresMs),
     secret: toHex(secret),
     registrar: { id, publicKey: publicKey!, addresses: mates.length > 0 ? [] : addresses },
+    ...(firstKey !== undefined && firstKey !== publicKey && { firstKey }),
     ...(mates.length > 0 && { mates }),
     ...(mates.length > 0 && route !== null && { route }),
   };

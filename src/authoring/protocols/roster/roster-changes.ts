@@ -51,12 +51,9 @@ export function membershipStatusOf(
 
 /** The next version, in which these entries are added or replaced. */
 export function withEntries(roster: SignedRoster, entries: readonly RosterEntry[], signer: Signer): SignedRoster {
-  const keys = roster.registrarKeys?.keys;
-  if (keys !== undefined && keys[keyNumberAt(roster.version + 1)] !== registrarKeyOf(roster)) {
-    throw new OperationDeclined(
-      'rosterFull',
-      "the registrar's key has signed its last version: run orrery node key replace",
-    );
+  if (registrarKeysOf(roster)[keyNumberAt(roster.version + 1)] !== registrarKeyOf(roster)) {
+    const advice = roster.registrarKeys === undefined ? 'deploy a new network' : 'run orrery node key replace';
+    throw new OperationDeclined('rosterFull', `the registrar's key has signed its last version: ${advice}`);
   }
   const byId = new Map([...roster.nodes, ...entries].map((entry) => [entry.id, entry]));
   return signRoster(signer, { ...roster, version: roster.version + 1, nodes: [...byId.values()] });

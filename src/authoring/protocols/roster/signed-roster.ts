@@ -28,6 +28,7 @@ export const spareKeysMax = 16;
 /**
  * Each of the registrar's keys signs only in its own range of so many versions. Whatever a replaced key signs is
  * therefore older than all that its successor signs, and everything that compares versions prefers the successor.
+ * The first key has this limit even in a roster without spare keys, because a thief could simply leave them out.
  */
 export const versionsPerKey = 1_000_000;
 
@@ -119,11 +120,11 @@ export const isSignatureOf = (key: string, document: Document, signature: unknow
 
 export const removalOf = (id: NodeId): Document => ({ kind: 'removal', version: 1, body: id });
 
-/** A site signs this with its new key, to prove that it has it. */
-export const applicationOf = (networkKey: string, id: NodeId): Document => ({
+/** A site signs this with its new key, to prove that it has it. `registrarKey` is the registrar's present key. */
+export const applicationOf = (registrarKey: string, id: NodeId): Document => ({
   kind: 'application',
   version: 1,
-  body: [networkKey, id],
+  body: [registrarKey, id],
 });
 
 /** The first key signs its spare keys apart from the roster, so that a node which missed that version can follow them. */
@@ -169,11 +170,11 @@ export function parseSignedRoster(text: string, verify: VerifySignature): Signed
   if (key === undefined || !isSignatureOf(key, documentOf(roster), roster.signature, verify)) {
     return `was edited or forged: its signature is not that of the registrar ${roster.registrar}`;
   }
-  if (roster.registrarKeys === undefined) return roster;
 
-  const { keys, signature } = roster.registrarKeys;
+  const list = roster.registrarKeys;
   const isEntitled =
-    keys[keyNumberOf(roster)] === key && isSignatureOf(keys[0]!, documentOfKeys(keys), signature, verify);
+    registrarKeysOf(roster)[keyNumberOf(roster)] === key &&
+    (list === undefined || isSignatureOf(firstKeyOf(roster), documentOfKeys(list.keys), list.signature, verify));
   return isEntitled ? roster : `was forged: its key may not sign version ${roster.version}`;
 }
 
@@ -218,18 +219,17 @@ export const registrarKeysOf = (roster: SignedRoster): readonly string[] =>
   roster.registrarKeys?.keys ?? [registrarKeyOf(roster)];
 
 /** The registrar's first key, which names the network in every version. */
-export const networkKeyOf = (roster: SignedRoster): string => registrarKeysOf(roster)[0]!;
+export const firstKeyOf = (roster: SignedRoster): string => registrarKeysOf(roster)[0]!;
 
 /** The index of the key that may sign a version of the roster, or of another document of the registrar. */
 export const keyNumberAt = (version: number): number => Math.floor(version / versionsPerKey);
 
 /** How often the registrar's key has been replaced. */
-export const keyNumberOf = ({ version, registrarKeys }: SignedRoster): number =>
-  registrarKeys === undefined ? 0 : keyNumberAt(version);
+export const keyNumberOf = ({ version }: SignedRoster): number => keyNumberAt(version);
 
 /** Whether the roster's present key may sign this version of a document. */
 export const maySignVersion = (roster: SignedRoster, version: number): boolean =>
-  roster.registrarKeys === undefined || keyNumberAt(version) === keyNumberOf(roster);
+  keyNumberAt(version) === keyNumberOf(roster);
 
 /** The spare keys that are left. */
 export const spareKeysOf = (roster: SignedRoster): readonly string[] =>
@@ -274,7 +274,7 @@ export function rosterStateOf(roster: SignedRoster): RosterState {
 export const listFoundingPeers = (roster: SignedRoster): Peer[] =>
   roster.nodes
     .filter(({ invitation }) => invitation === undefined)
-    .map((entry) => peerOfEntry(entry.id === roster.registrar ? { ...entry, publicKey: networkKeyOf(roster) } : entry));
+    .map((entry) => peerOfEntry(entry.id === roster.registrar ? { ...entry, publicKey: firstKeyOf(roster) } : entry));
 
 /** The entries of `earlier` whose invitation, key or removal `later` lacks. */
 export function forgottenBy(later: SignedRoster, earlier: SignedRoster): RosterEntry[] {

@@ -20,7 +20,7 @@ import {
   documentOfKeys,
   findRosterEntry,
   keyNumberOf,
-  networkKeyOf,
+  firstKeyOf,
   registrarKeysOf,
   signDocument,
   signRoster,
@@ -31,18 +31,25 @@ import {
 } from './signed-roster.ts';
 
 /** The secret of a spare key. They count from 1, and differ between networks that share a recovery key. */
-export const spareSecretOf = (recovery: Uint8Array, networkKey: string, number: number): Uint8Array =>
-  sha256Pure(encode(['orrery spare key of a registrar v1', networkKey, number, recovery]));
+export const spareSecretOf = (recovery: Uint8Array, firstKey: string, number: number): Uint8Array =>
+  sha256Pure(encode(['orrery spare key of a registrar v1', firstKey, number, recovery]));
 
 /** The public halves of all spare keys, in their order. */
-export const deriveSpareKeys = (recovery: Uint8Array, networkKey: string, scheme: SignatureScheme): string[] =>
+export const deriveSpareKeys = (recovery: Uint8Array, firstKey: string, scheme: SignatureScheme): string[] =>
   Array.from({ length: spareKeysMax }, (_, index) =>
-    derivePublicKey(spareSecretOf(recovery, networkKey, index + 1), scheme),
+    derivePublicKey(spareSecretOf(recovery, firstKey, index + 1), scheme),
   );
+
+/**
+ * Whether all spare keys of a roster follow from this recovery key. Their public halves are no secret, so the thief of
+ * the first key could list some of them, followed by a key of its own.
+ */
+export const hasSpareKeysOf = (roster: SignedRoster, recovery: Uint8Array, scheme: SignatureScheme): boolean =>
+  registrarKeysOf(roster).slice(1).join() === deriveSpareKeys(recovery, firstKeyOf(roster), scheme).join();
 
 /** The roster with these spare keys. To repeat that changes nothing. */
 export function addSpareKeys(roster: SignedRoster, spareKeys: readonly string[], signer: Signer): SignedRoster {
-  const keys = [networkKeyOf(roster), ...spareKeys];
+  const keys = [firstKeyOf(roster), ...spareKeys];
   if (roster.registrarKeys !== undefined) {
     if (roster.registrarKeys.keys.join() === keys.join()) return roster;
     throw new OperationDeclined(
@@ -110,16 +117,15 @@ export function replaceRegistrarKey(
     const reason = 'so its key cannot be replaced. They are added beforehand, by orrery node key prepare';
     throw new OperationDeclined('noSpareKeys', `version ${roster.version} of the roster has no spare keys, ${reason}`);
   }
+  if (!hasSpareKeysOf(roster, recovery, scheme)) {
+    throw new OperationDeclined('otherRecoveryKey', "the roster's spare keys are not those of this recovery key");
+  }
   const publicKey = roster.registrarKeys.keys[number];
   if (publicKey === undefined) {
     throw new OperationDeclined('noSpareKeys', 'all spare keys are used: deploy a new network');
   }
 
-  const secret = spareSecretOf(recovery, networkKeyOf(roster), number);
-  if (derivePublicKey(secret, scheme) !== publicKey) {
-    throw new OperationDeclined('otherRecoveryKey', "the roster's spare keys are not those of this recovery key");
-  }
-
+  const secret = spareSecretOf(recovery, firstKeyOf(roster), number);
   const open = roster.nodes.filter((entry) => entry.publicKey === undefined && entry.removed === undefined);
   const nodes = roster.nodes.map((entry): RosterEntry => {
     if (entry.id === roster.registrar) return { ...entry, publicKey };

@@ -28,6 +28,10 @@ export const openOperation = { name: 'steward.open', privateFields: ['secret'] }
 export type OpenInput = {
   /** The seed of the node's key. */
   readonly secret: Uint8Array;
+  /**
+   * The registrar's key in the site's invitation, which a steward trusts until it has a roster. The name is older than
+   * the replacement of that key, and stays because traces contain it.
+   */
   readonly networkKey: string;
   /** The roster that the node was deployed with; null for a site that has yet to join. A newer saved one counts. */
   readonly roster: SignedRoster | null;

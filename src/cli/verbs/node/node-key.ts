@@ -62,8 +62,8 @@ export async function prepareKeys(file: string, flags: RegistrarFlags, terminal:
       throw new CommandRefused(`${file} is the key of a node, and could be stolen with it: name a new file`);
     }
 
-    const networkKey = registrarKeys?.[0] ?? nodes.find(({ id }) => id === registrar)?.publicKey ?? '';
-    return client.call('roster.prepareKeys', { keys: deriveSpareKeys(recovery, networkKey, ed25519Node) });
+    const firstKey = registrarKeys?.[0] ?? nodes.find(({ id }) => id === registrar)?.publicKey ?? '';
+    return client.call('roster.prepareKeys', { keys: deriveSpareKeys(recovery, firstKey, ed25519Node) });
   });
   terminal.result(`Version ${version} of the roster has the spare keys of ${file}.`);
   terminal.words(
@@ -83,7 +83,7 @@ export async function replaceKey(file: string, flags: ReplaceFlags, terminal: Te
   if (place === undefined) throw new CommandRefused("name the deployment's folder with --config");
 
   const recovery = refusing(() => readKey(file));
-  const files = await findRegistrarFiles(place, flags.from, terminal);
+  const files = await findRegistrarFiles(place, { from: flags.from, recovery }, terminal);
   const spare = { recovery, number: files.keyNumber + 1 };
   const replaced = refusing(() => replaceRegistrarKey(files.trusted.roster, spare, ed25519Node));
   refusing(() => installKey(files, replaced));

@@ -5,12 +5,12 @@ import { listEntriesOfMachine } from '../../../authoring/protocols/roster/roster
 import {
   findRosterEntry,
   keyNumberOf,
-  networkKeyOf,
+  firstKeyOf,
   registrarKeysOf,
   signedRosterText,
   type SignedRoster,
 } from '../../../authoring/protocols/roster/signed-roster.ts';
-import type { ReplacedKey } from '../../../authoring/protocols/roster/spare-keys.ts';
+import { hasSpareKeysOf, type ReplacedKey } from '../../../authoring/protocols/roster/spare-keys.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { identityFileName, pemOfSecret } from '../../../live/node/storage/identity.ts';
@@ -21,6 +21,7 @@ import { allFileNames, systemFiles } from '../../../live/service/data/system-fil
 import { membersIn } from '../../../live/service/machine/member-places.ts';
 import { keptRosterName, parseRosterText } from '../../../live/service/membership/roster-store.ts';
 import { keyFileOf, readKeyFile } from '../../../live/service/network/key-files.ts';
+import { ed25519Node } from '../../../platform/ed25519.ts';
 import { orRefuse } from '../../../platform/refused.ts';
 import { createFile, replaceFile } from '../../../platform/whole-file.ts';
 import { readText } from '../../../scenario/load.ts';
@@ -38,7 +39,7 @@ interface FoundRoster {
 export interface RegistrarFiles {
   /** The roster whose members the new key signs. */
   readonly trusted: FoundRoster;
-  /** The number of the latest key that any roster here has. */
+  /** The number of the latest key that any roster here has, among those with the recovery key's spare keys. */
   readonly keyNumber: number;
   /** The folders from which a registrar that has lost its other signed documents takes them, the best first. */
   readonly sources: readonly string[];
@@ -88,7 +89,7 @@ function registrarFolderAmong(nodes: readonly NodeConfiguration[], roster: Signe
 /** `place` is a deployment's folder, or the registrar's configuration file. Writes nothing. Throws `CommandRefused`. */
 export async function findRegistrarFiles(
   place: string,
-  from: string | undefined,
+  { from, recovery }: { readonly from: string | undefined; readonly recovery: Uint8Array },
   terminal: Terminal,
 ): Promise<RegistrarFiles> {
   const isDeployment = isFolder(place);
@@ -109,8 +110,9 @@ export async function findRegistrarFiles(
     throw new CommandRefused(`${place} has no signed roster: name the folder of a deployment with --invite`);
   }
 
-  const trusted = from === undefined ? own[0]! : await readNamedRoster(from);
-  const foreign = own.find(({ roster }) => networkKeyOf(roster) !== networkKeyOf(trusted.roster));
+  const prepared = own.filter(({ roster }) => hasSpareKeysOf(roster, recovery, ed25519Node));
+  const trusted = from === undefined ? (prepared[0] ?? own[0]!) : await readNamedRoster(from);
+  const foreign = own.find(({ roster }) => firstKeyOf(roster) !== firstKeyOf(trusted.roster));
   if (foreign !== undefined) {
     throw new CommandRefused(`${trusted.file} is the roster of another network than ${foreign.file}`);
   }
@@ -121,10 +123,23 @@ export async function findRegistrarFiles(
       `${place} has no node.yaml of ${trusted.roster.registrar}: name the folder that orrery deploy wrote`,
     );
   }
+
+  // A node that had missed the spare keys may have taken a thief's. Such a roster says nothing about the keys that are used.
+  const leftOut = own.filter(
+    (found) =>
+      !prepared.includes(found) &&
+      (found.roster.registrarKeys !== undefined || found.roster.version > trusted.roster.version),
+  );
+  if (hasSpareKeysOf(trusted.roster, recovery, ed25519Node)) {
+    for (const { file } of leftOut) {
+      terminal.words(`warning: ${file} is left out, because it lacks the spare keys of this recovery key`);
+    }
+  }
+  const counted = [trusted, ...own.filter((found) => !leftOut.includes(found))];
   return {
     trusted,
-    keyNumber: Math.max(...[trusted, ...own].map(({ roster }) => keyNumberOf(roster))),
-    sources: [trusted, ...own].map(({ file }) => dirname(file)),
+    keyNumber: Math.max(...counted.map(({ roster }) => keyNumberOf(roster))),
+    sources: counted.map(({ file }) => dirname(file)),
     configured,
     keys: isDeployment && isFolder(join(place, 'keys')) ? join(place, 'keys') : undefined,
     data,

@@ -7,7 +7,7 @@ import {
   matesOf,
   listMemberPeers,
   keyNumberOf,
-  networkKeyOf,
+  firstKeyOf,
   spareKeysOf,
   type RosterEntry,
   type SignedRoster,
@@ -81,9 +81,9 @@ export class Membership {
     return this.#place.id === this.registrar;
   }
 
-  /** The registrar's first public key, in hexadecimal. */
+  /** The registrar's first public key, in hexadecimal. It names the network, also after the key has been replaced. */
   get networkKey(): string {
-    return networkKeyOf(this.roster);
+    return firstKeyOf(this.roster);
   }
 
   /** The members, in id order. */

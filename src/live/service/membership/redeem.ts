@@ -2,6 +2,7 @@
 import {
   formatRosterInvitation,
   derivePublicKey,
+  isInvitationTo,
   type RosterInvitation,
 } from '../../../authoring/protocols/roster/invitation.ts';
 import type { QuestionFailure, StewardQuestion } from '../../../authoring/protocols/roster/messages.ts';
@@ -37,7 +38,11 @@ export class InvitationSpent extends NodeRefused {}
 export async function redeem(invitation: RosterInvitation, applicant: Applicant): Promise<SignedRoster> {
   const { addresses, usesRelay, hasScenario } = applicant;
   const { roster } = await callFollower('roster.join', { addresses, usesRelay, hasScenario }, invitation, applicant);
-  return roster!;
+  // The site has told by the invitation which of its files belong to this network, so the roster must bear that out.
+  if (isInvitationTo(roster!, invitation)) return roster!;
+  throw new NodeRefused(
+    `the roster from ${invitation.registrar.id} is of another network than the invitation names: ask for a new invitation`,
+  );
 }
 
 type Standing = (typeof joiningOperations)['roster.standing']['result']['Type'];

@@ -11,7 +11,14 @@ import {
   isInvitationTo,
   type RosterInvitation,
 } from '../../../authoring/protocols/roster/invitation.ts';
-import { matesOf, registrarKeyOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
+import {
+  firstKeyOf,
+  keyNumberOf,
+  matesOf,
+  registrarKeyOf,
+  registrarKeysOf,
+  type SignedRoster,
+} from '../../../authoring/protocols/roster/signed-roster.ts';
 import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { RecoveryRule } from '../../../kernel/storage/recovery.ts';
@@ -119,16 +126,23 @@ export function findRosterWith(
   places: Places,
   invitation: RosterInvitation,
 ): SignedRoster | undefined {
+  // A roster under an earlier key than the invitation's is older than the invitation, and may be a thief's.
+  const hasReachedKey = (roster: SignedRoster): boolean =>
+    registrarKeysOf(roster)
+      .slice(0, keyNumberOf(roster) + 1)
+      .includes(invitation.registrar.publicKey);
   return signedRostersAt(places)
+    .filter((roster) => isInvitationTo(roster, invitation) && hasReachedKey(roster))
     .sort((a, b) => b.version - a.version)
-    .find((roster) => isInvitationTo(roster, invitation) && idOfKey(secret, roster) === invitation.node);
+    .find((roster) => idOfKey(secret, roster) === invitation.node);
 }
 
 /** The invitation of a site that joins once more, with the key that the registrar has in that site's roster. */
 export function withPresentKey(secret: Uint8Array, places: Places, invitation: RosterInvitation): RosterInvitation {
   const roster = findRosterWith(secret, places, invitation);
   if (roster === undefined) return invitation;
-  return { ...invitation, registrar: { ...invitation.registrar, publicKey: registrarKeyOf(roster) } };
+  const registrar = { ...invitation.registrar, publicKey: registrarKeyOf(roster) };
+  return { ...invitation, registrar, firstKey: firstKeyOf(roster) };
 }
 
 /**

@@ -10,7 +10,7 @@ import * as Schema from 'effect/Schema';
 import {
   decodeJsonText,
   isSignedFormat,
-  networkKeyOf,
+  firstKeyOf,
   parseSignedRoster,
   registrarKeysOf,
   signedRosterText,
@@ -83,7 +83,7 @@ export async function readStoredRoster({
   const configured = parseRosterText(read.text);
   if (typeof configured === 'string') return refusalAt(file, `${configured}; ${copyAdvice}`);
   const own = kept.content ?? configured;
-  if (networkKeyOf(own) !== networkKeyOf(configured)) {
+  if (firstKeyOf(own) !== firstKeyOf(configured)) {
     return refusalAt(file, `is the roster of another network than ${keptFile}: give each network its own folders`);
   }
   if (
@@ -97,7 +97,10 @@ export async function readStoredRoster({
   const versions = await readIfThere(join(data, versionsName), (text) => decodeJsonText(Versions, text), 'delete it');
   if (versions.kind === 'refused') return versions;
   const highest = versions.content ?? { configured: 0, newest: 0 };
-  const newest = configured.version > own.version ? configured : own;
+  // A later key of the registrar always has a higher version (`versionsPerKey`). A node never gives up its spare keys,
+  // because the thief of the first key could then give it others.
+  const keepsSpareKeys = own.registrarKeys === undefined || configured.registrarKeys !== undefined;
+  const newest = configured.version > own.version && keepsSpareKeys ? configured : own;
   const rolledBack = (from: number, to: number): string =>
     `is rolled back from version ${from} to ${to}; ${copyAdvice}`;
   if (configured.version < highest.configured) {

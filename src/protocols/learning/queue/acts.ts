@@ -14,10 +14,18 @@ export const signList = defineAct(
   },
 );
 
+type OfferedList = {
+  readonly offered: Value;
+  /** The registrar's present key. */
+  readonly networkKey: string;
+  /** How often the registrar's key has been replaced; absent if never. */
+  readonly keyNumber?: number;
+};
+
 export const verifyList = defineAct(
   'queue/verify',
-  ({ offered, networkKey }: { readonly offered: Value; readonly networkKey: string }, vault): CheckedList =>
-    checkList(offered, networkKey, vaultSignatureScheme(vault).verify),
+  ({ offered, networkKey: key, keyNumber }: OfferedList, vault): CheckedList =>
+    checkList(offered, key, vaultSignatureScheme(vault).verify, keyNumber),
 );
 
 /** The id of a submitted training. */

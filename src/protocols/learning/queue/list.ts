@@ -1,6 +1,6 @@
 /** The list of a network's trainings, which the registrar signs, and the rules by which one version follows another. */
 import * as Schema from 'effect/Schema';
-import { isSignatureOf, type Document } from '../../../authoring/protocols/roster/signed-roster.ts';
+import { isSignatureOf, keyNumberAt, type Document } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { VerifySignature } from '../../../crypto/identity.ts';
 import { hasTrainingEnded, TrainingFile, trainingFields, trainingStates } from '../training-operations.ts';
 
@@ -55,11 +55,17 @@ export const currentTrainingNumberOf = (list: SignedList): number =>
 /** A `problem` continues a sentence that begins with "the list". */
 export type CheckedList = { readonly list: SignedList } | { readonly problem: string };
 
+/** The `problem` of a list that the given key has not signed. */
+export const unsignedProblem = "lacks the registrar's signature";
+
 const hasFormat = Schema.is(Schema.Struct({ format: Schema.Int }));
 const isList = Schema.is(SignedList);
 
-/** Checks the form and the signature of a list from a file or a peer. */
-export function checkList(value: unknown, networkKey: string, verify: VerifySignature): CheckedList {
+/**
+ * Checks the form and the signature of a list from a file or a peer. `keyNumber` is the place of `key` among the
+ * registrar's keys, which decides the versions that it may sign.
+ */
+export function checkList(value: unknown, key: string, verify: VerifySignature, keyNumber: number = 0): CheckedList {
   if (hasFormat(value) && value.format > listFormat) {
     return { problem: `has format ${value.format}, and this Orrery reads format ${listFormat}: upgrade it` };
   }
@@ -69,10 +75,9 @@ export function checkList(value: unknown, networkKey: string, verify: VerifySign
   if (trainings.some(({ number }, index) => number !== index + 1)) return { problem: 'is damaged' };
   if (new Set(trainings.map(({ id }) => id)).size < trainings.length) return { problem: 'gives two trainings one id' };
 
-  const isSigned = isSignatureOf(networkKey, documentOfList(version, trainings), signature, verify);
-  return isSigned
-    ? { list: { format, version, trainings, signature } }
-    : { problem: "lacks the registrar's signature" };
+  if (!isSignatureOf(key, documentOfList(version, trainings), signature, verify)) return { problem: unsignedProblem };
+  if (keyNumberAt(version) !== keyNumber) return { problem: `has version ${version}, which its key may not sign` };
+  return { list: { format, version, trainings, signature } };
 }
 
 /** How far a training has come. Of two ends, one with results counts for more. */

@@ -54,6 +54,9 @@ test('a lost key and folder are replaced during a training, and sites follow tha
   expect((await Promise.all(checks.map(done))).join()).toMatch(/15 spare keys left.*second/su);
 
   await done('node invite worker-03 --out again.invitation --config live');
+  const misnamed = { ...JSON.parse(net.read('again.invitation')), firstKey: 'ab'.repeat(32) };
+  writeFileSync(at('misnamed.invitation'), JSON.stringify(misnamed), { mode: 0o600 });
+  expect(await refused('node join misnamed.invitation --config late/node.yaml')).toContain('of another network');
   expect(await done('node join again.invitation --config late/node.yaml')).toContain('worker-03 has joined');
   const roster = net.read('live/127.0.0.1/roster.json');
   await done(`${net.deploy} --invite worker`);
