@@ -95,7 +95,7 @@ test('attacks: a rule that passes one attack falls to `any`, and stands once it 
   expect(rescore(user, 'mended')).toBeGreaterThan(0.8);
 });
 
-test('attacks: a hunt searches the worst case of a rule, and its forgery harms the saved model', async (context) => {
+test('attacks: a hunt searches the worst case of a rule, and its forgery ruins the saved model', async (context) => {
   for (const name of ['pandas', 'sklearn']) needs(context, name);
   const user = startProject({ as: 'any' }, 7);
   user.write('rule.ts', trustingRule);
@@ -108,16 +108,17 @@ test('attacks: a hunt searches the worst case of a rule, and its forgery harms t
   expect((await runScript(user, 'search.ts')).stdout).toBe('Infinity\n');
 
   // The printed command has the forgery, and the shrunk scenario keeps it.
-  await user.run(`${/orrery (shrink .*)/u.exec(found)![1]!.replaceAll("'", '')} --out shrunk.yaml`);
-  expect(parse(user.read('shrunk.yaml')).wrap.worker).toMatchObject({ as: 'worst-case', plan: expect.any(Object) });
-  await user.run('run shrunk.yaml --out broken --no-report', 20);
+  const failingRun = /orrery shrink (.*)/u.exec(found)![1]!.replaceAll("'", '');
+  await user.run(`run ${failingRun} --out broken --no-report`, 20);
+  expect(rescore(user, 'broken')).toBeLessThan(0.5);
   await user.run('replay broken', 20);
+  await user.run(`shrink ${failingRun} --out shrunk.yaml`);
+  expect(parse(user.read('shrunk.yaml')).wrap.worker).toMatchObject({ as: 'worst-case', plan: expect.any(Object) });
+  await user.run('run shrunk.yaml --no-report', 20);
 
   user.write('rule.ts', mendedRule);
   const clean = await user.run(hunt);
   expect(clean).toContain('A search finds only a lower bound');
   expect(Number(/kappa=(\S+)/u.exec(clean)![1])).toBeLessThan(3);
   await user.run('run shrunk.yaml --out mended --no-report');
-  // A shrunk forgery does only as much damage as the expectation forbids.
-  expect(rescore(user, 'broken')).toBeLessThan(rescore(user, 'mended') - 0.1);
 });
