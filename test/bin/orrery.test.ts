@@ -73,6 +73,14 @@ function linkBundledNode(): void {
 }
 
 describe('under a Node that is new enough', () => {
+  test('a script imports the entry points in a checkout that was never built', () => {
+    cpSync(join(repositoryRoot, 'bin'), join(folder, 'bin'), { recursive: true });
+    symlinkSync(join(repositoryRoot, 'src'), join(folder, 'src'), 'junction');
+    writeFileSync(join(folder, 'script.mjs'), "import { role } from 'orrery'; console.log(typeof role);");
+    const printed = execFileSync(process.execPath, ['bin/orrery-node.mjs', 'script.mjs'], { cwd: folder });
+    expect(printed.toString()).toBe('function\n');
+  });
+
   test('a package that was installed without being built says so', () => {
     const root = join(folder, 'node_modules', 'orrery');
     const launcher = layOut(root, true);
