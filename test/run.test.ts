@@ -188,5 +188,9 @@ test('--ci moves on to the next turn only when it is green, and takes what chang
   expect(runAndNote('--ci')).toMatchObject({ ran: 'bc', status: 0 });
   write('src/a/half.ts', half);
   commitAll();
+  // A list runs nothing, and does not move the turn on.
+  const listed = runAndNote('--ci', '--list');
+  expect(listed).toMatchObject({ ran: '', status: 0 });
+  expect(listed.output).toMatch(/near a change.*\n {2}test\/a\/.*\nTo run in their turn.*\n {2}test\/d\/.*\n$/u);
   expect(runAndNote('--ci')).toMatchObject({ ran: 'ad', status: 0 });
 });

@@ -2,8 +2,8 @@
  * `npm test`: format, lint and tests, and in CI the type check. docs/project/contributing.md#tests has the arguments;
  * those it lacks go to vitest.
  *
- * Every step runs even when another fails, so that one run tells everything. What passes is quiet. The last line is
- * always `N passed, N failed`: the tests as the runner counted them, and one failure more for each other step that
+ * Every step runs even when another fails, so that one run tells everything. What passes is quiet. The last line of a
+ * run is `N passed, N failed`: the tests as the runner counted them, and one failure more for each other step that
  * failed. Each failure has a line `FAILED …` above it.
  */
 import { execFile, spawn } from 'node:child_process';
@@ -16,7 +16,7 @@ import { readCosts } from './tiers/costs.ts';
 import { root, testFiles } from './tiers/files.ts';
 import { openAttempts, readHistory, saveHistory } from './tiers/history.ts';
 import { readImports } from './tiers/imports.ts';
-import { planOf, type Plan } from './tiers/plan.ts';
+import { describePlan, planOf, type Plan } from './tiers/plan.ts';
 import { closingLines, completeResults, failureOf, hasFailures, type Results } from './tiers/results.ts';
 import type { Choice } from './tiers/rotation.ts';
 
@@ -30,6 +30,7 @@ function take(flag: string, length = 1): string | undefined {
 const tier = take('--all') ?? take('--ci') ?? take('--long');
 const part = take('--part', 2);
 const records = take('--record') !== undefined;
+const lists = take('--list') !== undefined;
 const filters = given.splice(
   0,
   [...given, '-'].findIndex((word) => word.startsWith('-')),
@@ -39,15 +40,16 @@ const suite = { files: testFiles(), costs: readCosts(), history, importsOf: read
 const plan = planOf({ tier, part, filters }, suite);
 
 // An option of vitest may leave tests out, so such a run is not saved.
-const attempts = tier === '--all' && !records && given.length === 0 ? openAttempts() : undefined;
+const attempts = tier === '--all' && !records && !lists && given.length === 0 ? openAttempts() : undefined;
 // A file that is named is to run now, even if it has passed.
 const earlier = filters.length === 0 ? (attempts?.earlier ?? []) : [];
 const complete = completeResults(earlier);
 const results: Results[] = [];
 
 if (typeof plan === 'string') fail('arguments', plan);
+else if (lists) listPlan(plan);
 else await runPlan(plan);
-process.stdout.write(closingLines(results));
+if (!lists || hasFailures(results)) process.stdout.write(closingLines(results));
 process.exitCode = hasFailures(results) ? 1 : 0;
 
 function say(line: string): void {
@@ -61,6 +63,13 @@ function add(result: Results): void {
 
 function fail(subject: string, reason: string): void {
   add(failureOf(subject, `${subject}: ${reason}`));
+}
+
+function listPlan(listed: Plan): void {
+  if (listed.choice !== undefined) {
+    say(`${history.changed.length} paths changed since ${history.base.slice(0, 12)}. The files of npm test also run.`);
+  }
+  for (const line of describePlan(listed, suite.costs)) say(line);
 }
 
 async function runPlan({ checksTypes, lints, files, covered = [], choice }: Plan): Promise<void> {

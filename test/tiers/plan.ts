@@ -1,6 +1,6 @@
 /** Turns the arguments of `npm test` into what is to be run. */
 import { chooseFiles, type Choice, type Suite } from './rotation.ts';
-import { isCovering, isLong, isRotating, partsOf, sumSeconds, tierOf } from './tiers.ts';
+import { isCovering, isLong, isRotating, partsOf, sumSeconds, tierOf, type Costs } from './tiers.ts';
 
 /**
  * The recorded processor seconds of all tests of `.ci/run`, those of `npm test` included. The rest of its 30 minutes
@@ -40,6 +40,25 @@ export function planOf({ tier, part, filters }: Request, suite: Suite): Plan | s
   if (tier === '--long') return { files: files.filter(isLong) };
   if (tier === '--ci') return planOfCi(suite);
   return { lints: true, files: files.filter((file) => tierOf(file, costs) === 'quick') };
+}
+
+/** The lines of `--list`: the files of a plan, grouped by the reason for which they run or are left out. */
+export function describePlan({ files, covered = [], choice }: Plan, costs: Costs): string[] {
+  const { near = [], inTurn = [], leftOut = [], unchangedProofs = [] } = choice ?? {};
+  const rotating = new Set([...near, ...inTurn]);
+  const groups = {
+    [choice === undefined ? 'To run' : 'To run always']: [...files, ...covered].filter((file) => !rotating.has(file)),
+    'To run because they failed before, or are near a change': near,
+    'To run in their turn': inTurn,
+    'Due, but left out for lack of time': leftOut,
+    'Left out as proofs whose imports are unchanged': unchangedProofs,
+  };
+  return Object.entries(groups)
+    .filter(([, group]) => group.length > 0)
+    .flatMap(([title, group]) => [
+      `${title} (files: ${group.length}, processor seconds: ${Math.round(sumSeconds(group, costs))})`,
+      ...group.toSorted().map((file) => `  ${file}`),
+    ]);
 }
 
 /** What `.ci/run` adds to `npm test`. The rotating files get what the others leave of the budget. */
