@@ -10,6 +10,7 @@ function simulate(isPacked: boolean) {
     call: () => Promise.resolve({ head: {}, body: new Uint8Array(0) }),
     release: vi.fn<() => void>(),
     stopIdle: vi.fn<() => void>(),
+    stopSiteOf: vi.fn<(node: string) => void>(),
   };
   const definition = { key: 'bundle', isPacked, processes: 1, timeoutMs: 1_000 };
   const runner = new ProgramRunner({ definition, pool, digest: '' } as never).beside(() => ({}) as never)({} as never);
@@ -38,6 +39,7 @@ test.each([
   expect(pool.stopIdle).not.toHaveBeenCalled();
   await clear('peer-01');
   expect(pool.stopIdle).toHaveBeenCalledTimes(stops);
+  expect(pool.stopSiteOf.mock.calls).toEqual(isPacked ? [] : [['peer-00'], ['peer-01']]);
 });
 
 test("a node's own process ends at once, and not at the node's next call", async () => {

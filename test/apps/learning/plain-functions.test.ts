@@ -50,8 +50,8 @@ test.each([
 test('every released forgery with finite numbers is among the built-in attacks', () => {
   const drawn = new Set(builtInAttacks.map(({ as }) => as));
   // The list stays as it was released, because a further attack could fail a user's property test.
-  const leftOut = ['non-finite', 'decoy', 'worst-case'];
-  expect(drawn).toEqual(new Set(forgeryKinds.map(({ name }) => name).filter((name) => !leftOut.includes(name))));
+  const leftOut = new Set(['non-finite', 'decoy', 'worst-case']);
+  expect(drawn).toEqual(new Set(forgeryKinds.map(({ name }) => name).filter((name) => !leftOut.has(name))));
 });
 
 test('a round has its attackers at their position, and kappa is the error over the variance', () => {

@@ -102,8 +102,8 @@ describe('the texts of a table stay as they are written', () => {
   ])('%s', ([, name, content]) => expect(readRows(name, content)).toEqual(rows));
 
   test('in a TSV file without quoting: quotes that would join the fields of a row', () => {
-    const file = ['text\tnote\tlabel', '"He said\tit is so"\t1', 'no\tnone\t0', 'so\tnone\t1', 'on\tnone\t0'];
-    expect(readRows('csv:a.tsv', file.join('\n')).map(({ text }) => text)).toEqual(['"He said', 'no', 'so', 'on']);
+    const lines = ['text\tnote\tlabel', '"He said\tit is so"\t1', 'no\tnone\t0', 'so\tnone\t1', 'on\tnone\t0'];
+    expect(readRows('csv:a.tsv', lines.join('\n')).map(({ text }) => text)).toEqual(['"He said', 'no', 'so', 'on']);
   });
 
   test.for([

@@ -36,6 +36,8 @@ const words: Readonly<Record<OptionName, unknown>> = {
   against: 'krum',
   evaluations: 5,
   search: 'wide',
+  rowsFactor: 10,
+  plan: { parts: [] },
   sides: [['worker-00'], ['worker-01', 'aggregator-00']],
   sidesByView: [[['worker-00'], []]],
 };
@@ -155,7 +157,7 @@ it('what a forger asks for is what the task of forging takes', () => {
   const forgers = adversaries.filter(({ name }) =>
     attacks.some((attack) => attack.name === name && attack.usual !== null),
   );
-  expect(forgers).toHaveLength(13);
+  expect(forgers).toHaveLength(15);
   for (const { name } of forgers) {
     const liar = new SteppedLiar(name);
     liar.says(training(1));
