@@ -242,3 +242,31 @@ test("an invited site's owner approves and declines trainings, and its machine i
     .poll(() => project.output('node training list --config net'), { ...patiently, interval: 500 })
     .toContain('owner has declined');
 });
+
+test('a registrar beside other nodes replaces its lost key, and they and a site follow', async () => {
+  const project = await deploy({
+    nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 1 },
+    invite: 'worker',
+    machines: [{ bootstrap: 0, aggregator: 0, client: 0 }],
+    training: { model: 'bowl', rounds: 1, quorum: '100%', joinTimeout: 'off', roundTimeout: 'off' },
+    expect: [{ eventually: 'training finished' }],
+  });
+  const stop = await start(project, 'aggregator-00');
+  expect(await project.output('node key prepare recovery.pem --config net')).toContain('has the spare keys');
+  const atSite = `--config ${configOf('site')} --control 127.0.0.1:${await freeRange(1)}`;
+  mkdirSync(dirname(project.path(configOf('site'))));
+  await project.output(`node join net/invitations/worker-00.invitation ${atSite}`);
+  await start(project, 'site');
+  await project.output('node training wait --config net');
+  expect(await project.refusal('node key replace recovery.pem --config net')).toContain('is in use');
+
+  await stop();
+  rmSync(project.path('net/keys/client-00.pem'));
+  expect(await project.output('node key replace recovery.pem --config net')).toContain('from version 1000001');
+  expect(await project.output(`node key replace recovery.pem --config ${configOf('aggregator-00')}`)).toContain(
+    'from version 2000001',
+  );
+  await start(project, 'aggregator-00');
+  expect(await project.output('node roster --config net')).toContain('14 spare keys left');
+  expect(await project.output('node training submit net.yaml --config net --wait')).toContain('finished, round 1');
+});
