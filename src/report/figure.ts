@@ -31,6 +31,13 @@ export interface PageChart {
   readonly span?: 'whole' | 'half';
 }
 
+/** A chart before its specification is read, from the file `file`, or otherwise from the one with its name. */
+export interface ChartPlan extends Omit<PageChart, 'specification'> {
+  readonly file?: string;
+  /** Values for parameters of the specification. */
+  readonly parameters?: Readonly<Record<string, number>>;
+}
+
 /** A chart with its drawing. */
 export interface DrawnChart extends PageChart {
   readonly compiled: Spec;

@@ -3,6 +3,7 @@ import { html } from 'htm/preact';
 import type { VNode } from 'preact';
 import { groupDigits } from '../kernel/text/plain-words.ts';
 import { csvLink, slugOf } from './figure.ts';
+import type { NodeNames } from './node-names.ts';
 import type { LatestOfNode, NodeMetrics } from './run-tables/node-metrics.ts';
 import { numberIn } from './run-tables/reading.ts';
 import { csvOf } from './table.ts';
@@ -17,7 +18,7 @@ export const nodeMetricsFile = ({ definition }: NodeMetrics): string => `${slugO
 export const fieldWords = (field: string): string =>
   field.replaceAll(/[A-Z]/gu, (letter) => ` ${letter.toLowerCase()}`);
 
-export function nodeMetricsOf(metrics: NodeMetrics): VNode {
+export function nodeMetricsOf(metrics: NodeMetrics, names: NodeNames = new Map()): VNode {
   const {
     fields,
     byzantine,
@@ -33,7 +34,7 @@ export function nodeMetricsOf(metrics: NodeMetrics): VNode {
   const counts = new Set(fields.filter((field) => all.every(({ data }) => Number.isInteger(data[field] ?? 0))));
   const row = ({ node, rounds, round, data }: LatestOfNode): unknown => html`
     <tr>
-      <td>${node}${byzantine.has(node) ? ' (Byzantine)' : ''}</td><td class="number">${rounds}</td><td class="number">${round}</td>
+      <td>${names.get(node) ?? node}${byzantine.has(node) ? ' (Byzantine)' : ''}</td><td class="number">${rounds}</td><td class="number">${round}</td>
       ${fields.map((field) => html`<td class="number">${numberText(numberIn(data, field), counts.has(field))}</td>`)}
     </tr>`;
   const gap = html`<tr><td colspan=${fields.length + 3}>… ${groupDigits(all.length - worstShown - bestShown)} more …</td></tr>`;

@@ -36,7 +36,9 @@ th { color: var(--quiet); font-weight: 500; white-space: nowrap; }
 td code { white-space: nowrap; font-size: 12.5px; }
 td.number, th.number { text-align: right; white-space: nowrap; }
 td.wide { width: 100%; }
-.table { overflow-x: auto; }
+/* A shadow at the right edge shows that a table goes on. At the table's end, the first gradient covers the shadow. */
+.table { overflow-x: auto; background: linear-gradient(to left, var(--ground) 14px, transparent) right / 32px 100% no-repeat local,
+  linear-gradient(to left, var(--edge), transparent) right / 14px 100% no-repeat; }
 .log > div { font: 13px/1.5 ui-monospace, monospace; max-height: 420px; overflow: auto; }
 .log > div > div { white-space: pre-wrap; overflow-wrap: anywhere; }
 .log time { opacity: 0.7; }
@@ -56,6 +58,10 @@ footer { color: var(--quiet); font-size: 12.5px; padding-top: 20px; padding-bott
 const verdictParts = `
 .head { padding: 40px 0 28px; display: grid; grid-template-columns: minmax(0, 1fr); gap: 20px; }
 .head.brief { padding: 24px 0 16px; gap: 4px; }
+.head.brief p, .warnings { overflow-wrap: anywhere; }
+.warnings { list-style: none; margin: 6px 0; padding: 8px 14px; display: grid; gap: 4px; background: var(--panel);
+  border-left: 3px solid var(--alert); }
+.result { display: grid; grid-template-columns: minmax(0, 1fr); gap: 6px; } .result p { max-width: 88ch; }
 .run-facts { display: grid; grid-template-columns: minmax(0, 1fr); gap: 20px; }
 summary { cursor: pointer; color: var(--quiet); }
 .head .title { display: flex; flex-wrap: wrap; align-items: baseline; gap: 8px 18px; }
@@ -63,7 +69,7 @@ summary { cursor: pointer; color: var(--quiet); }
 .verdict { font-size: 28px; font-weight: 700; line-height: 1.25; letter-spacing: -0.01em; }
 .good { color: var(--good); } .bad { color: var(--bad); } .alert { color: var(--alert); } .quiet { color: var(--quiet); }
 .paste { display: flex; align-items: stretch; background: var(--panel); border-radius: 6px; max-width: 100%; }
-.paste code { padding: 10px 14px; flex: 1; overflow-x: auto; white-space: pre; min-width: 0; }
+.paste code { padding: 10px 14px; flex: 1; white-space: pre-wrap; overflow-wrap: anywhere; min-width: 0; }
 .paste button { font: inherit; font-size: 13px; border: 0; border-left: 2px solid var(--ground); background: none;
   color: var(--link); padding: 0 16px; cursor: pointer; min-width: 84px; }
 .paste button:hover { text-decoration: underline; }
@@ -104,7 +110,6 @@ const paper = `
   figure, .finding, tr { break-inside: avoid; }
   h2, h3, .lead { break-after: avoid; }
   .numbers, .paste button, .tip { display: none !important; }
-  .paste code { white-space: pre-wrap; overflow-wrap: anywhere; }
 }
 @page { margin: 16mm; }
 `;

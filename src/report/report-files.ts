@@ -18,7 +18,14 @@ import { drawSvg } from './chart.ts';
 import { tableFileNames, type PageChart } from './figure.ts';
 import { chartKind, pageKind, tableKind } from './file-kinds.ts';
 import { nodeMetricsFile } from './node-metrics-words.ts';
-import { chartsOf, maskMaterial, readRunMaterial, runReportOf, type RunMaterial } from './run-report.ts';
+import {
+  chartsOf,
+  maskMaterial,
+  nameNodesInCharts,
+  readRunMaterial,
+  runReportOf,
+  type RunMaterial,
+} from './run-report.ts';
 import { csvOf } from './table.ts';
 
 /**
@@ -26,15 +33,16 @@ import { csvOf } from './table.ts';
  * `FolderRefused`.
  */
 export async function writeRunReport(folder: string, registry: Registry): Promise<readonly string[]> {
-  const material = await maskMaterial(readRunMaterial(folder, { registry, verifies: false, isBeingWritten: true }));
+  const options = { registry, verifies: false, isBeingWritten: true, isFresh: true };
+  const material = await maskMaterial(readRunMaterial(folder, options));
   replaceFile(join(folder, runFiles.report), await runReportOf(material));
   const shown = material.tables.listings.filter(({ isInSummary }) => isInSummary === true);
   return shown.flatMap(({ title, table }) => [`${title}:`, ...alignedLines(table).map((line) => `  ${line}`)]);
 }
 
-/** Writes report.html of a run again, after its story was added. Throws `FolderRefused`. */
+/** Writes report.html of a run that has just ended again, after its story was added. Throws `FolderRefused`. */
 export async function renewRunReport(folder: string, registry: Registry): Promise<void> {
-  const material = await maskStoredRun(folder, readRunMaterial(folder, { registry, verifies: false }));
+  const material = await maskStoredRun(folder, readRunMaterial(folder, { registry, verifies: false, isFresh: true }));
   const content = await runReportOf(material);
   writeOwnFiles({ path: join(folder, runFiles.report), kind: pageKind, content });
 }
@@ -67,9 +75,10 @@ export async function reportOnFolder({
   const page = out ?? join(folder, runFiles.report);
   const files: OwnFile[] = [{ path: page, kind: pageKind, content: await runReportOf(material) }];
   if (svgFolder === undefined && csvFolder === undefined) return writeResults(files, onKept);
-  const charts = Object.values(await chartsOf(material)).flat();
-  if (svgFolder !== undefined) files.push(...(await chartFiles(charts, svgFolder)));
-  if (csvFolder !== undefined) files.push(...tableFiles(charts, material, csvFolder));
+  const charts = await chartsOf(material);
+  const named = nameNodesInCharts(charts, material.names);
+  if (svgFolder !== undefined) files.push(...(await chartFiles(Object.values(named).flat(), svgFolder)));
+  if (csvFolder !== undefined) files.push(...tableFiles(Object.values(charts).flat(), material, csvFolder));
   return writeResults(files, onKept);
 }
 

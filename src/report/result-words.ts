@@ -23,14 +23,14 @@ export function readResultWords(folder: string, { protocols }: Registry): Result
   );
 }
 
-/** The figures of the run's model and its warnings, with its tables folded. */
-export function renderResult({ sentences, tables, warnings }: ResultSummary): VNode {
+/** What the head of the report does not say of the run's model: further figures and notes, and its tables folded. */
+export function renderResult({ sentences, tables }: ResultSummary): VNode | undefined {
+  const notes = sentences.slice(1).map((sentence) => html`<p>${sentence}</p>`);
   const folded = tables.map(
     (table) =>
       html`<details><summary>By ${table.columns[0]}, from ${runFiles.metrics}</summary>${listingOf(table)}</details>`,
   );
-  return html`<div>${sentences.length > 0 && html`<p><strong>The model of the run.</strong> ${sentences.join(' ')}</p>`}
-    ${warnings.map((warning) => html`<p><strong>Warning:</strong> ${warning}</p>`)}${folded}</div>` as VNode;
+  return notes.length + folded.length === 0 ? undefined : (html`<div class="result">${notes}${folded}</div>` as VNode);
 }
 
 /** The description of a file, or undefined if it is missing. A damaged file does not prevent the report. */

@@ -9,17 +9,17 @@ import { limitOf } from '../judge/end-bounds.ts';
 import { comparisonWords, measureWords, type MeasureBound } from '../judge/measures.ts';
 import { capitalized } from '../kernel/text/plain-words.ts';
 import { tableOf, type Table } from '../kernel/text/table.ts';
-import { hasData, readChart, withClock, withTimeAxis, type Clock } from './chart.ts';
-import { slugOf, type PageChart } from './figure.ts';
+import { hasData, readChart, withClock, withParameters, withTimeAxis, type Clock } from './chart.ts';
+import { slugOf, type ChartPlan, type PageChart } from './figure.ts';
+import { describeCurve, findCurves, spanRounds } from './learning-curves.ts';
 import { fieldWords } from './node-metrics-words.ts';
 import { devicesShownMax } from './run-tables/device-readings.ts';
-import type { MeasuredTable } from './run-tables/measures.ts';
+import { countsRounds, type MeasuredTable } from './run-tables/measures.ts';
 import type { NodeMetrics } from './run-tables/node-metrics.ts';
 import { seconds } from './run-tables/reading.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
-import { recordsOf } from './table.ts';
-import { planSiteShares, tabulateFaultMarks } from './training-charts.ts';
+import { planSiteShares, tabulateFaultMarks, tabulateFaultRounds } from './training-charts.ts';
 
 /** The charts of a run, by section. */
 export interface RunCharts {
@@ -30,10 +30,9 @@ export interface RunCharts {
   readonly network: readonly PageChart[];
   readonly nodes: readonly PageChart[];
   readonly observations: readonly PageChart[];
+  /** Written as SVG and CSV on request, but left out of the page. */
+  readonly onlyInFiles: readonly PageChart[];
 }
-
-/** A chart before its specification is read, from the file `file`, or otherwise from the one with its name. */
-type Plan = Omit<PageChart, 'specification'> & { readonly file?: string };
 
 /** The charts that have data. Throws `ChartRefused` for a specification that cannot be read. */
 export async function runChartsOf(
@@ -42,16 +41,21 @@ export async function runChartsOf(
   clock: Clock,
   result?: ResultSummary,
 ): Promise<RunCharts> {
-  const read = (plans: readonly Plan[]): Promise<PageChart[]> => readPlans(plans, tables, clock);
-  const curves = planLearningCurve(scenario, tables);
+  const read = (plans: readonly ChartPlan[]): Promise<PageChart[]> => readPlans(plans, tables, clock);
+  const curves = planLearningCurves(scenario, tables);
+  const byTime = planQualityByTime(scenario, tables, clock);
+  const shown = new Set([...curves, ...byTime].map(({ name }) => name));
+  const others = roundPlans(scenario, tables, clock).filter(({ name }) => !shown.has(name));
+  const repeated = listRepeatedCharts(tables);
   return {
-    training: await read([...curves, planSiteShares(tables, result), ...planResultCharts(result)]),
+    training: await read([...curves, ...planResultCharts(result), planSiteShares(tables, result)]),
     timeline: await read([timelinePlan(tables)]),
-    rounds: await read(roundPlans(scenario, tables, clock).filter(({ name }) => name !== curves[0]?.name)),
+    rounds: await read([...byTime, ...others.filter(({ name }) => !repeated.has(name))]),
     nodeMetrics: await read(tables.nodeMetrics.flatMap(nodeMetricsPlans)),
     network: await read(networkPlans(tables)),
     nodes: await read([livesPlan(tables), ...devicePlans(tables)]),
     observations: await read([observationsPlan(tables)]),
+    onlyInFiles: await read(others.filter(({ name }) => repeated.has(name))),
   };
 }
 
@@ -61,59 +65,75 @@ export async function directChartsOf(
   tables: RunTables,
   result?: ResultSummary,
 ): Promise<RunCharts> {
-  const read = (plans: readonly Plan[]): Promise<PageChart[]> => readPlans(plans, tables, 'time');
-  const planByRound = (measured: MeasuredTable): Plan => measurePlan(scenario, measured, 'round', 'round');
-  const quality = findQuality(tables);
-  const curves = quality === undefined ? [] : [{ ...planByRound(quality), title: titleOfCurve(quality) }];
-  const others = tables.measures.filter((one) => one !== quality && one.measure.isFinal !== true && countsRounds(one));
+  const read = (plans: readonly ChartPlan[]): Promise<PageChart[]> => readPlans(plans, tables, 'time');
+  const curves = planLearningCurves(scenario, { ...tables, faults: [] });
+  const others = tables.measures
+    .filter((one) => one.measure.isFinal !== true && countsRounds(one))
+    .map((measured) => measurePlan(scenario, measured, 'round', 'round'))
+    .filter(({ name }) => curves.every((curve) => curve.name !== name));
   return {
     training: await read([...curves, planSiteShares(tables, result)]),
     timeline: [],
-    rounds: await read(others.map(planByRound)),
+    rounds: await read(others),
     nodeMetrics: await read(tables.nodeMetrics.flatMap(nodeMetricsPlans)),
     network: [],
     nodes: [],
     observations: [],
+    onlyInFiles: [],
   };
 }
 
-async function readPlans(plans: readonly Plan[], { endUs }: RunTables, clock: Clock): Promise<PageChart[]> {
+async function readPlans(plans: readonly ChartPlan[], { endUs }: RunTables, clock: Clock): Promise<PageChart[]> {
   const charts: PageChart[] = [];
-  for (const { file, ...plan } of plans) {
-    const specification = withClock(withTimeAxis(await readChart(file ?? plan.name), seconds(endUs)), clock);
+  for (const { file, parameters = {}, ...plan } of plans) {
+    const general = withParameters(await readChart(file ?? plan.name), parameters);
+    const specification = withClock(withTimeAxis(general, seconds(endUs)), clock);
     if (hasData(specification, plan.tables)) charts.push({ ...plan, specification });
   }
   return charts;
 }
 
-/** Without the system's own measure of quality, a user's metric stands in: the first that matches one of these. */
-const qualityPatterns = [/(?:eval|test|val).*acc/iu, /\..*(?:acc|auc|f1)/iu, /(?:^|\..*)loss/iu, /\./u];
+/** The learning curves take the names of their measures' charts by round. They share one range of rounds. */
+function planLearningCurves(scenario: StoredScenario, tables: RunTables): ChartPlan[] {
+  const curves = findCurves(tables);
+  if (curves.length === 0) return [];
 
-/** The measure of the learning curve; undefined if nothing was evaluated. */
-function findQuality(tables: RunTables): MeasuredTable | undefined {
-  const byRound = tables.measures.filter(countsRounds);
-  const [measured] = [
-    ...byRound.filter(({ measure }) => measure.name === tables.quality),
-    ...qualityPatterns.flatMap((pattern) => byRound.filter(({ measure }) => pattern.test(measure.name))),
-  ];
-  return measured;
+  const faults = tabulateFaultRounds(tables, curves[0]!.measured.table);
+  const parameters = spanRounds(curves, faults);
+  return curves.map((curve) => {
+    const plan = measurePlan(scenario, curve.measured, 'round', 'round');
+    return {
+      ...plan,
+      file: 'learning-curve-by-round',
+      title: `Learning curve: ${curve.measured.measure.name}`,
+      caption: describeCurve(curve, faults),
+      tables: { ...plan.tables, faults, training: curve.training?.table ?? tableOf([], []) },
+      parameters,
+    };
+  });
 }
 
-const titleOfCurve = ({ measure }: MeasuredTable): string => `Learning curve: ${measure.name}`;
+/** The quality by time shows how long the faults held up the training. It takes the name of its measure's chart. */
+function planQualityByTime(scenario: StoredScenario, tables: RunTables, clock: Clock): ChartPlan[] {
+  const [quality] = findCurves(tables);
+  if (quality === undefined) return [];
 
-/** The learning curve takes the place and the name of its measure's chart by time. */
-function planLearningCurve(scenario: StoredScenario, tables: RunTables): Plan[] {
-  const measured = findQuality(tables);
-  if (measured === undefined) return [];
-
-  const plan = measurePlan(scenario, measured, 'time', 'time');
+  const plan = measurePlan(scenario, quality.measured, 'time', clock);
   const faults = tabulateFaultMarks(tables);
-  const title = titleOfCurve(measured);
   const caption = `A point is the mean of a round's evaluations.${faults.rows.length > 0 ? ' A bar is a fault.' : ''}`;
-  return [{ ...plan, file: 'learning-curve', title, caption, tables: { ...plan.tables, faults } }];
+  return [{ ...plan, file: 'learning-curve', caption, tables: { ...plan.tables, faults } }];
 }
 
-function planResultCharts({ charts = [] }: Partial<ResultSummary> = {}): Plan[] {
+/** The names of charts that would only repeat another: a user's metrics by time, and those in the learning curves. */
+function listRepeatedCharts(tables: RunTables): Set<string> {
+  const metrics = tables.measures.filter((one) => one.measure.entry !== undefined && countsRounds(one));
+  const inCurves = findCurves(tables).flatMap(({ training }) => training ?? []);
+  return new Set([...metrics.map((one) => nameChart(one, 'time')), ...inCurves.map((one) => nameChart(one, 'round'))]);
+}
+
+const nameChart = ({ measure }: MeasuredTable, by: 'round' | 'time'): string => `${slugOf(measure.name)}-by-${by}`;
+
+function planResultCharts({ charts = [] }: Partial<ResultSummary> = {}): ChartPlan[] {
   return charts.map(({ file, title, caption, table }) => ({
     name: file,
     title,
@@ -123,7 +143,7 @@ function planResultCharts({ charts = [] }: Partial<ResultSummary> = {}): Plan[] 
   }));
 }
 
-function timelinePlan({ timeline }: RunTables): Plan {
+function timelinePlan({ timeline }: RunTables): ChartPlan {
   return {
     name: 'timeline',
     title: 'What happened when',
@@ -138,7 +158,7 @@ function roundPlans(
   scenario: StoredScenario,
   { measures, ofSystems, quality, qualityByTraffic }: RunTables,
   clock: Clock,
-): Plan[] {
+): ChartPlan[] {
   const shown = new Set(
     ofSystems.flatMap(({ chart, table }) => (table.rows.length === 0 ? [] : (chart.measure ?? []))),
   );
@@ -154,7 +174,7 @@ function roundPlans(
       tables: { cost: qualityByTraffic },
       caption: 'A point for each round that was evaluated; the mean where several nodes evaluated it.',
     },
-    ...ofSystems.map(({ chart: { name, title, caption, data }, table }): Plan => ({
+    ...ofSystems.map(({ chart: { name, title, caption, data }, table }): ChartPlan => ({
       name,
       title,
       caption,
@@ -164,20 +184,12 @@ function roundPlans(
   ];
 }
 
-/** Whether any value of a measure has a round. */
-function countsRounds({ table }: MeasuredTable): boolean {
-  return recordsOf(table).some(({ round }) => round !== null);
-}
-
-function measurePlan(
-  scenario: StoredScenario,
-  { measure, table }: MeasuredTable,
-  by: 'round' | 'time',
-  axis: string,
-): Plan {
-  const title = `${capitalized(measure.name)} by ${axis}`;
+function measurePlan(scenario: StoredScenario, measured: MeasuredTable, by: 'round' | 'time', axis: string): ChartPlan {
+  const { measure, table } = measured;
+  // A user's metric keeps the spelling that a scenario needs.
+  const title = `${measure.entry === undefined ? capitalized(measure.name) : measure.name} by ${axis}`;
   return {
-    name: `${slugOf(measure.name)}-by-${by}`,
+    name: nameChart(measured, by),
     file: `measure-by-${by}`,
     title,
     span: 'half',
@@ -198,9 +210,9 @@ function boundsOf({ expect }: StoredScenario, measure: string): Table {
   );
 }
 
-function nodeMetricsPlans(metrics: NodeMetrics): Plan[] {
+function nodeMetricsPlans(metrics: NodeMetrics): ChartPlan[] {
   const { shown, noun } = metrics.definition;
-  return shown.flatMap(({ field, title }): Plan[] => [
+  return shown.flatMap(({ field, title }): ChartPlan[] => [
     {
       name: slugOf(`${noun} ${fieldWords(field)} by round`),
       file: 'spread-by-round',
@@ -220,7 +232,7 @@ function nodeMetricsPlans(metrics: NodeMetrics): Plan[] {
   ]);
 }
 
-function networkPlans({ trafficByTime, trafficByKind, deliveryDelays, rejected }: RunTables): Plan[] {
+function networkPlans({ trafficByTime, trafficByKind, deliveryDelays, rejected }: RunTables): ChartPlan[] {
   return [
     {
       name: 'traffic',
@@ -252,7 +264,7 @@ function networkPlans({ trafficByTime, trafficByKind, deliveryDelays, rejected }
   ];
 }
 
-function livesPlan({ lives, nodesLeftOut }: RunTables): Plan {
+function livesPlan({ lives, nodesLeftOut }: RunTables): ChartPlan {
   const left =
     nodesLeftOut === 0
       ? ''
@@ -265,7 +277,7 @@ function livesPlan({ lives, nodesLeftOut }: RunTables): Plan {
   };
 }
 
-function devicePlans({ batteries, temperatures }: RunTables): Plan[] {
+function devicePlans({ batteries, temperatures }: RunTables): ChartPlan[] {
   const caption = `Of up to ${devicesShownMax} devices: those on which it changed most.`;
   const common = { file: 'device-readings', span: 'half', caption } as const;
   return [
@@ -274,7 +286,7 @@ function devicePlans({ batteries, temperatures }: RunTables): Plan[] {
   ];
 }
 
-function observationsPlan({ observationsByTime }: RunTables): Plan {
+function observationsPlan({ observationsByTime }: RunTables): ChartPlan {
   return {
     name: 'observations',
     title: 'Observations by time',

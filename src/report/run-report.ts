@@ -26,6 +26,7 @@ import { clockOf } from './chart.ts';
 import { slugOf, type PageChart } from './figure.ts';
 import { makeMergesSection, readMerges } from './merges-section.ts';
 import { nodeMetricsOf } from './node-metrics-words.ts';
+import { insertNames, readNodeNames, type NodeNames } from './node-names.ts';
 import { pageOf, type PageSection } from './page.ts';
 import { readResultWords, renderResult } from './result-words.ts';
 import { directChartsOf, runChartsOf, type RunCharts } from './run-charts.ts';
@@ -63,6 +64,7 @@ export interface RunMaterial {
   readonly result?: ResultSummary | undefined;
   readonly artifact?: ArtifactSummary | undefined;
   readonly statistics?: StatisticsSection | undefined;
+  readonly names?: NodeNames;
 }
 
 /** Options for reading a run folder for its report. */
@@ -71,16 +73,19 @@ export type ReadOptions = Pick<OpenOptions, 'isBeingWritten' | 'acceptPartial' |
   readonly registry: Registry;
   /** Whether the trace is first checked against its table of segments; not necessary right after writing it. */
   readonly verifies: boolean;
+  /** Whether this process has just made the run. */
+  readonly isFresh?: boolean;
 };
 
 /** Reads a run folder, including an interrupted run unless the options refuse it. Throws `FolderRefused`. */
 export function readRunMaterial(
   folder: string,
-  { registry, verifies, acceptPartial = true, ...options }: ReadOptions,
+  { registry, verifies, isFresh = false, acceptPartial = true, ...options }: ReadOptions,
 ): RunMaterial {
   const run = openRunFolder(folder, { sha256: sha256Node, acceptPartial, ...options });
   try {
-    return materialOf(run, folder, registry, verifies);
+    const material = materialOf(run, folder, registry, verifies);
+    return { ...material, names: readNodeNames({ ...material, folder, isFresh }, registry) };
   } catch (error) {
     if (error instanceof TraceRefused) {
       throw new FolderRefused(`${folder} cannot be reported on: ${error.message}`, folder, error);
@@ -142,12 +147,13 @@ export async function maskMaterial(material: RunMaterial, further: readonly stri
 }
 
 /** The report as an HTML text. */
-export async function runReportOf(material: RunMaterial): Promise<string> {
-  const { verdict, scenario } = material;
-  const charts = await chartsOf(material);
+export async function runReportOf(stored: RunMaterial): Promise<string> {
+  const charts = nameNodesInCharts(await chartsOf(stored), stored.names);
+  const material = nameNodesInTexts(stored);
+  const { verdict, scenario, result } = material;
   const page = await pageOf({
     title: `${scenario.name}, seed ${verdict.seed}: ${verdict.verdict}`,
-    head: headOf(verdict, scenario),
+    head: headOf(verdict, scenario, result),
     sections: [...listOpeningSections(material, charts), ...sectionsOf(material, charts)].filter(
       ({ body, charts: shown = [] }) => body !== undefined || shown.length > 0,
     ),
@@ -155,29 +161,61 @@ export async function runReportOf(material: RunMaterial): Promise<string> {
   return maskKnown(page);
 }
 
-/** What broke, the attack and the training. A missed bound is better explained by the learning curve than by single steps. */
+/** The same charts, with the nodes' own names in their tables. */
+export function nameNodesInCharts(charts: ReportCharts, names: NodeNames = new Map()): ReportCharts {
+  const name = (chart: PageChart): PageChart => ({ ...chart, tables: insertNames(chart.tables, names) });
+  return Object.fromEntries(Object.entries(charts).map(([section, list]) => [section, list.map(name)])) as never;
+}
+
+/** The name of an expectation stays as it is, because findings are matched to the scenario by it. */
+function nameNodesInTexts(material: RunMaterial): RunMaterial {
+  const { verdict, tables, story, merges, result, names = new Map() } = material;
+  const findings = verdict.findings.map((finding) => ({ ...insertNames(finding, names), property: finding.property }));
+  const faults = tables.faults.map((fault) => ({ ...fault, words: insertNames(fault.words, names) }));
+  return {
+    ...material,
+    ...insertNames({ story, merges, result }, names),
+    verdict: { ...verdict, findings },
+    tables: { ...tables, faults, listings: insertNames(tables.listings, names) },
+  };
+}
+
+/** A table of sites, or of warnings, belongs beside the training. */
+const isOfTraining = ({ table }: RunTables['listings'][number]): boolean =>
+  table.columns.includes('site') || table.columns.includes('warning');
+
+const makeListingSection = ({ title, lead, table }: RunTables['listings'][number]): PageSection => ({
+  title,
+  lead,
+  body: listingOf(table),
+});
+
+/** What broke, the training and the attack. A missed bound is better explained by the learning curves than by single steps. */
 function listOpeningSections(
-  { verdict: { findings }, scenario, story, merges, result }: RunMaterial,
+  { verdict: { findings }, scenario, tables, story, merges, result }: RunMaterial,
   charts: ReportCharts,
 ): PageSection[] {
-  const training = { title: 'Training', charts: charts.training, ...(result && { body: renderResult(result) }) };
-  const attack = merges === undefined ? [] : [makeMergesSection(merges)];
-  if (findings.length === 0) return [training, ...attack];
-  if (story === undefined) return [{ title: 'Findings', body: findingsOf(findings) }, ...attack, training];
+  const body = result && renderResult(result);
+  const training = [
+    { title: 'Training', charts: charts.training, ...(body && { body }) },
+    ...tables.listings.filter(isOfTraining).map(makeListingSection),
+    ...(merges === undefined ? [] : [makeMergesSection(merges)]),
+  ];
+  if (findings.length === 0) return training;
+  if (story === undefined) return [{ title: 'Findings', body: findingsOf(findings) }, ...training];
 
   const whole = html`<${StoryView} story=${story} />` as VNode;
   const isOfBound = scenario.expect.some((one) => 'measure' in one && nameExpectation(one) === findings[0]!.property);
   if (!isOfBound || charts.training.length === 0) {
-    return [{ title: 'What broke', body: findingsOf(findings, whole) }, ...attack, training];
+    return [{ title: 'What broke', body: findingsOf(findings, whole) }, ...training];
   }
   const brief = findingsOf(findings, html`<${StoryNeeds} story=${story} />` as VNode);
-  return [{ title: 'What broke', body: brief }, ...attack, training, { title: 'Steps to the failure', body: whole }];
+  return [{ title: 'What broke', body: brief }, ...training, { title: 'Steps to the failure', body: whole }];
 }
 
-function sectionsOf(
-  { verdict, scenario, scenarioText, maskedScenarioText = scenarioText, tables, artifact, statistics }: RunMaterial,
-  charts: ReportCharts,
-): PageSection[] {
+function sectionsOf(material: RunMaterial, charts: ReportCharts): PageSection[] {
+  const { verdict, scenario, scenarioText, maskedScenarioText = scenarioText, tables, artifact, statistics } = material;
+  const { names = new Map() } = material;
   const { traceReadUntilUs } = tables;
   // The tables of faults and of observations say when each happened.
   const isDirect = verdict.world === 'direct';
@@ -188,7 +226,7 @@ function sectionsOf(
       : `The trace is long: frames, hits and lives are shown until ${seconds(traceReadUntilUs)} s of ${clockOf(verdict.world)}.`;
   return [
     ...(scenario.expect.length === 0 ? [] : [{ title: 'Expectations', body: renderExpectations(scenario, verdict) }]),
-    { title: 'The run', body: renderRunFacts(verdict, scenario, tables) },
+    { title: 'The run', body: renderRunFacts(verdict, scenario, tables, names) },
     ...(artifact === undefined ? [] : [artifactSection(artifact)]),
     ...(statistics === undefined ? [] : statisticsSections(statistics, charts.statistics)),
     { title: 'Timeline', charts: charts.timeline, ...(bounded === undefined ? {} : { lead: bounded }) },
@@ -200,7 +238,7 @@ function sectionsOf(
       ? []
       : [{ title: 'Faults', body: faultsOf(tables, verdict) }]),
     ...(tables.logs.length === 0 ? [] : [logsSection(tables.logs)]),
-    ...tables.listings.map(({ title, lead, table }) => ({ title, lead, body: listingOf(table) })),
+    ...tables.listings.filter((listing) => !isOfTraining(listing)).map(makeListingSection),
     {
       title: charts.rounds.every(({ name }) => name.endsWith('-by-time')) ? 'Measures' : 'Rounds',
       charts: charts.rounds,
@@ -208,7 +246,7 @@ function sectionsOf(
     ...tables.nodeMetrics.map((metrics) => {
       const { noun } = metrics.definition;
       const own = charts.nodeMetrics.filter(({ name }) => name.startsWith(`${slugOf(noun)}-`));
-      return { title: `${capitalized(noun)}s`, charts: own, body: nodeMetricsOf(metrics) };
+      return { title: `${capitalized(noun)}s`, charts: own, body: nodeMetricsOf(metrics, names) };
     }),
     {
       title: 'Network',

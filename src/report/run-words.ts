@@ -5,6 +5,7 @@
  */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
+import type { ResultSummary } from '../authoring/protocols/results/result.ts';
 import type { Fault } from '../faults/faults.ts';
 import { measureWords } from '../judge/measures.ts';
 import type { VerdictClass } from '../judge/verdict.ts';
@@ -16,6 +17,7 @@ import type { VerdictFile } from '../run/folder/verdict-file.ts';
 import type { Expectation } from '../scenario/resolved.ts';
 import { CallPicture } from './call-picture.ts';
 import { clockOf } from './chart.ts';
+import type { NodeNames } from './node-names.ts';
 import { findRecoveryUs, type FaultTime } from './run-tables/fault-times.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import type { StoredScenario } from './run-tables/stored-scenario.ts';
@@ -51,8 +53,11 @@ export function toneOf(verdict: VerdictClass): 'good' | 'bad' | 'alert' {
   return verdict === 'vacuous' || verdict === 'bounded' || verdict === 'interrupted' ? 'alert' : 'bad';
 }
 
-/** The top of a report: verdict and scenario. */
-export function headOf(verdict: VerdictFile, scenario: StoredScenario): VNode {
+/** The top of a report: the verdict and the scenario, with the main figures of the model and all warnings about it. */
+export function headOf(verdict: VerdictFile, scenario: StoredScenario, result?: ResultSummary): VNode {
+  const [figures] = result?.sentences ?? [];
+  const lapsed = Object.entries(verdict.lapsed ?? {}).map(([name, words]) => `"${name}" held, but ${words}.`);
+  const warnings = [...lapsed, ...(result?.warnings ?? [])];
   return html`
     <header class="head brief">
       <div class="title">
@@ -61,13 +66,31 @@ export function headOf(verdict: VerdictFile, scenario: StoredScenario): VNode {
         <span class="quiet">seed ${verdict.seed}</span>
       </div>
       <p>${meaningOf(verdict.verdict, scenario)}</p>
-      <p class="quiet">${scenario.about}</p>
+      ${figures !== undefined && html`<p><strong>The model.</strong> ${figures}</p>`}
+      ${warnings.length > 0 && renderWarnings(warnings)}
+      ${scenario.about !== '' && html`<p class="quiet">${scenario.about}</p>`}
     </header>
   ` as VNode;
 }
 
+function renderWarnings(warnings: readonly string[]): VNode {
+  const items = warnings.map((warning) => html`<li><strong class="alert">Warning:</strong> ${warning}</li>`);
+  return html`<ul class="warnings">${items}</ul>` as VNode;
+}
+
+/** Says which id belongs to each name, because scenarios and commands know only the ids. */
+function renderNodeNames(names: NodeNames): VNode {
+  const listing = listingOf({ columns: ['name', 'node'], rows: Array.from(names, ([node, name]) => [name, node]) });
+  return html`<details><summary>The node of each name</summary>${listing}</details>` as VNode;
+}
+
 /** The command to paste, and the sizes and ids of the run. */
-export function renderRunFacts(verdict: VerdictFile, scenario: StoredScenario, tables: RunTables): VNode {
+export function renderRunFacts(
+  verdict: VerdictFile,
+  scenario: StoredScenario,
+  tables: RunTables,
+  names: NodeNames,
+): VNode {
   return html`
     <div class="run-facts">
       <div class="paste">
@@ -81,6 +104,7 @@ export function renderRunFacts(verdict: VerdictFile, scenario: StoredScenario, t
         </div>`,
       )}
       </dl>
+      ${names.size > 0 && renderNodeNames(names)}
     </div>
   ` as VNode;
 }

@@ -2,7 +2,7 @@
 import type { ResultSummary } from '../authoring/protocols/results/result.ts';
 import { abridged, counted } from '../kernel/text/plain-words.ts';
 import { tableOf, type Table } from '../kernel/text/table.ts';
-import type { PageChart } from './figure.ts';
+import type { ChartPlan } from './figure.ts';
 import { findRecoveryUs, type FaultTime } from './run-tables/fault-times.ts';
 import { seconds } from './run-tables/reading.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
@@ -10,6 +10,8 @@ import { recordsOf } from './table.ts';
 
 const faultRowsMax = 4;
 const barsMax = 200;
+/** Up to so many sites get a row each. More of them stand side by side. */
+const siteRowsMax = 20;
 
 /** One row above the curve for each of the first faults that hit. The others share the lowest row. */
 export function tabulateFaultMarks({ faults, endUs }: RunTables): Table {
@@ -27,6 +29,31 @@ export function tabulateFaultMarks({ faults, endUs }: RunTables): Table {
   return tableOf(['begin_s', 'until_s', 'row', 'kind', 'label', 'detail'], marks);
 }
 
+/**
+ * The same marks by round, each from the round in which its fault began to the round in which it ended. Where no role
+ * observes the opening of a round, a round begins when the one before it is evaluated.
+ */
+export function tabulateFaultRounds(tables: RunTables, curve: Table): Table {
+  const points = recordsOf(curve).filter(({ round }) => round !== null);
+  const starts =
+    tables.roundStarts.length > 0
+      ? tables.roundStarts.map(({ round, atUs }) => ({ round, atSeconds: seconds(atUs) }))
+      : points.slice(0, -1).map(({ round, time_s }) => ({ round: Number(round) + 1, atSeconds: Number(time_s) }));
+  const firstRound = tables.roundStarts[0]?.round ?? Number(points[0]?.['round'] ?? 1);
+  const findRound = (time: unknown): number =>
+    starts.reduce(
+      (last, { round, atSeconds }) => (atSeconds <= Number(time) ? Math.max(last, round) : last),
+      firstRound,
+    );
+
+  const marks = recordsOf(tabulateFaultMarks(tables)).map((mark) => ({
+    ...mark,
+    first_round: findRound(mark['begin_s']),
+    last_round: findRound(mark['until_s']),
+  }));
+  return tableOf(['first_round', 'last_round', 'row', 'kind', 'label', 'detail'], marks);
+}
+
 /** `massacre: kill 5 nodes` */
 function labelFault({ id, words, nodes, fault }: FaultTime): string {
   const brief = nodes.length > 1 ? words.replace(nodes.join(', '), counted(nodes.length, 'node')) : words;
@@ -34,7 +61,7 @@ function labelFault({ id, words, nodes, fault }: FaultTime): string {
 }
 
 /** A bar for each site: its weight in the model or, where that is unknown, its part of the updates. */
-export function planSiteShares(tables: RunTables, result?: ResultSummary): Omit<PageChart, 'specification'> {
+export function planSiteShares(tables: RunTables, result?: ResultSummary): ChartPlan {
   const { faults, siteUpdates = [] } = tables;
   const sites = (result?.tables ?? siteUpdates).filter(({ columns }) => columns[0] === 'site').flatMap(recordsOf);
   const adversaries = new Set<unknown>(faults.flatMap(({ fault, nodes }) => (fault === undefined ? nodes : [])));
@@ -52,6 +79,7 @@ export function planSiteShares(tables: RunTables, result?: ResultSummary): Omit<
     : 'Its part of the updates received, before any rule weighs or drops them.';
   return {
     name: 'site-shares',
+    file: sites.length <= siteRowsMax ? 'site-share-rows' : 'site-shares',
     title: `Each site's share of the ${hasWeights ? 'model' : 'updates'}`,
     span: 'half',
     tables: { sites: tableOf(['site', 'percent', 'rounds', 'state'], bars) },

@@ -61,7 +61,7 @@ test('the report has the learning curve by round, and nothing of time or traffic
   const { orrery, read } = startProject({ wrap: { worker: { count: 1, as: 'sign-flip' } } });
   await orrery('run tuned.yaml --world direct');
   const page = read(direct, 'report.html');
-  const shown = ['Learning curve: accuracy', 'Loss by round', 'sign-flip by 1 node'];
+  const shown = ['Learning curve: accuracy', 'Learning curve: loss', 'sign-flip by 1 node'];
   expect([...shown, 'Timeline', 'Traffic', 'by time'].filter((words) => page.includes(words))).toEqual(shown);
   await orrery('run tuned.yaml --no-report --threads 1');
   await orrery(`report ${direct} ${simulated} --compare`);

@@ -9,9 +9,10 @@ import { pathToFileURL } from 'node:url';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { patiently } from '../support/patience.ts';
+import { temporaryFolder } from '../support/temporary-folder.ts';
 import { chromiumPath, launchChromium, openPage } from './chromium.ts';
 import { contrastOf } from './contrast.ts';
-import { record, storm } from './recorded-runs.ts';
+import { record, recordWards, storm } from './recorded-runs.ts';
 
 const wide = { width: 1_200, height: 900 };
 
@@ -164,5 +165,34 @@ describe.skipIf(chromiumPath === undefined)('a report that is looked at (needs C
     await page.setViewportSize(wide);
     const pdf = await page.pdf({ format: 'A4' });
     expect(pdf.subarray(0, 5).toString()).toBe('%PDF-');
+  });
+});
+
+describe.skipIf(chromiumPath === undefined)('the report of a training at sites (needs Chromium)', () => {
+  it('shows its warnings on the first screen, and its charts whole, in a wide and in a narrow window', async () => {
+    const { folder } = await recordWards(temporaryFolder());
+    for (const width of [1_280, 390]) {
+      const opened = await openPage(browser, { viewport: { width, height: 800 } });
+      await opened.goto(pathToFileURL(join(folder, 'report.html')).href);
+      await opened.waitForFunction(() => document.querySelector('.hint:not([hidden])') !== null);
+      const boxOf = async (selector: string) => (await opened.locator(selector).boundingBox())!;
+
+      const warnings = await boxOf('.head .warnings');
+      expect(warnings.y + warnings.height).toBeLessThan(800);
+      const [accuracy, loss] = [await boxOf('#chart-accuracy-by-round'), await boxOf('#chart-loss-by-round')];
+      expect(loss.y === accuracy.y).toBe(width === 1_280);
+      expect(await opened.evaluate(() => document.documentElement.scrollWidth)).toBe(width);
+
+      const labels = { 'loss-by-round': 'outage: kill', 'site-shares': 'adversary' };
+      for (const [chart, label] of Object.entries(labels)) {
+        const text = opened.locator(`#chart-${chart} svg text`, { hasText: label });
+        const isUncut = await text.evaluate((element) => {
+          const [own, drawing] = [element, element.closest('svg')!].map((one) => one.getBoundingClientRect());
+          return own!.top >= drawing!.top && own!.right <= drawing!.right && element.closest('[clip-path]') === null;
+        });
+        expect(isUncut, `${label} at ${width} pixels`).toBe(true);
+      }
+      await opened.close();
+    }
   });
 });

@@ -4,14 +4,17 @@
  * `storm` has everything that a report can show: deaths with and without return, a partition, a pause,
  * a leader that changes, and markup in its words.
  */
+import { cpSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { systems } from '../../src/actors/systems.ts';
 import { writeRunReport } from '../../src/report/report-files.ts';
 import type { RunOptions, RunResult } from '../../src/run/result.ts';
 import { simulateScenario } from '../../src/run/simulate.ts';
+import { readDataFiles } from '../../src/scenario/data/data-files.ts';
 import { loadScenario } from '../../src/scenario/load.ts';
 import { writeScenario } from '../end-to-end/scenario-files.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
 
 export const storm = `name: storm
 about: Six rounds in bad environment, told with <script>alert(1)</script> & "quotes".
@@ -48,9 +51,11 @@ export async function record(
   const folder = join(place, 'run');
   const loaded = await loadScenario({ file, overrides, systems });
   if (loaded.kind === 'refused') throw new Error(loaded.problems.map(({ message }) => message).join('\n'));
+  const data = await readDataFiles(loaded.scenario, loaded.registry, loaded.place, undefined);
+  if (data.kind === 'refused') throw new Error(data.problems.map(({ message }) => message).join('\n'));
   const result = await simulateScenario(loaded.scenario, loaded.registry, {
     scenarioFile: file,
-    files: new Map(),
+    files: data.files,
     signal: new AbortController().signal,
     onProgress: () => {},
     twice: false,
@@ -61,4 +66,27 @@ export async function record(
     ...options,
   });
   return { folder, result };
+}
+
+/** A training at four sites that misses its bound. One site has markup in its name, and dies in round 2. */
+export function recordWards(place: string): Promise<Recorded> {
+  const sites = join(place, 'hospitals');
+  cpSync(join(repositoryRoot, 'scenarios/data/hospitals'), sites, { recursive: true });
+  renameSync(join(sites, 'west'), join(sites, 'west <b>& co'));
+  const text = `name: wards
+edition: 7
+nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 }
+training:
+  dataset: sites
+  label: outcome
+  sites:
+    folder: hospitals
+    classes: [well, ill]
+    columns: { age: { mean: 55, deviation: 15 }, pulse: { mean: 80, deviation: 12 } }
+  model: softmax
+  rounds: 5
+faults: [{ id: outage, at: round 2, kill: { id: worker-03 } }]
+expect: [{ eventually: training finished }, { atEnd: { loss: "<= 0.001" } }]
+`;
+  return record(text, [], {}, place);
 }

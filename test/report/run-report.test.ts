@@ -57,15 +57,15 @@ describe('the report of a run with faults', () => {
     expect(cellsOf('death')[4]).toBe('no restart');
   });
 
-  it('opens with the learning curve, its faults, and the share of each site', async () => {
+  it('opens with the learning curves, their faults, and the share of each site', async () => {
     const { folder } = await record(storm.replace('bowl, dimensions: 32', 'softmax'));
     const figures = [...reportOf(folder).matchAll(/ id="chart-([a-z-]+)"/gu)].map(([, name]) => name);
-    expect(figures.slice(0, 2)).toEqual(['accuracy-by-time', 'site-shares']);
+    expect(figures.slice(0, 3)).toEqual(['accuracy-by-round', 'loss-by-round', 'site-shares']);
     expect(new Set(figures).size).toBe(figures.length);
     expect(wordsOf(reportOf(folder))).toContain('>death: kill worker-07</text>');
 
     const { training } = await chartsOf(await readFinishedRun(folder, systems));
-    const bars = recordsOf(training[1]!.tables['sites']!);
+    const bars = recordsOf(training[2]!.tables['sites']!);
     expect(bars.reduce((sum, { percent }) => sum + Number(percent), 0)).toBeCloseTo(100, 0);
     expect(bars[7]).toMatchObject({ site: 'worker-07', state: 'hit by a fault' });
     expect(bars[7]!['percent']).toBeLessThan(Number(bars[0]!['percent']));

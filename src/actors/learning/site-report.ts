@@ -4,6 +4,7 @@ import { compareNodeIds, compareText } from '../../kernel/ids.ts';
 import { tableOf, type TableCell, type Table } from '../../kernel/text/table.ts';
 import type { Comparison } from '../../protocols/learning/learner/comparison-task.ts';
 import { isKind, tabulateComparisons, type SiteEvaluated } from '../../protocols/learning/training/site-delivery.ts';
+import { nameSites } from './site-names.ts';
 
 const warningKinds: ReadonlySet<string> = new Set([
   'figures-refused',
@@ -112,5 +113,6 @@ export function withSiteReport(report: ReportDefinition): ReportDefinition {
       ...(report.listings ?? []),
     ],
     read: () => withSiteTables(report.read()),
+    nameNodes: nameSites,
   };
 }

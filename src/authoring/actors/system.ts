@@ -216,6 +216,21 @@ export interface ReportDefinition {
     readonly isInSummary?: boolean;
   }[];
   readonly nodeMetrics?: NodeMetricsDefinition;
+  /** @internal The names that the report shows in the place of some nodes' ids. */
+  readonly nameNodes?: (run: NamingSource) => ReadonlyMap<string, string>;
+}
+
+/** @internal The parts of a stored run from which a system finds the names of its nodes. */
+export interface NamingSource {
+  readonly sections: Readonly<Record<string, ValueMap>>;
+  /** The indices of the nodes, by role. */
+  readonly nodes: Readonly<Record<string, readonly number[]>>;
+  /** For each kind of observation, the node that made the first one. */
+  readonly firstObservers: ReadonlyMap<string, string>;
+  /** The run's copy of the first data file whose name is wanted. */
+  readonly readData: (isWanted: (name: string) => boolean) => Uint8Array | undefined;
+  /** The sites in a folder that the scenario's program reads itself. A run keeps no copy, so only a fresh one tells. */
+  readonly listProgramSites: (folder: string) => readonly string[] | undefined;
 }
 
 /**

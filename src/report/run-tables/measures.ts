@@ -14,6 +14,12 @@ export interface MeasuredTable {
   readonly table: Table;
 }
 
+/** Whether any value of a measure has a round. */
+export function countsRounds({ table }: MeasuredTable): boolean {
+  const column = table.columns.indexOf('round');
+  return table.rows.some((row) => row[column] !== null);
+}
+
 export class Measures implements RunReader {
   readonly #byzantine: ReadonlySet<string>;
   readonly #rows = new Map<Measure, Record<string, TableCell>[]>();

@@ -31,6 +31,8 @@ interface KindCount {
 }
 
 export class ObservationCounts implements RunReader {
+  /** For each kind, the node that made the first observation. */
+  readonly firstObservers = new Map<string, string>();
   readonly #descriptions: ReadonlyMap<string, string>;
   readonly #widthUs: Micros;
   readonly #kinds = new Map<string, KindCount>();
@@ -40,11 +42,12 @@ export class ObservationCounts implements RunReader {
     this.#widthUs = bucketWidthUs(endUs);
   }
 
-  observation({ at, kind }: SeenObservation): void {
+  observation({ at, node, kind }: SeenObservation): void {
     if (kind.startsWith(judgeNotePrefix)) return;
     let known = this.#kinds.get(kind);
     if (known === undefined) {
       this.#kinds.set(kind, (known = { count: 0, firstUs: at, lastUs: at, byBucket: new Map() }));
+      this.firstObservers.set(kind, node);
     }
     known.count += 1;
     known.lastUs = at;

@@ -1,5 +1,6 @@
 /** Makes all tables of a run while reading its folder once; a table without data has no rows. */
 import type { ReportChart, ReportFacts } from '../../authoring/actors/system.ts';
+import type { Measure } from '../../authoring/protocols/define.ts';
 import type { TraceReader } from '../../judge/trace-reader.ts';
 import { present } from '../../kernel/assert.ts';
 import { tableOf, type Table } from '../../kernel/text/table.ts';
@@ -16,6 +17,7 @@ import { ObservationCounts } from './observation-counts.ts';
 import { ProgramLogs, type NodeLog } from './program-logs.ts';
 import { qualityCostOf } from './quality-cost.ts';
 import { isMap, readRun, type JobRounds } from './reading.ts';
+import { RoundStarts, type RoundStart } from './round-starts.ts';
 import type { StoredScenario } from './stored-scenario.ts';
 import { timelineTable } from './timeline.ts';
 import { Traffic } from './traffic.ts';
@@ -24,6 +26,7 @@ export interface RunTables {
   readonly endUs: Micros;
   readonly timeline: Table;
   readonly measures: readonly MeasuredTable[];
+  readonly roundStarts: readonly RoundStart[];
   /** The measures that are computed when the run ends. */
   readonly scores: Table;
   /** Facts from the sections of the known systems, for the head of the report. */
@@ -58,6 +61,8 @@ export interface RunTables {
   readonly temperatures: Table;
   readonly observationsByKind: Table;
   readonly observationsByTime: Table;
+  /** For each kind of observation, the node that made the first one. */
+  readonly firstObservers: ReadonlyMap<string, string>;
   readonly logs: readonly NodeLog[];
   readonly faults: readonly FaultTime[];
   readonly traceReadUntilUs: Micros | undefined;
@@ -89,20 +94,33 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
   const leaderships = systems.flatMap(({ leadership }) => leadership ?? []);
   const lives = new NodeLives({ nodes, byzantine, endUs, leaderships });
   const reports = systems.flatMap(({ report }) => (report === undefined ? [] : [{ ...report, reader: report.read() }]));
-  const measures = new Measures(measuresUnder(vocabulary, scenario.faults), byzantine);
+  const { progress, known } = findMeasures(scenario, vocabulary, registry);
+  const measures = new Measures(known, byzantine);
   const counts = new ObservationCounts(vocabulary.records, endUs);
   const ledger = new FrameLedger(messagesByKind(vocabulary), traffic);
   const nodeMetrics = nodeMetricsReaders(systems, byzantine);
   const devices = new DeviceReadings();
   const systemReaders = reports.map(({ reader }) => reader);
   const logs = new ProgramLogs(nodes.length);
-  const readers = [logs, ledger, faultTimes, lives, devices, ...systemReaders, measures, counts, ...nodeMetrics];
+  const rounds = new RoundStarts(progress);
+  const readers = [
+    logs,
+    ledger,
+    faultTimes,
+    lives,
+    devices,
+    ...systemReaders,
+    measures,
+    rounds,
+    counts,
+    ...nodeMetrics,
+  ];
   const { traceReadUntilUs, jobs } = readRun({ trace, observations }, readers);
   const faults = faultTimes.inOrder((adversary) => registry.adversaries.get(adversary)?.isCurious === true);
   const spans = lives.spans(faults, faultTimes.lastingHits);
   const read = reports.map((report) => ({ ...report, tables: report.reader.tables() }));
   const measured = measures.tables();
-  const quality = measured.find(({ measure }) => measure.name === vocabulary.progress?.quality);
+  const quality = measured.find(({ measure }) => measure.name === progress?.quality);
   const hasCost = quality !== undefined && verdict.world !== 'direct';
   const cost = hasCost ? qualityCostOf(quality, traffic, endUs, traceReadUntilUs) : undefined;
   const costListing = cost && {
@@ -119,8 +137,9 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
     endUs,
     timeline: timelineTable(faults, spans, systemSpans, verdict.findings),
     measures: measured,
+    roundStarts: rounds.starts,
     scores: measures.scores(),
-    quality: systems.find(({ progress }) => progress?.quality !== undefined)?.progress?.quality ?? 'quality',
+    quality: systems.flatMap((system) => system.progress?.quality ?? [])[0] ?? 'quality',
     qualityByTraffic: cost?.curve ?? tableOf([], []),
     facts: systems.flatMap(({ report }) => report?.facts ?? []).flatMap((facts) => factsIn(scenario, facts)),
     ofSystems: read.flatMap(({ charts, tables }) =>
@@ -141,10 +160,34 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
     temperatures: devices.table('celsius', endUs),
     observationsByKind: counts.byKind(),
     observationsByTime: counts.byTime(),
+    firstObservers: counts.firstObservers,
     logs: logs.logs(),
     faults,
     traceReadUntilUs,
   };
+}
+
+/**
+ * The measures of a run, and how it counts rounds. The role files of a stored run are not executed, so their measures
+ * are unknown. Their jobs observe an evaluation as the built-in roles do, whose measures of it therefore stand in.
+ */
+function findMeasures(
+  scenario: StoredScenario,
+  vocabulary: Registry,
+  registry: Registry,
+): { readonly progress: Registry['progress']; readonly known: readonly Measure[] } {
+  const known = measuresUnder(vocabulary, scenario.faults);
+  const hasUnknownRoles = scenario.roles.some((role) => !registry.own.has(role));
+  const { progress } = registry;
+  const quality = registry.measures.get(progress?.quality ?? '');
+  if (!hasUnknownRoles || quality === undefined || vocabulary.measures.has(quality.name)) {
+    return { progress: vocabulary.progress, known };
+  }
+
+  const ofEvaluation = [...registry.measures.values()].filter(
+    ({ name, kind }) => kind === quality.kind && !vocabulary.measures.has(name),
+  );
+  return { progress, known: [...known, ...ofEvaluation] };
 }
 
 function listJobs(jobs: readonly JobRounds[], { systems }: Registry): RunTables['listings'][number] {

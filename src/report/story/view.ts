@@ -31,12 +31,15 @@ export function nameFinding(verdict: string, property: string): string {
   return property === '' ? verdict : `${verdict === 'fail' ? 'Broken expectation' : verdict}: ${property}`;
 }
 
-/** The message of a finding. A long traceback is folded, so that the story stays in view. */
+/**
+ * The message of a finding. A long one is folded, so that the story stays in view. Its second line is kept, because
+ * that line says where an error was thrown, or what a stalled run waits for.
+ */
 export function FailureMessage({ text }: { readonly text: string }): JSX.Element {
-  const [first, ...later] = text.split('\n');
-  if (later.length <= 4) return h('p', null, text);
+  const [first, second, ...later] = text.split('\n');
+  if (later.length <= 3) return h('p', null, text);
   const folded = h('details', null, h('summary', null, `${later.length} more lines`), h('p', null, later.join('\n')));
-  return h('div', null, h('p', null, first), folded);
+  return h('div', null, h('p', null, `${first}\n${second}`), folded);
 }
 
 /** A whole story, for a page without a server. */
