@@ -3,7 +3,7 @@ import type { Compressed } from '../../../ml/own-jobs/packed.ts';
 import { packTask, unpackTask, type PackInput } from '../../../ml/own-jobs/packing-tasks.ts';
 import { shortNameOf, type MadeVector } from '../../../protocols/learning/own-roles/observations.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
-import { findDrawName, findPackedForm, observeDone } from './job-node.ts';
+import { randomStreamNameOf, packedFormOf, observeDone } from './job-node.ts';
 import type { JobNode, LearningJobKind } from './job-runner.ts';
 import type { CompressJob, ExpandJob } from './job-types.ts';
 
@@ -21,11 +21,11 @@ function listCopy({ step }: JobNode, copy: Vector, original: Vector): MadeVector
 /** The job `compress`. */
 export const compressKind: LearningJobKind<CompressJob, Compressed> = {
   plan(node, { round, tag = '', vector, tensors, residual = null }) {
-    const name = findDrawName(node);
+    const name = randomStreamNameOf(node);
     // Two vectors of one round would be rounded alike if the tag were not among the keys of the draws.
     const worker = tag === '' ? name : `${name} ${tag}`;
     const { seed } = node.training;
-    const input: PackInput = { ...findPackedForm(node), seed, worker, round, plain: vector ?? tensors, residual };
+    const input: PackInput = { ...packedFormOf(node), seed, worker, round, plain: vector ?? tensors, residual };
     return { task: packTask.name, input };
   },
   end(node, request, { packed, residual }) {
@@ -39,7 +39,7 @@ export const compressKind: LearningJobKind<CompressJob, Compressed> = {
 
 /** The job `expand`. */
 export const expandKind: LearningJobKind<ExpandJob, { readonly vector: Vector }> = {
-  plan: (node, { packed }) => ({ task: unpackTask.name, input: { ...findPackedForm(node), packed } }),
+  plan: (node, { packed }) => ({ task: unpackTask.name, input: { ...packedFormOf(node), packed } }),
   end(node, request, { vector }) {
     observeDone(node, 'expand', request, listCopy(node, vector, request.packed.packedValues));
     return { event: { type: 'expanded', vector } };

@@ -24,7 +24,7 @@ import {
   type GuardedTraining,
 } from './guarded-learner.ts';
 import { deliverAtSites, evaluateWithoutRows, scoringAtSite, scoringOnDealtRows } from './guarded-scoring.ts';
-import { chooseSettings, findDrawName, isOfShare } from './job-node.ts';
+import { chooseSettings, randomStreamNameOf, isOwnRowSet } from './job-node.ts';
 import { failWith, type JobGuard, type JobNode, type LearningJobKind } from './job-runner.ts';
 import type { TrainJob } from './job-types.ts';
 import type { OwnRequest } from './own-job-kind.ts';
@@ -79,7 +79,7 @@ function guardTraining(plain: LearningJobKind<TrainJob, TrainedUpdate>): Learnin
       const loss = releaseFigures(node, round, { training: measured }).training?.loss ?? 0;
       return plain.end({ ...node, training: { ...node.training, samples } }, request, { ...result, loss });
     },
-    fail: (node, { round }, reason) => failWith(describePublicly(reason, nameTrainer(findDrawName(node), round))),
+    fail: (node, { round }, reason) => failWith(describePublicly(reason, nameTrainer(randomStreamNameOf(node), round))),
   };
   return addRefusals(kind, (training) => whyNoUpdate(training));
 }
@@ -87,7 +87,7 @@ function guardTraining(plain: LearningJobKind<TrainJob, TrainedUpdate>): Learnin
 /** `plain` is the kind of all jobs of the user's. Orrery cannot see into them, so the owner's log has their whole result. */
 function guardOwnJob(plain: LearningJobKind<OwnRequest, OwnJobResult>): LearningJobKind<OwnRequest, OwnJobResult> {
   const readsRows = ({ trainerJobs = [] }: JobNode['training'], { job, on }: OwnRequest): boolean =>
-    (on !== undefined && isOfShare(on)) || trainerJobs.includes(job);
+    (on !== undefined && isOwnRowSet(on)) || trainerJobs.includes(job);
 
   const kind: LearningJobKind<OwnRequest, OwnJobResult> = {
     ...plain,

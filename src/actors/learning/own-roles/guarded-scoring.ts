@@ -33,7 +33,7 @@ import {
   useLearner,
   type GuardedTraining,
 } from './guarded-learner.ts';
-import { isOfShare, observeDone } from './job-node.ts';
+import { isOwnRowSet, observeDone } from './job-node.ts';
 import { failWith, type JobEnding, type JobNode, type LearningJobKind } from './job-runner.ts';
 import type { DeliverJob, EvaluateJob } from './job-types.ts';
 import { addRefusals, describeOwnFailure, releaseFigures, whyNoOwnJob, withRows } from './row-releases.ts';
@@ -101,7 +101,7 @@ export const evaluateWithoutRows: LearningJobKind<EvaluateJob, Scored> = {
 };
 
 function whyNoEvaluation(training: GuardedTraining, { on, predict }: EvaluateJob): string | undefined {
-  if (!isOfShare(on)) return undefined;
+  if (!isOwnRowSet(on)) return undefined;
   if (predict !== undefined) return whyNoPredictor(training, predict.job) ?? whyNoOwnJob(training, predict.job, on);
   if (training.privacy !== undefined && (on === 'train' || training.sites === undefined)) {
     return `a score on its '${on}' rows would have no noise, and the training has privacy`;
@@ -150,7 +150,7 @@ function endEvaluation(node: JobNode, request: EvaluateJob, report: SiteReport):
 
 const evaluateAtSite: LearningJobKind<EvaluateJob, Scored> = {
   begin(node, request, key) {
-    if (!isOfShare(request.on)) refuseRowsBesideSites(request);
+    if (!isOwnRowSet(request.on)) refuseRowsBesideSites(request);
     if (request.predict === undefined) return request.on === 'heldOut' && beginHeldOut(node, request, key);
     requestUnnoisedTask(node.step, key, evaluateKind.plan(withRows(node), request));
     return true;

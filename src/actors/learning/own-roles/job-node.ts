@@ -27,8 +27,11 @@ export function noteJob({ step, training }: JobNode, note: JobNote): void {
   step.observe(jobNoteKind, { ...note, firstWeights: shortNameOf(training.firstWeights.blob) });
 }
 
-/** The name under which a node draws. A node that is no learner must not draw as the learner of its index does. */
-export function findDrawName({ step, training }: JobNode): string {
+/**
+ * The name from which a node's random draws are derived. A node that is no learner must not draw the same numbers as
+ * the learner with its index.
+ */
+export function randomStreamNameOf({ step, training }: JobNode): string {
   const { self } = step.state;
   // A trainer's process finds the folder of its site by this name.
   if (training.sites !== undefined && training.model.name === 'process') return self;
@@ -36,7 +39,7 @@ export function findDrawName({ step, training }: JobNode): string {
 }
 
 /** The fields that a task needs to read or make a `Packed`. */
-export function findPackedForm({ training: { model, compression } }: JobNode): PackedForm {
+export function packedFormOf({ training: { model, compression } }: JobNode): PackedForm {
   return compression === null ? { model } : { model, compression };
 }
 
@@ -47,7 +50,10 @@ export function requireShare({ step, training }: JobNode, job: string): OwnShare
   throw new Error(`${step.state.self} has no rows for the job ${job}: ${learners}`);
 }
 
-/** A deployed node has the test rows only if its role is a tester, so a simulated node must do without them too. */
+/**
+ * Throws unless the node is a tester, that is, one of the nodes that get the test rows. A deployed node has those rows
+ * only if its role is a tester, so a simulated node must do without them too.
+ */
 export function requireTester({ step, training }: JobNode, need: string): void {
   if (training.test === null || isTester(step.state.self, training.testers)) return;
   const roleOf = (name: string): string => (name === training.labelsAt ? parseNodeId(name)!.role : name);
@@ -64,23 +70,23 @@ export function requireWholeRows({ training }: JobNode, job: string, remedy: str
 }
 
 /** Whether these rows are a part of the node's own share. */
-export const isOfShare = (on: RowSet): on is keyof OwnShare => on === 'train' || on === 'heldOut';
+export const isOwnRowSet = (rowSet: RowSet): rowSet is keyof OwnShare => rowSet === 'train' || rowSet === 'heldOut';
 
 /** One set of rows; null if it is empty. Throws if the node may not have that set. */
-export function findRows(node: JobNode, job: string, on: RowSet): BlobRef | null {
+export function findRows(node: JobNode, job: string, rowSet: RowSet): BlobRef | null {
   const { clientTest } = node.training;
-  if (on === 'test') requireTester(node, `the job ${job} needs the test rows`);
-  if (on === 'heldOut' && !clientTest) {
+  if (rowSet === 'test') requireTester(node, `the job ${job} needs the test rows`);
+  if (rowSet === 'heldOut' && !clientTest) {
     throw new Error(
       `the job ${job} needs held-out rows, and the learners hold out none: write training.clientTest: 20%`,
     );
   }
-  if (on === 'public' && node.training.public === undefined) {
+  if (rowSet === 'public' && node.training.public === undefined) {
     throw new Error(
       `the job ${job} needs public rows, and the scenario sets none aside: write training.publicRows: 10%`,
     );
   }
-  return isOfShare(on) ? requireShare(node, job)[on] : (node.training[on] ?? null);
+  return isOwnRowSet(rowSet) ? requireShare(node, job)[rowSet] : (node.training[rowSet] ?? null);
 }
 
 /** The scenario's settings for the round of a job, with those that the job replaces. `steps` then replaces the epochs. */

@@ -2,48 +2,56 @@
 import { ownJobPrefix, type OwnJobInput, type RowSet } from '../../../ml/own-jobs/job-input.ts';
 import type { OwnJobResult } from '../../../ml/own-jobs/job-task.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
-import { chooseSettings, findDrawName, findPackedForm, findRows, isOfShare, observeDone } from './job-node.ts';
+import { chooseSettings, randomStreamNameOf, packedFormOf, findRows, isOwnRowSet, observeDone } from './job-node.ts';
 import type { JobLabel, JobNode, LearningJobKind, PlannedTask } from './job-runner.ts';
 import type { JobSettings, OwnPrediction } from './job-types.ts';
 
-/** Only testers have the root rows, and no own job can use a rule that needs them. */
+/**
+ * Removes from a rule the server's trusted dataset, which FLTrust calls the root dataset. Only the nodes that hold the
+ * test rows have that dataset, and a user's job cannot use a rule that needs it.
+ */
 function withoutRootRows(rule: AggregationRule): AggregationRule {
   if (rule.name === 'fltrust') return { name: 'fltrust', byzantine: 0 };
   return rule.name === 'file' && rule.root !== undefined ? { ...rule, root: { ...rule.root, data: null } } : rule;
 }
 
-/** The request of a user's job. */
+/** A role's request to run a user's job. `on` names the set of rows that the job reads, if it reads any. */
 export type OwnRequest = JobLabel & JobSettings & OwnPrediction & { readonly on?: RowSet };
 
-/** The task of a user's job or predictor. */
-export function planOwnJob(node: JobNode, request: OwnRequest, delivers?: OwnJobInput['delivers']): PlannedTask {
+/**
+ * Plans the task that runs a user's job or predictor. `delivery` is given for a predictor that is delivered as the
+ * result of the training. Throws if the protocol lacks the job, or the node lacks its rows.
+ */
+export function planOwnJob(node: JobNode, request: OwnRequest, delivery?: OwnJobInput['delivers']): PlannedTask {
   const { training } = node;
   const { model, seed, aggregate, ownJobs, party, labelsAt } = training;
-  const { job, given, round, tag = '', on = null } = request;
+  const { job, given: jobArguments, round, tag = '', on: rowSet = null } = request;
   if (ownJobs === undefined || !ownJobs.names.includes(job)) {
     throw new Error(`the protocol does not have the job ${job}: add it to learning(protocol, { jobs: [ … ] })`);
   }
-  if (on !== null && model.name === 'bowl') {
+  const isQuadraticModel = model.name === 'bowl';
+if (rowSet !== null && isQuadraticModel) {
     throw new Error(`the job ${job} needs rows, and the quadratic model has none: choose another model`);
   }
 
   const { hyperparameters, steps } = chooseSettings(node, request);
-  const hasWholeRows = on !== null && !isOfShare(on);
+  // A vertical partition splits only the training and held-out rows by column. The other sets keep all columns.
+const readsAllColumns = rowSet !== null && !isOwnRowSet(rowSet);
   const input: OwnJobInput = {
-    ...findPackedForm(node),
+    ...packedFormOf(node),
     data: ownJobs.data,
     seed,
-    worker: findDrawName(node),
+    worker: randomStreamNameOf(node),
     round,
     tag,
     drawsBatchesByTag: training.batches === 'per-tag',
-    given,
-    on,
-    rows: on && findRows(node, job, on),
-    ...(party !== undefined && !hasWholeRows && { party: { ...party, labelsAt: labelsAt! } }),
+    given: jobArguments,
+on: rowSet,
+rows: rowSet === null ? null : findRows(node, job, rowSet),
+    ...(party !== undefined && !readsAllColumns && { party: { ...party, labelsAt: labelsAt! } }),
     settings: { ...hyperparameters, ...(steps !== undefined && { steps }) },
     rule: withoutRootRows(aggregate),
-    ...(delivers && { delivers }),
+    ...(delivery && { delivers: delivery }),
   };
   return { task: ownJobPrefix + job, input };
 }
@@ -51,8 +59,8 @@ export function planOwnJob(node: JobNode, request: OwnRequest, delivers?: OwnJob
 /** Runs every job of the user's. Orrery cannot see into such a job, so it observes no vector that the job has made. */
 export const ownJobKind: LearningJobKind<OwnRequest, OwnJobResult> = {
   plan: (node, request) => planOwnJob(node, request),
-  end(node, request, { gives }) {
+  end(node, request, { gives: resultFields }) {
     observeDone(node, request.job, request);
-    return { event: { ...gives, type: request.job } };
+    return { event: { ...resultFields, type: request.job } };
   },
 };

@@ -6,7 +6,7 @@ import { roundEvaluated, roundFinished } from '../../../protocols/learning/learn
 import { shortNameOf, type MadeVector } from '../../../protocols/learning/own-roles/observations.ts';
 import type { Vector } from '../../../protocols/learning/own-roles/vector.ts';
 import { makeDeliveryRecord } from './delivery-records.ts';
-import { findRows, isOfShare, noteJob, observeDone, requireWholeRows } from './job-node.ts';
+import { findRows, isOwnRowSet, noteJob, observeDone, requireWholeRows } from './job-node.ts';
 import type { JobEnding, JobNode, LearningJobKind, PlannedTask } from './job-runner.ts';
 import type { DeliverJob, EvaluateJob, ScoredModel } from './job-types.ts';
 import { planOwnJob, type OwnRequest } from './own-job-kind.ts';
@@ -40,7 +40,7 @@ export function planCheck({ training: { model, seed } }: JobNode, weights: Vecto
 
 function planEvaluation(node: JobNode, job: string, weights: Vector, on: RowSet): PlannedTask {
   const { model, seed } = node.training;
-  if (isOfShare(on)) {
+  if (isOwnRowSet(on)) {
     requireWholeRows(node, job, 'score the test rows, or use a predictor at the party with the labels');
   }
   const rows = findRows(node, job, on);
@@ -56,7 +56,7 @@ function planPrediction(
   delivers?: OwnJobInput['delivers'],
 ): PlannedTask {
   const { party, labelsAt } = node.training;
-  if (party?.hasLabels === false && isOfShare(request.on)) {
+  if (party?.hasLabels === false && isOwnRowSet(request.on)) {
     const why = `${node.step.state.self} has no labels to score the predictor ${request.job} against`;
     throw new Error(`${why}: score it at ${labelsAt}, which has them`);
   }

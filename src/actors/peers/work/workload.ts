@@ -17,7 +17,10 @@ import { saveRecord } from './records.ts';
 import { request, secondsToWait } from './requests.ts';
 import { change, entriesOf, nameOf, type WorkNode } from './state.ts';
 
-/** The key of the record which says that the simulated owner has installed the scenario's bundle. */
+/**
+ * The key of the record which says that the simulated owner has installed the scenario's bundle. Its text is a stored
+ * name, and does not mean that a training has finished.
+ */
 export const workloadInstalledKey = 'finished';
 
 const bundleName = 'code';
@@ -25,6 +28,7 @@ const bundleName = 'code';
 const installingTime = 2 * microsPerSecond;
 const tickets = { install: 'install', train: 'train' } as const;
 
+/** The operations that an owner issues at random under `workload.control`, each to another peer. */
 const controls: readonly (readonly [operation: string, input: ValueMap])[] = [
   ['work.pause', { seconds: 1 }],
   ['work.stop', {}],
@@ -33,17 +37,24 @@ const controls: readonly (readonly [operation: string, input: ValueMap])[] = [
   ['peers.ping', { generation: 1 }],
 ];
 
-/** A worker takes a damaged record for "stopped". The workload then starts it, as its owner would. */
+/**
+ * Starts the workload after the node has read its records. `damaged` has the keys of the unreadable records. A worker
+ * whose record `stopped` is unreadable assumes that it was stopped, so the workload starts it again, as its owner
+ * would.
+ */
 export function beginWorkload(node: WorkNode, damaged: readonly string[]): void {
   if (node.state.workload !== null && damaged.includes('stopped')) node.operate('work.start', {});
   continueWorkload(node);
 }
 
+/** Lets a worker authorise the coordinator if that is still to do, and arms the timer of the next tick. */
 export function continueWorkload(node: WorkNode): void {
   const { workload, authorized } = node.state;
   if (workload === null) return;
   const place = workload.peers.indexOf(node.self);
-  if (place > 0 && place <= workload.authorizing && authorized.length === 0) {
+  const { authorizing: authorizerCount } = workload;
+const shouldAuthorize = place > 0 && place <= authorizerCount;
+if (shouldAuthorize && authorized.length === 0) {
     node.operate('work.authorize', { peer: workload.peers[0]! });
   }
   after(node, 'workload', microsPerSecond, tick(null));
@@ -56,7 +67,8 @@ const tick = continuation<null>('tick', (node) => {
   if (isCoordinator) coordinate(node, workload);
   const { training, absent } = node.state;
   // The coordinator disturbs its workers only while all take part, so that the training can finish.
-  if (workload.control && (!isCoordinator || (training?.phase === 'running' && Object.keys(absent).length === 0))) {
+  const areAllTraining = training?.phase === 'running' && Object.keys(absent).length === 0;
+if (workload.control && (!isCoordinator || areAllTraining)) {
     const others = workload.peers.filter((peer) => peer !== node.self);
     const [name, input] = controls[choose(node.dice, 'control', controls.length)]!;
     node.operate(name, { ...input, peer: others[choose(node.dice, 'controlled peer', others.length)]! });
@@ -64,9 +76,13 @@ const tick = continuation<null>('tick', (node) => {
   continueWorkload(node);
 });
 
-/** The owner of the first peer installs the archive itself, and that of a worker the bundle once it has arrived. */
+/**
+ * Installs the scenario's bundle once, if this peer is to install it. A peer that has the archive, as the first peer
+ * does, installs from the archive. A worker waits until the coordinator has sent it the bundle.
+ */
 function installBundle(node: WorkNode, { bundle, archive }: PreparedWorkload): void {
-  if (bundle?.installedBy.includes(node.self) !== true || node.state.hasWorkloadInstalled) return;
+  const shouldInstall = bundle !== undefined && bundle.installedBy.includes(node.self);
+if (!shouldInstall || node.state.hasWorkloadInstalled) return;
   const { digest, entry } = bundle;
   if (archive === undefined && Object.values(node.state.bundles).every(({ root }) => root !== digest)) return;
   change(node, { hasWorkloadInstalled: true });
@@ -98,7 +114,10 @@ const bundleSent = continuation('bundleSent', (node, keys: readonly string[], re
   });
 });
 
-/** Only a training on the user's own files reports why it is stuck, because other trainings have pinned traces. */
+/**
+ * Whether the training reports why it is stuck. Only a training on the user's own files does, because other trainings
+ * have pinned traces.
+ */
 const reportsObstacles = ({ csv, bundle }: PreparedWorkload): boolean => (csv ?? bundle) !== undefined;
 
 const ticketOfTraining = (workload: PreparedWorkload): string => (reportsObstacles(workload) ? tickets.train : '');
@@ -131,11 +150,16 @@ function startTraining(node: WorkNode, workload: PreparedWorkload): void {
   node.operate('training.start', { rounds, ...settings, ...chosen }, ticketOfTraining(workload));
 }
 
+/**
+ * Takes the coordinator's next step: it distributes the data, sends the bundle, starts the training, or restarts absent
+ * workers.
+ */
 function coordinate(node: WorkNode, workload: PreparedWorkload): void {
   const { dataset, training, isPreparing, absent, problem } = node.state;
   if (isPreparing || training?.phase === 'finished') return;
   if (dataset === null) return distributeData(node, workload);
-  observeObstacle(node, problem ?? entriesOf(absent)[0]?.[1]);
+  const [firstAbsenceReason] = entriesOf(absent).map(([, reason]) => reason);
+observeObstacle(node, problem ?? firstAbsenceReason);
   if (workload.archive !== undefined) {
     sendBundle(node, workload.archive);
     if (node.now < (node.state.deployment?.readyAt ?? Infinity)) return;

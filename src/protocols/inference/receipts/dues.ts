@@ -1,4 +1,9 @@
-/** The client's side: what it has seen of each share, what it has accepted, and the receipt for which it waits. */
+/**
+ * The client's side of receipts: which work it owes each server for, and the receipts for which it waits.
+ *
+ * A share is the range of layers that one server computes for one request. Work is measured in token positions, and
+ * priced in units, each of which is one layer for one position.
+ */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -28,24 +33,32 @@ import {
 import { costFactorOfScore, points, rate, reputationOf, reputationsIn, type Reputations } from './reputation.ts';
 import { lostAfter, type Terms, type ReceiptsStep } from './step.ts';
 
-/** Beyond this, ended shares are written off, oldest first. The client's limit of requests bounds the others. */
+/**
+ * The most shares that a client tracks. Beyond this, it writes off ended shares, oldest first. The client's limit of
+ * requests bounds the number of running shares.
+ */
 export const sharesMax = 1_024;
 
 /** No accident makes a false receipt, so this many use up a server's credit, however small they are. */
 const falseReceiptsMax = 4;
 
-/** A message that is repeated until its answer comes. */
+/** The client asks for a receipt early enough that this many fit into a server's credit. */
+const receiptsPerCredit = 4;
+
+/** A message that is repeated until its answer comes. It was first sent at `since`, and last at `sentAt`. */
 type Exchange = {
   readonly message: ReceiptWanted | ReceiptCountersigned;
   readonly since: Micros;
   readonly sentAt: Micros;
 };
 
-type Due = Salted & {
+/** The client's account of one share: the work that it has received, and how far receipts cover that work. */
+type ShareAccount = Salted & {
   readonly server: NodeId;
   readonly request: string;
-  /** Answers that are not verified yet, and accepted ones that no receipt covers. */
-  readonly seen: readonly Work[];
+  /** The answers that are not verified yet. */
+readonly seen: readonly Work[];
+/** The accepted answers that no receipt covers yet. */
   readonly accepted: readonly Work[];
   /** The receipt that the client countersigned last. */
   readonly last: Receipt | null;
@@ -53,11 +66,13 @@ type Due = Salted & {
   readonly isEnded: boolean;
 };
 
+/** The client's state of receipts. */
 export type Dues = {
   readonly terms: Terms;
-  readonly shares: readonly Due[];
+  readonly shares: readonly ShareAccount[];
   readonly reputations: Reputations;
-  readonly asks: number;
+  /** How many receipts the client has asked for. The count numbers its requests. */
+readonly asks: number;
   readonly forgivenAt: Micros;
   /** What the wall clock showed when this incarnation began. */
   readonly startedAt: Micros;
@@ -66,7 +81,7 @@ export type Dues = {
 };
 
 export type ClientStep = ReceiptsStep<Dues>;
-/** What the vault is asked about. */
+/** The signed receipt that the client has asked its vault to countersign. */
 export type ClientQuestion = { readonly server: NodeId; readonly message: ReceiptSigned };
 
 export const firstDues = (terms: Terms): Dues => ({
@@ -82,24 +97,25 @@ export const firstDues = (terms: Terms): Dues => ({
 /** When the client last forgave, by the wall clock. Without it, one that restarts often would bar a server for ever. */
 const forgivenRecord = 'receipts-forgiven';
 
-function noteForgiving(step: ClientStep): void {
+function recordForgivenessTime(step: ClientStep): void {
   step.set({ forgivenAt: step.mono });
   step.save(forgivenRecord, { version: 1, at: step.state.startedAt + step.mono });
 }
 
-/** `at` is the wall clock. */
+/** Restores the reputations and the time of the last forgiveness from the records. `at` is the wall clock. */
 export function restoreDues(step: ClientStep, records: ValueMap, at: Micros): void {
   const last = records[forgivenRecord] as { readonly at: Micros } | undefined;
   step.set({ reputations: reputationsIn(records), startedAt: at - step.mono });
-  if (last === undefined || last.at > at) noteForgiving(step);
+  if (last === undefined || last.at > at) recordForgivenessTime(step);
   else step.set({ forgivenAt: step.mono - Math.min(at - last.at, step.terms.forgiveAfter) });
   step.askVault(null, drawSalt.call({}));
 }
 
-/** Accepted positions that were written off, or whose receipt is overdue. */
+/** Counts the accepted positions of a server that were written off, or whose receipt is overdue. */
 export function unsignedPositions(dues: Dues, server: NodeId): number {
-  const isOverdue = ({ exchange }: Due): boolean => exchange !== null && exchange.sentAt > exchange.since;
-  const overdue = dues.shares.filter((due) => due.server === server && isOverdue(due));
+  const wasRepeated = ({ since, sentAt }: Exchange): boolean => sentAt > since;
+const isOverdue = ({ exchange }: ShareAccount): boolean => exchange !== null && wasRepeated(exchange);
+  const overdue = dues.shares.filter((share) => share.server === server && isOverdue(share));
   return overdue.reduce((sum, { accepted }) => sum + positionsIn(accepted), reputationOf(dues, server).lost);
 }
 
@@ -109,72 +125,76 @@ export function costFactorOfServer(dues: Dues, server: NodeId): number {
   return isConvicted || unsignedPositions(dues, server) >= dues.terms.credit ? Infinity : costFactorOfScore(score);
 }
 
-function sent(step: ClientStep, server: NodeId, message: Exchange['message']): Exchange {
+function startExchange(step: ClientStep, server: NodeId, message: Exchange['message']): Exchange {
   step.send(server, message);
   return { message, since: step.mono, sentAt: step.mono };
 }
 
-function askIfDue(step: ClientStep, due: Due): Due {
-  const { server, session, from, to, salt, accepted, last } = due;
+function requestReceiptIfDue(step: ClientStep, share: ShareAccount): ShareAccount {
+  const { server, session, from, to, salt, accepted, last } = share;
   const { every, credit } = step.terms;
-  if (due.exchange !== null || accepted.length === 0) return due;
-  if (!due.isEnded && accepted.length < stepsPerReceiptMax && positionsIn(accepted) < Math.min(every, credit / 4)) {
-    return due;
-  }
+  if (share.exchange !== null || accepted.length === 0) return share;
+  const positionsPerReceipt = Math.min(every, credit / receiptsPerCredit);
+const isReceiptDue = share.isEnded || accepted.length >= stepsPerReceiptMax || positionsIn(accepted) >= positionsPerReceipt;
+if (!isReceiptDue) return share;
   const ask = step.state.asks + 1;
   step.set({ asks: ask });
   const after = last && { serial: last.serial, units: last.units };
   const steps = accepted.slice(0, stepsPerReceiptMax).map(nameOf);
   return {
-    ...due,
-    exchange: sent(step, server, { kind: 'ReceiptWanted', session, from, to, salt, ask, after, steps }),
+    ...share,
+    exchange: startExchange(step, server, { kind: 'ReceiptWanted', session, from, to, salt, ask, after, steps }),
   };
 }
 
 /** Changes the chosen shares, asks for the receipts that are then due, and drops the shares that are done. */
-function change(step: ClientStep, isChosen: (due: Due) => boolean, changes: (due: Due) => Partial<Due>): void {
-  const all = step.state.shares.map((due) => (isChosen(due) ? askIfDue(step, { ...due, ...changes(due) }) : due));
-  const isDone = ({ isEnded, exchange }: Due): boolean => isEnded && exchange === null;
-  const shares = all.filter((due) => !isDone(due));
+function updateShares(step: ClientStep, isChosen: (share: ShareAccount) => boolean, changes: (share: ShareAccount) => Partial<ShareAccount>): void {
+  const all = step.state.shares.map((share) => (isChosen(share) ? requestReceiptIfDue(step, { ...share, ...changes(share) }) : share));
+  const isDone = ({ isEnded, exchange }: ShareAccount): boolean => isEnded && exchange === null;
+  const shares = all.filter((share) => !isDone(share));
   step.set({ shares });
-  for (const request of new Set(all.filter(isDone).map((due) => due.request))) {
-    if (!shares.some((due) => due.request === request)) step.observe('request-receipted', { request });
+  for (const request of new Set(all.filter(isDone).map((share) => share.request))) {
+    if (!shares.some((share) => share.request === request)) step.observe('request-receipted', { request });
   }
 }
 
+/**
+ * Gives up on a receipt for this work. Its positions count against the server's credit, and the server's score changes.
+ */
 function writeOff(
   step: ClientStep,
-  { server, request }: Due,
-  steps: readonly Work[],
+  { server, request }: ShareAccount,
+  work: readonly Work[],
   reason: string,
-  gain: number,
+  scoreChange: number,
 ): void {
-  if (steps.length === 0) return;
-  step.observe('work-written-off', { server, request, units: unitsIn(steps), reason });
-  const least = gain === points.falseReceipt ? Math.ceil(step.terms.credit / falseReceiptsMax) : 0;
-  rate(step, server, gain, { lost: reputationOf(step.state, server).lost + Math.max(least, positionsIn(steps)) });
+  if (work.length === 0) return;
+  step.observe('work-written-off', { server, request, units: unitsIn(work), reason });
+const isFalseReceipt = scoreChange === points.falseReceipt;
+const lostMin = isFalseReceipt ? Math.ceil(step.terms.credit / falseReceiptsMax) : 0;
+  rate(step, server, scoreChange, { lost: reputationOf(step.state, server).lost + Math.max(lostMin, positionsIn(work)) });
 }
 
-/** Ends the exchange of a share without a receipt for its first `count` steps. */
-function giveUp(step: ClientStep, due: Due, count: number, reason: string, gain: number = points.writeOff): void {
-  writeOff(step, due, due.accepted.slice(0, count), reason, gain);
-  change(
+/** Ends the exchange of a share, and writes off its first `count` accepted answers. */
+function giveUp(step: ClientStep, share: ShareAccount, count: number, reason: string, scoreChange: number = points.writeOff): void {
+  writeOff(step, share, share.accepted.slice(0, count), reason, scoreChange);
+  updateShares(
     step,
-    (one) => one === due,
-    () => ({ accepted: due.accepted.slice(count), exchange: null }),
+    (one) => one === share,
+    () => ({ accepted: share.accepted.slice(count), exchange: null }),
   );
 }
 
-/** Notes a server's answer to a step. */
+/** Records a server's answer, which is not verified yet, in the account of its share. */
 export function see(step: ClientStep, server: NodeId, request: string, work: Work): void {
   if (reputationOf(step.state, server).isConvicted) return;
-  const isShare = (due: Due): boolean => due.server === server && isSameShare(due, work);
-  if (step.state.shares.some(isShare)) return change(step, isShare, ({ seen }) => ({ seen: [...seen, work] }));
+  const isShare = (share: ShareAccount): boolean => share.server === server && isSameShare(share, work);
+  if (step.state.shares.some(isShare)) return updateShares(step, isShare, ({ seen }) => ({ seen: [...seen, work] }));
   const oldest = step.state.shares.length < sharesMax ? undefined : step.state.shares.find(({ isEnded }) => isEnded);
   if (oldest !== undefined) giveUp(step, oldest, oldest.accepted.length, 'tooManyShares', 0);
   const { session, from, to } = work;
   const salt = digestOf([step.state.salt, server, work.session]);
-  const due = {
+  const share = {
     server,
     request,
     session,
@@ -187,159 +207,166 @@ export function see(step: ClientStep, server: NodeId, request: string, work: Wor
     exchange: null,
     isEnded: false,
   };
-  step.set({ shares: [...step.state.shares, due] });
+  step.set({ shares: [...step.state.shares, share] });
 }
 
 /** The client relies on the answers that `isGood` chooses, and so owes their servers. */
 export function accept(step: ClientStep, request: string, isGood: (work: Work) => boolean): void {
-  const goodOf = ({ seen }: Due): Work[] => seen.filter(isGood);
-  const chosen = step.state.shares.filter((due) => due.request === request && goodOf(due).length > 0);
+  const listGoodWork = ({ seen }: ShareAccount): Work[] => seen.filter(isGood);
+  const chosen = step.state.shares.filter((share) => share.request === request && listGoodWork(share).length > 0);
   if (chosen.length === 0) return;
   step.observe('work-accepted', {
     request,
     servers: chosen.map(({ server }) => server),
-    units: chosen.map((due) => unitsIn(goodOf(due))),
+    units: chosen.map((share) => unitsIn(listGoodWork(share))),
   });
-  change(
+  updateShares(
     step,
-    (due) => chosen.includes(due),
-    (due) => ({ seen: due.seen.filter((work) => !isGood(work)), accepted: [...due.accepted, ...goodOf(due)] }),
+    (share) => chosen.includes(share),
+    (share) => ({ seen: share.seen.filter((work) => !isGood(work)), accepted: [...share.accepted, ...listGoodWork(share)] }),
   );
 }
 
 /** The client will never rely on the answers that `isVoid` chooses. */
 export function discard(step: ClientStep, request: string, isVoid: (work: Work) => boolean): void {
-  const isHit = (due: Due): boolean => due.request === request && due.seen.some(isVoid);
+  const isHit = (share: ShareAccount): boolean => share.request === request && share.seen.some(isVoid);
   if (step.state.shares.some(isHit)) {
-    change(step, isHit, ({ seen }) => ({ seen: seen.filter((work) => !isVoid(work)) }));
+    updateShares(step, isHit, ({ seen }) => ({ seen: seen.filter((work) => !isVoid(work)) }));
   }
 }
 
 /** A server that was outvoted forfeits all its answers that are not accepted yet, in every request. */
 export function convict(step: ClientStep, server: NodeId): void {
-  const units = unitsIn(step.state.shares.flatMap((due) => (due.server === server ? due.seen : [])));
+  const units = unitsIn(step.state.shares.flatMap((share) => (share.server === server ? share.seen : [])));
   step.observe('work-forfeited', { server, units });
   rate(step, server, 0, { isConvicted: true });
-  change(
+  updateShares(
     step,
-    (due) => due.server === server,
+    (share) => share.server === server,
     () => ({ seen: [] }),
   );
 }
 
+/** Drops the unverified answers of a request that has ended, and asks for its last receipts. */
 export function endRequest(step: ClientStep, request: string): void {
-  if (!step.state.shares.some((due) => due.request === request)) return step.observe('request-receipted', { request });
-  change(
+  if (!step.state.shares.some((share) => share.request === request)) return step.observe('request-receipted', { request });
+  updateShares(
     step,
-    (due) => due.request === request,
+    (share) => share.request === request,
     () => ({ seen: [], isEnded: true }),
   );
 }
 
-function askedOf({ state }: ClientStep, server: NodeId, ask: number): { due: Due; count: number } | undefined {
-  for (const due of state.shares) {
-    const wanted = due.exchange?.message;
-    if (due.server === server && wanted?.kind === 'ReceiptWanted' && wanted.ask === ask) {
-      return { due, count: wanted.steps.length };
+/** Finds the share that waits for the receipt with the number `ask`, and how many answers that receipt is to cover. */
+function findPendingRequest({ state }: ClientStep, server: NodeId, ask: number): { share: ShareAccount; count: number } | undefined {
+  for (const share of state.shares) {
+    const wanted = share.exchange?.message;
+    if (share.server === server && wanted?.kind === 'ReceiptWanted' && wanted.ask === ask) {
+      return { share, count: wanted.steps.length };
     }
   }
   return undefined;
 }
 
 export function takeWorkUnknown(step: ClientStep, server: NodeId, { ask }: WorkUnknown): void {
-  const asked = askedOf(step, server, ask);
-  if (asked !== undefined) giveUp(step, asked.due, asked.count, 'unknownWork');
+  const asked = findPendingRequest(step, server, ask);
+  if (asked !== undefined) giveUp(step, asked.share, asked.count, 'unknownWork');
 }
 
 export function refuseReceipt(step: ClientStep, { server, message }: ClientQuestion, reason: string): void {
-  const asked = askedOf(step, server, message.ask);
+  const asked = findPendingRequest(step, server, message.ask);
   step.reject(reason, server);
   if (asked === undefined) return;
   step.observe('receipt-refused', { server, reason });
-  giveUp(step, asked.due, asked.count, reason, points.falseReceipt);
+  giveUp(step, asked.share, asked.count, reason, points.falseReceipt);
 }
 
+/** Checks a server's signed receipt against the accepted work, and has the vault countersign it if they match. */
 export function takeSigned(step: ClientStep, server: NodeId, message: ReceiptSigned): void {
-  const asked = askedOf(step, server, message.ask);
+  const asked = findPendingRequest(step, server, message.ask);
   const { receipt, signature } = message;
   const { self: client, model, price } = step.terms;
   // An honest server answers a repeated question twice, so this costs no reputation.
   if (asked === undefined) return step.reject('replayedReceipt', server);
-  const { due, count } = asked;
-  const { named } = splitByNames(due.accepted.slice(0, count), message.steps);
+  const { share, count } = asked;
+  const { named } = splitByNames(share.accepted.slice(0, count), message.steps);
   const base =
-    due.last?.serial === receipt.serial ? due.last : emptyReceipt({ client, server }, due, model, receipt.serial);
+    share.last?.serial === receipt.serial ? share.last : emptyReceipt({ client, server }, share, model, receipt.serial);
   const reason = named.length < message.steps.length ? 'otherWork' : mismatchOf(receipt, extended(base, named, price));
   const question: ClientQuestion = { server, message };
   if (reason === undefined) step.askVault(question, countersignReceipt.call({ ...step.signable(receipt), signature }));
   else refuseReceipt(step, question, reason);
 }
 
-function countersigned(step: ClientStep, { server, message }: ClientQuestion, countersignature: Uint8Array): void {
-  const asked = askedOf(step, server, message.ask);
+function sendCountersignature(step: ClientStep, { server, message }: ClientQuestion, countersignature: Uint8Array): void {
+  const asked = findPendingRequest(step, server, message.ask);
   const { receipt, signature } = message;
   if (asked === undefined) return;
-  const { due, count } = asked;
-  const { named, others } = splitByNames(due.accepted.slice(0, count), message.steps);
+  const { share, count } = asked;
+  const { named, others } = splitByNames(share.accepted.slice(0, count), message.steps);
   const { session, from, to, serial, units, amount } = receipt;
   const before = reputationOf(step.state, server);
-  step.observe('receipt-countersigned', { server, request: due.request, session, from, to, serial, units, amount });
+  step.observe('receipt-countersigned', { server, request: share.request, session, from, to, serial, units, amount });
   rate(step, server, points.receipt, {
     units: before.units + unitsIn(named),
     lost: lostAfter(before.lost, positionsIn(named)),
   });
-  writeOff(step, due, others, 'unknownWork', points.writeOff);
-  const exchange = sent(step, server, { kind: 'ReceiptCountersigned', receipt, signature, countersignature });
-  change(
+  writeOff(step, share, others, 'unknownWork', points.writeOff);
+  const exchange = startExchange(step, server, { kind: 'ReceiptCountersigned', receipt, signature, countersignature });
+  updateShares(
     step,
-    (one) => one === due,
-    () => ({ accepted: due.accepted.slice(count), last: receipt, exchange }),
+    (one) => one === share,
+    () => ({ accepted: share.accepted.slice(count), last: receipt, exchange }),
   );
 }
 
+/** Handles an answer of the client's vault: the salt if `question` is null, and otherwise a countersignature. */
 export function clientAnswered(step: ClientStep, question: ClientQuestion | null, result: Value): void {
   if (question === null) step.set({ salt: result as string });
-  else countersigned(step, question, result as Uint8Array);
+  else sendCountersignature(step, question, result as Uint8Array);
 }
 
+/** Ends the exchange of a countersigned receipt, which the server has confirmed that it keeps. */
 export function takeKept(step: ClientStep, server: NodeId, { serial, units }: ReceiptKept): void {
-  const isKept = ({ exchange, last }: Due): boolean =>
+  const isKept = ({ exchange, last }: ShareAccount): boolean =>
     exchange?.message.kind === 'ReceiptCountersigned' &&
     last?.server === server &&
     last.serial === serial &&
     last.units === units;
-  change(step, isKept, () => ({ exchange: null }));
+  updateShares(step, isKept, () => ({ exchange: null }));
 }
 
+/** When `tickDues` next has something to do. */
 export const duesDueAt = ({ shares, forgivenAt, terms }: Dues): Micros =>
   shares.reduce(
     (at, { exchange }) => Math.min(at, (exchange?.sentAt ?? Infinity) + terms.retryAfter),
     forgivenAt + terms.forgiveAfter,
   );
 
+/** Forgives servers periodically, repeats unanswered messages, and gives up on those that stay unanswered. */
 export function tickDues(step: ClientStep): void {
   const { shares, reputations, forgivenAt, terms } = step.state;
   const now = step.mono;
   if (now >= forgivenAt + terms.forgiveAfter) {
-    noteForgiving(step);
+    recordForgivenessTime(step);
     for (const server of Object.keys(reputations).sort()) {
       // Routes avoid a server with a bad score, so it cannot earn a better one. Half of that score is forgiven.
       const { lost, score, isConvicted } = reputations[server]!;
-      const gain = isConvicted || score >= 0 ? 0 : Math.ceil(-score / 2);
-      if (lost > 0 || gain > 0) rate(step, server, gain, { lost: 0 });
+      const scoreChange = isConvicted || score >= 0 ? 0 : Math.ceil(-score / 2);
+      if (lost > 0 || scoreChange > 0) rate(step, server, scoreChange, { lost: 0 });
     }
   }
-  for (const due of shares) {
-    const { exchange, server, accepted } = due;
+  for (const share of shares) {
+    const { exchange, server, accepted } = share;
     if (exchange === null || now < exchange.sentAt + terms.retryAfter) continue;
     if (now >= exchange.since + terms.giveUpAfter) {
-      giveUp(step, due, accepted.length, 'noAnswer');
+      giveUp(step, share, accepted.length, 'noAnswer');
       continue;
     }
     step.send(server, exchange.message);
-    change(
+    updateShares(
       step,
-      (one) => one === due,
+      (one) => one === share,
       () => ({ exchange: { ...exchange, sentAt: now } }),
     );
   }

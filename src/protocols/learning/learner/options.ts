@@ -52,14 +52,14 @@ import { modelModules } from '../training/model.ts';
 import { refuseUnfitRegularisers, regulariserOptionFields } from '../training/regularisers.ts';
 import { withSiteNames } from '../training/site-feature.ts';
 import {
-  refuseUnmeasurable,
+  refuseUnavailableMetrics,
   siteMetricsAdvice,
   siteMetricsOptionFields,
   withDefaultResult,
 } from '../training/site-metrics.ts';
 import type { TrainingWay } from '../training/site-options.ts';
 import { hasSites, siteOptionFields, withPrediction } from '../training/site-shape.ts';
-import { refuseBesideSites, siteHooks } from '../training/sites.ts';
+import { refuseOptionsUnfitForSites, siteHooks } from '../training/sites.ts';
 import { strategyOptionFields } from '../training/strategy.ts';
 import { contradictedProtection } from '../training/summary-check.ts';
 import { simulatedTrainerKeys, trainerProgram, trainerOptionFields } from '../training/trainer.ts';
@@ -257,8 +257,8 @@ function refuseWhatCannotWork(raw: RawLocalOptions): void {
     const remedy = 'take dp-sgd, or use the section training';
     throw new SectionRefused(`dp-fedavg needs masks, and ${why}: ${remedy}`, ['privacy', 'mechanism']);
   }
-  if (hasSites(raw)) refuseBesideSites(raw);
-  refuseUnmeasurable(raw);
+  if (hasSites(raw)) refuseOptionsUnfitForSites(raw);
+  refuseUnavailableMetrics(raw);
   refuseUnfitRegularisers(raw);
 }
 

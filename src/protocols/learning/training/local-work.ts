@@ -29,7 +29,7 @@ type RawOptions = Schema.Struct.Type<typeof localWorkOptionFields> &
  * Removes the default of `localEpochs` beside `localSteps`, so that a run's own file has only one of them. Throws
  * `SectionRefused`.
  */
-export function withoutIdleEpochs(section: ValueMap, { isWritten }: DefaultsInput): ValueMap {
+export function withoutEpochsIfStepsAreSet(section: ValueMap, { isWritten }: DefaultsInput): ValueMap {
   if (section['localSteps'] === undefined) return section;
   if (isWritten(['training', 'localEpochs'])) {
     throw new SectionRefused('localSteps takes the place of localEpochs: remove one of the two', ['localSteps']);
@@ -38,8 +38,8 @@ export function withoutIdleEpochs(section: ValueMap, { isWritten }: DefaultsInpu
   return others;
 }
 
-/** Tasks take a number of epochs also where steps replace it. */
-export const withEpochs = (section: ValueMap): ValueMap =>
+/** Sets `localEpochs` to 1 where `localSteps` replaces it, because tasks always take a number of epochs. */
+export const withPlaceholderEpochs = (section: ValueMap): ValueMap =>
   section['localSteps'] === undefined ? section : { ...section, localEpochs: 1 };
 
 type WorkOptions = Pick<RawOptions, 'localSteps' | 'localStepsMin' | 'batch'> & { readonly localEpochs: number };

@@ -19,6 +19,7 @@ import {
   Share,
   withDefault,
 } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { SummaryUse } from '../../../authoring/protocols/sections/section-supplies.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
@@ -71,8 +72,8 @@ import {
   localWorkOptionFields,
   refuseTooManySteps,
   refuseUnfitLocalWork,
-  withEpochs,
-  withoutIdleEpochs,
+  withPlaceholderEpochs,
+  withoutEpochsIfStepsAreSet,
 } from './local-work.ts';
 import { modelModules } from './model.ts';
 import {
@@ -91,15 +92,15 @@ import { countQuorum } from './rules.ts';
 import { withSiteNames } from './site-feature.ts';
 import {
   hasFullResult,
-  refuseUnmeasurable,
+  refuseUnavailableMetrics,
   siteMetricsAdvice,
   siteMetricsOptionFields,
   withDefaultResult,
 } from './site-metrics.ts';
 import { federatedRounds } from './site-options.ts';
 import { hasSites, siteOptionFields, withPrediction } from './site-shape.ts';
-import { policyFiles, refuseBesideSites, siteHooks } from './sites.ts';
-import { asStatistics, refuseUnsummable, statisticsOptionFields, withStatistics } from './statistics.ts';
+import { policyFiles, refuseOptionsUnfitForSites, siteHooks } from './sites.ts';
+import { asStatistics, refuseUnfitStatistics, statisticsOptionFields, withStatistics } from './statistics.ts';
 import {
   keepsWorkerState,
   prepareStrategy,
@@ -226,11 +227,11 @@ function refuseWhatCannotWork(raw: RawOptions, counts: PrepareInput['counts']): 
   if (workers > workersMax) {
     throw new SectionRefused(`a committee serves at most ${workersMax} workers, and the scenario has ${workers}`, []);
   }
-  refuseUnsummable(raw, workers);
-  if (hasSites(raw)) refuseBesideSites(raw);
+  refuseUnfitStatistics(raw, workers);
+  if (hasSites(raw)) refuseOptionsUnfitForSites(raw);
   refuseUnservable(raw, workersPerRound(raw, workers));
   if (raw.earlyStopping !== undefined) refuseEndless(raw.earlyStopping);
-  refuseUnmeasurable(raw);
+  refuseUnavailableMetrics(raw);
   refuseUnfitLocalWork(raw);
   refuseUnfitRegularisers(raw);
   if (raw.heartbeatEvery === null && raw.suspectAt !== null) {
@@ -241,21 +242,21 @@ function refuseWhatCannotWork(raw: RawOptions, counts: PrepareInput['counts']): 
 }
 
 /** Makes `TrainingConfig` of the decoded section. Throws `SectionRefused`. */
-function prepareTraining(given: ValueMap, input: PrepareInput): ValueMap {
-  const section = withEpochs(given);
+function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
+const section = withPlaceholderEpochs(decoded);
   const raw = section as unknown as RawOptions;
   refuseWhatCannotWork(raw, input.counts);
-  const written = new Map<string, Uint8Array>();
+  const writtenBlobs = new Map<string, Uint8Array>();
   const write = (bytes: Uint8Array): BlobRef => {
     const ref = input.write(bytes);
-    written.set(ref.blob, bytes);
+    writtenBlobs.set(ref.blob, bytes);
     return ref;
   };
-  const loaded = prepareLearning(withPrediction(raw), { ...input, write }, (train) => refuseTooManySteps(raw, train));
-  const learned = withStatistics(raw, loaded, input);
-  const learning = { aggregate: ruleOf(raw), ...learned };
-  const samplesIn = (data: BlobRef): number => decodeDataset(written.get(data.blob)!, 'training set').labels.length;
-  const read = ({ blob }: BlobRef): Uint8Array => written.get(blob)!;
+  const modelAndData = prepareLearning(withPrediction(raw), { ...input, write }, (train) => refuseTooManySteps(raw, train));
+  // The steps below read the rule as the scenario names it. The prepared rule replaces it in the result.
+const learning = { aggregate: ruleOf(raw), ...withStatistics(raw, modelAndData, input) };
+  const samplesIn = (data: BlobRef): number => decodeDataset(writtenBlobs.get(data.blob)!, 'training set').labels.length;
+  const read = ({ blob }: BlobRef): Uint8Array => writtenBlobs.get(blob)!;
   const workers = input.counts['worker'] ?? 0;
   const weighing = prepareWeighing(raw, learning, input);
   const strategy = withShareOfRound(
@@ -264,8 +265,8 @@ function prepareTraining(given: ValueMap, input: PrepareInput): ValueMap {
     weighing,
     workers,
   );
-  const compressed = prepareCompression(raw, { model: learning.model, ...strategy });
-  const secrecy =
+  const compressionOptions = prepareCompression(raw, { model: learning.model, ...strategy });
+  const privacyOptions =
     isPrivate({ training: section }) &&
     preparePrivate(raw, {
       ...learning,
@@ -274,40 +275,55 @@ function prepareTraining(given: ValueMap, input: PrepareInput): ValueMap {
       keepsState: keepsWorkerState(strategy),
       rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : samplesIn(learning.train) / workers,
     });
-  const training = { ...raw, ...learning, rootSteps: raw.localSteps };
-  learning.aggregate = prepareAggregation(raw, training, updatesPerRound(raw, workers), {
+  const ruleSettings = { ...raw, ...learning, rootSteps: raw.localSteps };
+const preparedRule = prepareAggregation(raw, ruleSettings, updatesPerRound(raw, workers), {
     ...input,
     read,
   });
-  // The strategy needs each update. Under `mean` members exchange only sums, but under `average` the updates
-  // themselves.
-  if (takesEachUpdate(strategy.strategy)) learning.aggregate = { name: 'average', byzantine: 0 };
+  // A strategy that reads each update gets the rule `average`, under which aggregators exchange the updates themselves.
+// Under `mean` they exchange only sums.
+const aggregate: AggregationRule = takesEachUpdate(strategy.strategy) ? { name: 'average', byzantine: 0 } : preparedRule;
   const indices = input.indices?.['worker'];
-  const weighsDealtRows = !hasSites(raw) && learning.train !== null && Object.keys(weighing).length === 0;
+  const isWeightedByAssignedRows = !hasSites(raw) && learning.train !== null && Object.keys(weighing).length === 0;
   const { compression: _, sites: __, ...rest } = withoutSiteDate(section);
   return {
     ...rest,
-    ...learning,
+...learning,
+aggregate,
     ...weighing,
     ...strategy,
     ...prepareParticipation(raw, input),
     ...prepareWithoutData(input),
-    ...(weighsDealtRows && prepareRowClaims(learning.aggregate, () => samplesIn(learning.train!), input)),
-    ...secrecy,
+    ...(isWeightedByAssignedRows && prepareRowClaims(aggregate, () => samplesIn(learning.train!), input)),
+    ...privacyOptions,
     ...dealTables(raw, input, 'worker'),
-    ...compressed,
+    ...compressionOptions,
     ...(hasFullResult(raw) && {
       learners: { role: 'worker', count: indices?.length ?? workers, ...(indices && { indices }) },
     }),
   };
 }
 
-/** How many updates the rule gets. Behind masks, each is the mean of a group. */
+/** How many updates the rule gets in a round. With secure aggregation, it gets one mean for each group of workers. */
 const updatesPerRound = (raw: RawOptions, workers: number): number =>
   sumsSecurely(raw) ? (raw.secureAggregation?.groups ?? 1) : workersPerRound(raw, workers);
 
 const sharedFiles = (section: ValueMap): readonly string[] =>
   [learningFiles, participationFiles, resumeFiles].flatMap((filesOf) => filesOf(section as unknown as RawOptions));
+
+/** The steps that add defaults to the section. Each step sees the defaults of the steps before it. */
+const defaultingSteps: readonly ((section: ValueMap, input: DefaultsInput) => ValueMap)[] = [
+(section, input) => withSiteDefaults(section, input, { ...federatedRounds, siteDefaults: chooseRoundDefaults }),
+(section, input) => withPrivateDefaults(section, input, federatedRounds),
+asStatistics,
+withoutEpochsIfStepsAreSet,
+withDefaultComparison,
+(section, input) => withSiteNames(section, input, federatedRounds.role),
+withDefaultResting,
+withDefaultPartition,
+withDefaultResult,
+withDefaultTimeouts,
+];
 
 export const trainingSection: SectionDefinition = {
   key: 'training',
@@ -317,13 +333,7 @@ export const trainingSection: SectionDefinition = {
   // Another seed would split the data anew, and score a resumed model on rows that it was trained on.
   trainingSeedKey: ({ resume }) => (resume === undefined ? 'seed' : undefined),
   trainedModelKey: findTrainedModelKey,
-  withDefaults: (section, input) => {
-    const atSites = withSiteDefaults(section, input, { ...federatedRounds, siteDefaults: chooseRoundDefaults });
-    const local = withoutIdleEpochs(asStatistics(withPrivateDefaults(atSites, input, federatedRounds)), input);
-    const compared = withSiteNames(withDefaultComparison(local, input), input, federatedRounds.role);
-    const sized = withDefaultPartition(withDefaultResting(compared, input), input);
-    return withDefaultTimeouts(withDefaultResult(sized, input), input);
-  },
+  withDefaults: (written, input) => defaultingSteps.reduce((section, addDefaults) => addDefaults(section, input), written),
   dealsData: { role: 'worker', whyAllHoldData },
   ...siteHooks(federatedRounds, sharedFiles),
   takesSiteRules: (section) => hasSites(section as unknown as RawOptions) && section['statistics'] !== 'columns',
@@ -338,11 +348,11 @@ export const trainingSection: SectionDefinition = {
     };
     if (hasSites(section as unknown as RawOptions)) {
       const blobsUnder = ['model', 'start', 'resumed', 'resumedWorkers', 'modelProvenance', 'selection'];
-      const takesStep = role === 'aggregator' && flowerStrategyName(section) !== undefined;
-      return { callsProgram: role === 'worker' || takesStep, blobsUnder, isBinding: true, ...check };
+      const runsFlowerStrategy = role === 'aggregator' && flowerStrategyName(section) !== undefined;
+      return { callsProgram: role === 'worker' || runsFlowerStrategy, blobsUnder, isBinding: true, ...check };
     }
-    const isSpared = role === 'client' || (role === 'worker' && section['resume'] === undefined);
-    return isSpared ? { callsProgram: role === 'worker', blobsUnder: ['model'], ...check } : undefined;
+    const needsNoDataFiles = role === 'client' || (role === 'worker' && section['resume'] === undefined);
+    return needsNoDataFiles ? { callsProgram: role === 'worker', blobsUnder: ['model'], ...check } : undefined;
   },
   topLevel: { strategies: StrategyFiles },
   modules: (section) =>
@@ -354,7 +364,10 @@ export const trainingSection: SectionDefinition = {
       notesOf(section as unknown as RawOptions, input),
     ),
   program: (section) => trainerProgram(section as unknown as RawOptions),
-  prepare: (section, input) => withResumed(withStretchedTimeouts(prepareTraining(section, input), input.counts), input),
+  prepare(section, input) {
+const prepared = prepareTraining(section, input);
+return withResumed(withStretchedTimeouts(prepared, input.counts), input);
+},
   simulationBytesMin: (prepared, { worker = 0 }) =>
     simulatedBlobBytes(
       prepared as unknown as TrainingConfig,
@@ -366,13 +379,13 @@ export const trainingSection: SectionDefinition = {
   advise: (section, counts, _beside, siteRules) => {
     const raw = section as unknown as RawOptions;
     const perRound = workersPerRound(raw, counts['worker'] ?? 0);
-    const ofPrivacy = [
+    const privacyWarnings = [
       ...privateAdvice(raw),
       ...siteMetricsAdvice(raw, siteRules),
       ...deltaAdvice(raw, counts['worker'] ?? 0),
     ];
-    const ofRule = [...aggregationAdvice(raw, perRound), ...weighingAdvice(raw), ...sparsityAdvice(raw)];
-    return [...learningAdvice(raw), ...partitionAdvice(raw), ...strategyAdvice(raw), ...ofRule, ...ofPrivacy];
+    const ruleWarnings = [...aggregationAdvice(raw, perRound), ...weighingAdvice(raw), ...sparsityAdvice(raw)];
+    return [...learningAdvice(raw), ...partitionAdvice(raw), ...strategyAdvice(raw), ...ruleWarnings, ...privacyWarnings];
   },
   ...privacyHooks(federatedRounds),
   simulatedKeys: {

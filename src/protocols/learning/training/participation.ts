@@ -59,7 +59,10 @@ function whyNotSilent({ selection, dataset }: RawOptions): string | undefined {
   return undefined;
 }
 
-/** Adds the default of `resting` to a section. Throws `SectionRefused` if its workers cannot be silent as it says. */
+/**
+ * Adds the default of `resting`, which says what a worker sends while it is not selected. Throws `SectionRefused` if
+ * the section asks for silence and its workers cannot be silent.
+ */
 export function withDefaultResting(section: ValueMap, { draws }: DefaultsInput): ValueMap {
   const raw = section as RawOptions;
   const obstacle = whyNotSilent(raw);

@@ -98,8 +98,8 @@ export function withDefaultResult(written: ValueMap, { draws }: DefaultsInput): 
   return isScored ? { siteMetrics: 'noised', ...withResult } : withResult;
 }
 
-/** Throws `SectionRefused`. */
-export function refuseUnmeasurable(raw: RawOptions): void {
+/** Throws `SectionRefused` for options that need metrics which this training cannot provide. */
+export function refuseUnavailableMetrics(raw: RawOptions): void {
   const { dataset, siteMetrics, earlyStopping } = raw;
   if (dataset === 'sites') {
     const whyNot = noisesMetrics(raw) ? whyNotNoised(raw) : undefined;

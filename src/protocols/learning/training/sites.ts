@@ -95,7 +95,7 @@ export function makeSiteSettings(raw: RawSiteOptions, workers: number, { key }: 
 type OtherRawOptions = { readonly trainer?: string; readonly aggregate?: unknown; readonly clientTest?: number };
 
 /** Throws `SectionRefused` for options that cannot work with sites. */
-export function refuseBesideSites(raw: RawSiteOptions & OtherRawOptions): void {
+export function refuseOptionsUnfitForSites(raw: RawSiteOptions & OtherRawOptions): void {
   refuseSiteFeature(raw);
   if (formatOf(raw.sites) === null && raw.trainer === undefined) {
     const ways = 'write training.sites, as `orrery data show FILE --sites` does, or name a trainer that reads them';

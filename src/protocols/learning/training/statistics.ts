@@ -168,8 +168,8 @@ function refuseUnscorable(raw: RawOptions, { predicts, outputs }: Encoding): voi
   if (isFlower(raw.trainer)) refuse('a Flower client gives no score for each row, so it has no pooled AUC');
 }
 
-/** Throws `SectionRefused`. */
-export function refuseUnsummable(raw: RawOptions, sites: number): void {
+/** Throws `SectionRefused` if the section asks for statistics that its sites, data or privacy do not allow. */
+export function refuseUnfitStatistics(raw: RawOptions, sites: number): void {
   if (raw.statistics === undefined) return;
   if (!hasSites(raw)) refuse('needs dataset: sites; `orrery data show FILE` describes data that you have');
   if (sites < 2) refuse("the sums of one site would be that site's own figures: statistics need two sites or more");

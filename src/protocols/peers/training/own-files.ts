@@ -17,7 +17,8 @@ import { splitTask, tableOptions } from './tasks.ts';
 export type PreparedBundle = {
   readonly digest: string;
   readonly entry: BundleEntry;
-  readonly installedBy: readonly NodeId[];
+  /** The peers whose owners are to install the bundle. */
+readonly installedBy: readonly NodeId[];
 };
 
 /** `peerWork` as the peers get it. Only the first peer has the `table`, and the `archive` of the bundle. */

@@ -80,21 +80,21 @@ export interface LawCheck {
   readonly law: LawId;
   readonly role: string;
   /**
-   * Whether this check shows the habit that the law protects. A hunt learns the law only if all checks without faults do.
-   * A check can lack the habit without breaking the law, so that faults have room to change a sound run.
+   * Whether this check is evidence that the protocol is meant to keep the law. A hunt learns the law only if all checks
+   * of runs without faults are. This is stricter than keeping the law, so that faults have room to change a sound run.
    */
-  readonly showsHabit: boolean;
+  readonly supportsLaw: boolean;
   /** Present if the law is broken: a sentence about the training. */
   readonly violation?: string;
   /** The observation of the earlier job that the violation is about. */
   readonly earlier?: Observation | undefined;
 }
 
-/** The check of a law whose habit is only that it holds. */
+/** Makes the check of a law that needs no other evidence than that it holds. */
 export function checkLaw(law: LawId, role: string, violation: string | undefined, earlier?: Observation): LawCheck {
   return violation === undefined
-    ? { law, role, showsHabit: true }
-    : { law, role, showsHabit: false, violation, earlier };
+    ? { law, role, supportsLaw: true }
+    : { law, role, supportsLaw: false, violation, earlier };
 }
 
 function isStaleness(staleness: unknown): boolean {

@@ -119,7 +119,7 @@ function watchLaws(protocol: LawfulProtocol, setting: LawSetting): LawWatch | un
   return {
     observe(observation) {
       for (const check of judge.observe(observation)) {
-        isAsynchronous ||= check.law === 'staleness' && !check.showsHabit;
+        isAsynchronous ||= check.law === 'staleness' && !check.supportsLaw;
         if (check.violation === undefined || firstViolations.has(check.law) || !isWarned(check)) continue;
         firstViolations.set(check.law, check);
       }

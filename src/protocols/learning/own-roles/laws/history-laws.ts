@@ -192,7 +192,7 @@ export class HistoryLaws {
     // A model that is made anew from a server's model holds the node's earlier work only if that work was on time.
     const isOwnLine = foreign.every((vector) => vector.role === role);
     const lost = earlier.map((one) => this.#findLost(one, model));
-    if (lost.includes(undefined)) return [{ law, role, showsHabit: isOwnLine }];
+    if (lost.includes(undefined)) return [{ law, role, supportsLaw: isOwnLine }];
 
     const subject = law === 'descent' ? `the model of round ${round} at ${node}` : `${node} trains round ${round} from`;
     const verb = law === 'descent' ? 'lacks' : 'a model that lacks';

@@ -75,7 +75,7 @@ export class LawJudge {
     if (kind === savedNoteKind) this.#histories.noteSaved(node, Number(data['round']));
     if (kind === longTimerKind) this.#turns.noteTimer(observation);
     if (kind === 'world-restored') this.#incarnations.set(node, Number(data['incarnation']));
-    if (faultKinds.includes(kind)) this.#turns.noteFault(observation);
+    if (faultKinds.includes(kind)) this.#turns.noteWorldEvent(observation);
     return [];
   }
 

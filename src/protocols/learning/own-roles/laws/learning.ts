@@ -48,14 +48,14 @@ function judgeRuns(runs: Runs, protocol: LawfulProtocol, setting: LawSetting): L
   return { checks: Map.groupBy(checks, ({ law }) => law), judges };
 }
 
-const alwaysShowsHabit = (checks: readonly LawCheck[] = []): boolean => checks.every(({ showsHabit }) => showsHabit);
+const allSupportLaw = (checks: readonly LawCheck[] = []): boolean => checks.every(({ supportsLaw }) => supportsLaw);
 
 /** The roles at which a law is in force. */
 function listRoles(id: LearnedLawId, { checks }: Lessons): string[] {
-  if (synchronousLaws.has(id) && !alwaysShowsHabit(checks.get('staleness'))) return [];
+  if (synchronousLaws.has(id) && !allSupportLaw(checks.get('staleness'))) return [];
   const byRole = Map.groupBy(checks.get(id) ?? [], ({ role }) => role);
   const least = id === 'everyone' ? 1 : checksMin;
-  return [...byRole].filter(([, ofRole]) => ofRole.length >= least && alwaysShowsHabit(ofRole)).map(([role]) => role);
+  return [...byRole].filter(([, ofRole]) => ofRole.length >= least && allSupportLaw(ofRole)).map(([role]) => role);
 }
 
 function explainUnknownVectors({ judges }: Lessons): string | undefined {
@@ -68,10 +68,10 @@ function explainUnknownVectors({ judges }: Lessons): string | undefined {
 
 function explainOff(id: LearnedLawId, lessons: Lessons): string {
   const checks = lessons.checks.get(id) ?? [];
-  if (synchronousLaws.has(id) && !alwaysShowsHabit(lessons.checks.get('staleness'))) {
+  if (synchronousLaws.has(id) && !allSupportLaw(lessons.checks.get('staleness'))) {
     return 'updates are stale without faults';
   }
-  if (alwaysShowsHabit(checks)) {
+  if (allSupportLaw(checks)) {
     const isOfVectors = id !== 'turns' && id !== 'everyone';
     const hasNoFactors = (id === 'rate' || id === 'steady') && lessons.judges.some(({ hasSeen }) => hasSeen.robustRule);
     const ofRule = hasNoFactors ? 'a robust rule has no exact factors' : undefined;
@@ -79,7 +79,7 @@ function explainOff(id: LearnedLawId, lessons: Lessons): string {
   }
 
   const broken = checks.filter(({ violation }) => violation !== undefined);
-  // Most protocols lack the habits of these two laws on purpose, so a violation would only look like a bug.
+  // Most protocols are not meant to keep these two laws, so a violation would only look like a bug.
   const isOfHabit = id === 'resume' || id === 'state';
   if (broken.length === 0 || isOfHabit) return missingHabits[id] ?? learnedLaws[id].unexercised;
   const doubt = broken.length <= rareShare * checks.length ? ', which may be a bug that needs no fault' : '';
@@ -90,7 +90,7 @@ function explainOff(id: LearnedLawId, lessons: Lessons): string {
 function suggestDeclarations(runs: Runs, protocol: LawfulProtocol, setting: LawSetting, lessons: Lessons): string[] {
   const agrees = (weighs: NonNullable<Declarations['weighs']>): boolean => {
     const checks = judgeRuns(runs.slice(0, 1), { ...protocol, weighs }, setting).checks.get('weighs');
-    return checks !== undefined && alwaysShowsHabit(checks);
+    return checks !== undefined && allSupportLaw(checks);
   };
   const ages = lessons.checks.get('staleness');
   // Between peers, a missing neighbour changes all weights, so only a server's can be declared.
@@ -98,7 +98,7 @@ function suggestDeclarations(runs: Runs, protocol: LawfulProtocol, setting: LawS
   const weighs = protocol.weighs === undefined && hasServer ? (['rows', 'equally'] as const).find(agrees) : undefined;
   return [
     ...(protocol.staleness === undefined && ages
-      ? [`staleness: ${alwaysShowsHabit(ages) ? "'none'" : '{ rounds: N }'}`]
+      ? [`staleness: ${allSupportLaw(ages) ? "'none'" : '{ rounds: N }'}`]
       : []),
     ...(weighs === undefined ? [] : [`weighs: '${weighs}'`]),
     ...(protocol.missing === undefined && hasServer ? ["missing: 'renormalise' or 'countAsZero'"] : []),

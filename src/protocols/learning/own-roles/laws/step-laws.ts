@@ -55,9 +55,9 @@ function findFullest(round: number, weights: Weights, earlier: Step['fullest']):
  */
 function checkSteady({ role, round }: Delivery, weights: Weights | undefined, fullest: Step['fullest']): LawCheck[] {
   if (weights === undefined || fullest?.weights.byLearner.size !== weights.byLearner.size) return [];
-  const showsHabit = isClose(weights.total, fullest.weights.total);
-  if (showsHabit || fullest.steps < 2 || isClose(compareEach(weights, fullest.weights) ?? 1, 1)) {
-    return [{ law: 'steady', role, showsHabit }];
+  const supportsLaw = isClose(weights.total, fullest.weights.total);
+  if (supportsLaw || fullest.steps < 2 || isClose(compareEach(weights, fullest.weights) ?? 1, 1)) {
+    return [{ law: 'steady', role, supportsLaw }];
   }
   const updates = `the ${weights.byLearner.size} updates of round ${round} weigh ${format(weights.total)} together`;
   return [
@@ -99,7 +99,7 @@ export class StepLaws {
     if (round > this.#scheduled.round) this.#scheduled = { round, rate };
     if (!last.hasFallen) return [];
     if (!hasRisen) {
-      return [{ law: 'rate', role, showsHabit: round < this.#scheduled.round || rate === this.#scheduled.rate }];
+      return [{ law: 'rate', role, supportsLaw: round < this.#scheduled.round || rate === this.#scheduled.rate }];
     }
     const rates = `at a rate of ${format(rate)}, and round ${last.round} at ${format(last.rate)}`;
     return [checkLaw('rate', role, `${learner} trains round ${round} ${rates}`)];
@@ -117,7 +117,7 @@ export class StepLaws {
     // The first state may have been lost before it was saved, which is no mistake.
     const isLost = !usesState && last.uses > 0 && incarnation > last.incarnation;
     const sentence = `after its restart, ${node} computes round ${round} without the state of its earlier rounds`;
-    return [isLost ? checkLaw('state', role, sentence) : { law: 'state', role, showsHabit: usesState }];
+    return [isLost ? checkLaw('state', role, sentence) : { law: 'state', role, supportsLaw: usesState }];
   }
 
   /** Judges the step from `before` to a delivered model. */
@@ -173,8 +173,8 @@ export class StepLaws {
     if (earlier === undefined || incarnation === undefined || earlierIncarnation === undefined) return [];
 
     const hasMoved = earlier.trainings.some(({ id }) => !isClose(factorOf(model, id), factorOf(before, id)));
-    const showsHabit = model.usesState && hasMoved;
-    if (showsHabit || incarnation === earlierIncarnation) return [{ law: 'state', role, showsHabit }];
+    const supportsLaw = model.usesState && hasMoved;
+    if (supportsLaw || incarnation === earlierIncarnation) return [{ law: 'state', role, supportsLaw }];
     const lack = `carries nothing of the step of round ${earlier.round}, unlike every step without faults`;
     return [checkLaw('state', role, `after the restart of ${node}, its step of round ${round} ${lack}`)];
   }

@@ -99,7 +99,7 @@ export class SumLaws {
       return checkLaw(law, role, sentence, this.#findLatest(vector)?.observation);
     };
     const once = check('once', ({ timesMade }) => timesMade);
-    if (!once.showsHabit) return [once];
+    if (!once.supportsLaw) return [once];
 
     const shared = isLearner ? undefined : findSharedTraining(aged);
     const sentence = shared && `round ${round} counts ${describeTraining(shared)} twice, by way of two nodes`;
@@ -162,7 +162,7 @@ export class SumLaws {
       ({ age, isBehind, trainings }) => age > 0 && isBehind && trainings.every((one) => one.round === round),
     );
     const tooOld = aged.find(({ age }) => age > rounds);
-    const staleness = { ...toCheck('staleness', tooOld), showsHabit: aged.every(({ age }) => age === 0) };
+    const staleness = { ...toCheck('staleness', tooOld), supportsLaw: aged.every(({ age }) => age === 0) };
     const undiscounted = discounted && tooOld === undefined ? findUndiscounted(aged) : undefined;
     if (undiscounted === undefined) return [toCheck('base', mislabelled), staleness];
     return [checkLaw('staleness', role, `${tellAge(undiscounted)}, as much as a fresher one`)];

@@ -1,4 +1,7 @@
-/** The laws of taking part: once the faults are over, every learner trains again, and its updates count again. */
+/**
+ * The laws of taking part. Once the faults are over, every learner trains again (the law `turns`), and its updates count
+ * in a model again (`heard`). Without faults, no learner is left out of every round (`everyone`).
+ */
 import type { Disturbance, LawSetting } from '../../../../authoring/protocols/laws.ts';
 import { parseNodeId, type NodeId } from '../../../../kernel/ids.ts';
 import type { Observation } from '../../../../kernel/properties.ts';
@@ -21,10 +24,10 @@ interface Learner {
   roundsBegun: number;
   gapMax: number;
   /** Its latest trainings, at most one for each round, since a server last counted one. */
-  unheard: Pick<Training, 'round' | 'observation'>[];
-  unheardMax: number;
+  uncounted: Pick<Training, 'round' | 'observation'>[];
+  uncountedMax: number;
   turnsViolation?: LawCheck;
-  heardViolation?: LawCheck;
+  countedViolation?: LawCheck;
 }
 
 /** Judges the learners of one run. */
@@ -37,8 +40,11 @@ export class TurnLaws {
   readonly #learners = new Map<NodeId, Learner>();
   /** The nodes that are down or have finished. */
   readonly #departed = new Set<NodeId>();
-  readonly #struck = new Set<string>();
-  /** From when on no fault has disturbed a learner. The empty name stands for all learners. */
+  /** The faults that have hit at least once. */
+readonly #faultsSeen = new Set<string>();
+  /** When the last fault ended that disturbed all learners. */
+#allQuietFromUs: Micros = 0;
+/** For each learner, when the last fault ended that disturbed only some learners, and this one among them. */
   readonly #quietFromUs = new Map<NodeId, Micros>();
   /** When the latest rounds began. A round begins with the first training of a higher round than all before it. */
   #beginnings: Micros[] = [];
@@ -46,7 +52,7 @@ export class TurnLaws {
   #highestRound = 0;
   #returnUs = returnUsMin;
   /** Whether a server delivers the models, and all of them are known. */
-  #canHear: boolean | undefined;
+  #canTellCounted: boolean | undefined;
 
   constructor(setting: LawSetting, learnersRole: string) {
     this.#setting = setting;
@@ -55,24 +61,24 @@ export class TurnLaws {
     const { ofNodes = {} } = setting.section as { ofNodes?: Record<NodeId, { samples?: number }> };
     for (const node of setting.honestNodes.get(learnersRole) ?? []) {
       if (ofNodes[node]?.samples === 0) continue;
-      this.#learners.set(node, { last: undefined, roundsBegun: 0, gapMax: 0, unheard: [], unheardMax: 0 });
+      this.#learners.set(node, { last: undefined, roundsBegun: 0, gapMax: 0, uncounted: [], uncountedMax: 0 });
     }
   }
 
-  /** Takes an observation of the world. */
-  noteFault({ kind, node, at, data }: Observation): void {
+  /** Records that a fault has hit, or that a node was restored, was killed or has left. */
+  noteWorldEvent({ kind, node, at, data }: Observation): void {
     if (kind === 'world-fault-hit') {
       const fault = String(data['fault']);
       const disturbance = this.#setting.disturbances.get(fault);
       if (disturbance === undefined) return;
-      this.#disturb(disturbance.groups, this.#struck.has(fault) ? at : at + disturbance.lengthUs);
-      this.#struck.add(fault);
+      this.#disturb(disturbance.groups, this.#faultsSeen.has(fault) ? at : at + disturbance.lengthUs);
+      this.#faultsSeen.add(fault);
     } else if (kind === 'world-restored') {
       this.#disturb([[node]], at);
       this.#departed.delete(node);
-    } else {
-      // The last round ends with the server, and not with the beginning of another round.
-      if (kind === 'world-left') this.#noteLeftOut(at);
+    } else if (kind === 'world-killed' || kind === 'world-left') {
+// The last round ends with the server, and not with the beginning of another round.
+      if (kind === 'world-left') this.#checkLeftOut(at);
       this.#departed.add(node);
     }
   }
@@ -85,9 +91,14 @@ export class TurnLaws {
 
   /** A fault that strikes some learners, or stands between them and all other nodes, disturbs only those learners. */
   #disturb(groups: Disturbance['groups'], untilUs: Micros): void {
-    const ofLearners = groups.filter((group) => group.length > 0 && group.every(this.#isLearner));
-    const isConfined = this.#hasServers && ofLearners.length > 0 && groups.length - ofLearners.length <= 1;
-    for (const node of isConfined ? ofLearners.flat() : ['']) {
+    const learnerGroups = groups.filter((group) => group.length > 0 && group.every(this.#isLearner));
+    const otherGroupCount = groups.length - learnerGroups.length;
+const isConfined = this.#hasServers && learnerGroups.length > 0 && otherGroupCount <= 1;
+    if (!isConfined) {
+this.#allQuietFromUs = Math.max(untilUs, this.#allQuietFromUs);
+return;
+}
+for (const node of learnerGroups.flat()) {
       this.#quietFromUs.set(node, Math.max(untilUs, this.#quietFromUs.get(node) ?? 0));
     }
   }
@@ -95,7 +106,7 @@ export class TurnLaws {
   /** Takes a training of a learner, or an own job. `isCountable` says whether a model can show its result. */
   noteTurn(observation: Observation, round: number, isCountable: boolean): void {
     if (round > this.#highestRound) {
-      this.#noteLeftOut(observation.at);
+      this.#checkLeftOut(observation.at);
       this.#highestRound = round;
       this.#roundsBegun += 1;
       this.#beginnings = [...this.#beginnings, observation.at].slice(-quietRoundsMin);
@@ -104,32 +115,33 @@ export class TurnLaws {
     if (learner === undefined) return;
     learner.gapMax = Math.max(learner.gapMax, this.#roundsBegun - learner.roundsBegun);
     learner.last = observation;
-    // Whatever a learner with timers has waited for, it has come back by itself or with its server.
+    // A learner with timers may pause for long on purpose. Since it trains again, its pause was no violation.
     if (this.#setting.rolesWithTimers.has(this.#role)) delete learner.turnsViolation;
     learner.roundsBegun = this.#roundsBegun;
     // A learner that catches up trains rounds which are over, and nobody expects these to count.
-    if (!isCountable || round < this.#highestRound || learner.unheard.at(-1)?.round === round) return;
-    learner.unheard = [...learner.unheard, { round, observation }].slice(-missedRoundsMin);
-    learner.unheardMax = Math.max(learner.unheardMax, learner.unheard.length);
+    const isCatchingUp = round < this.#highestRound;
+if (!isCountable || isCatchingUp || learner.uncounted.at(-1)?.round === round) return;
+    learner.uncounted = [...learner.uncounted, { round, observation }].slice(-missedRoundsMin);
+    learner.uncountedMax = Math.max(learner.uncountedMax, learner.uncounted.length);
   }
 
   /** Takes the new trainings in a model that a server has delivered; undefined if the model is unknown. */
   noteCounted(trainings: readonly Training[] | undefined): void {
-    this.#canHear = trainings !== undefined && this.#canHear !== false;
+    this.#canTellCounted = trainings !== undefined && this.#canTellCounted !== false;
     for (const { learner } of trainings ?? []) {
-      if (this.#learners.has(learner)) this.#learners.get(learner)!.unheard = [];
+      if (this.#learners.has(learner)) this.#learners.get(learner)!.uncounted = [];
     }
   }
 
   /** Looks for learners that are left out. A bug may heal by chance, as by a restart, so each round is checked. */
-  #noteLeftOut(nowUs: Micros): void {
+  #checkLeftOut(nowUs: Micros): void {
     // An adversary at an edge can keep honest learners from training, and so can a node that is gone.
-    const isGoneAlone = (node: NodeId): boolean => this.#hasServers && this.#isLearner(node);
-    if (this.#setting.hasAdversaries || ![...this.#departed].every(isGoneAlone)) return;
+    const affectsOnlyItself = (node: NodeId): boolean => this.#hasServers && this.#isLearner(node);
+    if (this.#setting.hasAdversaries || ![...this.#departed].every(affectsOnlyItself)) return;
 
     for (const [node, learner] of this.#learners) {
       if (this.#departed.has(node)) continue;
-      const quietFromUs = Math.max(this.#quietFromUs.get('') ?? 0, this.#quietFromUs.get(node) ?? 0);
+      const quietFromUs = Math.max(this.#allQuietFromUs, this.#quietFromUs.get(node) ?? 0);
       const gap = this.#roundsBegun - learner.roundsBegun;
       const mayReturn = this.#setting.rolesWithTimers.has(this.#role) && nowUs < quietFromUs + this.#returnUs;
       if (gap >= missedRoundsMin && this.#beginnings[0]! > quietFromUs && !mayReturn) {
@@ -137,34 +149,37 @@ export class TurnLaws {
         learner.turnsViolation ??= checkLaw('turns', this.#role, sentence, learner.last);
       }
 
-      const { unheard } = learner;
-      if (unheard.length < missedRoundsMin || unheard.at(-quietRoundsMin)!.observation.at <= quietFromUs) continue;
-      const [first, last] = [unheard[0]!, unheard.at(-1)!];
+      const { uncounted } = learner;
+      if (uncounted.length < missedRoundsMin || uncounted.at(-quietRoundsMin)!.observation.at <= quietFromUs) continue;
+      const [first, last] = [uncounted[0]!, uncounted.at(-1)!];
       const sentence = `${node} has trained rounds ${first.round} to ${last.round}, and no model counts these updates`;
-      learner.heardViolation ??= checkLaw('heard', this.#role, sentence, last.observation);
+      learner.countedViolation ??= checkLaw('heard', this.#role, sentence, last.observation);
     }
   }
 
-  /** Only a whole run knows all of its faults, so the violations are told at its end. */
+  /** Returns the checks of all three laws. They wait for the end of the run, because only then are all faults known. */
   judgeEnd(): LawCheck[] {
     if (this.#roundsBegun <= missedRoundsMin) return this.#checkEveryone();
     const role = this.#role;
     const checks = [...this.#learners.values()].flatMap((learner): LawCheck[] => {
-      if ((learner.last ?? learner.turnsViolation) === undefined) return [];
+      const hasNothingToJudge = learner.last === undefined && learner.turnsViolation === undefined;
+if (hasNothingToJudge) return [];
       const gapMax = Math.max(learner.gapMax, this.#roundsBegun - learner.roundsBegun + 1);
-      const ofTurns = learner.turnsViolation ?? { law: 'turns', role, showsHabit: gapMax <= usualGapMax };
-      const ofHearing = learner.heardViolation ?? { law: 'heard', role, showsHabit: learner.unheardMax <= usualGapMax };
-      return this.#canHear === true ? [ofTurns, ofHearing] : [ofTurns];
+      const turnsCheck = learner.turnsViolation ?? { law: 'turns', role, supportsLaw: gapMax <= usualGapMax };
+      const countedCheck = learner.countedViolation ?? { law: 'heard', role, supportsLaw: learner.uncountedMax <= usualGapMax };
+      return this.#canTellCounted === true ? [turnsCheck, countedCheck] : [turnsCheck];
     });
     return [...checks, ...this.#checkEveryone()];
   }
 
-  /** Only a run without faults shows that a protocol itself leaves a learner out. */
+  /**
+   * Checks that no learner is left out of every round. Only a run without faults shows that the protocol is the cause.
+   */
   #checkEveryone(): LawCheck[] {
-    if (this.#struck.size > 0 || this.#setting.hasAdversaries || this.#roundsBegun < quietRoundsMin) return [];
+    if (this.#faultsSeen.size > 0 || this.#setting.hasAdversaries || this.#roundsBegun < quietRoundsMin) return [];
     const trained = [...this.#learners.values()].filter(({ last }) => last !== undefined);
     const isRegular = ({ gapMax, roundsBegun }: Learner): boolean => gapMax === 1 && roundsBegun === this.#roundsBegun;
-    if (!trained.every(isRegular)) return [{ law: 'everyone', role: this.#role, showsHabit: false }];
+    if (!trained.every(isRegular)) return [{ law: 'everyone', role: this.#role, supportsLaw: false }];
 
     const [leftOut] = [...this.#learners].find(([, { last }]) => last === undefined) ?? [];
     const others = `${counted(trained.length, 'other learner')} train in every round`;
