@@ -86,7 +86,7 @@ function spoiling(
   });
 }
 
-function submittedBy(command: IssuedCommand): { readonly to: string; readonly result: ResultSubmitted } | undefined {
+function submissionIn(command: IssuedCommand): { readonly to: string; readonly result: ResultSubmitted } | undefined {
   if (command.type !== 'send' || command.message.kind !== 'ResultSubmitted') return undefined;
   return { to: command.to, result: command.message as ResultSubmitted };
 }
@@ -97,7 +97,7 @@ const futureVersion = defineAdversary<null>({
   about: 'Claims to have trained on a version of the model that does not exist yet.',
   start: () => null,
   speak(_, command) {
-    const sent = submittedBy(command);
+    const sent = submissionIn(command);
     return (
       sent && {
         say: [
@@ -117,7 +117,7 @@ const tooLate = defineAdversary<{ readonly patience: Micros; readonly assignment
   reads: { patience: 5_000_000 },
   start: ({ options }) => ({ patience: options.patience!, assignment: 0, untilUs: 0 }),
   speak(memory, command, _copy, { mono }) {
-    const assignment = submittedBy(command)?.result.assignment;
+    const assignment = submissionIn(command)?.result.assignment;
     if (assignment === undefined) return undefined;
     if (assignment === memory.assignment) return mono < memory.untilUs ? { say: [] } : undefined;
     return { memory: { ...memory, assignment, untilUs: mono + memory.patience }, say: [hit('held an update back')] };
@@ -130,7 +130,7 @@ const stuffing = defineAdversary<null>({
   about: 'Sends each update three more times: as it is, and under the numbers of the assignments before and after it.',
   start: () => null,
   speak(_, command) {
-    const sent = submittedBy(command);
+    const sent = submissionIn(command);
     if (sent === undefined) return undefined;
     const again = [0, -1, 1].map((shift) =>
       send(sent.to, { ...sent.result, assignment: sent.result.assignment + shift }),

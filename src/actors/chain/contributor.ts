@@ -69,7 +69,7 @@ function work(step: ChainStep, own: Own<State>): void {
   step.compute(trainTask.name, `round-${round}`, input);
 }
 
-function computed(step: ChainStep, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
+function handleTaskEnd(step: ChainStep, own: Own<State>, event: Happened<'computed' | 'computeFailed'>): void {
   const { round, base } = own.state.working!;
   own.set({ working: null });
   if (event.type === 'computeFailed') {
@@ -130,7 +130,7 @@ const contributing = definePart<State>({
     work(step, own);
     contribute(step, own.state);
   },
-  computed,
+  computed: handleTaskEnd,
   on: {
     JobNamed: takeJobName,
     ModelGiven(step, own, from, { weights }: ModelGiven) {

@@ -67,7 +67,7 @@ function takeJob(step: ChainStep, own: Own<State>, id: string, job: JobEntry): v
   else step.observe('model-current', { job: id, round, model, accuracy: current.accuracy });
 }
 
-function proved(step: ChainStep, own: Own<State>, key: string, value: Value): void {
+function handleProvedValue(step: ChainStep, own: Own<State>, key: string, value: Value): void {
   const id = jobIdOf(step);
   const { job, contributors, keys, shares, named } = own.state;
   if (id === null || value === null) return;
@@ -169,7 +169,7 @@ const sponsoring = definePart<State>({
   ended: (step, own, _, __, reason) =>
     own.set({ endedAt: step.height, restUntil: reason === null ? 0 : step.context.ticks + patienceTicks }),
   poll,
-  proved,
+  proved: handleProvedValue,
   advance,
   computed,
   saved,

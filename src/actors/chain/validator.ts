@@ -140,7 +140,7 @@ function advance(step: ValidatorStep): void {
   signAndForward(step);
 }
 
-function ticked(step: ValidatorStep): void {
+function handleTick(step: ValidatorStep): void {
   const { context } = step;
   const keeping = <Item>(table: ByNode<Item>, until: (item: Item) => number): ByNode<Item> =>
     Object.fromEntries(Object.entries(table).filter(([, item]) => until(item) > context.tick));
@@ -202,7 +202,7 @@ const running = {
   [timerEvent('save')]: handling((step) => beginSaves(step, 'waiting'), false),
   [timerEvent('announce')]: handling(announce, false),
   [timerEvent('ask')]: handling((step) => void (step.context.asked = [])),
-  [timerEvent('tick')]: handling(ticked),
+  [timerEvent('tick')]: handling(handleTick),
 };
 
 function openingContext({ self, config }: StartInput): Opening {

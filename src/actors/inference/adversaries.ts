@@ -51,7 +51,7 @@ function withNumbers({ activations }: Payload, change: (numbers: Float32Array) =
 const otherTokens: Forgery = ({ tokens }, { mark, vocabulary }) =>
   tokens.length === 0 ? undefined : { tokens: tokens.map((token) => (token + mark) % vocabulary) };
 
-const negated: Forgery = (honest, memory, dice) =>
+const negateNumbers: Forgery = (honest, memory, dice) =>
   withNumbers(honest, (numbers) => numbers.set(numbers.map((value) => -memory.mark * value))) ??
   otherTokens(honest, memory, dice);
 
@@ -61,12 +61,12 @@ export const inferenceAdversaries: readonly AdversaryDefinition[] = [
   forging(
     'false-activations',
     'Negates and scales the activations of every step. With the head, it gives other tokens.',
-    negated,
+    negateNumbers,
   ),
   forging(
     'rare-false-activations',
     `Does as false-activations does, in one of ${rareOdds} steps.`,
-    (honest, memory, dice) => (choose(dice, 'forge', rareOdds) === 0 ? negated(honest, memory, dice) : undefined),
+    (honest, memory, dice) => (choose(dice, 'forge', rareOdds) === 0 ? negateNumbers(honest, memory, dice) : undefined),
   ),
   forging(
     'subtle-false-activations',
@@ -87,6 +87,6 @@ export const inferenceAdversaries: readonly AdversaryDefinition[] = [
   forging(
     'colluding-servers',
     'Does as false-activations does, but all wrapped servers give the same false results.',
-    (honest, memory, dice) => negated(honest, { ...memory, mark: 1 }, dice),
+    (honest, memory, dice) => negateNumbers(honest, { ...memory, mark: 1 }, dice),
   ),
 ];

@@ -15,10 +15,10 @@ export interface NodeTable<R extends RosterRow> {
 
 /** A roster of some rows, one per node, in any order. */
 export function makeNodeTable<R extends RosterRow>(rows: readonly R[]): NodeTable<R> {
-  return ofOrdered([...rows].sort((a, b) => compareNodeIds(a.node, b.node)));
+  return tableOfOrderedRows([...rows].sort((a, b) => compareNodeIds(a.node, b.node)));
 }
 
-function ofOrdered<R extends RosterRow>(rows: readonly R[]): NodeTable<R> {
+function tableOfOrderedRows<R extends RosterRow>(rows: readonly R[]): NodeTable<R> {
   return { rows, place: placesOf(rows) };
 }
 
@@ -45,14 +45,14 @@ export function withRow<R extends RosterRow>(roster: NodeTable<R>, row: R): Node
     let index = rows.length;
     while (index > 0 && compareNodeIds(rows[index - 1]!.node, row.node) > 0) index -= 1;
     rows.splice(index, 0, row);
-    return ofOrdered(rows);
+    return tableOfOrderedRows(rows);
   }
   rows[known] = row;
   return { rows, place: roster.place };
 }
 
 export function withoutRow<R extends RosterRow>(roster: NodeTable<R>, node: NodeId): NodeTable<R> {
-  return ofOrdered(roster.rows.filter((row) => row.node !== node));
+  return tableOfOrderedRows(roster.rows.filter((row) => row.node !== node));
 }
 
 /** The roster with every row changed; nodes stay as they are. */

@@ -21,7 +21,7 @@ const sums = ['earned', 'received', 'charged', 'fees', 'effort', 'interest', 'pr
 const costs: ReadonlySet<string> = new Set(['charged', 'fees', 'effort', 'interest']);
 
 /** Costs are negative, so that a row adds up to its profit. */
-const signed = (record: Readonly<Record<string, TableCell>>): Record<string, TableCell> =>
+const withNegativeCosts = (record: Readonly<Record<string, TableCell>>): Record<string, TableCell> =>
   Object.fromEntries(
     Object.entries(record).map(([name, cell]) => [
       name,
@@ -85,10 +85,13 @@ function read(): ReportReader {
       const columns = ['end', 'reason', 'jobs'];
       for (const reason of open.reasons()) waiting.add(['open', reason]);
       return {
-        strategies: tableOf(['side', 'strategy', 'heads', ...sums], perHead(bySide).map(signed)),
+        strategies: tableOf(['side', 'strategy', 'heads', ...sums], perHead(bySide).map(withNegativeCosts)),
         jobs: { columns, rows: [ended, waiting].flatMap((tally) => tally.table(columns).rows) },
         leases: leases.table(['worker', 'work', 'outcome', 'leases']),
-        accounts: tableOf(['name', 'strategy', 'cheats', ...sums], bySide.slice(0, participantsShownMax).map(signed)),
+        accounts: tableOf(
+          ['name', 'strategy', 'cheats', ...sums],
+          bySide.slice(0, participantsShownMax).map(withNegativeCosts),
+        ),
       };
     },
     spans: () => [],

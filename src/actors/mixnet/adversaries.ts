@@ -19,7 +19,7 @@ const members = ['mix', 'mix-client'];
 
 type Sent = { readonly to: NodeId; readonly packet: Pieces };
 
-function sentBy(command: IssuedCommand): Sent | undefined {
+function sendingIn(command: IssuedCommand): Sent | undefined {
   if (command.type !== 'send' || command.message.kind !== 'MixPacket') return undefined;
   return { to: command.to, packet: (command.message as MixPacket).packet };
 }
@@ -77,7 +77,7 @@ const replayer = defineAdversary<Recorded>({
   roles: members,
   start: () => ({ latest: [], sample: [], count: 0 }),
   speak({ latest, sample, count }, command, _copy, { dice }) {
-    const sent = sentBy(command);
+    const sent = sendingIn(command);
     if (sent === undefined) return undefined;
     const place = choose(dice, 'keep', count + 1);
     const kept = count < recordedMax ? [...sample, sent] : place < recordedMax ? sample.with(place, sent) : sample;
@@ -96,7 +96,7 @@ const tagger = defineAdversary<number>({
   roles: members,
   start: (input) => memberOf(input).geometry.headerBytes,
   speak(headerBytes, command, _copy, { dice }) {
-    const sent = sentBy(command);
+    const sent = sendingIn(command);
     if (sent === undefined || !isTurn(dice, 8)) return undefined;
     const packet = concatBytes(...sent.packet);
     const [part, start, end] =
@@ -113,7 +113,7 @@ const garbageSender = defineAdversary<null>({
   roles: members,
   start: () => null,
   speak(_memory, command, _copy, { dice }) {
-    const sent = sentBy(command);
+    const sent = sendingIn(command);
     if (sent === undefined) return undefined;
     const { length } = concatBytes(...sent.packet);
     // A right version makes the receiver try its keys.

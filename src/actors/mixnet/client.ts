@@ -170,7 +170,7 @@ function read(step: ClientStep, opened: Opened): void {
   if (partOf !== undefined) partAnswered(step, partOf, text);
 }
 
-function answered(step: ClientStep, { ticket, results: [result] }: EventOf<'vaultDone'>): void {
+function handleVaultAnswer(step: ClientStep, { ticket, results: [result] }: EventOf<'vaultDone'>): void {
   const { state } = step;
   const asked = ticket as ClientTicket;
   if (asked.for === 'opening') return read(step, result as Opened);
@@ -188,7 +188,7 @@ function answered(step: ClientStep, { ticket, results: [result] }: EventOf<'vaul
   });
 }
 
-function refused(step: ClientStep, event: EventOf<'vaultRefused'>): void {
+function handleVaultRefusal(step: ClientStep, event: EventOf<'vaultRefused'>): void {
   const asked = event.ticket as ClientTicket;
   if ('operation' in asked) step.decline(asked.operation, event.reason);
   else countRefusal(step, event);
@@ -216,12 +216,12 @@ const machine = roleSetup<Client, MixnetEvent>()
     },
     actions: actions({
       restore: turn,
-      answered,
+      answered: handleVaultAnswer,
       write,
       takeTurn,
       open: (step, { message }: EventOf<'MixPacket'>) => openPacket(step, message.packet),
       hearDirectory,
-      refused,
+      refused: handleVaultRefusal,
       operate,
       endWaits,
       loop: (step) => sendLoop(step, step.state.layers),

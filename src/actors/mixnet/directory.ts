@@ -43,7 +43,7 @@ function directoryOf(input: StartInput): Directory {
   return { options, mixes, members: [...mixes, ...clients], epoch: 0, keys: [], hasNews: false, reported: {} };
 }
 
-const published = ({ epoch, keys }: Directory): MixKeysPublished => ({
+const keysMessageOf = ({ epoch, keys }: Directory): MixKeysPublished => ({
   kind: 'MixKeysPublished',
   epoch,
   keys: keys.filter((key) => key.epoch === epoch),
@@ -52,7 +52,7 @@ const published = ({ epoch, keys }: Directory): MixKeysPublished => ({
 const propose = (step: MixnetStep<Directory>, epoch: number): void => step.save(epochRecord, epoch, String(epoch));
 
 function publish(step: MixnetStep<Directory>): void {
-  const message = published(step.state);
+  const message = keysMessageOf(step.state);
   for (const member of step.state.members) step.send(member, message);
   step.set({ hasNews: false });
 }
@@ -90,7 +90,7 @@ function hear(step: MixnetStep<Directory>, { from, message }: EventOf<'MixKeysAn
     state.keys.some((key) => key.node === from && key.epoch === epoch && key.serial >= serial);
   const keys = message.keys.filter((key) => [state.epoch, state.epoch + 1].includes(key.epoch) && !isKnown(key));
   if (keys.length > 0) step.vault(keys.length, verifyKeys.call({ keys }));
-  const current = published(state);
+  const current = keysMessageOf(state);
   const isBehind = message.epoch < state.epoch || (message.revision !== revisionOf(current.keys) && !state.hasNews);
   if (isBehind) step.send(from, current);
 }

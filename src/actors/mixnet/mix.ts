@@ -71,7 +71,7 @@ function restore(step: MixnetStep<Mix>, { records, damaged }: EventOf<'restored'
   turn(step);
 }
 
-function answered(step: MixnetStep<Mix>, { ticket, results: [result] }: EventOf<'vaultDone'>): void {
+function handleVaultAnswer(step: MixnetStep<Mix>, { ticket, results: [result] }: EventOf<'vaultDone'>): void {
   const asked = ticket as Ticket;
   if (asked.for === 'opening') return admit(step, result as Opened);
   const before = step.state.own;
@@ -125,7 +125,7 @@ function write(step: MixnetStep<Mix>): void {
   });
 }
 
-function written(step: MixnetStep<Mix>, { type, ticket }: EventOf<'saved' | 'saveFailed'>): void {
+function handleSaveEnd(step: MixnetStep<Mix>, { type, ticket }: EventOf<'saved' | 'saveFailed'>): void {
   const { state } = step;
   if (ticket !== 'page') return;
   if (type === 'saveFailed') {
@@ -155,7 +155,7 @@ function loop(step: MixnetStep<Mix>): void {
 }
 
 /** The steps that keep replay tags. */
-export const mixSteps = { restore, answered, written };
+export const mixSteps = { restore, answered: handleVaultAnswer, written: handleSaveEnd };
 
 const { actions } = stepActions((state: Mix, event: MixnetEvent): MixnetStep<Mix> => new Step({ ...state }, event));
 

@@ -55,7 +55,7 @@ export const maySearch = (step: SessionStep): boolean =>
   discoveryOf(step) !== undefined && step.profile.encryption.handshake === 'hardened';
 
 /** The search for a peer, if one is under way. */
-export const searchFor = (step: SessionStep, peer: PeerName): Search | undefined =>
+export const findRunningSearch = (step: SessionStep, peer: PeerName): Search | undefined =>
   step.outbox(peer)?.search ?? undefined;
 
 function startSearch(step: SessionStep, peer: PeerName, reason: string): Search | undefined {
@@ -70,7 +70,7 @@ function startSearch(step: SessionStep, peer: PeerName, reason: string): Search 
 /** After a failed dial: starts a search or continues it, and plans the next dial. False if nothing is left to try. */
 export function continueSearch(step: SessionStep, peer: PeerName, reason: string): boolean {
   if (!maySearch(step) || step.current(peer) !== undefined) return false;
-  const search = searchFor(step, peer) ?? startSearch(step, peer, reason);
+  const search = findRunningSearch(step, peer) ?? startSearch(step, peer, reason);
   if (search === undefined) return false;
 
   const hasUntried = search.dialled < search.found.length;
@@ -96,7 +96,7 @@ export function takeFound(step: SessionStep, seed: string, { key, address }: Add
   if (!isPlainAddress(address)) return step.reject('badAddress', { link: seed });
 
   const contact = contactWithKey(step, key);
-  const search = contact && searchFor(step, contact.name);
+  const search = contact && findRunningSearch(step, contact.name);
   if (contact === undefined || search === undefined || search.found.length >= seedsMax) return;
   if (search.found.some((one) => one.seed === seed || one.route.address === address)) return;
 
@@ -123,12 +123,12 @@ export function takeNextRoute(step: SessionStep, peer: PeerName, search: Search)
 
 /** Ends the search for a peer, if there is one. */
 export function endSearch(step: SessionStep, peer: PeerName): void {
-  if (searchFor(step, peer) !== undefined) step.setOutbox(peer, { search: null, retryAt: null });
+  if (findRunningSearch(step, peer) !== undefined) step.setOutbox(peer, { search: null, retryAt: null });
 }
 
 /** Ends the search for the peer of a session that has keys. If a seed named its address, the contact keeps that. */
 export function finishSearch(step: SessionStep, { peer, key, link, side }: Session): void {
-  const found = searchFor(step, peer)?.found.find(({ route }) => linkTo(route.address!, route.metIn) === link);
+  const found = findRunningSearch(step, peer)?.found.find(({ route }) => linkTo(route.address!, route.metIn) === link);
   endSearch(step, peer);
   const contact = found && contactNamed(step, peer);
   if (found === undefined || contact?.key !== key || side !== 'initiator') return;

@@ -222,7 +222,7 @@ function answerHandlers(parts: readonly Part[]): Handlers {
   return handlers;
 }
 
-function checked(
+function withInputCheck(
   { name, input: { fields }, privateFields = [] }: PeerOperation,
   run: RunOperation,
 ): [string, RunOperation] {
@@ -238,9 +238,11 @@ function checked(
 
 function noticeHandler(parts: readonly Part[]): (step: SessionStep, notice: Notice) => void {
   const runs = new Map([
-    ...sessionOperations.map((one) => checked(one, one.run as RunOperation)),
+    ...sessionOperations.map((one) => withInputCheck(one, one.run as RunOperation)),
     ...parts.flatMap(({ name, operations: own = [] }, index) =>
-      own.map((one) => checked(one, (step, input, id) => one.run(new PartView(step, name, index), input as never, id))),
+      own.map((one) =>
+        withInputCheck(one, (step, input, id) => one.run(new PartView(step, name, index), input as never, id)),
+      ),
     ),
   ]);
   return (step, notice) => {

@@ -25,7 +25,7 @@ import {
   type HandshakeMessage,
   type HandshakeRefused,
 } from '../../protocols/peers/sessions/messages.ts';
-import { searchFor, takeNextRoute } from './discovery-search.ts';
+import { findRunningSearch, takeNextRoute } from './discovery-search.ts';
 import { contactNamed } from './session-contacts.ts';
 import { blameAddress, isListed, isTrusted, refusalOfCaller } from './session-guard.ts';
 import {
@@ -61,7 +61,7 @@ const isAddress = Schema.is(AddressSchema);
 const handshakeOf = ({ profile }: SessionStep): keyof typeof handshakeKinds =>
   profile.encryption.handshake === 'compatible' ? 'compatible' : profile.options.pattern;
 
-const advertised = ({
+const advertisementPayload = ({
   profile: {
     options: { advertise },
   },
@@ -100,7 +100,7 @@ export function dial(step: SessionStep, peer: PeerName): void {
   step.setOutbox(peer, { retryAt: null });
   if (contact === undefined) return dialFailed(step, peer, 'unknownPeer');
 
-  const search = searchFor(step, peer);
+  const search = findRunningSearch(step, peer);
   const { address, metIn } = search === undefined ? contact : takeNextRoute(step, peer, search);
   if (address === null) return dialFailed(step, peer, 'noAddress');
 
@@ -114,7 +114,7 @@ export function dial(step: SessionStep, peer: PeerName): void {
   const { id } = begin(step, link, `${self}.${incarnation}.${dialled}`, 'initiator', peer, key);
   const handshake = handshakeOf(step);
   const pin = options.pinned || handshake !== 'XX' ? { peerKey: fromHex(key) } : {};
-  const earlyData = handshake === 'IK' ? advertised(step) : {};
+  const earlyData = handshake === 'IK' ? advertisementPayload(step) : {};
   const call = initiate.call({ link, session: id, handshake, prologue, ...pin, ...earlyData });
   step.vault(ownTicket({ link, id, read: 0 }), call);
 }
@@ -159,7 +159,12 @@ export function takeLater(step: SessionStep, link: string, message: HandshakeMes
   const read = session?.side === 'initiator' ? 2 : 3;
   const isDue = session?.stage === 'handshake' && message.kind === handshakeKinds[handshakeOf(step)][read - 1];
   if (!isDue) return turnAway(step, link, 'noHandshake');
-  const call = proceed.call({ link, session: id, fields: fieldsOf(message), ...(read === 2 ? advertised(step) : {}) });
+  const call = proceed.call({
+    link,
+    session: id,
+    fields: fieldsOf(message),
+    ...(read === 2 ? advertisementPayload(step) : {}),
+  });
   step.vault(ownTicket({ link, id, read, ...(message.deferred === true ? { deferred: true } : {}) }), call);
 }
 

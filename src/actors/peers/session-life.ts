@@ -228,7 +228,7 @@ function closeSurplus(step: SessionStep, opened: Session): void {
   }
 }
 
-function open(step: SessionStep, before: Session, peer: PeerName): void {
+function openSession(step: SessionStep, before: Session, peer: PeerName): void {
   const session: Session = { ...before, peer, stage: 'open', pinged: false, dueAt: step.deadline('pingAfter') };
   step.context.sessions = [...step.context.sessions.filter((one) => one !== before), session];
   step.observe('session-opened', {
@@ -251,7 +251,7 @@ export function refuse(step: SessionStep, session: Session, reason: string): voi
 
 /** The responder has admitted this initiator. */
 export function accepted(step: SessionStep, session: Session): void {
-  if (makeRoom(step, session.peer)) open(step, session, session.peer);
+  if (makeRoom(step, session.peer)) openSession(step, session, session.peer);
   else refuse(step, session, 'tooManyConnections');
 }
 
@@ -307,7 +307,7 @@ export function admit(step: SessionStep, session: Session): void {
       saveRecord(step, contactRecord(key), { name, key, ...route });
     }
   }
-  open(step, session, name);
+  openSession(step, session, name);
 }
 
 /** Keeps a stranger's session until the owner decides. */

@@ -12,7 +12,7 @@ function noise(dice: Dice, length: number): Uint8Array {
   return Uint8Array.from({ length }, (_, index) => Math.floor(draw(index) * 256));
 }
 
-const flipped = (bytes: Uint8Array, at: number): Uint8Array => bytes.with(at, bytes[at]! ^ 1);
+const withFlippedBit = (bytes: Uint8Array, at: number): Uint8Array => bytes.with(at, bytes[at]! ^ 1);
 
 const activeProber = defineAdversary<number>({
   ...onRoute,
@@ -26,8 +26,8 @@ const activeProber = defineAdversary<number>({
     if (ticket.length <= ticketBytes) return undefined;
     const tickets = [
       ticket,
-      flipped(ticket, ticket.length - 1),
-      flipped(ticket, ticketBytes - 1),
+      withFlippedBit(ticket, ticket.length - 1),
+      withFlippedBit(ticket, ticketBytes - 1),
       noise(dice, ticket.length),
     ];
     // The attacker numbers its links down from the largest integer, so that they never collide with the role's links.
@@ -78,7 +78,7 @@ const frameGarbler = defineAdversary<number>({
     const [first, ...others] = command.message['chunks'] as readonly Uint8Array[];
     if (first === undefined || (count + 1) % spoilsEvery > 0) return { memory: count + 1, say: [command] };
     const spoilt = [
-      [flipped(first, choose(dice, 'bit', first.length)), ...others],
+      [withFlippedBit(first, choose(dice, 'bit', first.length)), ...others],
       [first, first],
       [noise(dice, first.length), ...others],
     ];

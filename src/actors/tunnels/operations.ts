@@ -17,7 +17,7 @@ const checks = new Map(Object.entries(tunnelInputs).map(([name, schema]) => [nam
 const PrivateContent = Schema.Union([Schema.String, Schema.Uint8Array]);
 
 /** An operation as its owner calls it: with content where the role gets a reference. */
-function hosted(name: string, fields: Schema.Struct.Fields): HostedOperation {
+function toHostedOperation(name: string, fields: Schema.Struct.Fields): HostedOperation {
   const privateFields = Object.keys(fields).filter((field) => fields[field] === PrivateRefSchema);
   const input = Schema.Struct({
     ...fields,
@@ -27,7 +27,7 @@ function hosted(name: string, fields: Schema.Struct.Fields): HostedOperation {
 }
 
 export const hostedOperations = Object.fromEntries(
-  Object.entries(tunnelInputs).map(([name, { fields }]) => [name, hosted(name, fields)]),
+  Object.entries(tunnelInputs).map(([name, { fields }]) => [name, toHostedOperation(name, fields)]),
 );
 
 export const flowName = (session: number, flow: number): string => `${session}.${flow}`;

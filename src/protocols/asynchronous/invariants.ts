@@ -43,7 +43,7 @@ const countsOnce: Property<LastCounted> = property({
 });
 
 /** A property of each buffer alone; `faultOf` says what is wrong with one. */
-function ofEveryBuffer(name: string, faultOf: (applied: BufferApplied) => string | undefined): Property<null> {
+function propertyOfEachBuffer(name: string, faultOf: (applied: BufferApplied) => string | undefined): Property<null> {
   return property({
     name,
     kind: 'always',
@@ -59,7 +59,7 @@ function ofEveryBuffer(name: string, faultOf: (applied: BufferApplied) => string
   });
 }
 
-const withinStaleness = ofEveryBuffer(
+const withinStaleness = propertyOfEachBuffer(
   'counted updates are within the bound on staleness',
   ({ round, updates, stalenessMax }) => {
     const beyond = updates.find(({ version }) => version >= round || round - 1 - version > stalenessMax);
@@ -67,12 +67,15 @@ const withinStaleness = ofEveryBuffer(
   },
 );
 
-const oneEach = ofEveryBuffer('a robust rule gets one update of each worker', ({ round, updates, takesOneEach }) => {
-  const senders = new Set(updates.map(({ worker }) => worker)).size;
-  return takesOneEach && senders < updates.length
-    ? `the ${updates.length} updates of round ${round} came from ${senders}`
-    : undefined;
-});
+const oneEach = propertyOfEachBuffer(
+  'a robust rule gets one update of each worker',
+  ({ round, updates, takesOneEach }) => {
+    const senders = new Set(updates.map(({ worker }) => worker)).size;
+    return takesOneEach && senders < updates.length
+      ? `the ${updates.length} updates of round ${round} came from ${senders}`
+      : undefined;
+  },
+);
 
 type Acknowledged = { version: number; buffered: number; sequence: number; at: number };
 

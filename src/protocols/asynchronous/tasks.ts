@@ -98,7 +98,11 @@ type BufferInput = typeof BufferInput.Type;
  * s(τ) · Δ. A running statistic moves most of the way to its target in one update, and τ further updates do the same
  * before they see it. It would swing ever wider unless it is divided by 1 + τ. A count stays what it is.
  */
-function weighted(input: BufferInput, { worker, version, update }: Submission, context: TaskContext): Float32Array {
+function weighUpdateByStaleness(
+  input: BufferInput,
+  { worker, version, update }: Submission,
+  context: TaskContext,
+): Float32Array {
   const staleness = input.round - 1 - version;
   const delta = readUpdate(input, update, `update of ${worker}`, context).slice();
   for (const { offset, length, trainable = true, kind } of tensorsOf(input.model)) {
@@ -139,7 +143,7 @@ export const applyBufferTask = defineLearningTask({
       .map((entry) => ({
         worker: entry.worker,
         samples: input.rule.name === 'mean' ? (entry.samples ?? 1) : 1,
-        delta: weighted(input, entry, context),
+        delta: weighUpdateByStaleness(input, entry, context),
       }));
     const next =
       input.rule.name === 'mean'

@@ -94,14 +94,15 @@ function withQueue(pool: Mempool, account: string, nonce: number, entries: reado
   return { size: pool.size + entries.length - (queue?.entries.length ?? 0), pages };
 }
 
-const entriesFrom = (pool: Mempool, account: string): readonly Entry[] => placeOf(pool, account).queue?.entries ?? [];
+const entriesOfAccount = (pool: Mempool, account: string): readonly Entry[] =>
+  placeOf(pool, account).queue?.entries ?? [];
 
 /**
  * Also compares the signature, which an id leaves out, so a transaction that the pool holds needs no second
  * verification.
  */
 export function holds(pool: Mempool, transaction: Transaction): boolean {
-  const entry = entriesFrom(pool, transaction.from).find((held) => held.transaction.nonce === transaction.nonce);
+  const entry = entriesOfAccount(pool, transaction.from).find((held) => held.transaction.nonce === transaction.nonce);
   return (
     entry !== undefined &&
     entry.id === transactionId(transaction) &&
@@ -153,11 +154,11 @@ function victimIn({ pages }: Mempool, spared: string | undefined): Tail | undefi
 }
 
 /** The reason to refuse a transaction, or else the pool with room for it. */
-function roomFor(given: Mempool, transaction: Transaction, capacity: number, nonce: number): Mempool | string {
+function makeRoomOrRefuse(given: Mempool, transaction: Transaction, capacity: number, nonce: number): Mempool | string {
   const { from: account, fee } = transaction;
   if (transaction.nonce < nonce) return 'staleNonce';
   const pool = withoutStale(given, [account], () => nonce);
-  const entries = entriesFrom(pool, account);
+  const entries = entriesOfAccount(pool, account);
   const index = boundaryIn(entries, (entry) => entry.transaction.nonce < transaction.nonce);
   const rival = entries[index];
   if (rival !== undefined && rival.transaction.nonce === transaction.nonce) {
@@ -188,7 +189,7 @@ export function refusalOf(
   capacity: number,
   nonce: number,
 ): string | undefined {
-  const room = roomFor(pool, transaction, capacity, nonce);
+  const room = makeRoomOrRefuse(pool, transaction, capacity, nonce);
   return typeof room === 'string' ? room : undefined;
 }
 
@@ -197,7 +198,7 @@ export function refusalOf(
  * the cheapest tail. A transaction behind a gap evicts only its like.
  */
 export function withTransaction(pool: Mempool, transaction: Transaction, capacity: number, nonce: number): Mempool {
-  const room = roomFor(pool, transaction, capacity, nonce);
+  const room = makeRoomOrRefuse(pool, transaction, capacity, nonce);
   if (typeof room === 'string') return pool;
   const entry = {
     id: transactionId(transaction),
@@ -205,7 +206,9 @@ export function withTransaction(pool: Mempool, transaction: Transaction, capacit
     size: transactionSize(transaction),
     transaction,
   };
-  const others = entriesFrom(room, transaction.from).filter((held) => held.transaction.nonce !== transaction.nonce);
+  const others = entriesOfAccount(room, transaction.from).filter(
+    (held) => held.transaction.nonce !== transaction.nonce,
+  );
   const index = boundaryIn(others, (held) => held.transaction.nonce < transaction.nonce);
   return withQueue(room, transaction.from, nonce, others.toSpliced(index, 0, entry));
 }

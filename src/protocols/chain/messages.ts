@@ -31,7 +31,7 @@ export const followTicks = 10;
 export const StateKeySchema = Schema.String.check(Schema.isMaxLength(keyLengthMax));
 
 const inline = { exact: true, blobsMax: 0 };
-const upTo = (bytes: number) => ({ exact: true, largestBlob: () => bytes });
+const sizeLimit = (bytes: number) => ({ exact: true, largestBlob: () => bytes });
 const handovers = listOf(BlobRefSchema, handoversMax);
 const yours = Schema.NullOr(Schema.Struct({ ballot: BallotSchema, signature: ChainSignatureSchema }));
 const proved = {
@@ -66,7 +66,7 @@ const blocksGiven = defineMessage(
   'BlocksGiven',
   { blocks: listOf(BlobRefSchema, batchBlocksMax).check(Schema.isMinLength(1)) },
   [],
-  upTo(storedBytesMax),
+  sizeLimit(storedBytesMax),
 );
 
 export type SnapshotGiven = typeof snapshotGiven.Type;
@@ -74,7 +74,7 @@ const snapshotGiven = defineMessage(
   'SnapshotGiven',
   { handovers, snapshot: BlobRefSchema },
   [],
-  upTo(snapshotBytesMax),
+  sizeLimit(snapshotBytesMax),
 );
 
 /**
@@ -86,7 +86,7 @@ const headWanted = defineMessage('HeadWanted', { epoch: EpochSchema, follows: Sc
 
 /** The newest head, after the handovers that lead from the receiver's epoch to that of the head. */
 export type HeadGiven = typeof headGiven.Type;
-const headGiven = defineMessage('HeadGiven', { handovers, head: HeadSchema }, [], upTo(storedBytesMax));
+const headGiven = defineMessage('HeadGiven', { handovers, head: HeadSchema }, [], sizeLimit(storedBytesMax));
 
 export type CheckpointWanted = typeof checkpointWanted.Type;
 const checkpointWanted = defineMessage('CheckpointWanted', {}, [], inline);

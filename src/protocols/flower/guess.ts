@@ -34,7 +34,8 @@ export function planGuess(words: ValueMap, hasProjectFile: boolean): ProjectGues
   const commands = listCommands(stated);
   const { server, clients, simulation } = stated;
   const isComplete = simulation !== undefined || (server !== undefined && clients !== undefined);
-  if (commands === undefined ? hasProjectFile : isComplete && written !== undefined) return undefined;
+  const needsNoGuess = commands === undefined ? hasProjectFile : isComplete && written !== undefined;
+  if (needsNoGuess) return undefined;
 
   const texts = [server, simulation, ...(Array.isArray(clients) && clients.length > 0 ? clients : [clients])];
   const isWrong = texts.some((text) => text !== undefined && (typeof text !== 'string' || text === ''));

@@ -135,7 +135,7 @@ const justConvictions: Property<Record<NodeId, true>> = property({
   },
 });
 
-const replaced = (name: string, reason: Dismissal) =>
+const sometimesReplaced = (name: string, reason: Dismissal) =>
   sometimesObserved(name, 'inference-replaced', (data) => data['reason'] === reason);
 
 export const inferenceInvariants: readonly Property[] = [rightTokens, orderedTokens, justConvictions];
@@ -144,8 +144,8 @@ export const inferencePhrases: readonly Property[] = [
   atTheEnd('every request for tokens ends', true),
   atTheEnd('every request for tokens is completed', false),
   shortPause,
-  replaced('a dead server was replaced', 'linkDown'),
-  replaced('a slow server was replaced', 'slow'),
-  replaced('a server handed over its layers', 'leaving'),
+  sometimesReplaced('a dead server was replaced', 'linkDown'),
+  sometimesReplaced('a slow server was replaced', 'slow'),
+  sometimesReplaced('a server handed over its layers', 'leaving'),
   sometimesObserved('a Byzantine server was convicted', 'inference-convicted'),
 ];

@@ -74,7 +74,7 @@ export const modelHooks: Pick<SectionDefinition, 'files' | 'filesOfNode' | 'summ
   },
 };
 
-/** Throws `SectionRefused`. */
+/** Reads and checks the manifest of the section's model. Throws `SectionRefused` if it is missing or does not fit. */
 export function prepareModel(section: ValueMap, { files, counts, indices, write }: PrepareInput): PreparedModel {
   const words = section as ModelWords;
   const ofModel = files.get(modelFileName(words.model, words.precision));

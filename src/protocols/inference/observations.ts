@@ -61,7 +61,7 @@ export const inferenceRecords: Readonly<Record<keyof InferenceObservations, stri
   'inference-session-expired': 'a server dropped a session whose `client` had fallen silent',
 };
 
-const timed = (name: string, about: string, unit: string): Measure => ({
+const timingMeasure = (name: string, about: string, unit: string): Measure => ({
   name,
   about,
   unit,
@@ -71,10 +71,10 @@ const timed = (name: string, about: string, unit: string): Measure => ({
 });
 
 export const inferenceMeasures: readonly Measure[] = [
-  timed('firstTokenSeconds', 'Time from a request to its first released token.', 's'),
+  timingMeasure('firstTokenSeconds', 'Time from a request to its first released token.', 's'),
   {
-    ...timed('longestPauseSeconds', 'Longest time between two released tokens of a request.', 's'),
+    ...timingMeasure('longestPauseSeconds', 'Longest time between two released tokens of a request.', 's'),
     summary: 'largest',
   },
-  timed('tokensPerSecond', 'Released tokens of a request, over its whole time.', 'tokens/s'),
+  timingMeasure('tokensPerSecond', 'Released tokens of a request, over its whole time.', 'tokens/s'),
 ];

@@ -132,7 +132,7 @@ export function discredit(transcript: Transcript, server: NodeId): void {
 const isSame = (a: Row, b: Row): boolean =>
   typeof a === 'number' || typeof b === 'number' ? a === b : equalBytes(a, b);
 
-const outvoted = (servers: readonly { readonly server: NodeId }[]): Conviction[] =>
+const convictAsOutvoted = (servers: readonly { readonly server: NodeId }[]): Conviction[] =>
   servers.map(({ server }) => ({ server, reason: 'outvoted' }));
 
 /**
@@ -174,12 +174,12 @@ export function accept(
     if (position < stage.verified || server === stage.author) {
       if (!agrees) return [...convictions, { server, reason: position < stage.verified ? 'outvoted' : 'inconsistent' }];
     } else if (agrees) {
-      convictions.push(...outvoted(stage.dissent));
+      convictions.push(...convictAsOutvoted(stage.dissent));
       Object.assign(stage, { verified: position + 1, dissent: [] });
     } else {
       const others = stage.dissent.filter((opinion) => !isSame(opinion.row, row));
       if (others.length < stage.dissent.length) {
-        return [...convictions, ...outvoted([{ server: stage.author! }, ...others])];
+        return [...convictions, ...convictAsOutvoted([{ server: stage.author! }, ...others])];
       }
       stage.dissent = [...others, { server, row }];
       return convictions;

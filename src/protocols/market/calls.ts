@@ -92,7 +92,7 @@ export type Calls = {
 export type CallOf<Type extends keyof Calls> = { readonly type: Type } & Calls[Type];
 export type Call = { [Type in keyof Calls]: CallOf<Type> }[keyof Calls];
 
-const typed = <Type extends keyof Calls, Fields extends Schema.Struct.Fields>(type: Type, fields: Fields) =>
+const structWithType = <Type extends keyof Calls, Fields extends Schema.Struct.Fields>(type: Type, fields: Fields) =>
   Schema.Struct({ type: Schema.Literal(type), ...fields });
 
 const job = DigestSchema;
@@ -112,18 +112,18 @@ const EndsSchema = Schema.Struct({ before: OpenedSchema, after: OpenedSchema });
 
 /** The calls of rules 1. The node API has frozen them: they may gain only optional fields. */
 export const FirstCallSchema = Schema.Union([
-  typed('grant-consent', { manifest: Consent, data: DigestSchema, sponsor: DigestSchema, until: CountSchema }),
-  typed('revoke-consent', { consent: DigestSchema }),
-  typed('join', {
+  structWithType('grant-consent', { manifest: Consent, data: DigestSchema, sponsor: DigestSchema, until: CountSchema }),
+  structWithType('revoke-consent', { consent: DigestSchema }),
+  structWithType('join', {
     role: Schema.Literals(['worker', 'auditor']),
     node: NodeIdSchema,
     ...settings,
     ticket,
   }),
-  typed('update', settings),
-  typed('leave', {}),
-  typed('withdraw', {}),
-  typed('draft', {
+  structWithType('update', settings),
+  structWithType('leave', {}),
+  structWithType('withdraw', {}),
+  structWithType('draft', {
     number: CountSchema,
     node: NodeIdSchema,
     artifact: DigestSchema,
@@ -140,40 +140,40 @@ export const FirstCallSchema = Schema.Union([
     speedMin: CountSchema,
     expiresAt: CountSchema,
   }),
-  typed('fund', { job, baseFeeMax: AmountSchema }),
-  typed('cancel', { job }),
-  typed('accept', { job, offer: CountSchema }),
-  typed('decline', { job, offer: CountSchema }),
-  typed('commit', { ...ofLease, root: DigestSchema }),
-  typed('beacon', { round: CountSchema, secret: DigestSchema, next: DigestSchema }),
-  typed('reveal', {
+  structWithType('fund', { job, baseFeeMax: AmountSchema }),
+  structWithType('cancel', { job }),
+  structWithType('accept', { job, offer: CountSchema }),
+  structWithType('decline', { job, offer: CountSchema }),
+  structWithType('commit', { ...ofLease, root: DigestSchema }),
+  structWithType('beacon', { round: CountSchema, secret: DigestSchema, next: DigestSchema }),
+  structWithType('reveal', {
     ...ofLease,
     result: OpenedSchema,
     ends: listOf(EndsSchema, samplesMax),
     hidden: Schema.optionalKey(Schema.Struct({ root: DigestSchema, secret: DigestSchema })),
   }),
-  typed('attest', { ...ofLease, finding: Schema.Literals(['sound', 'unavailable']) }),
-  typed('approve', ofLease),
-  typed('dispute', {
+  structWithType('attest', { ...ofLease, finding: Schema.Literals(['sound', 'unavailable']) }),
+  structWithType('approve', ofLease),
+  structWithType('dispute', {
     ...ofLease,
     about: Schema.Union([between(0, samplesMax - 1), Schema.Literals(['lease', 'delivery'])]),
   }),
-  typed('split', { ...ofMove, middle: DigestSchema }),
-  typed('choose', { ...ofMove, half: Schema.Literals(['first', 'second']) }),
-  typed('witness', {
+  structWithType('split', { ...ofMove, middle: DigestSchema }),
+  structWithType('choose', { ...ofMove, half: Schema.Literals(['first', 'second']) }),
+  structWithType('witness', {
     ...ofMove,
     part: CountSchema,
     chunks: listOf(ChunkSchema, partBytes / chunkBytes),
     isLast: Schema.Boolean,
   }),
-  typed('claim', { job }),
+  structWithType('claim', { job }),
 ]);
 
 export const CallSchema = Schema.Union([
   ...FirstCallSchema.members,
-  typed('join', { role: Schema.Literal('owner'), node: NodeIdSchema, ...settings, ticket }),
-  typed('credit', { validator: DigestSchema }),
-  typed('show', { ...ofLease, checkpoints: listOf(DigestSchema, samplesMax + 1) }),
-  typed('seal', { ...ofLease, seal: DigestSchema }),
-  typed('unseal', { ...ofLease, root: Schema.NullOr(DigestSchema), secret: DigestSchema }),
+  structWithType('join', { role: Schema.Literal('owner'), node: NodeIdSchema, ...settings, ticket }),
+  structWithType('credit', { validator: DigestSchema }),
+  structWithType('show', { ...ofLease, checkpoints: listOf(DigestSchema, samplesMax + 1) }),
+  structWithType('seal', { ...ofLease, seal: DigestSchema }),
+  structWithType('unseal', { ...ofLease, root: Schema.NullOr(DigestSchema), secret: DigestSchema }),
 ]);

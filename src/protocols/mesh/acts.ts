@@ -25,7 +25,7 @@ import {
   publicKeysOf,
   readVoucher,
   saveKeys,
-  signed,
+  makeSignedPacket,
   signingKeyIn,
   verify,
 } from './keys.ts';
@@ -117,7 +117,7 @@ export type Written = { readonly message: string; readonly packet: Packet; reado
 export const write = defineAct('mesh/write', ({ to, text, nowMs }: Draft, vault): Written => {
   const { primitives } = vault;
   const message = messageOf(primitives, ownKeys(vault).id, nowMs, text);
-  if (to === null) return { message, packet: signed(vault, packetTypes.post, nowMs, text), recipient: null };
+  if (to === null) return { message, packet: makeSignedPacket(vault, packetTypes.post, nowMs, text), recipient: null };
   const both = publicKeysOf(vault, to);
   const recipient = idOf(primitives, both);
   const receipt = vault.random(receiptBytes);
@@ -133,7 +133,7 @@ export const write = defineAct('mesh/write', ({ to, text, nowMs }: Draft, vault)
     sealed.sealedKey!,
     sealed.payload!,
   );
-  return { message, packet: signed(vault, packetTypes.envelope, nowMs, content), recipient };
+  return { message, packet: makeSignedPacket(vault, packetTypes.envelope, nowMs, content), recipient };
 });
 
 /** Verifies an announce, and returns its sender's tags of yesterday and today. */

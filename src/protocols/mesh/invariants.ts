@@ -20,7 +20,7 @@ import { skewMsMax } from './rules.ts';
 
 const { property } = observing<MeshData>();
 
-const broken = (observation: Observation, words: string): PropertyOutcome =>
+const violationAt = (observation: Observation, words: string): PropertyOutcome =>
   violated(words, factOf(observation, words));
 
 const deliveredOnce: Property<Record<string, true>> = property({
@@ -30,7 +30,7 @@ const deliveredOnce: Property<Record<string, true>> = property({
   start: () => ({}),
   observe(shown, observation) {
     const key = `${observation.node} showed the message ${observation.data.message}`;
-    if (key in shown) return broken(observation, `${key} again`);
+    if (key in shown) return violationAt(observation, `${key} again`);
     shown[key] = true;
     return satisfied;
   },
@@ -51,11 +51,11 @@ const deliveredAsSent: Property<{ honest: Record<string, NodeId>; recipients: Re
       const { author, message } = data;
       const recipient = recipients[message];
       if (recipient === undefined) {
-        return broken(observation, `${node} showed a message that ${honest[author]!} never sent`);
+        return violationAt(observation, `${node} showed a message that ${honest[author]!} never sent`);
       }
       return (recipient ?? node) === node
         ? satisfied
-        : broken(observation, `${node} showed a message for ${recipient!}`);
+        : violationAt(observation, `${node} showed a message for ${recipient!}`);
     },
   });
 
@@ -77,7 +77,10 @@ const ttlRespected: Property<{ ttl: number; hops: Record<string, Record<NodeId, 
     const hops = from === null ? 0 : (known[from] ?? 0) + 1;
     known[observation.node] = Math.min(hops, known[observation.node] ?? hops);
     if (hops <= state.ttl) return satisfied;
-    return broken(observation, `a packet with the TTL ${state.ttl} reached ${observation.node} over ${hops} links`);
+    return violationAt(
+      observation,
+      `a packet with the TTL ${state.ttl} reached ${observation.node} over ${hops} links`,
+    );
   },
 });
 
@@ -95,7 +98,7 @@ const storesBounded: Property<{ carries: number }> = property({
     const [store, most] =
       Object.entries({ ...bounds, carried: state.carries }).find(([name, limit]) => counts[name]! > limit) ?? [];
     if (store === undefined) return satisfied;
-    return broken(observation, `${observation.node} holds ${counts[store]!} in "${store}", above ${most!}`);
+    return violationAt(observation, `${observation.node} holds ${counts[store]!} in "${store}", above ${most!}`);
   },
 });
 

@@ -66,7 +66,7 @@ export function keySharedWith(vault: ActContext, node: NodeId): Uint8Array {
   return key;
 }
 
-export function signed(vault: ActContext, type: number, nowMs: number, content: Uint8Array): Packet {
+export function makeSignedPacket(vault: ActContext, type: number, nowMs: number, content: Uint8Array): Packet {
   const { id, both, signingSecret } = ownKeys(vault);
   const packet = packetOf(type, id, nowMs, concatBytes(both, content));
   return { ...packet, signature: vault.primitives.sign(signingSecret, signedBytes(packet)) };
@@ -79,11 +79,16 @@ export function verify({ primitives }: ActContext, packet: Packet): void {
   if (!primitives.verify(signingKeyIn(payload), signedBytes(packet), signature)) throw new ActRefused('badSignature');
 }
 
-const vouched = (node: NodeId, both: Uint8Array): Uint8Array => encode(['orrery keys of a phone', node, both]);
+const keyStatementBytes = (node: NodeId, both: Uint8Array): Uint8Array =>
+  encode(['orrery keys of a phone', node, both]);
 
 export function ownVoucher(vault: ActContext, self: NodeId): Uint8Array {
   const name = new TextEncoder().encode(self);
-  return concatBytes(vault.signatures.sign(vouched(self, ownKeys(vault).both)), Uint8Array.of(name.length), name);
+  return concatBytes(
+    vault.signatures.sign(keyStatementBytes(self, ownKeys(vault).both)),
+    Uint8Array.of(name.length),
+    name,
+  );
 }
 
 /** The node that a voucher at the start of `bytes` names as the owner of the keys, and the bytes after it. */
@@ -92,13 +97,13 @@ export function readVoucher(vault: ActContext, both: Uint8Array, bytes: Uint8Arr
   const end = nameAt + (bytes[signatureBytes] ?? 0);
   if (bytes.length < end) throw new ActRefused('malformed');
   const node = new TextDecoder().decode(bytes.subarray(nameAt, end));
-  const isVouched = vault.signatures.verify(node, vouched(node, both), bytes.subarray(0, signatureBytes));
+  const isVouched = vault.signatures.verify(node, keyStatementBytes(node, both), bytes.subarray(0, signatureBytes));
   if (!isVouched) throw new ActRefused('notVouched');
   return [node, bytes.subarray(end)];
 }
 
 const announce = (vault: ActContext, nowMs: number): Packet =>
-  signed(vault, packetTypes.announce, nowMs, new Uint8Array(0));
+  makeSignedPacket(vault, packetTypes.announce, nowMs, new Uint8Array(0));
 
 /** Takes the keys that follow from the phone's name, and returns its announce. */
 export const begin = defineAct('mesh/begin', ({ self, nowMs }: { self: NodeId; nowMs: number }, vault): Packet => {
@@ -116,7 +121,7 @@ export const beginWithCards = defineAct(
     if (vault.get(handle) === undefined) {
       vault.put(handle, { ...keysFrom(vault.primitives, vault.random(32), vault.random(32)), madeAtMs: nowMs }, keep);
     }
-    const own = signed(vault, packetTypes.card, ownKeys(vault).madeAtMs!, ownVoucher(vault, self));
+    const own = makeSignedPacket(vault, packetTypes.card, ownKeys(vault).madeAtMs!, ownVoucher(vault, self));
     const kept = vault
       .list(cardPrefix)
       .map((name) => ({ node: name.slice(cardPrefix.length), packet: vault.get(name) as Packet }));
@@ -138,7 +143,7 @@ function supersedeCard(vault: ActContext, self: NodeId, rival: Packet): Card {
   const { id, madeAtMs } = ownKeys(vault);
   const dateMs = rival.sender === id ? rival.timestampMs : rival.timestampMs + 1;
   if (dateMs <= madeAtMs! || !Number.isSafeInteger(dateMs)) throw new ActRefused('formerCard');
-  return { node: self, packet: signed(vault, packetTypes.card, dateMs, ownVoucher(vault, self)) };
+  return { node: self, packet: makeSignedPacket(vault, packetTypes.card, dateMs, ownVoucher(vault, self)) };
 }
 
 /**

@@ -28,9 +28,10 @@ export function neighboursIn(words: Neighbours, phones: readonly NodeId[], self:
   });
 }
 
-/** Throws `SectionRefused`. */
+/** Checks a written table of neighbours. Throws `SectionRefused`, for example if it names an unknown phone. */
 export function checkNeighbours(words: Neighbours, phones: readonly NodeId[]): void {
-  for (const [phone, others] of typeof words === 'string' ? [] : Object.entries(words)) {
+  if (typeof words === 'string') return;
+  for (const [phone, others] of Object.entries(words)) {
     const path = ['neighbours', phone];
     const unknown = [phone, ...others].find((one) => !phones.includes(one));
     if (unknown !== undefined) {

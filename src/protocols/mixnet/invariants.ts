@@ -118,16 +118,16 @@ const allAnswered = following('every mixed message is answered', 'eventually', (
   return { ...unmet, because: `${open.length} of ${ids.length} messages were not answered`, facts: [fact] };
 });
 
-const refused = (name: string, reason: string): Property =>
+const sometimesRejected = (name: string, reason: string): Property =>
   sometimesObserved(name, 'world-rejected', (data) => data['reason'] === reason);
 
 export const mixnetInvariants: readonly Property[] = [forwardedOnce, arrivesOnce, answersEcho];
 
 export const mixnetPhrases: readonly Property[] = [
   allAnswered,
-  refused('a replayed packet was refused', 'replayed'),
-  refused('a packet with a changed header or an erased key was refused', 'badMac'),
-  refused('a packet with a changed payload was refused', 'badPayload'),
+  sometimesRejected('a replayed packet was refused', 'replayed'),
+  sometimesRejected('a packet with a changed header or an erased key was refused', 'badMac'),
+  sometimesRejected('a packet with a changed payload was refused', 'badPayload'),
   sometimesObserved('a mixed message was sent again', 'mix-packet-sent', ({ attempt }) => Number(attempt) > 1),
   sometimesObserved('a mix restored replay tags', 'mix-tags-restored', ({ keys }) => Number(keys) > 0),
 ];

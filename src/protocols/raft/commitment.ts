@@ -67,7 +67,7 @@ export function noteReached(step: RaftStep): void {
 export function advanceCommit(step: RaftStep): void {
   const { commitIndex } = step.state;
   if (commitIndex >= heldIndex(step.state)) return;
-  const next = Math.max(told(step.state), counted(step.state));
+  const next = Math.max(told(step.state), findCommittableIndex(step.state));
   if (next <= commitIndex) return;
   change(step, { commitIndex: next });
   for (let index = commitIndex + 1; index <= next; index += 1) noteCommitted(step, index);
@@ -82,7 +82,7 @@ function told(state: RaftState): number {
  * The last N that a majority has stored and whose entry is of the current term (Figure 2, Leaders 4): an entry of an
  * earlier term is never committed by counting replicas, only through a later entry of this term (§5.4.2, Figure 8).
  */
-function counted(state: RaftState): number {
+function findCommittableIndex(state: RaftState): number {
   const agreed = state.standing === 'leader' ? heldIndex(state) : state.agreedIndex;
   const index = Math.min(storedByMajority(state), agreed, verifiedIndex(state));
   return termAt(state, index) === state.term ? index : 0;

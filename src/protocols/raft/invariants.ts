@@ -195,7 +195,7 @@ export const newestCheckpointRestored: Property<null> = property({
 });
 
 /** A phrase that holds as soon as one observation satisfies `holds`. */
-function happened(
+function sometimesHolds(
   name: string,
   watches: readonly string[],
   holds: (observation: Observation) => boolean = () => true,
@@ -222,22 +222,22 @@ export const leaderElectedAgain: Property<{ term: number }> = property({
   },
 });
 
-export const leaderSteppedDown = happened('a leader stepped down', ['leader-stepped-down']);
+export const leaderSteppedDown = sometimesHolds('a leader stepped down', ['leader-stepped-down']);
 
-export const restoredFromDisk = happened(
+export const restoredFromDisk = sometimesHolds(
   'a member restored from its own disk',
   ['member-restored'],
   ({ data }) => Number(data.life) > 0 && Number(data.index) > 0 && data.returning === false,
 );
 
-export const restoredFromPeers = happened('a member restored from its peers', [
+export const restoredFromPeers = sometimesHolds('a member restored from its peers', [
   'member-returned',
   'checkpoint-installed',
 ]);
 
-export const checkpointInstalled = happened('a member installed a checkpoint', ['checkpoint-installed']);
+export const checkpointInstalled = sometimesHolds('a member installed a checkpoint', ['checkpoint-installed']);
 
-export const checkpointTaken = happened('the committee took a checkpoint', ['checkpoint-saved']);
+export const checkpointTaken = sometimesHolds('the committee took a checkpoint', ['checkpoint-saved']);
 
 /** Kinds of observations that members emit, for the protocol that replicates a log. */
 export const raftObservations = {

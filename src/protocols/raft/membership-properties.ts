@@ -51,7 +51,8 @@ export const latestMembersCount: Property<{ changes: Changes; index: number; ter
       state.changes = changesAfter(state.changes, data);
       return irrelevant;
     }
-    if (kind === 'entry-committed' ? data.index <= state.index : data.term <= state.term) return irrelevant;
+    const isStale = kind === 'entry-committed' ? data.index <= state.index : data.term <= state.term;
+    if (isStale) return irrelevant;
     if (kind === 'entry-committed') Object.assign(state, { index: data.index, term: data.term });
     const { index, members, removed } = state.changes;
     if (index === 0) return irrelevant;

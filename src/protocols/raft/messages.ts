@@ -43,7 +43,7 @@ const configurationField = {
   ),
 };
 const lastEntry = { lastIndex: CountSchema, lastTerm: CountSchema };
-const ofLeader = (announced: Schema.Struct.Fields) => ({
+const leaderMessageFields = (announced: Schema.Struct.Fields) => ({
   term: CountSchema,
   sequence: CountSchema,
   ...announced,
@@ -91,7 +91,7 @@ function entriesAppended({ entry, announced = {}, sentWith = {}, largestBlob, la
   return defineMessage(
     'EntriesAppended',
     {
-      ...ofLeader(announced),
+      ...leaderMessageFields(announced),
       previousIndex: CountSchema,
       previousTerm: CountSchema,
       entries: listOf(EntrySchema, entriesPerFrameMax),
@@ -142,7 +142,7 @@ function checkpointSent({ checkpoint, announced = {}, largestBlob, large = false
   return defineMessage(
     'CheckpointSent',
     {
-      ...ofLeader(announced),
+      ...leaderMessageFields(announced),
       checkpoint: Schema.Struct({ index: CountSchema, term: CountSchema, ...checkpoint, ...configurationField }),
     },
     ['term', 'sequence'],

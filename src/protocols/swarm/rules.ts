@@ -9,7 +9,10 @@ export const compareRanks = (a: Rank, b: Rank): number => a.samples - b.samples 
 
 export const missesMax = 5;
 
-/** Each miss of a peer doubles the waits for it, so that a slow transfer of the state still ends in a group. */
+/**
+ * Doubles a wait for each miss of the peer, up to `missesMax` times, so that a slow transfer of the state still ends in
+ * a group.
+ */
 export const doubled = (durationUs: Micros, misses: number): Micros => backOff(durationUs, misses, missesMax);
 
 export const speedMax = 1e15;

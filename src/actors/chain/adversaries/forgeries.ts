@@ -35,7 +35,7 @@ type Sent = SimplexMessage | ChainMessage;
 type Forgery<Original> = (message: Original, forge: Forge) => Sent | readonly Sent[];
 
 const falseDigest = digestOf('forged', null);
-const flipped = (bytes: Uint8Array): Uint8Array => bytes.with(7, bytes[7]! ^ 1);
+const withFlippedBit = (bytes: Uint8Array): Uint8Array => bytes.with(7, bytes[7]! ^ 1);
 const withFalseState = (header: Header): Header => ({ ...header, state: falseDigest });
 const falseHead = (head: Head): Head => ({
   ...head,
@@ -74,7 +74,7 @@ const proposing =
     return signedBy(forge.secrets, forge.self, { ...message, block, digest: headerDigest(block.header) });
   };
 
-function rewritten<Stored extends Value>(
+function rewriteBlob<Stored extends Value>(
   { secrets: { blobs } }: Forge,
   ref: BlobRef,
   change: (stored: Stored) => Stored,
@@ -98,7 +98,7 @@ function falseAccusation(vote: VoteCast, { secrets }: Forge): Sent {
 /** By the kind of the message that they replace, and by name. */
 export const forgeries: { readonly [One in Sent as One['kind']]?: Readonly<Record<string, Forgery<One>>> } = {
   VoteCast: {
-    'a wrong signature': (vote) => ({ ...vote, signature: flipped(vote.signature) }),
+    'a wrong signature': (vote) => ({ ...vote, signature: withFlippedBit(vote.signature) }),
     'a seat outside the set': (vote) => ({ ...vote, signer: 127 }),
     'a vote far ahead': (vote, { secrets, self }) => signedBy(secrets, self, { ...vote, view: vote.view + 1_000_000 }),
     'a vote twice': (vote) => [vote, vote],
@@ -110,13 +110,16 @@ export const forgeries: { readonly [One in Sent as One['kind']]?: Readonly<Recor
     ],
   },
   BlockProposed: {
-    'a wrong signature': (proposal) => ({ ...proposal, signature: flipped(proposal.signature) }),
+    'a wrong signature': (proposal) => ({ ...proposal, signature: withFlippedBit(proposal.signature) }),
     'another body': (proposal, forge) => ({ ...proposal, block: { ...proposal.block, transactions: [theft(forge)] } }),
     'a wrong state': proposing(({ header }) => ({ header: withFalseState(header) })),
     'a wrong parent': proposing(({ header }) => ({ header: { ...header, parent: falseDigest } })),
     // The state does not depend on signatures, so such a block executes and only their check refuses it.
     'a wrongly signed transaction': proposing(({ transactions: [first, ...others] }, forge) => ({
-      transactions: [first === undefined ? theft(forge) : { ...first, signature: flipped(first.signature) }, ...others],
+      transactions: [
+        first === undefined ? theft(forge) : { ...first, signature: withFlippedBit(first.signature) },
+        ...others,
+      ],
     })),
     'an oversized block': proposing((_, forge) => {
       const one = transfer(forge);
@@ -142,18 +145,18 @@ export const forgeries: { readonly [One in Sent as One['kind']]?: Readonly<Recor
         block: { ...block, header: withFalseState(block.header) },
         certificate,
       });
-      return { ...given, blocks: given.blocks.with(0, rewritten(forge, given.blocks[0]!, spoil)) };
+      return { ...given, blocks: given.blocks.with(0, rewriteBlob(forge, given.blocks[0]!, spoil)) };
     },
     'no block': (given, { secrets }) => ({ ...given, blocks: [secrets.blobs.write(encode('no block'))] }),
   },
   SnapshotGiven: {
     'a false head': (given, forge) => ({
       ...given,
-      snapshot: rewritten<Snapshot>(forge, given.snapshot, (one) => ({ ...one, head: falseHead(one.head) })),
+      snapshot: rewriteBlob<Snapshot>(forge, given.snapshot, (one) => ({ ...one, head: falseHead(one.head) })),
     }),
     'a missing entry': (given, forge) => ({
       ...given,
-      snapshot: rewritten<Snapshot>(forge, given.snapshot, (one) => ({ ...one, entries: one.entries.slice(1) })),
+      snapshot: rewriteBlob<Snapshot>(forge, given.snapshot, (one) => ({ ...one, entries: one.entries.slice(1) })),
     }),
   },
   HeadGiven: { 'a false head': (given) => ({ ...given, head: falseHead(given.head) }) },

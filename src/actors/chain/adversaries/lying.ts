@@ -54,6 +54,7 @@ export function reseated<Memory extends Place>(
 export const isVote = (message: Message): message is VoteCast | BlockProposed =>
   message.kind === 'VoteCast' || message.kind === 'BlockProposed';
 
+/** Makes a vote for the ballot with an empty signature. */
 export const unsigned = (ballot: Ballot, signer: number): VoteCast => ({
   kind: 'VoteCast',
   ...ballotIn(ballot),
@@ -95,4 +96,5 @@ export function post<Memory>(_memory: Memory, event: InputEvent): AdversaryReact
   return { say: [...sends, lied(String(event['ticket']).slice(ownPrefix.length))] };
 }
 
+/** Makes the command that records an act of the adversary. */
 export const lied = (what: string): AdversaryCommand => ({ type: 'act', what });

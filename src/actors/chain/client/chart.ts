@@ -101,7 +101,7 @@ const activeOf = (step: ChainStep, parts: readonly Part[]): Part[] =>
 const accountsIn = (step: ChainStep, part: Part) => part.accounts!(step.context.parts[part.name]!, step.profile.self);
 const hasAccounts = ({ accounts }: Part): boolean => accounts !== undefined;
 
-function open(step: ChainStep, parts: readonly Part[], { records }: Happened<'restored'>): void {
+function beginOpening(step: ChainStep, parts: readonly Part[], { records }: Happened<'restored'>): void {
   const { plan } = openingOf(step);
   Object.assign(step.context, { opening: { plan, records } });
   const named = activeOf(step, parts)
@@ -115,7 +115,7 @@ function open(step: ChainStep, parts: readonly Part[], { records }: Happened<'re
   );
 }
 
-function opened(step: ChainStep, parts: readonly Part[], { results }: Happened<'vaultDone'>): void {
+function finishOpening(step: ChainStep, parts: readonly Part[], { results }: Happened<'vaultDone'>): void {
   const { chain, set, unbondingBlocks } = results[0] as Opened;
   const active = activeOf(step, parts);
   const { records } = openingOf(step);
@@ -277,8 +277,8 @@ export type EmbeddedContext = Context;
 export function embeddedClient(parts: readonly Part[]) {
   const running: Record<string, Handler> = { ...handlersOf(parts), tick };
   const starting: Record<string, Handler> = {
-    restored: (step, event) => open(step, parts, event),
-    vaultDone: (step, event) => opened(step, parts, event),
+    restored: (step, event) => beginOpening(step, parts, event),
+    vaultDone: (step, event) => finishOpening(step, parts, event),
     vaultRefused: (step, { reason }: Happened<'vaultRefused'>) => step.reject(reason),
   };
   return {
@@ -315,7 +315,7 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
   const start = action((step, event: Happened<'vaultDone'>) => {
     // Clients that start together do not all renew their requests together.
     step.arm(tickTimer, Math.ceil(step.profile.statusEvery * (0.5 + uniform(step.dice, 'phase'))));
-    opened(step, parts, event);
+    finishOpening(step, parts, event);
   });
   return roleSetup<Context, ClientEvent>().createMachine({
     id: name,
@@ -325,7 +325,7 @@ function chartOf(name: string, parts: readonly Part[]): AnyStateMachine {
       starting: {
         on: {
           ...(hasOperations && declining('starting')),
-          restored: { actions: action((step, event) => open(step, parts, event)) },
+          restored: { actions: action((step, event) => beginOpening(step, parts, event)) },
           vaultDone: { target: 'running', actions: start },
           vaultRefused: {
             target: 'withoutGenesis',

@@ -120,7 +120,7 @@ export const ledgerBookings: Bookings<EventBooks> = {
   'job-ended': (books, fields) => books.endJob(fields.text('job'), fields),
 };
 
-export function booked<Books>(books: Books, bookings: Bookings<Books>, events: readonly ViewObservation[]): Books {
+export function bookEvents<Books>(books: Books, bookings: Bookings<Books>, events: readonly ViewObservation[]): Books {
   for (const { kind, data } of events) {
     if (Object.hasOwn(bookings, kind)) bookings[kind]!(books, fieldsOf(data));
   }

@@ -13,7 +13,7 @@ import {
   valueText,
   type Chain,
 } from './cells.ts';
-import { booked, EventBooks, ledgerBookings } from './event-books.ts';
+import { bookEvents, EventBooks, ledgerBookings } from './event-books.ts';
 import { jobsTable } from './job-summary.ts';
 
 type Events = readonly ViewObservation[];
@@ -77,7 +77,7 @@ export function eventsPage(chain: Chain): ViewPage {
 }
 
 export function jobsPage(chain: Chain): ViewPage {
-  const { jobs } = booked(new EventBooks(), ledgerBookings, chain.events);
+  const { jobs } = bookEvents(new EventBooks(), ledgerBookings, chain.events);
   return {
     title: 'Jobs in rounds',
     lead: 'A sponsor closes each round, and so pays its contributors.',

@@ -47,7 +47,7 @@ export function giveUp(step: ChainStep, own: Own<State>): void {
   own.set({ making: null, restUntil: step.context.ticks + 1 });
 }
 
-function inspected(step: ChainStep, own: Own<State>, making: Making, result: ValueMap): void {
+function handleInspection(step: ChainStep, own: Own<State>, making: Making, result: ValueMap): void {
   const { counted, refused } = result as { counted: NodeId[]; refused: { worker: NodeId; reason: string }[] };
   for (const { worker, reason } of refused) declineToSponsor(step, own, worker, reason);
   const updates = making.updates.filter(({ worker }) => counted.includes(worker));
@@ -63,7 +63,7 @@ function inspected(step: ChainStep, own: Own<State>, making: Making, result: Val
   });
 }
 
-function evaluated(
+function handleEvaluation(
   step: ChainStep,
   own: Own<State>,
   { round, base, updates, weights }: Making,
@@ -109,8 +109,8 @@ export function computed(step: ChainStep, own: Own<State>, event: Happened<'comp
   }
   // An earlier transaction has closed the round meanwhile.
   if (job !== null && job.round >= making.round && making.round > 0) return own.set({ making: null });
-  if (event.task === inspectUpdatesTask.name) return inspected(step, own, making, result);
-  if (event.task === evaluateTask.name) return evaluated(step, own, making, result['accuracy'] as number);
+  if (event.task === inspectUpdatesTask.name) return handleInspection(step, own, making, result);
+  if (event.task === evaluateTask.name) return handleEvaluation(step, own, making, result['accuracy'] as number);
   const weights = result['weights'] as BlobRef;
   own.set({ making: { ...making, weights } });
   run(step, evaluateTask, { model, weights, test, seed });

@@ -61,12 +61,15 @@ function changeClaim(step: ValidatorStep, peer: NodeId, fields: Partial<Claim>):
   change(step, { claims: { ...claims, [peer]: { ...before, ...fields } } });
 }
 
-function trusted({ context: { sync, tip } }: ValidatorStep): { readonly height: number; readonly set: ValidatorSet } {
+function latestTrustedSet({ context: { sync, tip } }: ValidatorStep): {
+  readonly height: number;
+  readonly set: ValidatorSet;
+} {
   return sync.checkpoint ?? { height: tip.header.height, set: tip.set };
 }
 
 const isFar = (step: ValidatorStep, height: number): boolean =>
-  isExpired(trusted(step).height, height, step.context.profile.unbondingBlocks);
+  isExpired(latestTrustedSet(step).height, height, step.context.profile.unbondingBlocks);
 
 function isInDoubt(step: ValidatorStep): boolean {
   const { sync, isHalted, writes, isGreeted, tick } = step.context;
@@ -80,7 +83,7 @@ function isInDoubt(step: ValidatorStep): boolean {
  * pruned.
  */
 function doesAThirdClaimFar(step: ValidatorStep): boolean {
-  const { set } = trusted(step);
+  const { set } = latestTrustedSet(step);
   const { claims } = step.context.sync;
   return (
     3 * totalPower({ ...set, members: set.members.filter(({ node }) => isFar(step, claims[node]?.height ?? 0)) }) >
@@ -104,7 +107,7 @@ export function takeStatus(step: ValidatorStep, from: NodeId, { height, epoch, v
   }
   if (isFar(step, height) && !context.sync.isExpired) {
     changeClaim(step, from, { provesUntil: before?.provesUntil ?? context.tick + provingTicks });
-    step.send(from, { kind: 'HeadWanted', epoch: trusted(step).set.epoch, follows: false });
+    step.send(from, { kind: 'HeadWanted', epoch: latestTrustedSet(step).set.epoch, follows: false });
   }
   if (!context.sync.hasListened) {
     change(step, { hasListened: context.profile.peers.every((peer) => peer in context.sync.claims) });
@@ -123,7 +126,7 @@ export function syncTicked(step: ValidatorStep): void {
       options: { checkpointFrom },
     },
   } = context;
-  if (sync.request !== null && sync.request.untilTick <= context.tick) failed(step, sync.request.peer);
+  if (sync.request !== null && sync.request.untilTick <= context.tick) recordPeerFailure(step, sync.request.peer);
   for (const [peer, { failures }] of context.tick % forgivingTicks === 0 ? Object.entries(context.sync.claims) : []) {
     changeClaim(step, peer, { failures: failures >> 1 });
   }
@@ -137,7 +140,7 @@ export function syncTicked(step: ValidatorStep): void {
   if (sync.isExpired && peers.includes(checkpointFrom!)) step.send(checkpointFrom!, { kind: 'CheckpointWanted' });
 }
 
-function failed(step: ValidatorStep, peer: NodeId): void {
+function recordPeerFailure(step: ValidatorStep, peer: NodeId): void {
   changeClaim(step, peer, { failures: step.context.sync.claims[peer]!.failures + 1 });
   if (step.context.sync.request?.peer === peer) change(step, { request: null });
 }
@@ -161,7 +164,7 @@ export function advanceSync(step: ValidatorStep): void {
   if (ahead.length === 0 || isInDoubt(step)) return;
   const fewest = Math.min(...ahead.map((peer) => sync.claims[peer]!.failures));
   const peer = step.pick(ahead.filter((one) => sync.claims[one]!.failures === fewest).sort())!;
-  const { epoch } = trusted(step).set;
+  const { epoch } = latestTrustedSet(step).set;
   changeClaim(step, peer, { isAsked: true });
   change(step, { request: { peer, untilTick: context.tick + requestTicks } });
   step.send(peer, { kind: 'HistoryWanted', height: sync.checkpoint === null ? height : null, epoch });
@@ -175,7 +178,7 @@ function isAnswer(step: ValidatorStep, from: NodeId): boolean {
   return isAsked;
 }
 
-function served(step: ValidatorStep, peer: NodeId): void {
+function recordPeerSuccess(step: ValidatorStep, peer: NodeId): void {
   changeClaim(step, peer, { failures: 0 });
   if (step.context.sync.request?.peer === peer) change(step, { request: null });
 }
@@ -186,9 +189,9 @@ function refuse(step: ValidatorStep, from: NodeId, reason: string): void {
   else step.blame(from, reason);
 }
 
-function disproved(step: ValidatorStep, from: NodeId, reason: string): void {
+function refuseFalseAnswer(step: ValidatorStep, from: NodeId, reason: string): void {
   refuse(step, from, reason);
-  failed(step, from);
+  recordPeerFailure(step, from);
 }
 
 export function takeBlocks(step: ValidatorStep, from: NodeId, { blocks }: BlocksGiven): void {
@@ -212,19 +215,19 @@ const readingBlocks: Continuation<NodeId> = {
     const { blocks, certificate } = result as FinalBlocks;
     const { tip } = step.context;
     const fresh = blocks.filter(({ header }) => header.height > tip.header.height);
-    if (fresh[0]?.header.height !== tip.header.height + 1 || !mayCommit(step)) return failed(step, from);
+    if (fresh[0]?.header.height !== tip.header.height + 1 || !mayCommit(step)) return recordPeerFailure(step, from);
     const branch = executeAll(tip, fresh);
     if (typeof branch === 'string') return halt(step, branch);
-    served(step, from);
+    recordPeerSuccess(step, from);
     step.observe('blocks-synced', { from, height: fresh.at(-1)!.header.height, blocks: fresh.length });
     commit(step, branch, certificate);
   },
-  refused: disproved,
+  refused: refuseFalseAnswer,
 };
 
 export function takeSnapshot(step: ValidatorStep, from: NodeId, { snapshot: ref, handovers }: SnapshotGiven): void {
   if (isAnswer(step, from)) {
-    step.ask(openingSnapshot, from, openSnapshot.call({ ref, handovers, trusted: trusted(step).set }));
+    step.ask(openingSnapshot, from, openSnapshot.call({ ref, handovers, trusted: latestTrustedSet(step).set }));
   }
 }
 
@@ -242,9 +245,9 @@ const openingSnapshot: Continuation<NodeId> = {
       },
     } = snapshot;
     if (isFar(step, height)) return expire(step, height);
-    if (height <= context.tip.header.height || isInDoubt(step)) return failed(step, from);
+    if (height <= context.tip.header.height || isInDoubt(step)) return recordPeerFailure(step, from);
     const ledger = ledgerIn(snapshot);
-    served(step, from);
+    recordPeerSuccess(step, from);
     change(step, { checkpoint: null });
     context.mempool = emptyMempool;
     const announces = [{ kind: 'state-synced', data: { height, digest: ledger.digest, from } }];
@@ -256,7 +259,7 @@ const openingSnapshot: Continuation<NodeId> = {
     ]);
     moveTip(step, ledger, head);
   },
-  refused: disproved,
+  refused: refuseFalseAnswer,
 };
 
 export function takeHead(step: ValidatorStep, from: NodeId, { handovers, head }: HeadGiven): void {
@@ -264,7 +267,7 @@ export function takeHead(step: ValidatorStep, from: NodeId, { handovers, head }:
   step.ask(
     checkingHead,
     { from, height: head.header.height },
-    checkHeadFrom.call({ trusted: trusted(step).set, handovers, head }),
+    checkHeadFrom.call({ trusted: latestTrustedSet(step).set, handovers, head }),
   );
 }
 
@@ -275,7 +278,8 @@ const checkingHead: Continuation<{ from: NodeId; height: number }> = {
 };
 
 function expire(step: ValidatorStep, height: number): void {
-  if (!step.context.sync.isExpired) step.observe('checkpoint-expired', { trusted: trusted(step).height, height });
+  if (!step.context.sync.isExpired)
+    step.observe('checkpoint-expired', { trusted: latestTrustedSet(step).height, height });
   change(step, { isExpired: true, request: null });
 }
 

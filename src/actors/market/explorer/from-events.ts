@@ -3,7 +3,13 @@ import { readIntegerField } from '../../../authoring/actors/view-fields.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import type { OpenStatus } from '../../../protocols/market/data-leases/fields.ts';
 import type { Chain } from '../../chain/explorer/cells.ts';
-import { booked, EventBooks, ledgerBookings, type Bookings, type Fields } from '../../chain/explorer/event-books.ts';
+import {
+  bookEvents,
+  EventBooks,
+  ledgerBookings,
+  type Bookings,
+  type Fields,
+} from '../../chain/explorer/event-books.ts';
 import {
   claimedName,
   dataAwaited,
@@ -225,7 +231,7 @@ const bookings: Bookings<MarketBooks> = {
 export function overviewOfRun({ events, names, tree }: Chain): Overview {
   const books = new MarketBooks();
   for (const [account, name] of names) books.names.set(account, printable(name));
-  booked(books, bookings, events);
+  bookEvents(books, bookings, events);
   return {
     height: Math.max(tree.newest?.height ?? 0, readIntegerField(events.at(-1)?.data ?? {}, 'height')),
     names: books.names,

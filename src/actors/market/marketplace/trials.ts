@@ -44,7 +44,7 @@ function trueCheckpoints(floor: Floor, job: Leased): Digest[] {
 }
 
 /** The root that an auditor seals; undefined while it checks. A friend is told the committed root, past any plant. */
-function rootFor(floor: Floor, me: Trader, job: Leased, exposure: Exposure | null): Digest | undefined {
+function chooseRootToSeal(floor: Floor, me: Trader, job: Leased, exposure: Exposure | null): Digest | undefined {
   const response = exposure === null ? trialResponseOf(me) : auditResponseOf(me, exposure);
   if (response === 'dispute') return job.lease.challenge!.seed;
   if (exposure !== null) return rootOfCheckpoints(floor.deskOf(job).report!.digests);
@@ -83,7 +83,7 @@ export function playTrial(floor: Floor, me: Trader, job: Leased, exposure: Expos
   const { id, lease } = job;
   if (lease.result !== null) return dissent(floor, me, job);
   if (trialResponseOf(me) === 'copy') return copyPending(floor, me, job);
-  const root = rootFor(floor, me, job, exposure);
+  const root = chooseRootToSeal(floor, me, job, exposure);
   if (root === undefined) return;
   const of = { job: id, lease: lease.number };
   const secret = secretOf(floor, job, account);

@@ -44,7 +44,7 @@ export function findInstallation(node: WorkNode, settings: Settings): Installati
 export const identifyCode = ({ digest, entry }: Installation): string => JSON.stringify([digest, entry]);
 
 /** The code with which a task builds the model of these settings. */
-export function allowedFor(node: WorkNode, settings: Settings): Allowed {
+export function allowedCodeOf(node: WorkNode, settings: Settings): Allowed {
   const installation = findInstallation(node, settings);
   return installation === undefined ? (node.state.allowed ?? {}) : installedCodeOf(installation);
 }

@@ -28,7 +28,7 @@ import {
 } from '../../../protocols/peers/training/tasks.ts';
 import { answered, computeThen, continuation, isError, saveThen, type Fallible } from './continuations.ts';
 import { distribute, remoteShards } from './distribution.ts';
-import { allowedFor, computeWithModel, findInstallation, whyModelCannotRun } from './installations.ts';
+import { allowedCodeOf, computeWithModel, findInstallation, whyModelCannotRun } from './installations.ts';
 import { FileContent, keysOf, Name, operation, optional, Peers, type WorkOperation } from './operation.ts';
 import { secondsToWait } from './requests.ts';
 import { adopt, endAttempt, scheduleRound } from './rounds.ts';
@@ -248,7 +248,7 @@ const trainingStart = operation({
     if (unbuilt === undefined) return beginModel(node, request, { settings });
     const building = {
       settings: withBundleDigest(node, settings),
-      allowed: allowedFor(node, settings),
+      allowed: allowedCodeOf(node, settings),
       model: unbuilt,
       shard,
     };

@@ -20,7 +20,7 @@ import type { Packet } from '../../../protocols/peers/ueps/packet.ts';
 import type { PeerName } from '../part.ts';
 import { after, continuation, isBusy, isError, saveThen, type Fallible } from './continuations.ts';
 import {
-  allowedFor,
+  allowedCodeOf,
   computeWithModel,
   findInstallation,
   identifyCode,
@@ -229,7 +229,7 @@ function train(node: WorkNode, { caller, weights }: Arrival, sent: Order): void 
     mono: node.now,
     life: node.incarnation,
   });
-  const building = !isKnown && { allowed: allowedFor(node, order) };
+  const building = !isKnown && { allowed: allowedCodeOf(node, order) };
   const code = codeOf(node, order);
   const next = trained({ caller, order, weights, ...(code !== undefined && { code }) });
   computeWithModel(

@@ -224,8 +224,10 @@ const namePattern = /^[a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*$/u;
 export function defineAdversary<Memory extends Value>(definition: AdversaryDefinition<Memory>): AdversaryDefinition {
   const { name, tap, overhears } = definition;
   assert(namePattern.test(name), `adversary "${name}" is not in lower-case with dashes`);
+  const hasTap = tap !== 'own';
+  const hasMessagesToOverhear = overhears.length > 0;
   assert(
-    (tap === 'own') === (overhears.length === 0),
+    hasTap === hasMessagesToOverhear,
     `adversary ${name} must have both a tap and messages to overhear, or neither`,
   );
   return Object.freeze(definition) as unknown as AdversaryDefinition;

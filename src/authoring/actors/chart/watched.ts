@@ -115,7 +115,7 @@ function listenToGuard(
 ): void {
   const { guard } = definition;
   if (guard === undefined) return;
-  const parametersOf = parametersBy(guard);
+  const parametersOf = parameterReaderOf(guard);
   const guards = machine.implementations.guards as Readonly<Record<string, PlainGuard | MadeGuard>>;
   const resolved =
     typeof guard === 'function'
@@ -141,7 +141,7 @@ function listenToGuard(
 }
 
 /** What a guard is given besides context and event: the parameters that its transition names. */
-function parametersBy(guard: unknown): (given: GuardArguments) => unknown {
+function parameterReaderOf(guard: unknown): (given: GuardArguments) => unknown {
   const { params } = (typeof guard === 'object' ? guard : {}) as { readonly params?: unknown };
   return typeof params === 'function' ? (given) => (params as (given: GuardArguments) => unknown)(given) : () => params;
 }

@@ -50,10 +50,10 @@ const partRules = (nested: Undeclared): PartRules => ({
 });
 
 const partAcceptance = (ast: SchemaAST.AST, nested: Undeclared): Accepts =>
-  covered(ast, nested) ?? Schema.is(Schema.make<Schema.Codec<unknown>>(ast));
+  compileValidator(ast, nested) ?? Schema.is(Schema.make<Schema.Codec<unknown>>(ast));
 
 /** The validator for an AST node; undefined if effect must validate it. */
-function covered(ast: SchemaAST.AST, nested: Undeclared): Accepts | undefined {
+function compileValidator(ast: SchemaAST.AST, nested: Undeclared): Accepts | undefined {
   switch (ast._tag) {
     case 'Objects':
       return objectsAcceptance(ast, nested);
@@ -63,24 +63,24 @@ function covered(ast: SchemaAST.AST, nested: Undeclared): Accepts | undefined {
       return unionAcceptance(ast, nested);
     case 'Any':
     case 'Unknown':
-      return checked(() => true, ast);
+      return withChecks(() => true, ast);
     case 'Null':
-      return checked((value) => value === null, ast);
+      return withChecks((value) => value === null, ast);
     case 'Undefined':
-      return checked((value) => value === undefined, ast);
+      return withChecks((value) => value === undefined, ast);
     case 'Boolean':
-      return checked((value) => typeof value === 'boolean', ast);
+      return withChecks((value) => typeof value === 'boolean', ast);
     case 'Number':
-      return wholeNumberAcceptance(ast) ?? checked((value) => typeof value === 'number', ast);
+      return wholeNumberAcceptance(ast) ?? withChecks((value) => typeof value === 'number', ast);
     case 'String':
       return textAcceptance(ast);
     case 'Literal':
-      return checked((value) => value === ast.literal, ast);
+      return withChecks((value) => value === ast.literal, ast);
     case 'Declaration':
-      if (ast.run === Schema.Uint8Array.ast.run) return checked((value) => value instanceof Uint8Array, ast);
+      if (ast.run === Schema.Uint8Array.ast.run) return withChecks((value) => value instanceof Uint8Array, ast);
       return collectionAcceptance(ast, nested);
     case 'BigInt':
-      return checked((value) => typeof value === 'bigint', ast);
+      return withChecks((value) => typeof value === 'bigint', ast);
     default:
       return undefined;
   }
@@ -90,10 +90,13 @@ function collectionAcceptance(ast: SchemaAST.Declaration, nested: Undeclared): A
   const [first, second] = ast.typeParameters.map((part) => partAcceptance(part, nested));
   const id = declarationId(ast);
   if (id === 'effect/schema/ReadonlySet') {
-    return checked((set) => set instanceof Set && [...set].every((item) => first!(item)), ast);
+    return withChecks((set) => set instanceof Set && [...set].every((item) => first!(item)), ast);
   }
   if (id !== 'effect/schema/ReadonlyMap') return undefined;
-  return checked((map) => map instanceof Map && [...map].every(([key, value]) => first!(key) && second!(value)), ast);
+  return withChecks(
+    (map) => map instanceof Map && [...map].every(([key, value]) => first!(key) && second!(value)),
+    ast,
+  );
 }
 
 /** The id of one of effect's built-in declarations, such as `effect/schema/ReadonlyMap`. */
@@ -103,7 +106,7 @@ export function declarationId({ annotations }: SchemaAST.Declaration): unknown {
 }
 
 /** Extends `accepts` with the checks of the AST node. */
-const checked = (accepts: Accepts, ast: SchemaAST.AST): Accepts =>
+const withChecks = (accepts: Accepts, ast: SchemaAST.AST): Accepts =>
   filtersOf(ast.checks).reduce<Accepts>(
     (before, filter) => (value) => before(value) && filter.run(value, ast, {}) === undefined,
     accepts,
@@ -159,7 +162,7 @@ function isDigestFilter(filter: SchemaAST.Filter<unknown>): boolean {
 
 /** Caches matches: ids and digests recur, and a lookup is faster than a pattern match. */
 function textAcceptance(ast: SchemaAST.String): Accepts {
-  const accepts = checked((value) => typeof value === 'string', ast);
+  const accepts = withChecks((value) => typeof value === 'string', ast);
   const { checks } = ast;
   if (
     checks === undefined ||
@@ -181,7 +184,7 @@ function textAcceptance(ast: SchemaAST.String): Accepts {
 }
 
 function unionAcceptance({ types, options, checks }: SchemaAST.Union, nested: Undeclared): Accepts | undefined {
-  const members = types.map((type) => covered(type, nested));
+  const members = types.map((type) => compileValidator(type, nested));
   if (checks !== undefined || options?.mode === 'oneOf' || members.includes(undefined)) return undefined;
   return (value) => {
     for (const accepts of members as readonly Accepts[]) if (accepts(value)) return true;
@@ -202,7 +205,7 @@ function lengthBounds({ checks, elements, rest }: SchemaAST.Arrays): CheckedRang
 function listAcceptance(ast: SchemaAST.Arrays, nested: Undeclared): Accepts | undefined {
   if (lengthBounds(ast) === undefined) return undefined;
   const accepts = partAcceptance(ast.rest[0]!, nested);
-  const isList = checked(Array.isArray, ast);
+  const isList = withChecks(Array.isArray, ast);
   return (value) => {
     if (!isList(value)) return false;
     const list = value as readonly unknown[];

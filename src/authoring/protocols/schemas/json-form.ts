@@ -153,24 +153,24 @@ function readTypedArray(Class: TypedArrayClass, given: readonly unknown[]): unkn
 /** The JSON form of a rich value. Where the schema is silent, a Map is a list of pairs. */
 export function toJsonForm(schema: { readonly ast: AST } | undefined, rich: unknown): Value;
 export function toJsonForm(schema: { readonly ast: AST } | undefined, rich: unknown): unknown {
-  return written(schema?.ast ?? anything, rich);
+  return toJsonValue(schema?.ast ?? anything, rich);
 }
 
-function written(ast: AST, rich: unknown): unknown {
+function toJsonValue(ast: AST, rich: unknown): unknown {
   if (typeof rich === 'bigint') return String(rich);
   if (typeof rich !== 'object' || rich === null || rich instanceof Uint8Array) return rich;
-  if (ast._tag === 'Suspend') return written(ast.thunk(), rich);
-  if (ast._tag === 'Union') return written(ast.types.find((member) => fits(member, rich)) ?? anything, rich);
+  if (ast._tag === 'Suspend') return toJsonValue(ast.thunk(), rich);
+  if (ast._tag === 'Union') return toJsonValue(ast.types.find((member) => fits(member, rich)) ?? anything, rich);
   const collection = findCollectionSchema(ast);
   if (rich instanceof Map) {
     const { key, value } = collection?.kind === 'Map' ? collection : { key: anything, value: anything };
-    const pairs = Array.from(rich, (entry) => [written(key, entry[0]), written(value, entry[1])]);
+    const pairs = Array.from(rich, (entry) => [toJsonValue(key, entry[0]), toJsonValue(value, entry[1])]);
     return isText(key) ? Object.fromEntries(pairs) : pairs;
   }
   if (rich instanceof Set || isTypedArray(rich)) {
-    return Array.from(rich, (item) => written(collection?.kind === 'Set' ? collection.item : anything, item));
+    return Array.from(rich, (item) => toJsonValue(collection?.kind === 'Set' ? collection.item : anything, item));
   }
-  return withConvertedParts(ast, rich, written);
+  return withConvertedParts(ast, rich, toJsonValue);
 }
 
 /** The schema of the JSON form of one rich part, with its own parts unchanged; undefined for others, and for bytes. */

@@ -46,7 +46,7 @@ function quantity(
   );
 }
 
-function ofDimension(dimension: Dimension) {
+function quantitySchemaOf(dimension: Dimension) {
   return quantity(
     dimension.form,
     quantityPattern(dimension),
@@ -56,17 +56,17 @@ function ofDimension(dimension: Dimension) {
 }
 
 /** The schema of an option such as `4s`. A role gets it in microseconds. */
-export const DurationUs = ofDimension(dimensions.duration);
+export const DurationUs = quantitySchemaOf(dimensions.duration);
 /** `-4s` → −4,000,000 µs. */
-export const ShiftUs = ofDimension(dimensions.shift);
+export const ShiftUs = quantitySchemaOf(dimensions.shift);
 /** `10 Mbit/s` → 10,000,000 bits per second. */
-export const BitsPerSecond = ofDimension(dimensions.bitRate);
+export const BitsPerSecond = quantitySchemaOf(dimensions.bitRate);
 /** `1 MiB` → 1,048,576 bytes. */
-export const SizeBytes = ofDimension(dimensions.size);
+export const SizeBytes = quantitySchemaOf(dimensions.size);
 /** `100ppm` → 100. */
-export const Ppm = ofDimension(dimensions.rateError);
+export const Ppm = quantitySchemaOf(dimensions.rateError);
 /** `1 GFLOP/s` → 1,000,000,000 operations per second. */
-export const FlopsPerSecond = ofDimension(dimensions.computeRate);
+export const FlopsPerSecond = quantitySchemaOf(dimensions.computeRate);
 /** The schema of an option from `0%` to `100%`. A role gets it as a number from 0 to 1. */
 export const Share = quantity(percentageForm, percentagePattern, readShare, writePercentage, 'lies outside 0% to 100%');
 

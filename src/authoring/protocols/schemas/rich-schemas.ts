@@ -15,11 +15,11 @@ const collections = new WeakMap<SchemaAST.AST, CollectionSchema | undefined>();
 /** What `Schema.ReadonlyMap`, `Schema.ReadonlySet`, `Schema.Uint8Array` or `Schema.instanceOf(Int32Array)` declares. */
 export function findCollectionSchema(ast: SchemaAST.AST): CollectionSchema | undefined {
   if (ast._tag !== 'Declaration') return undefined;
-  if (!collections.has(ast)) collections.set(ast, declaredBy(ast));
+  if (!collections.has(ast)) collections.set(ast, collectionSchemaOf(ast));
   return collections.get(ast);
 }
 
-function declaredBy(ast: SchemaAST.Declaration): CollectionSchema | undefined {
+function collectionSchemaOf(ast: SchemaAST.Declaration): CollectionSchema | undefined {
   const { typeParameters, run } = ast;
   const id = declarationId(ast);
   if (id === 'effect/schema/ReadonlyMap') return { kind: 'Map', key: typeParameters[0]!, value: typeParameters[1]! };

@@ -53,7 +53,8 @@ function together(a: ValueConstraints, b: ValueConstraints): ValueConstraints {
 
 function stricter(a: Bound | undefined, b: Bound | undefined, which: 'greater' | 'less'): Bound | undefined {
   if (a === undefined || b === undefined) return a ?? b;
-  return (which === 'greater') === a > b ? a : b;
+  const [greater, lesser] = a > b ? [a, b] : [b, a];
+  return which === 'greater' ? greater : lesser;
 }
 
 const largest = (a: number | undefined, b: number | undefined) =>

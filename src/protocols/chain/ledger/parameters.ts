@@ -20,7 +20,7 @@ const tokens = (usual: number, min: number, about: string) => ({ usual, min, max
 const count = (usual: number, min: number, max: number, about: string) => ({ usual, min, max, about });
 const blocks = (usual: number, about: string) => count(usual, 1, blocksMax, about);
 const share = (usual: number, min: number, about: string) => count(usual, min, wholeBps, `${about}, in basis points.`);
-const fixed = <Given extends Rule>(rule: Given) => ({ ...rule, fixed: true as const });
+const markFixed = <Given extends Rule>(rule: Given) => ({ ...rule, fixed: true as const });
 
 export const parameterRules = {
   minimumFee: tokens(1, 0, 'The least fee of a transaction.'),
@@ -29,8 +29,8 @@ export const parameterRules = {
   blockReward: tokens(0, 0, 'Tokens that each block mints for its proposer.'),
   epochBlocks: count(1_000, 1, 1_000_000, 'Validators are elected at each multiple of this height.'),
   // Light clients and newcomers judge the age of a checkpoint by the genesis value.
-  unbondingBlocks: fixed(blocks(100_000, 'Blocks for which stake stays slashable after it has stopped voting.')),
-  stakePerPower: fixed(tokens(1, 1, 'The stake that gives one unit of voting power.')),
+  unbondingBlocks: markFixed(blocks(100_000, 'Blocks for which stake stays slashable after it has stopped voting.')),
+  stakePerPower: markFixed(tokens(1, 1, 'The stake that gives one unit of voting power.')),
   minimumStake: tokens(1_000, 1, 'The least stake of a validator.'),
   setSizeMax: count(validatorsMax, 1, validatorsMax, 'How many validators an election chooses at most.'),
   setSizeMin: count(4, 1, validatorsMax, 'Downtime jails no validator if fewer candidates than this would remain.'),
@@ -51,8 +51,8 @@ export const parameterRules = {
   ),
   timelockBlocks: blocks(500, 'Blocks between the decision on a change and its execution.'),
   // Reputation decays when it is read, so a new rate would apply to the past.
-  reputationPeriodBlocks: fixed(blocks(10_000, 'Reputation decays at each multiple of this height.')),
-  reputationDecay: fixed(count(2, 0, 1_000, 'Points that a reputation loses in each period.')),
+  reputationPeriodBlocks: markFixed(blocks(10_000, 'Reputation decays at each multiple of this height.')),
+  reputationDecay: markFixed(count(2, 0, 1_000, 'Points that a reputation loses in each period.')),
   reputationTier: tokens(
     1_000,
     1,

@@ -6,7 +6,10 @@ import type { Parameters } from './parameters.ts';
 
 export const reputationMax = 1_000;
 
-/** Periods begin at fixed heights, not at an account's last change, so no activity delays a decay. */
+/**
+ * Returns the reputation after its decay up to `height`. Periods begin at fixed heights, not at an account's last
+ * change, so no activity delays a decay.
+ */
 export function decayed({ score, at }: ReputationEntry, height: number, parameters: Parameters): ReputationEntry {
   const { reputationPeriodBlocks: period, reputationDecay } = parameters;
   const periods = Math.floor(height / period) - Math.floor(at / period);

@@ -162,11 +162,11 @@ function subtreeOf(leaves: readonly Leaf[], depth: number): StateTree | null {
 
 type Change = { readonly key: string; readonly path: Uint8Array; readonly leaf: Leaf | null };
 
-function changed(tree: StateTree | null, changes: readonly Change[], depth: number): StateTree | null {
+function applyChanges(tree: StateTree | null, changes: readonly Change[], depth: number): StateTree | null {
   if (changes.length === 0) return tree;
   if (tree !== null && isBranch(tree)) {
     const slots = bySlot(changes, depth);
-    const children = childrenOf(tree).map((child, slot) => changed(child, slots[slot]!, depth + branchBits));
+    const children = childrenOf(tree).map((child, slot) => applyChanges(child, slots[slot]!, depth + branchBits));
     return countOf(children) > bucketEntriesMax ? branchOf(children) : subtreeOf(children.flatMap(leavesOf), depth);
   }
   const keys = new Set(changes.map(({ key }) => key));
@@ -188,7 +188,7 @@ function changeOf(key: string, value: Value | null): Change {
  */
 export function withChanges(tree: StateTree, changes: Iterable<readonly [string, Value | null]>): StateTree {
   return (
-    changed(
+    applyChanges(
       tree,
       Array.from(new Map(changes), ([key, value]) => changeOf(key, value)),
       0,

@@ -21,7 +21,7 @@ export const samplesMax = 0xffff_ffff;
 export const choices = ['for', 'against', 'abstain'] as const;
 export type Choice = (typeof choices)[number];
 
-const typed = <Type extends string, Fields extends Schema.Struct.Fields>(type: Type, fields: Fields) =>
+const structWithType = <Type extends string, Fields extends Schema.Struct.Fields>(type: Type, fields: Fields) =>
   Schema.Struct({ type: Schema.Literal(type), ...fields });
 
 const AccountSchema = DigestSchema;
@@ -37,16 +37,16 @@ const motion = {
 
 /** The orders that every chain takes. Version 1 of the node API and of the event `council-acted` know only these. */
 export const GoverningOrderSchema = Schema.Union([
-  typed('cancel', { proposal: DigestSchema }),
-  typed('schedule', motion),
-  typed('set-members', { members: listOf(AccountSchema, councilMax), threshold: between(0, councilMax) }),
+  structWithType('cancel', { proposal: DigestSchema }),
+  structWithType('schedule', motion),
+  structWithType('set-members', { members: listOf(AccountSchema, councilMax), threshold: between(0, councilMax) }),
 ]);
 
 export type CouncilOrder = typeof CouncilOrderSchema.Type;
 export const CouncilOrderSchema = Schema.Union([
   ...GoverningOrderSchema.members,
-  typed('pause', {}),
-  typed('resume', {}),
+  structWithType('pause', {}),
+  structWithType('resume', {}),
 ]);
 
 /** A councillor's signature of `councilBytes`. */
@@ -54,7 +54,7 @@ export type Approval = typeof ApprovalSchema.Type;
 const ApprovalSchema = Schema.Struct({ signer: AccountSchema, signature: ChainSignatureSchema });
 
 /** An order with its approvals. `nonce` is the council's own. */
-export const CouncilActionSchema = typed('council', {
+export const CouncilActionSchema = structWithType('council', {
   nonce: CountSchema,
   order: CouncilOrderSchema,
   approvals: listOf(ApprovalSchema, councilMax),
@@ -63,23 +63,23 @@ export const CouncilActionSchema = typed('council', {
 /** A job and a proposal are named by the id of the transaction that made them. Rounds count from 1. */
 export type Action = typeof ActionSchema.Type;
 export const ActionSchema = Schema.Union([
-  typed('transfer', { to: AccountSchema, amount: AmountSchema }),
-  typed('stake', { amount: AmountSchema }),
-  typed('unstake', { amount: AmountSchema }),
-  typed('register', { node: NodeIdSchema, key: VoteKeySchema, possession: ChainSignatureSchema }),
-  typed('unjail', {}),
-  typed('propose', motion),
-  typed('vote', { proposal: DigestSchema, choice: Schema.Literals(choices) }),
+  structWithType('transfer', { to: AccountSchema, amount: AmountSchema }),
+  structWithType('stake', { amount: AmountSchema }),
+  structWithType('unstake', { amount: AmountSchema }),
+  structWithType('register', { node: NodeIdSchema, key: VoteKeySchema, possession: ChainSignatureSchema }),
+  structWithType('unjail', {}),
+  structWithType('propose', motion),
+  structWithType('vote', { proposal: DigestSchema, choice: Schema.Literals(choices) }),
   CouncilActionSchema,
-  typed('post-job', { model: DigestSchema, rounds: RoundSchema, reward: AmountSchema, deadline: CountSchema }),
-  typed('contribute', {
+  structWithType('post-job', { model: DigestSchema, rounds: RoundSchema, reward: AmountSchema, deadline: CountSchema }),
+  structWithType('contribute', {
     job: DigestSchema,
     round: RoundSchema,
     base: DigestSchema,
     update: DigestSchema,
     samples: between(1, samplesMax),
   }),
-  typed('close-round', {
+  structWithType('close-round', {
     job: DigestSchema,
     round: RoundSchema,
     model: DigestSchema,

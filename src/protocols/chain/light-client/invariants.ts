@@ -120,7 +120,8 @@ const neverBack: Property<Table<number>> = property({
     const [before = 0, height] = [reached[node], data.height];
     reached[node] = height;
     if (kind === 'checkpoint-restored') return irrelevant;
-    if (kind === 'proof-verified' ? height >= before : height > before) return satisfied;
+    const mayKeepHeight = kind === 'proof-verified';
+    if (height > before || (mayKeepHeight && height === before)) return satisfied;
     return violated(
       `${node} went from height ${before} to ${height}`,
       factOf(observation, `${node} accepted height ${height}`),

@@ -58,7 +58,7 @@ function keep(vault: ActContext, name: string, purse: Purse): Purse {
   return purse;
 }
 
-function signed(vault: ActContext, name: string, nonce: number, fee: Unsigned, action: Action): Transaction {
+function signAction(vault: ActContext, name: string, nonce: number, fee: Unsigned, action: Action): Transaction {
   const unsigned = { from: publicKeyOf(vault, 'ed25519', name, 'account'), nonce, fee, action };
   const bytes = bytesToSign(trustIn(vault, {}).chain, unsigned);
   return { ...unsigned, signature: vault.primitives.sign(secretOf(vault, name, 'account'), bytes) };
@@ -105,11 +105,11 @@ export function placeOrder(vault: ActContext, { name, order, nonce, fee }: Order
   const last = purse.slots.at(-1);
   const taken = Math.max(purse.taken, order.number + 1);
   if (last?.isWithdrawn === true) {
-    const transaction = signed(vault, name, last.transaction.nonce, feeAbove(last, fee), action);
+    const transaction = signAction(vault, name, last.transaction.nonce, feeAbove(last, fee), action);
     const slot = { order, transaction, rivals: candidatesOf(last).slice(0, rivalsMax), isWithdrawn: false };
     return keep(vault, name, { ...purse, taken, slots: [...purse.slots.slice(0, -1), slot] });
   }
-  const transaction = signed(
+  const transaction = signAction(
     vault,
     name,
     last === undefined ? Math.max(nonce, purse.nonce) : last.transaction.nonce + 1,
@@ -147,7 +147,7 @@ export const raiseFees = defineAct(
       if (slot.isWithdrawn || !isLess(paid, fee)) return slot;
       return {
         ...slot,
-        transaction: signed(vault, name, nonce, feeAbove(slot, fee), action),
+        transaction: signAction(vault, name, nonce, feeAbove(slot, fee), action),
         rivals: candidatesOf(slot),
       };
     });
@@ -155,14 +155,14 @@ export const raiseFees = defineAct(
   },
 );
 
-const endedWith = ({ ended }: Pick<Purse, 'ended'>, { label }: Order, id: Digest | null): Purse['ended'] =>
+const withEndedOrder = ({ ended }: Pick<Purse, 'ended'>, { label }: Order, id: Digest | null): Purse['ended'] =>
   label === null ? ended : { ...ended, [label]: id };
 
 /** Gives up the only pending order. */
 export const withdrawOrder = defineAct('wallet/withdraw', ({ name }: { readonly name: string }, vault): Purse => {
   const purse = purseIn(vault, name);
   const slot = purse.slots[0]!;
-  const ended = endedWith(purse, slot.order, null);
+  const ended = withEndedOrder(purse, slot.order, null);
   return keep(vault, name, { ...purse, refused: purse.refused + 1, ended, slots: [{ ...slot, isWithdrawn: true }] });
 });
 
@@ -187,7 +187,7 @@ export const settleOrders = defineAct(
     const used = before.slots.filter(({ transaction }) => transaction.nonce < nonce);
     let { ended } = before;
     for (const winner of used.map((slot) => winnerOf(slot, input))) {
-      if (winner) ended = endedWith({ ended }, winner.order, winner.id);
+      if (winner) ended = withEndedOrder({ ended }, winner.order, winner.id);
     }
     let purse = keep(vault, name, { ...before, nonce, ended, slots: before.slots.slice(used.length) });
     for (const slot of used) {

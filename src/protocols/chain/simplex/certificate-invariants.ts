@@ -42,7 +42,7 @@ type Kind = SeenBallot['vote'];
 type Held = { choice: string; fact: Said };
 type HeldInView = { [kind in Kind]?: Held };
 
-const accepted = (observation: ObservationOfKind<ChainData, 'certificate-accepted'>): Said =>
+const acceptanceFact = (observation: ObservationOfKind<ChainData, 'certificate-accepted'>): Said =>
   factOf(observation, `accepted a certificate to ${ballotWords(observation.data)}`);
 
 /** A property of two certificates of one view, whichever validators hold them. */
@@ -65,9 +65,9 @@ function neverInOneView(
       for (const [kind, other] of Object.entries(held) as [Kind, Held][]) {
         const isSame = other.choice === choice;
         if (!clash(kind, ballot.vote, isSame) && !clash(ballot.vote, kind, isSame)) continue;
-        return violated(`${viewWords(ballot)} ${problem}`, other.fact, accepted(observation));
+        return violated(`${viewWords(ballot)} ${problem}`, other.fact, acceptanceFact(observation));
       }
-      held[ballot.vote] ??= { choice, fact: accepted(observation) };
+      held[ballot.vote] ??= { choice, fact: acceptanceFact(observation) };
       return ballot.vote === subject ? satisfied : irrelevant;
     },
   });
@@ -166,8 +166,8 @@ export const noneOverAFinalizedView: Property<Recent<Passing>> = property({
     for (let one = Math.max(parent + 1, view - remembered / 2); one <= view; one += 1) {
       const entry = recentEntry(views, placeOf({ epoch, view: one }), remembered, (): Passing => ({}));
       if (entry === undefined) continue;
-      if (one < view) entry.passedBy ??= accepted(observation);
-      else if (vote === 'finalize') entry.final ??= accepted(observation);
+      if (one < view) entry.passedBy ??= acceptanceFact(observation);
+      else if (vote === 'finalize') entry.final ??= acceptanceFact(observation);
       if (entry.final === undefined || entry.passedBy === undefined) continue;
       return violated(
         `a notarized block passes over the finalized ${viewWords({ epoch, view: one })}`,
@@ -209,7 +209,7 @@ export const finalizedWasNotarized: Property<{ views: Recent<Notarized>; owed: {
       const notarized = recentEntry(views, placeOf(ballot), remembered, (): Notarized => ({}));
       if (notarized === undefined) return irrelevant;
       if (ballot.vote === 'notarize') notarized[choiceOf(ballot)] = true;
-      else if (notarized[choiceOf(ballot)] !== true) owed.push({ ballot, fact: accepted(observation) });
+      else if (notarized[choiceOf(ballot)] !== true) owed.push({ ballot, fact: acceptanceFact(observation) });
       return ballot.vote === 'finalize' ? satisfied : irrelevant;
     },
   });
@@ -235,7 +235,7 @@ const castIn = ({ views }: Signing, ballot: SeenBallot): Cast | undefined =>
   recentEntry(views, placeOf(ballot), remembered / 4, () => ({ voters: {}, excused: {} }));
 
 /** The honest ones among `signers` that were not seen to cast the ballot. */
-function unseen(state: Signing, ballot: SeenBallot, signers: readonly NodeId[]): NodeId[] {
+function listUnseenSigners(state: Signing, ballot: SeenBallot, signers: readonly NodeId[]): NodeId[] {
   const cast = castIn(state, ballot);
   if (cast === undefined) return [];
   const voters = cast.voters[voteOf(ballot)] ?? {};
@@ -258,16 +258,16 @@ function judgeCertificate(
     total += member?.power ?? 0;
     if (((bitmap[Math.floor(index / 8)] ?? 0) & (1 << (index % 8))) === 0) continue;
     if (member === undefined) {
-      return violated(`a certificate names signer ${index} of ${members.length} members`, accepted(observation));
+      return violated(`a certificate names signer ${index} of ${members.length} members`, acceptanceFact(observation));
     }
     power += member.power;
     signers.push(member.node);
   }
   if (3 * power <= 2 * total) {
-    return violated(`a certificate has the power ${power} of ${total}, and so no quorum`, accepted(observation));
+    return violated(`a certificate has the power ${power} of ${total}, and so no quorum`, acceptanceFact(observation));
   }
-  const missing = unseen(state, ballot, signers);
-  if (missing.length > 0) state.owed.push({ ballot, signers: missing, fact: accepted(observation) });
+  const missing = listUnseenSigners(state, ballot, signers);
+  if (missing.length > 0) state.owed.push({ ballot, signers: missing, fact: acceptanceFact(observation) });
   return satisfied;
 }
 
@@ -286,7 +286,7 @@ export const certificatesAreValid: Property<Signing> = property({
   observe(state, observation) {
     const { kind, node, data } = observation;
     for (const { ballot, signers, fact } of due(state.owed, observation)) {
-      const [signer] = unseen(state, ballot, signers);
+      const [signer] = listUnseenSigners(state, ballot, signers);
       if (signer !== undefined) {
         return violated(`a certificate names ${signer}, which never voted to ${ballotWords(ballot)}`, fact);
       }

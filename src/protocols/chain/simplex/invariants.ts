@@ -107,7 +107,7 @@ const noHonestNodeIsAccused: Property<{ [node: NodeId]: true }> = property({
 type Open = { height: number; place: number; digest: string; notarized: { place: number; digest: string }[] };
 
 /** Holds when a block becomes final that passes over at least `count` notarized blocks. */
-function abandoned(name: string, count: number): Property<Open> {
+function abandonedBlocksProperty(name: string, count: number): Property<Open> {
   return property({
     name,
     kind: 'sometimes',
@@ -173,8 +173,8 @@ export const simplexPhrases: readonly Property[] = [
   finalizesAfterHealing,
   allReachOneHeight,
   sometimesObserved('a view was nullified', 'certificate-accepted', ({ vote }) => vote === 'nullify'),
-  abandoned('a notarized block was abandoned', 1),
-  abandoned('a fork of five notarized blocks was abandoned', 5),
+  abandonedBlocksProperty('a notarized block was abandoned', 1),
+  abandonedBlocksProperty('a fork of five notarized blocks was abandoned', 5),
   finalThroughDescendant,
   sometimesObserved('a double vote was found', 'double-vote-found'),
   sometimesObserved('a proposal was refused', 'proposal-refused'),

@@ -38,7 +38,7 @@ function takeHeight(heights: Heights, { kind, node, data }: ObservationOfKind<Ch
   else if (isEnd(kind)) delete heights[node];
 }
 
-const failed = (because: string, ...facts: readonly Said[]): PropertyOutcome => ({
+const expiredOutcome = (because: string, ...facts: readonly Said[]): PropertyOutcome => ({
   applies: true,
   holds: false,
   expired: true,
@@ -115,10 +115,10 @@ function takeFinalization(state: Recovery, observation: Observation, slot: Slot)
 function concludeRecovery(state: Recovery): PropertyOutcome {
   const { late, front, heightThen } = state;
   const facts = state.fault === null ? [] : [state.fault];
-  if (late !== null) return failed(late.words, ...facts, late);
+  if (late !== null) return expiredOutcome(late.words, ...facts, late);
   // The finalize votes of a view are still under way in the next one.
   if (viewsSince(state, front) > boundOf(state) + 2) {
-    return failed(
+    return expiredOutcome(
       `no view after ${viewWords(state.since)} was finalized, and validators reached ${viewWords(front)}`,
       ...facts,
     );
@@ -206,6 +206,6 @@ export const allReachOneHeight: Property<{ heights: Heights; firsts: { height: n
     }
     return last[1] >= old.height
       ? satisfied
-      : failed(`${last[0]} is at height ${last[1]}, below ${old.height}`, old.fact);
+      : expiredOutcome(`${last[0]} is at height ${last[1]}, below ${old.height}`, old.fact);
   },
 });

@@ -34,6 +34,7 @@ export const blockProposed = (vote: Vote, block: Block): BlockProposed => ({
   kind: 'BlockProposed',
   block,
 });
+/** Makes the message that carries a certificate. */
 export const certified = ({ ballot, signers, signatures }: Certificate): Certified => ({
   kind: 'Certified',
   ...ballot,

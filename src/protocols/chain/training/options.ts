@@ -64,7 +64,7 @@ export type ChainTrainingOptions = Omit<Words, keyof LearningOptions> & Learning
 
 const key = 'chainTraining';
 const wordsOf = (section: ValueMap): Words => section as unknown as Words;
-const renamed = (sentence: string): string => sentence.replaceAll(/\btraining\.(?=[a-z])/gu, `${key}.`);
+const withOwnSectionKey = (sentence: string): string => sentence.replaceAll(/\btraining\.(?=[a-z])/gu, `${key}.`);
 
 function prepare(section: ValueMap, input: PrepareInput): ValueMap {
   const { sponsor: sponsors = 0, contributor: contributors = 0 } = input.counts;
@@ -87,7 +87,7 @@ function prepare(section: ValueMap, input: PrepareInput): ValueMap {
       ...prepareLearning(wordsOf(section), { ...input, counts: { ...input.counts, worker: contributors } }),
     };
   } catch (error) {
-    throw error instanceof SectionRefused ? new SectionRefused(renamed(error.message), error.path) : error;
+    throw error instanceof SectionRefused ? new SectionRefused(withOwnSectionKey(error.message), error.path) : error;
   }
 }
 
@@ -127,7 +127,8 @@ export const chainTrainingSection: SectionDefinition = {
     onlyFor(['light-client'], ['watchers']),
     ...idleLearningKeys,
   ],
-  advise: (section) => [...learningAdvice(wordsOf(section)), ...partitionAdvice(wordsOf(section))].map(renamed),
+  advise: (section) =>
+    [...learningAdvice(wordsOf(section)), ...partitionAdvice(wordsOf(section))].map(withOwnSectionKey),
 };
 
 export const chainTrainingOptionsOf = (config: ValueMap): ChainTrainingOptions =>

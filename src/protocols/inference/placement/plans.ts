@@ -135,9 +135,10 @@ function bestMove(planning: Planning, spans: Spans, movers: readonly number[]): 
         span,
       );
       const after = potentialOfTally(tally, replicas);
-      if (member.isMetered ? comparePotentials(after, before, holeTerms) <= 0 : !isWorthMoving(after, before, margin)) {
-        continue;
-      }
+      const isImprovement = member.isMetered
+        ? comparePotentials(after, before, holeTerms) > 0
+        : isWorthMoving(after, before, margin);
+      if (!isImprovement) continue;
       const fetched = lengthOf(span) - lengthOf(overlapOf(span, member.serving));
       const slowness = tally.rates.reduce((sum, rate) => sum + (rate > 0 ? 1 / rate : 0), 0);
       const rank = [...after.slice(0, countTerms), -Number(member.isMetered), after[countTerms]!, -fetched, -slowness];
@@ -200,7 +201,7 @@ export type RankedPlan = { readonly plan: Plan; readonly potential: Potential };
 export const isHeld = ({ costs, needsTwo }: Planning, { potential }: RankedPlan): boolean =>
   potential[needsTwo === true ? 4 : 0] === costs.count;
 
-function ranked(planning: Planning, spans: Spans): RankedPlan {
+function toRankedPlan(planning: Planning, spans: Spans): RankedPlan {
   const plan = spans.flatMap((span, index) =>
     span === null ? [] : [{ server: planning.members[index]!.server, ...span }],
   );
@@ -219,13 +220,13 @@ export function highestPlan(planning: Planning, plans: readonly Plan[]): RankedP
   const isHigher = (a: RankedPlan, b: RankedPlan): boolean =>
     comparePlans({ ...a, plan: planText(a.plan) }, { ...b, plan: planText(b.plan) }) > 0;
   return distinct
-    .map((plan) => ranked(planning, spansOf(planning, plan)))
+    .map((plan) => toRankedPlan(planning, spansOf(planning, plan)))
     .reduce((best, one) => (isHigher(one, best) ? one : best));
 }
 
 /** The highest of a server's own plan and those that it heard, improved as far as moves are worth it. */
 export function nextPlan(planning: Planning, plans: readonly Plan[]): RankedPlan {
-  return ranked(planning, improve(planning, spansOf(planning, highestPlan(planning, plans).plan)));
+  return toRankedPlan(planning, improve(planning, spansOf(planning, highestPlan(planning, plans).plan)));
 }
 
 export function plannedSpan(plan: Plan, server: NodeId): Span | null {

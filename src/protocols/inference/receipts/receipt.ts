@@ -109,7 +109,7 @@ export function emptyReceipt(
   return { client, server, session, from, to, model, serial, ...nothing };
 }
 
-/** `steps` has one step at least. */
+/** Returns the receipt extended by these steps, of which there must be at least one. */
 export function extended(receipt: Receipt, steps: readonly Work[], price: number): Receipt {
   return {
     ...receipt,

@@ -37,13 +37,13 @@ type Agreement = {
 };
 
 /** Bootstraps that still count, in id order. */
-function counted({ held }: Agreement, nowUs: Micros): readonly string[] {
+function listCountingBootstraps({ held }: Agreement, nowUs: Micros): readonly string[] {
   return inIdOrder(Object.keys(held)).filter((node) => nowUs - held[node]!.at <= held[node]!.graceUs);
 }
 
 /** Notes whether those that count agree now. */
 function updateDisagreement(state: Agreement, nowUs: Micros): void {
-  const views = counted(state, nowUs).map((node) => state.held[node]!);
+  const views = listCountingBootstraps(state, nowUs).map((node) => state.held[node]!);
   const agree = views.every(({ digest }) => digest === views[0]!.digest);
   state.differSinceUs = agree ? null : (state.differSinceUs ?? nowUs);
   if (agree && views.length > 1 && views[0]!.present > 0) state.everAgreed = true;
@@ -57,7 +57,7 @@ function take(state: Agreement, observation: ObservationOfKind<MembershipData, '
 
 /** The outcome at the end of the run. */
 function conclude(state: Agreement, nowUs: Micros): PropertyOutcome {
-  const nodes = counted(state, nowUs);
+  const nodes = listCountingBootstraps(state, nowUs);
   const facts: readonly Fact[] = nodes.map((node) => {
     const { sequence, at, present, digest } = state.held[node]!;
     return { sequence, at, node, words: `${node} counted ${present} nodes as present, digest ${digest}` };

@@ -60,31 +60,31 @@ export type Recomputed =
   | { readonly kind: 'unstated' }
   | { readonly kind: 'contradicted'; readonly reason: string };
 
-const contradicted = (reason: string): Recomputed => ({ kind: 'contradicted', reason });
+const contradiction = (reason: string): Recomputed => ({ kind: 'contradicted', reason });
 
 /** Computes the ε of every guarantee again, and compares it with the stated one. */
 export function recomputeEpsilon(artifact: Artifact): Recomputed {
   const { guarantees, rounds, delta, budget } = artifact;
   const steps = findSteps(artifact);
   if (steps === undefined) return { kind: 'unstated' };
-  if (guarantees.length > guaranteesMax) return contradicted(`it has more than ${guaranteesMax} guarantees`);
+  if (guarantees.length > guaranteesMax) return contradiction(`it has more than ${guaranteesMax} guarantees`);
 
   const fitsRounds = rounds === 0 ? steps === 0 : steps >= rounds && steps % rounds === 0;
-  if (!fitsRounds) return contradicted(`${steps} steps are no multiple of its ${rounds} rounds`);
+  if (!fitsRounds) return contradiction(`${steps} steps are no multiple of its ${rounds} rounds`);
 
   const epsilons: number[] = [];
   for (const guarantee of guarantees) {
     const charge = chargeUnder(artifact, guarantee, steps);
     const isAccountable = Schema.is(Charge)({ ...charge, steps: 1 });
     if (!isAccountable || !statesCharge(guarantee, charge)) {
-      return contradicted('the steps of a guarantee do not fit "noiseMultiplier" and "samplingRate"');
+      return contradiction('the steps of a guarantee do not fit "noiseMultiplier" and "samplingRate"');
     }
 
     // Workers stop at the budget, and sampling never raises ε.
     const costs = steps === 0 ? [0] : [charge, { ...charge, samplingRate: 1 }].map((one) => epsilonOf([one], delta));
     const epsilon = Math.min(...costs);
     if (guarantee.epsilon < Math.min(budget, epsilon) * (1 - relativeTolerance)) {
-      return contradicted(`it states ε = ${guarantee.epsilon}, but its ${steps} steps cost ${epsilon}`);
+      return contradiction(`it states ε = ${guarantee.epsilon}, but its ${steps} steps cost ${epsilon}`);
     }
     epsilons.push(epsilon);
   }

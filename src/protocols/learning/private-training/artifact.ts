@@ -335,7 +335,9 @@ export function contradictionIn(artifact: Artifact): string | undefined {
   if (artifact.private !== (notPrivateBecause.length === 0)) return '"private" contradicts "notPrivateBecause"';
   if (epsilon !== (first?.epsilon ?? null)) return '"epsilon" is not that of the first guarantee';
   if (first?.observer === 'outsider') return 'its first guarantee does not hold against aggregators';
-  if ((epsilon === null) !== (artifact.noiseMultiplier === 0)) {
+  const hasEpsilon = epsilon !== null;
+  const hasNoise = artifact.noiseMultiplier !== 0;
+  if (hasEpsilon !== hasNoise) {
     return '"epsilon" must be null exactly if there is no noise';
   }
   if (artifact.private && epsilon === null) return 'it claims to be private without noise';

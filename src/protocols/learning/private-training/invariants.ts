@@ -22,7 +22,7 @@ type ByRound<Item> = { [round: string]: { [worker: NodeId]: Item } };
 /** A worker answers only for its newest sum, but others may be many rounds ahead. */
 const roundsKept = 64;
 
-function ofRound<Item>(rounds: ByRound<Item>, round: number): { [worker: NodeId]: Item } {
+function openRoundTable<Item>(rounds: ByRound<Item>, round: number): { [worker: NodeId]: Item } {
   delete rounds[`r${round - roundsKept}`];
   return (rounds[`r${round}`] ??= {});
 }
@@ -38,7 +38,7 @@ export const neverBothShares: Property<ByRound<{ readonly survived: boolean; rea
   start: () => ({}),
   observe(state, observation) {
     const { round, of, survivors } = observation.data;
-    const known = ofRound(state, round);
+    const known = openRoundTable(state, round);
     for (const worker of of) {
       const survived = survivors.includes(worker);
       if (known[worker]?.survived === survived) continue;
@@ -71,7 +71,7 @@ export const oneSumPerUpdate: Property<{ masked: { [worker: NodeId]: number }; s
         : satisfied;
     }
     const { survivors } = observation.data;
-    const known = ofRound(sums, round);
+    const known = openRoundTable(sums, round);
     const list = survivors.join(', ');
     const twice = survivors.find((worker) => (known[worker] ??= list) !== list);
     if (twice === undefined) return satisfied;

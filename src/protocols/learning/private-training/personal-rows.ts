@@ -56,7 +56,10 @@ export interface RowForm extends Pick<TableOptions, 'decimal' | 'missing'> {
 
 const ofScenario = { name: "the scenario's data set", missingKey: 'training.missing' };
 
-/** Throws `SectionRefused`. */
+/**
+ * Loads the dataset and derives the form of its rows. Throws `SectionRefused` for data that cannot be enrolled, such as
+ * text.
+ */
 export function rowFormOf(
   words: Parameters<typeof loadTrainAndTest>[0],
   input: Pick<PrepareInput, 'files' | 'gunzip' | 'edition'>,
@@ -244,9 +247,11 @@ function screenFile(
     return at === subject ? [] : { ...head, at, isUsedByModel: used.has(at), cells: [] as string[] };
   });
   const persons: string[] = [];
-  for (const row of columns.length === 0 ? [] : readRows()) {
-    persons.push(answererOf(row));
-    for (const { at, cells } of columns) cells.push(row.fields[at] ?? '');
+  if (columns.length > 0) {
+    for (const row of readRows()) {
+      persons.push(answererOf(row));
+      for (const { at, cells } of columns) cells.push(row.fields[at] ?? '');
+    }
   }
   return screenRows(columns, persons, rules);
 }

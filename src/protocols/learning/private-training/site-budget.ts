@@ -82,7 +82,9 @@ type Entries = Pick<ActContext, 'get'>;
 
 const accepts = makeValidator(SiteAccount, 'refused');
 
-/** Throws `ActRefused`. */
+/**
+ * Reads the site's account from its vault, or returns a new one. Throws `ActRefused` if the stored one is unreadable.
+ */
 export function siteAccountIn(vault: Entries): SiteAccount {
   const stored = vault.get(siteAccountHandle);
   if (stored === undefined) return newAccount;

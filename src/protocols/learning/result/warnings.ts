@@ -50,7 +50,7 @@ function warnOfStop({ round, stopped }: TrainingResult, { warnsOfStop }: Trainin
   return [`The training stopped early, after ${counted(round, 'round')}: ${stopped}.`];
 }
 
-/** Behind masks a round may be empty. Where all sites miss the same rounds, none falls below the median. */
+/** With secure aggregation, a round may be empty. Where all sites miss the same rounds, none falls below the median. */
 function warnOfEmptyRounds({ round, resumedRounds = 0, sites = [] }: TrainingResult, training: Training): string[] {
   const most = Math.max(0, ...sites.map(({ rounds }) => rounds));
   const all = round - resumedRounds;

@@ -145,7 +145,9 @@ function admit(before: Workers, workers: readonly NodeId[], among: number): Work
   const admitted: number[] = [];
   for (const worker of workers) {
     const place = places.get(worker) ?? rows.length;
-    if (place < rows.length ? rows[place]!.removed !== 'left' : place >= workersMax) continue;
+    const isKnown = place < rows.length;
+    const mayJoin = isKnown ? rows[place]!.removed === 'left' : place < workersMax;
+    if (!mayJoin) continue;
     rows[place] = { worker, among, removed: '' };
     places.set(worker, place);
     admitted.push(place);
@@ -197,8 +199,9 @@ function listChangedPlaces(earlier: Workers, later: Workers): readonly number[] 
 
 /** The workers that take part in one of two ledgers only, as the later one has them, in the order of admission. */
 export function changedWorkers({ workers: earlier }: CheckpointState, { workers: later }: CheckpointState): Workers {
+  const takesPart = (rows: Workers, place: number): boolean => rows[place]?.removed === '';
   return listChangedPlaces(earlier, later)
-    .filter((place) => (later[place]!.removed === '') !== (earlier[place]?.removed === ''))
+    .filter((place) => takesPart(later, place) !== takesPart(earlier, place))
     .map((place) => later[place]!);
 }
 

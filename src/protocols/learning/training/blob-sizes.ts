@@ -33,7 +33,7 @@ const boundBy =
 const numbersOfUpdate = (learned: Learned): number => vectorsOfUpdate(learned) * parameterCount(learned.model);
 
 /** What a strategy in a process sends with a model. An update with its note is shorter. */
-const ofProcess = ({ model, strategy }: Learned): number =>
+const processBroadcastBytes = ({ model, strategy }: Learned): number =>
   strategy?.process === undefined ? 0 : broadcastBytesMax(parameterCount(model));
 
 /** The words of a masked update. */
@@ -47,8 +47,8 @@ export const maskedBytesOf = (learned: Learned): number => wordBytes * maskedLen
  */
 export const largestModel = boundBy((learned) =>
   learned.secureAggregation === undefined
-    ? Math.max(4 * numbersOfUpdate(learned), learned.compressedBytes ?? 0, ofProcess(learned))
-    : Math.max(maskedBytesOf(learned), tablesBytesMax, ofProcess(learned)),
+    ? Math.max(4 * numbersOfUpdate(learned), learned.compressedBytes ?? 0, processBroadcastBytes(learned))
+    : Math.max(maskedBytesOf(learned), tablesBytesMax, processBroadcastBytes(learned)),
 );
 
 /** A request or answer of a secure sum. */

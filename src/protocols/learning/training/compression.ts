@@ -37,7 +37,7 @@ function refuse(message: string): never {
   throw new SectionRefused(message, ['compression']);
 }
 
-/** Throws `SectionRefused`. */
+/** Chooses how updates are compressed. Throws `SectionRefused` if other options rule that compression out. */
 export function prepareCompression(raw: RawOptions, form: UpdateForm): CompressionOptions {
   const compression = compressionOf(raw);
   if (compression === null) return {};

@@ -45,7 +45,10 @@ function givenToStrategy(raw: RawFlowerOptions): NonNullable<Strategy['process']
   return compressionOf(raw) === null && siteMetrics !== 'local' ? 'notes' : 'updates';
 }
 
-/** Throws `SectionRefused`. */
+/**
+ * Makes the strategy that stands for Flower's strategy of this name. Throws `SectionRefused` if it does not fit the
+ * section.
+ */
 export function flowerStrategy(name: string, raw: RawFlowerOptions): Strategy {
   if (!isFlower(raw.trainer)) {
     throw new SectionRefused('a Flower strategy needs Flower clients, as in trainer: flower:client_app:app', [

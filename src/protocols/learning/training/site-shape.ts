@@ -166,7 +166,9 @@ function scalingOf(quantities: readonly (typeof Quantity.Type)[]): Scaling {
   return { means: scales.map(({ mean }) => mean), deviations: scales.map(({ deviation }) => deviation) };
 }
 
-/** Throws `SectionRefused`. */
+/**
+ * Returns the written names as exact keys. Throws `SectionRefused` for a name that is listed twice or is not allowed.
+ */
 function distinctNames(
   written: readonly (typeof Name.Type)[],
   { format }: SiteDataShape,
@@ -205,7 +207,7 @@ const hasScale = (values: Column): values is Extract<Column, { readonly mean: nu
 const hasCategories = (values: Column): values is Extract<Column, { readonly categories: unknown }> =>
   typeof values === 'object' && 'categories' in values;
 
-/** Throws `SectionRefused`. */
+/** Says how a declared column is read as a feature. Throws `SectionRefused` if the declaration is inconsistent. */
 function featureOf(column: string, values: Column, sites: SiteDataShape, fills: boolean): FeatureReading {
   const written = hasScale(values) || hasCategories(values) ? values.fill : undefined;
   if (written !== undefined && !fills) refuse('gaps are filled only with missing: fill', 'columns', column, 'fill');

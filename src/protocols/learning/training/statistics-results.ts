@@ -138,7 +138,10 @@ function noteOnSpread(column: Numbers | Categories): string[] {
   return isCrowded ? [`Most values of ${column.name} lie in one bin. ${advice}`] : [];
 }
 
-function ofColumns(model: StatisticsModel & { of: 'columns' }, sums: Sums): Pick<Statistics, 'columns' | 'notes'> {
+function summarizeColumns(
+  model: StatisticsModel & { of: 'columns' },
+  sums: Sums,
+): Pick<Statistics, 'columns' | 'notes'> {
   const [sites, sitesOfBins] = sums.sites.map(Number);
   const columns = model.columns.map((column, at) => columnOf(model, column, sums.tallies[at]!));
 
@@ -161,7 +164,10 @@ function ofColumns(model: StatisticsModel & { of: 'columns' }, sums: Sums): Pick
   return { columns, notes };
 }
 
-function ofScores(model: StatisticsModel & { of: 'auc' }, sums: Sums): Pick<Statistics, 'auc' | 'classes' | 'notes'> {
+function summarizeScores(
+  model: StatisticsModel & { of: 'auc' },
+  sums: Sums,
+): Pick<Statistics, 'auc' | 'classes' | 'notes'> {
   const sides = scoredClasses(model.scored.classes).map((chosen, at) => {
     const inside = sums.tallies[2 * at]!;
     const outside = sums.tallies[2 * at + 1]!;
@@ -209,7 +215,7 @@ export function computeStatistics(
 
   const deviation = noiseOnCounts(sums);
   const noise = privacy && deviation > 0 ? { epsilon: privacy.epsilon, delta: privacy.delta, deviation } : null;
-  const figures = model.of === 'columns' ? ofColumns(model, sums) : ofScores(model, sums);
+  const figures = model.of === 'columns' ? summarizeColumns(model, sums) : summarizeScores(model, sums);
   const ofPersons = model.isNoised ? ['Counts are of persons: the rows of one person count as one together.'] : [];
   return { format: 1, sites, noise, ...figures, notes: [...figures.notes, ...ofPersons] };
 }

@@ -17,7 +17,7 @@ type Weighing = Pick<LearningOptions, 'samplesEach'> & Pick<PrivateOptions, 'enr
 
 const isDpFedAvg = ({ privacy }: RawOptions): boolean => privacy?.mechanism === 'dp-fedavg';
 
-/** Throws `SectionRefused`. */
+/** Chooses the weights of updates where they are not the workers' numbers of rows. Throws `SectionRefused`. */
 export function prepareWeighing(raw: RawOptions, { train }: LearningOptions, input: WithWay<PrepareInput>): Weighing {
   if (hasSites(raw)) return isDpFedAvg(raw) ? { samplesEach: 1 } : {};
   if (!hasRealPersons(raw.consent)) return {};

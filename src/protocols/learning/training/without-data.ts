@@ -20,7 +20,7 @@ export function whyAllHoldData(section: ValueMap): string | undefined {
   return protection && `under training.${protection}, a worker takes part only with rows in its vault`;
 }
 
-/** Throws `SectionRefused`. */
+/** Lists the workers that hold no data. Throws `SectionRefused` if no other worker is left. */
 export function prepareWithoutData({ withoutData = [], counts }: PrepareInput): WithoutDataOptions {
   if (withoutData.length === 0) return {};
   if (withoutData.length < (counts['worker'] ?? 0)) return { withoutData };

@@ -85,7 +85,7 @@ export function isWitnessOf(member: NodeId, serving: readonly NodeId[]): (worker
 
 const root = seedKey(0, 0);
 
-function ranked(worker: NodeId, serving: readonly NodeId[]): readonly NodeId[] {
+function rankMembers(worker: NodeId, serving: readonly NodeId[]): readonly NodeId[] {
   const key = childKey(root, `serve ${worker}`);
   return serving
     .map((member) => ({ member, rank: drawWord(childKey(key, member), purposes.rank) }))
@@ -97,7 +97,7 @@ function ranked(worker: NodeId, serving: readonly NodeId[]): readonly NodeId[] {
 const listsRememberedMax = 32;
 const orderAmongNamed = memoizeByText(listsRememberedMax, (names) => {
   const serving = JSON.parse(names) as readonly NodeId[];
-  return memoizeByText(limits.nodesMax, (worker) => ranked(worker, serving));
+  return memoizeByText(limits.nodesMax, (worker) => rankMembers(worker, serving));
 });
 
 let latest = { serving: [] as readonly NodeId[], orderOf: orderAmongNamed('[]') };

@@ -114,7 +114,7 @@ export const dispute: Handler<'dispute'> = (books, from, call) => {
   return draft.debit(from, deposit);
 };
 
-function onTurn(
+function findDisputeAtTurn(
   books: Books,
   from: string,
   call: { readonly job: Digest; readonly move: number },
@@ -128,14 +128,14 @@ function onTurn(
 }
 
 export const split: Handler<'split'> = (books, from, call) => {
-  const job = onTurn(books, from, call, 'split');
+  const job = findDisputeAtTurn(books, from, call, 'split');
   if (typeof job === 'string') return job;
   nextTurn(books, job, { ...job.dispute, middle: call.middle });
   return undefined;
 };
 
 export const chooseInDispute: Handler<'choose'> = (books, from, call) => {
-  const job = onTurn(books, from, call, 'choose');
+  const job = findDisputeAtTurn(books, from, call, 'choose');
   if (typeof job === 'string') return job;
   const {
     range: { first, steps, before, after },
@@ -166,7 +166,7 @@ function withUploadDeadline({ parameters, height }: Books, job: Disputed): Dispu
 export const witness: Handler<'witness'> = (books, from, call) => {
   const { part, chunks, isLast } = call;
   const bytes = chunks.reduce((sum, { length }) => sum + length, 0);
-  const job = onTurn(books, from, call, 'witness');
+  const job = findDisputeAtTurn(books, from, call, 'witness');
   if (typeof job === 'string') return job;
   if (part !== job.parts || (!isLast && bytes !== partBytes)) return 'wrongPart';
   if (part * partBytes + bytes > witnessLimitOf(books.parameters)) return 'witnessTooLarge';

@@ -8,7 +8,7 @@ import type { MarketParameters } from '../parameters.ts';
 
 type OfLease = { readonly id: string; readonly lease: Lease };
 
-/** Undefined beyond the largest amount. */
+/** The fine that goes with this pay; undefined beyond the largest amount. */
 export const fineFor = (pay: Unsigned, { fineBps = 0 }: MarketParameters): Unsigned | undefined =>
   checkedScale(pay, fineBps, wholeBps);
 

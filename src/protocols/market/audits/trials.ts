@@ -36,7 +36,7 @@ const seatsOnTurn = ({ lease }: Leased): Seat[] =>
 const withSeat = (job: Leased, account: string, changes: Partial<Seat>): Leased =>
   withLease(job, { seats: job.lease.seats.map((seat) => (seat.account === account ? { ...seat, ...changes } : seat)) });
 
-function onTurn(books: Books, from: string, call: Calls['approve'], turn: TrialTurn): Leased | string {
+function findTrialAtTurn(books: Books, from: string, call: Calls['approve'], turn: TrialTurn): Leased | string {
   const job = leasedIn(books, call, 'committed');
   if (typeof job === 'string') return job;
   if (job.lease.trial?.turn !== turn) return 'wrongMove';
@@ -54,7 +54,7 @@ function advanceTrial(books: Books, job: Leased): void {
 }
 
 export const show: Handler<'show'> = (books, from, call) => {
-  const job = onTurn(books, from, call, 'show');
+  const job = findTrialAtTurn(books, from, call, 'show');
   if (typeof job === 'string') return job;
   const { checkpoints } = call;
   const { segments } = job.lease.challenge!;
@@ -68,7 +68,7 @@ export const show: Handler<'show'> = (books, from, call) => {
 };
 
 export const seal: Handler<'seal'> = (books, from, call) => {
-  const job = onTurn(books, from, call, 'seal');
+  const job = findTrialAtTurn(books, from, call, 'seal');
   if (typeof job === 'string') return job;
   books.draft.emit('finding-sealed', { job: job.id, lease: call.lease, auditor: from });
   advanceTrial(books, withSeat(job, from, { seal: call.seal }));
@@ -76,7 +76,7 @@ export const seal: Handler<'seal'> = (books, from, call) => {
 };
 
 export const unseal: Handler<'unseal'> = (books, from, call) => {
-  const job = onTurn(books, from, call, 'unseal');
+  const job = findTrialAtTurn(books, from, call, 'unseal');
   if (typeof job === 'string') return job;
   const { root, secret } = call;
   const seat = job.lease.seats.find(({ account }) => account === from)!;

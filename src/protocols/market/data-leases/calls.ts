@@ -5,17 +5,17 @@ import { AmountSchema } from '../../chain/ledger/amounts.ts';
 import { dataLeaseLimits, listingFields, ReasonSchema } from './fields.ts';
 import { ArtifactChunksSchema } from './stated-artifact.ts';
 
-const typed = <Type extends string, Fields extends Schema.Struct.Fields>(type: Type, fields: Fields) =>
+const structWithType = <Type extends string, Fields extends Schema.Struct.Fields>(type: Type, fields: Fields) =>
   Schema.Struct({ type: Schema.Literal(type), ...fields });
 
 const lease = DigestSchema;
 
 export const dataCallSchemas = [
   /** Also updates the sender's product of that name. */
-  typed('offer-product', listingFields),
-  typed('withdraw-product', { product: DigestSchema }),
+  structWithType('offer-product', listingFields),
+  structWithType('withdraw-product', { product: DigestSchema }),
   /** This call repeats `price` and `manifests`, so that it fails if the owner changes them first. */
-  typed('lease-data', {
+  structWithType('lease-data', {
     number: CountSchema,
     node: NodeIdSchema,
     product: DigestSchema,
@@ -24,14 +24,14 @@ export const dataCallSchemas = [
     terms: DigestSchema,
     rounds: between(1, dataLeaseLimits.rounds),
   }),
-  typed('accept-lease', { lease }),
-  typed('deliver-round', { lease, artifact: ArtifactChunksSchema }),
-  typed('confirm-round', { lease, artifact: DigestSchema }),
-  typed('end-lease', { lease, reason: ReasonSchema }),
-  typed('cancel-lease', { lease }),
+  structWithType('accept-lease', { lease }),
+  structWithType('deliver-round', { lease, artifact: ArtifactChunksSchema }),
+  structWithType('confirm-round', { lease, artifact: DigestSchema }),
+  structWithType('end-lease', { lease, reason: ReasonSchema }),
+  structWithType('cancel-lease', { lease }),
   /** The calls of a dispute name its round, so that a late one fits no later round. */
-  typed('dispute-round', { lease, round: CountSchema }),
-  typed('attest-round', { lease, round: CountSchema, finding: Schema.Literals(['sound', 'unavailable']) }),
+  structWithType('dispute-round', { lease, round: CountSchema }),
+  structWithType('attest-round', { lease, round: CountSchema, finding: Schema.Literals(['sound', 'unavailable']) }),
 ] as const;
 
 export type DataCall = (typeof dataCallSchemas)[number]['Type'];

@@ -4,7 +4,7 @@ import { factOf, irrelevant, observing, satisfied, violated, type Property } fro
 import { alwaysOfHistory, short, take, type ById, type Judgement } from '../invariants/history.ts';
 import type { DataEvents } from './events.ts';
 
-const named = (lease: string): string => `data lease ${short(lease)}`;
+const describeLease = (lease: string): string => `data lease ${short(lease)}`;
 
 type Offered = { owner: string; price: Unsigned; manifests: string };
 
@@ -18,9 +18,10 @@ export const leasesMatchOffers = alwaysOfHistory(
     'product-withdrawn': ({ product }, offers) => void take(offers, product),
     'data-lease-requested'({ lease, product, owner, price, manifests }, offers, { isWhole }) {
       const offer = offers[product];
-      if (offer === undefined) return isWhole ? `${named(lease)} is of a product that is not offered` : undefined;
+      if (offer === undefined)
+        return isWhole ? `${describeLease(lease)} is of a product that is not offered` : undefined;
       const isSame = owner === offer.owner && big(price) === big(offer.price) && manifests === offer.manifests;
-      return isSame || `${named(lease)} differs from the offer of its product`;
+      return isSame || `${describeLease(lease)} differs from the offer of its product`;
     },
   },
 );
@@ -34,8 +35,8 @@ const judgeMove =
     const turn = turns[lease];
     if (turn === undefined) return undefined;
     turns[lease] = { ...turn, next };
-    if (turn.next !== move) return `${named(lease)} was ${move} before it was ${turn.next}`;
-    return by === turn[party] || `${named(lease)} was ${move} by ${short(by)}, which is not its ${party}`;
+    if (turn.next !== move) return `${describeLease(lease)} was ${move} before it was ${turn.next}`;
+    return by === turn[party] || `${describeLease(lease)} was ${move} by ${short(by)}, which is not its ${party}`;
   };
 
 export const partiesTakeTurns = alwaysOfHistory('only its parties move a data lease, in turn', (): ById<Turn> => ({}), {
@@ -52,7 +53,7 @@ export const partiesTakeTurns = alwaysOfHistory('only its parties move a data le
     if (turn === undefined) return undefined;
     const { owner, requester } = turn;
     const entitled = { settled: requester, cancelled: requester, refused: owner, stopped: owner, expired: null };
-    return by === entitled[status] || `${named(lease)} was ${status} by the wrong party`;
+    return by === entitled[status] || `${describeLease(lease)} was ${status} by the wrong party`;
   },
 });
 
@@ -62,12 +63,14 @@ export const ownArtifactsSettle = alwaysOfHistory(
   {
     'data-round-delivered'({ lease, artifact, artifactOf }, delivered) {
       delivered[lease] = artifact;
-      return artifactOf === lease || `${named(lease)} took an artifact of another lease`;
+      return artifactOf === lease || `${describeLease(lease)} took an artifact of another lease`;
     },
     'data-round-paid'({ lease, round, artifact }, delivered, { isWhole }) {
       const due = take(delivered, lease);
       if (due === undefined && !isWhole) return undefined;
-      return artifact === due || `round ${round} of ${named(lease)} was paid for an artifact that was not delivered`;
+      return (
+        artifact === due || `round ${round} of ${describeLease(lease)} was paid for an artifact that was not delivered`
+      );
     },
     'data-lease-ended': ({ lease }, delivered) => void take(delivered, lease),
   },
@@ -100,14 +103,16 @@ export const ownersArePaidByRounds = alwaysOfHistory(
       const bill = take(bills, lease);
       if (bill === undefined) return undefined;
       const { rounds, confirmed, halves } = bill;
-      if ((status === 'settled') !== (confirmed === rounds)) {
-        return `${named(lease)} was ${status} after ${confirmed} of ${rounds} rounds`;
+      const isSettled = status === 'settled';
+      const isComplete = confirmed === rounds;
+      if (isSettled !== isComplete) {
+        return `${describeLease(lease)} was ${status} after ${confirmed} of ${rounds} rounds`;
       }
       const price = big(bill.price);
       const due = price * BigInt(confirmed) + (price * BigInt(halves[status] ?? 0)) / 2n;
-      if (big(spent) !== due) return `the owner of ${named(lease)} got ${big(spent)}, and ${due} was due`;
+      if (big(spent) !== due) return `the owner of ${describeLease(lease)} got ${big(spent)}, and ${due} was due`;
       const rest = price * BigInt(rounds) - due;
-      return big(refund) === rest || `${named(lease)} refunded ${big(refund)}, and ${rest} was left`;
+      return big(refund) === rest || `${describeLease(lease)} refunded ${big(refund)}, and ${rest} was left`;
     },
   },
 );
@@ -146,11 +151,13 @@ export const silenceEndsLeases = alwaysOfHistory(
       const clock = take(clocks, lease);
       if (clock === undefined) return undefined;
       const isEarly = status === 'expired' && height < clock.deadline;
-      return !isEarly || `${named(lease)} expired at height ${height}, before its deadline ${clock.deadline}`;
+      return !isEarly || `${describeLease(lease)} expired at height ${height}, before its deadline ${clock.deadline}`;
     },
     atNewBlock(clocks, { height }) {
       const overdue = Object.keys(clocks).filter((lease) => clocks[lease]!.deadline < height);
-      return overdue.length === 0 ? undefined : `${named(overdue.sort()[0]!)} locks its escrow after its deadline`;
+      return overdue.length === 0
+        ? undefined
+        : `${describeLease(overdue.sort()[0]!)} locks its escrow after its deadline`;
     },
   },
 );
@@ -170,7 +177,8 @@ export const panelsDecide = alwaysOfHistory(
     'data-round-attested'({ lease, auditor, finding }, tallies) {
       const tally = tallies[lease];
       if (tally === undefined) return undefined;
-      if (!tally.open.includes(auditor)) return `${short(auditor)} attested in ${named(lease)} without an open seat`;
+      if (!tally.open.includes(auditor))
+        return `${short(auditor)} attested in ${describeLease(lease)} without an open seat`;
 
       tally.open = tally.open.filter((other) => other !== auditor);
       tally.lead += { sound: 1, unavailable: -1, silent: 0 }[finding];
@@ -182,11 +190,13 @@ export const panelsDecide = alwaysOfHistory(
 
       const isGuilty = tally.open.length === 0 && -tally.lead >= Math.min(2, parameters.panel);
       if (isGuilty !== (verdict === 'withheld')) {
-        return `the verdict ${verdict} in ${named(lease)} is against the findings`;
+        return `the verdict ${verdict} in ${describeLease(lease)} is against the findings`;
       }
 
       const most = isGuilty ? big(tally.price) : 0n;
-      return big(slashed) <= most || `the owner of ${named(lease)} lost ${big(slashed)}, and owed at most ${most}`;
+      return (
+        big(slashed) <= most || `the owner of ${describeLease(lease)} lost ${big(slashed)}, and owed at most ${most}`
+      );
     },
     'data-lease-ended': ({ lease }, tallies) => void take(tallies, lease),
   },
@@ -222,7 +232,10 @@ export const refundedRoundsStaySecret: Property<ById<string>> = property({
 
     const first = (rounds[`${data.lease} ${data.round}`] ??= kind);
     if (first === kind) return satisfied;
-    return violated(`the requester of ${named(data.lease)} got round ${data.round} unpaid`, factOf(observation, kind));
+    return violated(
+      `the requester of ${describeLease(data.lease)} got round ${data.round} unpaid`,
+      factOf(observation, kind),
+    );
   },
 });
 
@@ -242,7 +255,7 @@ export const honestOwnersKeepStake: Property<{ nodes: ById<string>; liars: ById<
     if (node === undefined) return irrelevant;
     if (data.verdict !== 'withheld' || node in liars) return satisfied;
     return violated(
-      `${node} was convicted in ${named(data.lease)}`,
+      `${node} was convicted in ${describeLease(data.lease)}`,
       factOf(observation, `it lost ${big(data.slashed)}`),
     );
   },

@@ -78,7 +78,7 @@ export function closeLease(draft: Draft, lease: DataLease, ending: Ending): void
 }
 
 /** The open and undisputed lease, if the sender is that party of it; otherwise the reason. */
-function leaseFor(draft: Draft, id: Digest, party: 'owner' | 'requester', from: string): DataLease | string {
+function findLeaseOfParty(draft: Draft, id: Digest, party: 'owner' | 'requester', from: string): DataLease | string {
   const lease = draft.get(dataLeaseKey(id));
   if (lease === undefined) return 'unknownLease';
   if (from !== lease[party]) return party === 'owner' ? 'notOwner' : 'notRequester';
@@ -118,7 +118,7 @@ export function leaseData(draft: Draft, requester: string, call: DataCalls['leas
 }
 
 export function acceptLease(draft: Draft, by: string, call: DataCalls['accept-lease']): Refusal {
-  const lease = leaseFor(draft, call.lease, 'owner', by);
+  const lease = findLeaseOfParty(draft, call.lease, 'owner', by);
   if (typeof lease === 'string') return lease;
   if (lease.status !== 'requested') return 'wrongLeaseState';
   if (lacksStake(draft, by)) return 'ownerNotStaked';
@@ -129,7 +129,7 @@ export function acceptLease(draft: Draft, by: string, call: DataCalls['accept-le
 
 /** An artifact may account for more rounds than were delivered: a round that is trained again is charged again. */
 export function deliverRound(draft: Draft, by: string, call: DataCalls['deliver-round']): Refusal {
-  const lease = leaseFor(draft, call.lease, 'owner', by);
+  const lease = findLeaseOfParty(draft, call.lease, 'owner', by);
   if (typeof lease === 'string') return lease;
   if (lease.status !== 'running') return 'wrongLeaseState';
   const stated = statedArtifactOf(call.artifact);
@@ -144,7 +144,7 @@ export function deliverRound(draft: Draft, by: string, call: DataCalls['deliver-
 }
 
 export function confirmRound(draft: Draft, by: string, { lease: id, artifact }: DataCalls['confirm-round']): Refusal {
-  const lease = leaseFor(draft, id, 'requester', by);
+  const lease = findLeaseOfParty(draft, id, 'requester', by);
   if (typeof lease === 'string') return lease;
   const { delivered, owner, price } = lease;
   if (delivered === null) return 'wrongLeaseState';
@@ -166,14 +166,14 @@ export function confirmRound(draft: Draft, by: string, { lease: id, artifact }: 
 
 /** The owner may always stop, since a consent may be revoked at any time. It gets nothing for the round under way. */
 export function endLease(draft: Draft, by: string, { lease: id, reason }: DataCalls['end-lease']): Refusal {
-  const lease = leaseFor(draft, id, 'owner', by);
+  const lease = findLeaseOfParty(draft, id, 'owner', by);
   if (typeof lease === 'string') return lease;
   closeLease(draft, lease, { status: lease.status === 'requested' ? 'refused' : 'stopped', reason, by });
   return undefined;
 }
 
 export function cancelLease(draft: Draft, by: string, call: DataCalls['cancel-lease']): Refusal {
-  const lease = leaseFor(draft, call.lease, 'requester', by);
+  const lease = findLeaseOfParty(draft, call.lease, 'requester', by);
   if (typeof lease === 'string') return lease;
   const paid = lease.status === 'requested' ? lease : payOwner(draft, lease, priceOfCancelling(lease));
   closeLease(draft, paid, { status: 'cancelled', reason: 'byRequester', by });

@@ -94,7 +94,7 @@ function checkAmounts(trade: Trade): void {
   }
 }
 
-/** Throws `SectionRefused`. */
+/** Throws `SectionRefused` if the workload does not fit the market's parameters. */
 export function checkTrade(trade: Trade): void {
   const {
     workload: { steps, baseFeeMax },

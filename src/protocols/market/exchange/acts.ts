@@ -14,6 +14,7 @@ import type { Call, CallOf } from '../calls.ts';
 import type { MarketJob } from '../entries.ts';
 import { nextPartOf } from '../jobs/duties.ts';
 
+/** Derives a secret for one use from the account's secret, the chain's id and the value `from`. */
 export function derived(vault: ActContext, name: string, use: string, from: Value): Uint8Array {
   const { primitives } = vault;
   return primitives.hash(

@@ -21,27 +21,32 @@ export const bundleBatchesMax = 65_536;
 const job = DigestSchema;
 const ofOpening = { job, lease: CountSchema, place: between(0, samplesMax - 1) };
 const inline = { exact: true, blobsMax: 0 };
-const upTo = (bytes: number) => ({ exact: true, largestBlob: () => bytes });
+const sizeLimit = (bytes: number) => ({ exact: true, largestBlob: () => bytes });
 
 export type BundleWanted = typeof bundleWanted.Type;
 const bundleWanted = defineMessage('BundleWanted', { job }, [], inline);
 
 export type BundleGiven = typeof bundleGiven.Type;
-const bundleGiven = defineMessage('BundleGiven', { job, bundle: BlobRefSchema }, [], upTo(bundleBytesMax));
+const bundleGiven = defineMessage('BundleGiven', { job, bundle: BlobRefSchema }, [], sizeLimit(bundleBytesMax));
 
 /** The job's current model, or the result of its lease. */
 export type StateWanted = typeof stateWanted.Type;
 const stateWanted = defineMessage('StateWanted', { job, state: DigestSchema }, [], inline);
 
 export type StateGiven = typeof stateGiven.Type;
-const stateGiven = defineMessage('StateGiven', { job, state: BlobRefSchema }, [], upTo(witnessBounds.most));
+const stateGiven = defineMessage('StateGiven', { job, state: BlobRefSchema }, [], sizeLimit(witnessBounds.most));
 
 /** `place` is that of a segment among the sampled ones. */
 export type OpeningWanted = typeof openingWanted.Type;
 const openingWanted = defineMessage('OpeningWanted', ofOpening, [], inline);
 
 export type OpeningGiven = typeof openingGiven.Type;
-const openingGiven = defineMessage('OpeningGiven', { ...ofOpening, opening: BlobRefSchema }, [], upTo(openingBytesMax));
+const openingGiven = defineMessage(
+  'OpeningGiven',
+  { ...ofOpening, opening: BlobRefSchema },
+  [],
+  sizeLimit(openingBytesMax),
+);
 
 export const exchangeMessages = [bundleWanted, bundleGiven, stateWanted, stateGiven, openingWanted, openingGiven];
 export type Wanted = Extract<MessageIn<typeof exchangeMessages>, { kind: `${string}Wanted` }>;

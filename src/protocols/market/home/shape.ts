@@ -30,7 +30,7 @@ export const ProductShape = Schema.Struct({
 
 export type ProductShape = typeof ProductShape.Type;
 
-/** Throws `SectionRefused`. */
+/** The encoding and the form of rows that a data product declares. Throws `SectionRefused` for an invalid shape. */
 export function readingOf(declared: ProductShape): { readonly encoding: Encoding; readonly form: RowForm } {
   const { label = 'label', decimal, missing, ...rest } = declared;
   const sites = { ...rest, format: rest.shape === undefined ? 'csv' : 'numpy' } as const;

@@ -33,7 +33,8 @@ export const lifeCycle = alwaysOfHistory(
       const { job, from, to } = move;
       const was = isEnd(to) ? take(states, job) : states[job];
       if (!isEnd(to)) states[job] = to;
-      if (from === null ? to !== 'draft' : !successors[from].includes(to)) return moveWords(move);
+      const isAllowedMove = from === null ? to === 'draft' : successors[from].includes(to);
+      if (!isAllowedMove) return moveWords(move);
       if (was === undefined) {
         return from === null || !isWhole || `${moveWords(move)}, but it had ended or was never drafted`;
       }

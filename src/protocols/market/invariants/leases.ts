@@ -112,10 +112,9 @@ export const paidBySteps = alwaysOfHistory(
     'job-closed'({ job: id, status }, jobs) {
       const job = take(jobs, id);
       if (job === undefined) return undefined;
-      return (
-        (status === 'settled') === (job.done === job.steps) ||
-        `job ${short(id)} is ${status} after ${job.done} of ${job.steps} steps`
-      );
+      const isSettled = status === 'settled';
+      const isComplete = job.done === job.steps;
+      return isSettled === isComplete || `job ${short(id)} is ${status} after ${job.done} of ${job.steps} steps`;
     },
   },
 );

@@ -22,7 +22,7 @@ function settingsRefusal(
 ): Refusal {
   if (isLess(stake, stakeMinOf(role, parameters))) return 'stakeTooLow';
   if (role === 'worker') return call.slots > 0 && call.commitment === null ? undefined : 'wrongSettings';
-  const isCommitmentRight = (call.commitment !== null) === (role === 'auditor');
+  const isCommitmentRight = role === 'auditor' ? call.commitment !== null : call.commitment === null;
   return call.slots === 0 && call.priceMin === 0 && isCommitmentRight ? undefined : 'wrongSettings';
 }
 

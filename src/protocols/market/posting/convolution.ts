@@ -9,9 +9,9 @@ import {
   errorDigitsOf,
   factorDigits,
   matmulDigits,
-  narrowed,
+  emitNarrowing,
   valueBits,
-  widened,
+  emitWidening,
   type Operand,
 } from './fixed-point.ts';
 import type { Convolution } from './layers.ts';
@@ -20,7 +20,7 @@ import {
   geometryOf,
   loop,
   overlapOf,
-  padded,
+  emitPadding,
   sumOverWindows,
   timesSamples,
   windowOffsets,
@@ -44,7 +44,7 @@ const chunkRows = 1 << (matmulDigits - patchDigits - errorDigits);
 
 /** Leaves the weights with as many digits as fit a sum of `terms` products with values of `otherDigits`. */
 function narrowedWeights({ local }: Operand, otherDigits: number, terms: number, shift: string): string {
-  return `load ${local}, ${narrowed(Math.min(factorDigits, matmulDigits - otherDigits - digitsOf(terms)), shift)}`;
+  return `load ${local}, ${emitNarrowing(Math.min(factorDigits, matmulDigits - otherDigits - digitsOf(terms)), shift)}`;
 }
 
 /** Convolves the planes on the stack. Layer N keeps `patchesN`, and the bits that they lost in `patchShiftN`. */
@@ -52,12 +52,12 @@ export function convolutionForward({ layer, index, inputBits, weights, bias }: P
   const geometry = geometryOf(layer);
   const digits = Math.min(patchDigits, (matmulDigits - digitsOf(layer.inputs)) >> 1);
   return [
-    `${narrowed(digits, 'shiftA')}, load shiftA, store patchShift${index}`,
-    ...padded(geometry, 'zero'),
+    `${emitNarrowing(digits, 'shiftA')}, load shiftA, store patchShift${index}`,
+    ...emitPadding(geometry, 'zero'),
     `${windowStarts(geometry)}, ${asColumn}, ${windowOffsets(geometry, geometry.channels)}, add`,
     `gather, store patches${index}`,
     `${narrowedWeights(weights, digits, layer.inputs, 'shiftB')}, load patches${index}, matmul tt`,
-    ...widened(inputBits + weights.bits),
+    ...emitWidening(inputBits + weights.bits),
     ...(layer.hasBias ? [`load ${bias}, push ${valueBits - weights.bits}, shl, transpose, add`] : []),
   ];
 }
@@ -73,16 +73,20 @@ export function convolutionGradients({ layer, index, inputBits, weights, bias, b
   const chunkOf = (local: string): string =>
     `load ${local}, load turn, ${rows}, load turn, sub, push ${chunkRows}, min, slice`;
 
-  const ofBias = ['load errors, sum columns, push 0, store shiftA', ...widened(valueBits), `store ${bias}_gradient`];
+  const ofBias = [
+    'load errors, sum columns, push 0, store shiftA',
+    ...emitWidening(valueBits),
+    `store ${bias}_gradient`,
+  ];
   return [
-    `push ${layer.outputs}, ${rows}, reshape 2, ${narrowed(errorDigits, 'shiftB')}, transpose, store errors`,
+    `push ${layer.outputs}, ${rows}, reshape 2, ${emitNarrowing(errorDigits, 'shiftB')}, transpose, store errors`,
     'push 0',
     ...loop(`chunk${index}`, rows, chunkRows, [
       `${chunkOf(`patches${index}`)}, ${chunkOf('errors')}, matmul tn`,
       `push ${chunkCountDigits}, rescale i32, add`,
     ]),
     `load patchShift${index}, store shiftA`,
-    ...widened(inputBits + valueBits - chunkCountDigits),
+    ...emitWidening(inputBits + valueBits - chunkCountDigits),
     `store ${weights.local}_gradient`,
     ...(layer.hasBias ? ofBias : []),
   ];
@@ -97,6 +101,6 @@ export function convolutionBackward({ layer, index, weights, batch }: PlacedConv
     narrowedWeights(weights, errorDigits, layer.outputs * overlapOf(geometry), 'shiftA'),
     'load errors, matmul nt, store errors',
     ...sumOverWindows(`fold${index}`, geometry, 'perKernelPosition', 'load errors, swap, gather'),
-    ...widened(weights.bits + valueBits, errorDigitsOf(batch)),
+    ...emitWidening(weights.bits + valueBits, errorDigitsOf(batch)),
   ];
 }

@@ -21,20 +21,20 @@ export type Operand = { readonly local: string; readonly bits: number };
 export const digitsOf = (count: number): number => 32 - Math.clz32(count - 1);
 
 /** Limits the top of the stack to ±`most`. */
-export const clamped = (most: number): string => `push ${most}, min, push ${-most}, max`;
+export const emitClamp = (most: number): string => `push ${most}, min, push ${-most}, max`;
 
 /** Divides by 2 to the power of the local `shift`, which may be negative. */
 export const shifted = 'load shift, relu, rescale i32, load shift, neg, relu, shl';
 
 /** Rounds the top of the stack to `digits`, and stores the number of dropped bits in the local `shift`. */
-export const narrowed = (digits: number, shift: string): string =>
+export const emitNarrowing = (digits: number, shift: string): string =>
   `dup, peak, bits, push ${digits}, sub, relu, dup, store ${shift}, rescale i16`;
 
 /**
  * Gives a product `valueBits`. Its operands had `bits` together, before they lost those in the locals `shiftA` and
  * `shiftB`. A product of more than `digitsMax` digits is scaled down to that many.
  */
-export function widened(bits: number, digitsMax: number = productDigits): string[] {
+export function emitWidening(bits: number, digitsMax: number = productDigits): string[] {
   return [
     `dup, peak, bits, push ${digitsMax}, sub`,
     `push ${bits - valueBits}, load shiftA, sub, load shiftB, sub, max, store shift`,
@@ -46,10 +46,10 @@ export function widened(bits: number, digitsMax: number = productDigits): string
 export function product(a: Operand, b: Operand, form: string, inner: number, digitsMax?: number): string[] {
   const digits = Math.min(factorDigits, (matmulDigits - digitsOf(inner)) >> 1);
   return [
-    `load ${a.local}, ${narrowed(digits, 'shiftA')}`,
-    `load ${b.local}, ${narrowed(digits, 'shiftB')}`,
+    `load ${a.local}, ${emitNarrowing(digits, 'shiftA')}`,
+    `load ${b.local}, ${emitNarrowing(digits, 'shiftB')}`,
     `matmul ${form}`,
-    ...widened(a.bits + b.bits, digitsMax),
+    ...emitWidening(a.bits + b.bits, digitsMax),
   ];
 }
 

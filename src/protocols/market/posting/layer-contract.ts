@@ -15,9 +15,9 @@ import {
   convolutionGradients,
   type PlacedConvolution,
 } from './convolution.ts';
-import { clamped, digitsOf, errorDigitsOf, product, shifted, valueBits, type Operand } from './fixed-point.ts';
+import { emitClamp, digitsOf, errorDigitsOf, product, shifted, valueBits, type Operand } from './fixed-point.ts';
 import {
-  activated,
+  applyActivation,
   hasWeights,
   hasWindow,
   parametersOf,
@@ -55,7 +55,7 @@ const curve = { reach: 8, stepBits: 3 } as const;
 /** The table of e^−x has steps of 1/32, down to the first entry that is 0. */
 const decay = { entries: 356, stepBits: 5, bits: 15 } as const;
 
-const fixed = (value: number): number => Math.round(value * one);
+const toFixedPoint = (value: number): number => Math.round(value * one);
 const localOf = (parameter: string): string => `layer${parameter.replace('.', '_')}`;
 
 const firstWeightedOf = ({ layers }: LayerTraining): number => layers.findIndex(hasWeights);
@@ -73,15 +73,15 @@ const weightsOf = ({ weightType }: LayerTraining, index: number): Operand => ({
 
 function curveTable(kind: 'tanh' | 'sigmoid'): string {
   const perUnit = 1 << curve.stepBits;
-  const valueAt = (place: number): number => fixed(activated({ kind }, place / perUnit - curve.reach));
+  const valueAt = (place: number): number => toFixedPoint(applyActivation({ kind }, place / perUnit - curve.reach));
   const values = Array.from({ length: 2 * curve.reach * perUnit + 2 }, (_, place) => valueAt(place));
   return `table ${values.join(' ')}, store ${kind}`;
 }
 
-function interpolated(table: string): string[] {
+function emitInterpolation(table: string): string[] {
   const restBits = valueBits - curve.stepBits;
   return [
-    `${clamped(curve.reach * one)}, push ${curve.reach * one}, add`,
+    `${emitClamp(curve.reach * one)}, push ${curve.reach * one}, add`,
     `dup, push ${restBits}, shr, store places, push ${(1 << restBits) - 1}, and`,
     `load ${table}, load places, push 1, add, gather`,
     `load ${table}, load places, gather, dup, store below, sub`,
@@ -147,12 +147,12 @@ function forward(training: LayerTraining, layer: Layer, index: number): string[]
     case 'relu':
       return [input, 'relu'];
     case 'leakyrelu':
-      return [input, `dup, push ${fixed(layer.slope)}, mulfix ${valueBits}, max`];
+      return [input, `dup, push ${toFixedPoint(layer.slope)}, mulfix ${valueBits}, max`];
     case 'flatten':
     case 'reshape':
       return [input];
     default:
-      return [input, ...interpolated(layer.kind)];
+      return [input, ...emitInterpolation(layer.kind)];
   }
 }
 
@@ -161,7 +161,7 @@ function lossErrors({ layers, outputs, predicts }: LayerTraining): string[] {
   const scores = `load values${layers.length}`;
   const mean = 'load labels, dim 0, div, store errors';
   if (predicts === 'numbers') {
-    return [`${scores}, load labels, sub, ${clamped(128 * one)}, push 1, shl, push ${outputs}, div`, mean];
+    return [`${scores}, load labels, sub, ${emitClamp(128 * one)}, push 1, shl, push ${outputs}, div`, mean];
   }
   const valueAt = (place: number): number => Math.round((1 << decay.bits) * exp(-place / (1 << decay.stepBits)));
   return [
@@ -196,7 +196,7 @@ function backward(training: LayerTraining, layer: Layer, index: number): string[
       return [`load errors, ${output}, mask, store errors`];
     case 'leakyrelu':
       return [
-        `load errors, push ${fixed(layer.slope)}, ${times}`,
+        `load errors, push ${toFixedPoint(layer.slope)}, ${times}`,
         `load errors, over, sub, ${output}, mask, add, store errors`,
       ];
     case 'tanh':
@@ -226,14 +226,14 @@ function clipFactor({ layers }: LayerTraining, locals: readonly string[]): strin
   ];
 }
 
-function descent(training: LayerTraining, locals: readonly string[]): string[] {
+function emitDescent(training: LayerTraining, locals: readonly string[]): string[] {
   const { steps, rate, weightType } = training;
   const change = `load rate, mulfix ${2 * valueBits - weightBits[weightType]}`;
-  const stored = weightType === 'i32' ? clamped(weightMax) : 'push 0, rescale i16';
+  const stored = weightType === 'i32' ? emitClamp(weightMax) : 'push 0, rescale i16';
   return [
     ...clipFactor(training, locals),
     `push ${steps}, load step, sub, relu, push ${Math.floor((1 << 30) / steps)}, mul, mulfix 30`,
-    `push ${fixed(rate)}, mulfix ${valueBits}, store rate`,
+    `push ${toFixedPoint(rate)}, mulfix ${valueBits}, store rate`,
     ...locals.map((local) => `load ${local}, load ${local}_gradient, ${change}, sub, ${stored}`),
   ];
 }
@@ -255,6 +255,6 @@ export function contractSource(training: LayerTraining): string {
       .map((layer, index) => backward(training, layer, index))
       .toReversed()
       .flat(),
-    ...descent(training, locals),
+    ...emitDescent(training, locals),
   ]);
 }

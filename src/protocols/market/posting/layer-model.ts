@@ -8,7 +8,7 @@ import { defaultLoss } from '../../../ml/training/losses.ts';
 import { decodeTensors } from '../vm/tensor-bytes.ts';
 import { weightBits } from './layer-contract.ts';
 import { featuresOf } from './layer-job.ts';
-import { activated, hasWindow, layersOf, parametersOf, type Layer } from './layers.ts';
+import { applyActivation, hasWindow, layersOf, parametersOf, type Layer } from './layers.ts';
 
 /** What gives a state its meaning. `shape` is that of a sample, if it matters to the layers. */
 export type Network = {
@@ -41,7 +41,7 @@ type Weights = ReadonlyMap<string, Float32Array>;
 function outputsOf(layers: readonly Layer[], weights: Weights, row: Float32Array): Float32Array {
   return layers.reduce((values, layer, index) => {
     assert(!hasWindow(layer), 'a network without a shape has no window');
-    if (layer.kind !== 'dense') return values.map((value) => activated(layer, value));
+    if (layer.kind !== 'dense') return values.map((value) => applyActivation(layer, value));
     const matrix = weights.get(`${index}.weight`)!;
     const biases = weights.get(`${index}.bias`) ?? new Float32Array(layer.outputs);
     return biases.map((bias, output) => {

@@ -63,7 +63,7 @@ export const weightCountOf = (layers: readonly Layer[]): number =>
 
 const sigmoid = (value: number): number => 1 / (1 + exp(-Math.max(-40, Math.min(40, value))));
 
-export function activated(activation: Activation, value: number): number {
+export function applyActivation(activation: Activation, value: number): number {
   switch (activation.kind) {
     case 'relu':
       return Math.max(0, value);

@@ -1,13 +1,13 @@
 /** Max and average pooling in a generated contract, on the planes that window-indices.ts describes. */
 import { integerMin } from '../vm/limits.ts';
-import { clamped, errorDigitsOf } from './fixed-point.ts';
+import { emitClamp, errorDigitsOf } from './fixed-point.ts';
 import type { Pooling } from './layers.ts';
 import {
   geometryOf,
   inAllPlanes,
   loop,
   overlapOf,
-  padded,
+  emitPadding,
   paddedIndices,
   sumOverWindows,
   windowOffsets,
@@ -34,11 +34,15 @@ export function poolingForward(layer: Pooling, index: number): string[] {
       ...combine,
     ]),
   ];
-  if (layer.kind === 'avgpool') return [dividedByArea(geometry), ...padded(geometry, 'zero'), ...fold(0, ['add'])];
+  if (layer.kind === 'avgpool') return [dividedByArea(geometry), ...emitPadding(geometry, 'zero'), ...fold(0, ['add'])];
 
   // Indices rise with each turn, so the latest winner has the largest.
   const noteWinners = `over, over, lt, load places, mul, load winners${index}, max, store winners${index}`;
-  return [...padded(geometry, 'lowest'), `push 0, store winners${index}`, ...fold(integerMin, [noteWinners, 'max'])];
+  return [
+    ...emitPadding(geometry, 'lowest'),
+    `push 0, store winners${index}`,
+    ...fold(integerMin, [noteWinners, 'max']),
+  ];
 }
 
 /** Replaces the errors of the output, on the stack, by those of the input. */
@@ -51,7 +55,7 @@ export function poolingBackward(layer: Pooling, index: number, batch: number): s
   const errorMax = Math.floor((1 << errorDigitsOf(batch)) / overlapOf(geometry));
   const hasWon = `load winners${index}, swap, gather, load places, eq`;
   return [
-    `${clamped(errorMax)}, store errors, ${paddedIndices(geometry)}, store places`,
+    `${emitClamp(errorMax)}, store errors, ${paddedIndices(geometry)}, store places`,
     ...sumOf(`load errors, over, gather, swap, ${hasWon}, mask`),
   ];
 }

@@ -88,7 +88,7 @@ export function loop(label: string, end: string, step: number, body: readonly st
 }
 
 /** Pads the planes on the stack with zeros, or with the lowest integer, which wins no maximum. */
-export function padded(geometry: Geometry, filling: 'zero' | 'lowest'): string[] {
+export function emitPadding(geometry: Geometry, filling: 'zero' | 'lowest'): string[] {
   const { y, x } = geometry;
   if (y.padding === 0 && x.padding === 0) return [];
 

@@ -26,7 +26,10 @@ export const payOf = (
   { first, steps }: Span,
 ): Unsigned => minus(shareOf(reward, first + steps, all), shareOf(reward, first, all));
 
-/** Rounded up, so that no pay is too small to need stake. Undefined beyond the largest amount. */
+/**
+ * The stake that this pay requires; undefined beyond the largest amount. It is rounded up, so that no pay is too small
+ * to need stake.
+ */
 export const stakeFor = (pay: Unsigned, { stakeBps }: MarketParameters): Unsigned | undefined =>
   fromBigInt((toBigInt(pay) * BigInt(stakeBps) + BigInt(wholeBps - 1)) / BigInt(wholeBps));
 

@@ -230,7 +230,7 @@ export function assemble(source: string): Assembly {
   };
 }
 
-/** The code of a source that is part of a program, where a problem is a bug. */
+/** Assembles a built-in source. Throws if the source has a problem, because that is a bug in the program. */
 export function assembled(source: string): Uint8Array {
   const assembly = assemble(source);
   const problems =

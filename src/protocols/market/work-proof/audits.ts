@@ -18,7 +18,7 @@ const lengthBytes = 4;
 
 export type Finding = 'sound' | 'wrong' | 'unreadable';
 
-function resized(bytes: Uint8Array, length: number): Uint8Array<ArrayBuffer> {
+function padWithZeros(bytes: Uint8Array, length: number): Uint8Array<ArrayBuffer> {
   const larger = new Uint8Array(length);
   larger.set(bytes);
   return larger;
@@ -40,7 +40,7 @@ export function openSegment(work: Work, state: Uint8Array, segment: Span): Uint8
       isFull ||= needed > openingBytesMax;
       if (isFull) return entries;
       if (needed > opening.length) {
-        opening = resized(opening, Math.min(openingBytesMax, expected >= needed ? expected : 2 * needed));
+        opening = padWithZeros(opening, Math.min(openingBytesMax, expected >= needed ? expected : 2 * needed));
       }
       opening.set(new Uint8Array(entries.buffer, entries.byteOffset, entries.byteLength), end);
       end = needed;

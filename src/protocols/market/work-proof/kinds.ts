@@ -56,11 +56,12 @@ const reservedBytes = 2560;
 const surrogateLanes = 4;
 const surrogateBatches = 2;
 
-const fixed = (value: number): number => Math.max(-127, Math.min(127, Math.round(value * (1 << fractionBits.input))));
+const toFixedPoint = (value: number): number =>
+  Math.max(-127, Math.min(127, Math.round(value * (1 << fractionBits.input))));
 
 /** The standardised feature for each value of a pixel. */
 const levelsOf = memoizeByIdentity(({ mean, deviation }: PixelDataset) =>
-  Int8Array.from({ length: 256 }, (_, pixel) => fixed((pixel / 255 - mean) / deviation)),
+  Int8Array.from({ length: 256 }, (_, pixel) => toFixedPoint((pixel / 255 - mean) / deviation)),
 );
 
 function putLevels(row: Int8Array, pixels: Uint8Array, from: number, levels: Int8Array): void {
@@ -68,7 +69,7 @@ function putLevels(row: Int8Array, pixels: Uint8Array, from: number, levels: Int
 }
 
 function putFixed(row: Int8Array, values: ArrayLike<number>, from: number): void {
-  for (let feature = 0; feature < row.length; feature += 1) row[feature] = fixed(values[from + feature]!);
+  for (let feature = 0; feature < row.length; feature += 1) row[feature] = toFixedPoint(values[from + feature]!);
 }
 
 /** The standardised features of some samples, as the contracts take them. */

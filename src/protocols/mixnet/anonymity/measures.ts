@@ -17,7 +17,7 @@ type Figures = Record<string, number>;
 type Named = ReadonlyMap<string, number>;
 type Sighting = MixnetData['mix-link-seen'];
 
-const ofKind = <Kind extends keyof MixnetData>(observations: readonly SeenObservation[], kind: Kind) =>
+const filterByKind = <Kind extends keyof MixnetData>(observations: readonly SeenObservation[], kind: Kind) =>
   observations.filter((observation) => isKind(observation, kind));
 const meanOf = (values: readonly number[]): number => values.reduce((sum, value) => sum + value, 0) / values.length;
 const hasRole =
@@ -27,7 +27,7 @@ const hasRole =
 
 /** The sightings of one observer: a second one sees the same. */
 function sightingsIn(observations: readonly SeenObservation[]): Sighting[] {
-  const seen = ofKind(observations, 'mix-link-seen');
+  const seen = filterByKind(observations, 'mix-link-seen');
   const isMember = (node: NodeId): boolean => hasRole('mix')(node) || hasRole('mix-client')(node);
   return seen
     .filter(({ node }) => node === seen[0]!.node)
@@ -65,7 +65,7 @@ function viewOf(
 ): View | undefined {
   const parameters = observations.find((observation) => isKind(observation, 'mix-epoch-began'))?.data;
   const nodes = inIdOrder(new Set(sightings.flatMap(({ from, to }) => [from, to])));
-  const disclosures = ofKind(observations, 'mix-disclosed');
+  const disclosures = filterByKind(observations, 'mix-disclosed');
   const crossingOf = (name: string): number => named.get(name) ?? -1;
   return (
     parameters && {
@@ -85,8 +85,8 @@ function viewOf(
 type Delivery = { readonly from: NodeId; readonly to: NodeId; readonly latency: number };
 
 function deliveriesIn(observations: readonly SeenObservation[]): Delivery[] {
-  const written = new Map(ofKind(observations, 'mix-message-written').map((one) => [one.data.id, one]));
-  return ofKind(observations, 'mix-message-received').flatMap(({ node, at, data }) => {
+  const written = new Map(filterByKind(observations, 'mix-message-written').map((one) => [one.data.id, one]));
+  return filterByKind(observations, 'mix-message-received').flatMap(({ node, at, data }) => {
     const source = written.get(data.id);
     return source === undefined ? [] : [{ from: source.node, to: node, latency: at - source.at }];
   });

@@ -65,7 +65,7 @@ export function traceSenders(view: View, reached: (crossing: number, chances: Fl
       const packet = take(index)!;
       const pool = pools.get(to);
       if (pool === undefined) {
-        reached(index, normalised(packet.subarray(0, clients.length)));
+        reached(index, normaliseWeights(packet.subarray(0, clients.length)));
         continue;
       }
       // A mix's own loop ends here.
@@ -76,7 +76,7 @@ export function traceSenders(view: View, reached: (crossing: number, chances: Fl
 }
 
 /** Only clients send to clients. Where the view allows none of them, all are equally likely. */
-function normalised(weights: Float64Array): Float64Array {
+function normaliseWeights(weights: Float64Array): Float64Array {
   const sum = sumOf(weights);
   return weights.map((weight) => (sum > 0 ? weight / sum : 1 / weights.length));
 }

@@ -25,7 +25,7 @@ const nikeInfo = encoder.encode('katzenpost-kdf-v0-hkdf-sha256');
 const tagInfo = encoder.encode('orrery/sphinx/replay-tag');
 const kemInfo = encoder.encode('orrery/sphinx/kem');
 
-function agreed(primitives: Primitives, secret: Uint8Array, element: Uint8Array): Uint8Array {
+function agreeOnSecret(primitives: Primitives, secret: Uint8Array, element: Uint8Array): Uint8Array {
   const shared = primitives.agree(secret, element);
   if (shared === undefined) throw new ActRefused('badKey');
   return shared;
@@ -74,11 +74,14 @@ export const keysOfMix = (
   geometry: Geometry,
   secret: Uint8Array,
   element: Uint8Array,
-): HopKeys => keysOf(primitives, geometry, element, agreed(primitives, secret, element));
+): HopKeys => keysOf(primitives, geometry, element, agreeOnSecret(primitives, secret, element));
 
-/** Stand-ins have no group. There, the factor replaces the sender's secret, instead of being multiplied with it. */
+/**
+ * Multiplies a group element by a blinding factor. Stand-in primitives have no group, so there the factor replaces the
+ * sender's secret.
+ */
 export const blinded = (primitives: Primitives, factor: Uint8Array, element: Uint8Array): Uint8Array =>
-  primitives.isStandIn === true ? primitives.publicKey(factor) : agreed(primitives, factor, element);
+  primitives.isStandIn === true ? primitives.publicKey(factor) : agreeOnSecret(primitives, factor, element);
 
 /** X25519 clamps its scalars, so the factors of earlier hops are applied one by one, and never multiplied. */
 export function keysOfSender(
@@ -100,7 +103,7 @@ export function keysOfSender(
         primitives,
         geometry,
         element,
-        scalars.reduce((point, one) => agreed(primitives, one, point), publicKey),
+        scalars.reduce((point, one) => agreeOnSecret(primitives, one, point), publicKey),
       ),
     );
   }

@@ -21,7 +21,7 @@ const nonceBytes = 24;
 const nothing = new Uint8Array(0);
 
 /** XOR with SHA-256(nonce ‖ u64 block number). The format requires it; it adds no secrecy. */
-function masked(primitives: Primitives, nonce: Uint8Array, bytes: Uint8Array): Uint8Array {
+function applyMask(primitives: Primitives, nonce: Uint8Array, bytes: Uint8Array): Uint8Array {
   const result = new Uint8Array(bytes.length);
   const counter = concatBytes(nonce, new Uint8Array(8));
   const view = new DataView(counter.buffer, counter.byteOffset);
@@ -39,7 +39,7 @@ function sealBox(vault: Sealer, key: Uint8Array, content: Uint8Array): Uint8Arra
   const nonce = vault.random(nonceBytes);
   return concatBytes(
     nonce,
-    vault.primitives.seal('XChaChaPoly', key, nonce, nothing, masked(vault.primitives, nonce, content)),
+    vault.primitives.seal('XChaChaPoly', key, nonce, nothing, applyMask(vault.primitives, nonce, content)),
   );
 }
 
@@ -47,7 +47,7 @@ export function openBox(primitives: Primitives, key: Uint8Array, box: Uint8Array
   if (box.length < nonceBytes + tagBytes) refuseBundle('damagedContainer');
   const nonce = box.subarray(0, nonceBytes);
   const opened = primitives.open('XChaChaPoly', key, nonce, nothing, box.subarray(nonceBytes));
-  return masked(primitives, nonce, opened ?? refuseBundle('forgedBundle'));
+  return applyMask(primitives, nonce, opened ?? refuseBundle('forgedBundle'));
 }
 
 function withLength(bytes: Uint8Array): Uint8Array {

@@ -29,7 +29,7 @@ type Field = keyof typeof fields;
 
 const utf8 = new TextEncoder();
 const lenient = new TextDecoder('utf-8', { ignoreBOM: true });
-const padded = (bytes: number): number => Math.ceil(bytes / blockBytes) * blockBytes;
+const paddedLength = (bytes: number): number => Math.ceil(bytes / blockBytes) * blockBytes;
 const fieldOf = (header: Uint8Array, field: Field): Uint8Array =>
   header.subarray(fields[field][0], fields[field][0] + fields[field][1]);
 const textOf = (bytes: Uint8Array): string =>
@@ -44,7 +44,7 @@ function octalOf(header: Uint8Array, field: Field): number {
 }
 
 function entryOf(name: Uint8Array, type: string, bytes: Uint8Array): Uint8Array {
-  const entry = new Uint8Array(blockBytes + padded(bytes.length));
+  const entry = new Uint8Array(blockBytes + paddedLength(bytes.length));
   const put = (field: Field, text: string): void => entry.set(utf8.encode(text), fields[field][0]);
   const putOctal = (field: Field, value: number): void =>
     put(field, value.toString(8).padStart(fields[field][1] - 1, '0'));
@@ -111,7 +111,7 @@ function* entriesOf(archive: Uint8Array): Generator<BundleFile & { readonly type
     if (size > bundleLimits.archiveBytesMax) refuseBundle('oversizeBundle');
     const bytes = archive.subarray(at + blockBytes, at + blockBytes + size);
     const type = textOf(fieldOf(header, 'type')) || '0';
-    at += blockBytes + padded(size);
+    at += blockBytes + paddedLength(size);
     if (type === 'L' || type === 'x') {
       longPath = type === 'L' ? textOf(bytes) : paxPathOf(bytes);
     } else if (type !== 'g' || paxPathOf(bytes) !== undefined) {

@@ -27,7 +27,7 @@ export type Report = { readonly chat: string; readonly effects: readonly Effect[
 
 const reportOf = ({ id, effects }: ChatStore): Report => ({ chat: id, effects });
 
-function joined(vault: ActContext, chat: string): ChatStore {
+function requireJoinedChat(vault: ActContext, chat: string): ChatStore {
   const store = new ChatStore(vault, chat);
   if (!store.exists || store.chat.state === 'joining') throw new ActRefused('unknownChat');
   return store;
@@ -79,7 +79,7 @@ export const startChat = defineAct('chat/start', (terms: { mode: Mode; members: 
 });
 
 export const sendText = defineAct('chat/send', ({ chat, text }: { chat: string; text: PrivateRef }, vault) => {
-  const store = joined(vault, chat);
+  const store = requireJoinedChat(vault, chat);
   if (store.chat.state === 'closed') throw new ActRefused('chatClosed');
   const bytes = vault.get(text.private);
   if (!(bytes instanceof Uint8Array)) throw new ActRefused('badText');
@@ -89,7 +89,7 @@ export const sendText = defineAct('chat/send', ({ chat, text }: { chat: string; 
 });
 
 export const closeChat = defineAct('chat/close', ({ chat }: { chat: string }, vault) => {
-  const store = joined(vault, chat);
+  const store = requireJoinedChat(vault, chat);
   const undelivered = unsentOf(store);
   if (store.chat.state === 'open') bidFarewell(store, listPresentMembers(store));
   store.erase();
@@ -154,7 +154,9 @@ export const readChats = defineAct(
     settingsOf(vault);
     if (chat === undefined && (after ?? 0) > 0) throw new ActRefused('afterNeedsChat');
     const stores =
-      chat === undefined ? idsUnder(vault, chatsPrefix).map((id) => new ChatStore(vault, id)) : [joined(vault, chat)];
+      chat === undefined
+        ? idsUnder(vault, chatsPrefix).map((id) => new ChatStore(vault, id))
+        : [requireJoinedChat(vault, chat)];
     if (stores.some(({ inbox }) => (after ?? 0) > inbox.read + inbox.unread.length)) {
       throw new ActRefused('unknownIndex');
     }
@@ -263,7 +265,7 @@ export const expire = defineAct('chat/expire', ({ chat }: { chat: string }, vaul
 
 /** Makes a random text for the workload, among the chat's entries. */
 export const compose = defineAct('chat/compose', ({ chat }: { chat: string }, vault): PrivateRef => {
-  const handle = privateHandle(`${joined(vault, chat).prefix}draft`);
+  const handle = privateHandle(`${requireJoinedChat(vault, chat).prefix}draft`);
   vault.put(handle, new TextEncoder().encode(`in confidence: ${toHex(vault.random(16))}`), 'memory');
   return { private: handle };
 });

@@ -76,12 +76,13 @@ export function acknowledge(store: ChatStore, member: number, { received, lastRe
   store.effects.push(['send', member, { kind: 'ChatAck', chat: store.id, number: received, receipt: lastReceived }]);
 }
 
-function opened(
+function openMessage(
   { vault, chat }: ChatStore,
   { keys }: OpenChannel,
   message: ChatText | ChatPlainText,
 ): Opened | undefined {
-  if ((message.kind === 'ChatPlainText') !== (chat.mode === 'none')) throw new ActRefused('wrongMode');
+  const expectedKind = chat.mode === 'none' ? 'ChatPlainText' : 'ChatText';
+  if (message.kind !== expectedKind) throw new ActRefused('wrongMode');
   if (message.kind === 'ChatText') return openText(vault.primitives, keys, message.number, message.envelope);
   const text = vault.get(message.text.private);
   return text instanceof Uint8Array ? { keys, text } : undefined;
@@ -102,7 +103,7 @@ export function onText(store: ChatStore, member: number, before: OpenChannel, me
   const { inbox } = store;
   if (inbox.unread.length >= store.settings.unreadMax) throw new ActRefused('tooManyUnread');
   if (number > received + 1 && earlyCountOf(store) >= earlyMax) throw new ActRefused('tooManyEarly');
-  const result = opened(store, before, message);
+  const result = openMessage(store, before, message);
   if (result === undefined || result.text.length > textBytesMax) throw new ActRefused('badText');
   // Each key that an honest sender skips belongs to a missing message of the window.
   if ('skipped' in result.keys.cipher && result.keys.cipher.skipped.length >= windowSize) {

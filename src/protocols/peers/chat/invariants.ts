@@ -21,7 +21,7 @@ import type { ChatData } from './observations.ts';
 
 const { property } = observing<ChatData>();
 
-const broken = (observation: Observation, words: string): PropertyOutcome =>
+const violationAt = (observation: Observation, words: string): PropertyOutcome =>
   violated(words, factOf(observation, words));
 
 /**
@@ -46,20 +46,22 @@ export const readOnceInOrder: Property<Record<string, Reader>> = property({
     if (kind !== 'chat-read') return irrelevant;
     const { from, number, index } = data;
     const message = `message ${number} of ${from}`;
-    if (index <= reader.shown) return broken(observation, `${node} read index ${index} again, with ${message}`);
+    if (index <= reader.shown) return violationAt(observation, `${node} read index ${index} again, with ${message}`);
     reader.shown = index;
     const earlier = reader.unconfirmed[index - reader.confirmed - 1];
     if (earlier === message) return satisfied;
-    if (earlier !== undefined) return broken(observation, `${node} read ${message} in place of ${earlier}`);
+    if (earlier !== undefined) return violationAt(observation, `${node} read ${message} in place of ${earlier}`);
     const due = (reader.last[from] ?? 0) + 1;
     reader.last[from] = number;
     reader.unconfirmed.push(message);
-    return number === due ? satisfied : broken(observation, `${node} read ${message} where message ${due} was due`);
+    return number === due
+      ? satisfied
+      : violationAt(observation, `${node} read ${message} where message ${due} was due`);
   },
 });
 
 /** All observations of one subject give the same value. */
-function consistent<Kind extends keyof ChatData>(
+function consistencyProperty<Kind extends keyof ChatData>(
   name: string,
   watches: readonly Kind[],
   claim: (observation: ObservationOfKind<ChatData, Kind>) => readonly [string, string],
@@ -74,12 +76,12 @@ function consistent<Kind extends keyof ChatData>(
       const first = (known[subject] ??= value);
       return first === value
         ? satisfied
-        : broken(observation, `${subject} is ${value} at ${observation.node}, and was ${first} before`);
+        : violationAt(observation, `${subject} is ${value} at ${observation.node}, and was ${first} before`);
     },
   });
 }
 
-export const readAsWritten = consistent(
+export const readAsWritten = consistencyProperty(
   'a chat message is read as it was written',
   ['chat-sent', 'chat-read'],
   ({ node, kind, data }) => {
@@ -89,15 +91,20 @@ export const readAsWritten = consistent(
   },
 );
 
-export const oneMode = consistent('all members of a chat see one mode', ['chat-joined', 'chat-resumed'], ({ data }) => [
-  `the mode of chat ${data.chat}`,
-  data.mode,
-]);
+export const oneMode = consistencyProperty(
+  'all members of a chat see one mode',
+  ['chat-joined', 'chat-resumed'],
+  ({ data }) => [`the mode of chat ${data.chat}`, data.mode],
+);
 
-export const freshNonces = consistent('no two chat messages share a nonce', ['chat-stored'], ({ node, data }) => {
-  const { chat, from, number, nonce } = data;
-  return [`nonce ${nonce}`, `that of message ${number} from ${from} to ${node} in chat ${chat}`];
-});
+export const freshNonces = consistencyProperty(
+  'no two chat messages share a nonce',
+  ['chat-stored'],
+  ({ node, data }) => {
+    const { chat, from, number, nonce } = data;
+    return [`nonce ${nonce}`, `that of message ${number} from ${from} to ${node} in chat ${chat}`];
+  },
+);
 
 type Seat = { isIn: boolean; sent: number; read: Record<NodeId, number>; acknowledged: Record<NodeId, number> };
 type Ledger = { down: Record<NodeId, boolean>; chats: Record<string, Record<NodeId, Seat>> };

@@ -74,7 +74,7 @@ export function keysOf(
 }
 
 /** RSA alone authenticates no sender and outlives the chat, so the wrapped key is mixed with the chat's. */
-const mixed = (primitives: Primitives, chatKey: Uint8Array, fresh: Uint8Array): Uint8Array =>
+const mixWithChatKey = (primitives: Primitives, chatKey: Uint8Array, fresh: Uint8Array): Uint8Array =>
   primitives.mac('SHA256', chatKey, fresh);
 
 export function sealText(
@@ -96,7 +96,7 @@ export function sealText(
   const fresh = cryptography.random(keyBytes);
   const wrapped = primitives.rsaWrap(cipher.rsa.theirKey, fresh, cryptography.random(keyBytes));
   if (wrapped === undefined) throw new ActRefused('badKey');
-  return { keys, envelope: { nonce, sealed: seal(mixed(primitives, cipher.sendKey, fresh)), wrapped } };
+  return { keys, envelope: { nonce, sealed: seal(mixWithChatKey(primitives, cipher.sendKey, fresh)), wrapped } };
 }
 
 function receiveKeyOf(
@@ -106,7 +106,7 @@ function receiveKeyOf(
 ): Uint8Array | undefined {
   if (rsa === null) return receiveKey;
   const fresh = 'wrapped' in envelope ? primitives.rsaUnwrap(rsa.ownSecret, envelope.wrapped) : undefined;
-  return fresh && mixed(primitives, receiveKey, fresh);
+  return fresh && mixWithChatKey(primitives, receiveKey, fresh);
 }
 
 export type Opened = { readonly keys: Keys; readonly text: Uint8Array };

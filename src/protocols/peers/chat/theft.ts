@@ -16,7 +16,7 @@ export type StolenText = Omit<Overheard, 'message'> & {
 };
 
 /** The keys as the other end would use them. */
-function mirrored(keys: Keys): Keys {
+function keysOfOtherEnd(keys: Keys): Keys {
   const { cipher } = keys;
   return {
     ...keys,
@@ -42,7 +42,7 @@ export function readWithStolen(
     const stolen = handle.startsWith(partsPrefix)
       ? (value as Partial<Extract<Channel, { keys: Keys }>>).keys
       : undefined;
-    for (let keys of stolen === undefined ? [] : [stolen, mirrored(stolen)]) {
+    for (let keys of stolen === undefined ? [] : [stolen, keysOfOtherEnd(stolen)]) {
       for (const { from, to, message } of texts) {
         const { chat, number, envelope } = message as ChatText;
         const opened = handle.startsWith(partsPrefix + chat) ? openText(primitives, keys, number, envelope) : undefined;

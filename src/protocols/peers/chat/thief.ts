@@ -81,7 +81,8 @@ function followLegs(
   if (peer === undefined || from === to) return;
   const exchange = exchangeOf(theft, chat, peer);
   const { firsts } = exchange;
-  const writesNextLeg = (from === theft.victim) === (firsts.length % 2 === 0);
+  const isVictimsTurn = firsts.length % 2 === 0;
+  const writesNextLeg = isVictimsTurn ? from === theft.victim : from !== theft.victim;
   if (event === 'arrived') {
     exchange.arrived ||= !writesNextLeg && number >= firsts.at(-1)!;
   } else if (writesNextLeg && exchange.arrived && firsts.length < 4) {
@@ -90,7 +91,7 @@ function followLegs(
   }
 }
 
-function observed(state: State, node: NodeId, kind: string, values: ValueMap): void {
+function recordObservation(state: State, node: NodeId, kind: string, values: ValueMap): void {
   const data = values as Data;
   const seat = (): Seat => seatOf(state, data.chat, node);
   if (kind === 'key-owned') state.keys[node] = data.key;
@@ -144,7 +145,7 @@ function attemptOf(
 
 export const chatThief: Thief<State> = {
   start: () => ({ keys: {}, seats: {}, heard: [], known: {}, thefts: [] }),
-  observed,
+  observed: recordObservation,
   heard(state, primitives, from, to, message) {
     if (message.kind !== 'ChatText' && message.kind !== 'ChatPlainText') return [];
     const heard = { from, to, message } as Heard;

@@ -18,6 +18,7 @@ export type RequestOutcome = keyof typeof scoreSteps;
 /** Assumed for a peer that never answered, so that it does not count as the fastest. */
 const unmeasuredLatencyMs = 5_000;
 
+/** Returns the rating after a request with this outcome. The score stays between 0 and `scoreMax`. */
 export function scored(rating: Rating, outcome: RequestOutcome): Rating {
   return { ...rating, score: Math.max(0, Math.min(scoreMax, rating.score + scoreSteps[outcome])) };
 }

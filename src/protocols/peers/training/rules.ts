@@ -71,8 +71,10 @@ const Order = Schema.Struct({
 });
 export type Order = typeof Order.Type & Settings;
 const fitsOrder = makeValidator(Order) as (value: unknown) => value is Order;
-export const isOrder = (value: unknown): value is Order =>
-  fitsOrder(value) && value.built === undefined && (value.named !== undefined) === (value.hidden === noHidden);
+export function isOrder(value: unknown): value is Order {
+  if (!fitsOrder(value) || value.built !== undefined) return false;
+  return value.named === undefined ? value.hidden !== noHidden : value.hidden === noHidden;
+}
 
 /** The models that a peer's owner allows. Without a list, those include all that are built in. */
 export type Allowed = Installed & { readonly builtInModels?: readonly string[] };

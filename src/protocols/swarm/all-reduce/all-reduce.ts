@@ -95,7 +95,7 @@ export function stepAllReduce(
     case 'begin':
       return begin(withGroupsEnded(state), input, context);
     case 'abandon':
-      return unchanged(withGroupsEnded(state));
+      return resultWithoutEffects(withGroupsEnded(state));
     case 'wake':
       return stepSession(state, 0, context, () => undefined);
     case 'message':
@@ -105,7 +105,7 @@ export function stepAllReduce(
   }
 }
 
-const unchanged = (state: AllReduceState): AllReduceResult => ({ state, commands: [], outcome: null });
+const resultWithoutEffects = (state: AllReduceState): AllReduceResult => ({ state, commands: [], outcome: null });
 
 const withGroupsEnded = (state: AllReduceState): AllReduceState => ({
   ...state,
@@ -120,7 +120,7 @@ function stepSession(
   act: (step: AllReduceStep) => void,
 ): AllReduceResult {
   const before = state.sessions[index];
-  if (before === undefined) return unchanged(state);
+  if (before === undefined) return resultWithoutEffects(state);
   const step = new AllReduceStep({ ...before }, context);
   act(step);
   advanceSession(step);

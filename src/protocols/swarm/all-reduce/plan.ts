@@ -33,7 +33,7 @@ function believedRates(members: readonly Member[]): number[] {
   return members.map(({ bitsPerSecond }) => Math.min(4 * median, Math.max(median / 64, bitsPerSecond)));
 }
 
-const rotated = <Item>(items: readonly Item[], first: number): Item[] => [
+const rotateLeft = <Item>(items: readonly Item[], first: number): Item[] => [
   ...items.slice(first),
   ...items.slice(0, first),
 ];
@@ -64,8 +64,8 @@ export function planOf(settings: AllReduceSettings, members: readonly Member[], 
   const { topology, slackUs } = settings;
   const rates = believedRates(members);
   const first = Math.floor(round / (settings.compression?.errorFeedback ? roundsInPlace : 1)) % members.length;
-  const spans = rotated(
-    spansOf(settings, rotated(topology === 'ring' ? rates.map(() => 1) : rates, first)),
+  const spans = rotateLeft(
+    spansOf(settings, rotateLeft(topology === 'ring' ? rates.map(() => 1) : rates, first)),
     members.length - first,
   );
   const bytes = spans.map((span) => bytesOfSpan(settings, span));

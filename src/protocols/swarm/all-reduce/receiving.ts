@@ -117,14 +117,17 @@ function flawOf(step: AllReduceStep, from: number, message: PartPassed | PartRed
     parts: { length: size },
   } = step.state;
   const isDirect = message.kind === 'PartReduced' && !message.relay;
-  if (isDirect ? from !== part : step.settings.topology !== 'ring') {
+  const isRightSender = isDirect ? from === part : step.settings.topology === 'ring';
+  if (!isRightSender) {
     return 'it comes from a member that does not reduce it';
   }
   if (new Set(contributors).size < contributors.length || contributors.some((member) => member >= size)) {
     return 'its contributors are not distinct members';
   }
   const most = contributors.length * (isRobust(step) ? 1 : weightMax);
-  if ((values === null) !== (contributors.length === 0) || weight < contributors.length || weight > most) {
+  const hasValues = values !== null;
+  const hasContributors = contributors.length > 0;
+  if (hasValues !== hasContributors || weight < contributors.length || weight > most) {
     return 'its values, weight and contributors do not fit together';
   }
   if (message.kind === 'PartReduced') {

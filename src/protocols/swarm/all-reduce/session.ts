@@ -208,5 +208,6 @@ export function startJob(step: AllReduceStep, purpose: Purpose, name: string, in
 /** A seed of its own for each group, use and number. */
 export function seedFor(step: AllReduceStep, use: string, number: number): number {
   const { beginning } = step.state;
-  return numberedKey(childKey(childKey(seedKey(beginning.seed, 0), beginning.group), use), number).low >>> 0;
+  const groupKey = childKey(seedKey(beginning.seed, 0), beginning.group);
+  return numberedKey(childKey(groupKey, use), number).low >>> 0;
 }

@@ -104,7 +104,7 @@ function addTimes(into: Float32Array, vector: Float32Array, factor: number): Flo
 }
 
 /** The values, or why they are unfit. */
-function decoded(method: Method, ref: BlobRef, span: Span, context: TaskContext): Float32Array | string {
+function decodePart(method: Method, ref: BlobRef, span: Span, context: TaskContext): Float32Array | string {
   try {
     return decompressPart(method, span, context.read(ref));
   } catch (error) {
@@ -133,7 +133,7 @@ const magnitudeMax = 281_474_976_710_656;
  * Clamps `mean` in place. `errorScale` turns an error of the mean into one of this member's vector; null keeps no
  * error.
  */
-function encoded(
+function encodePart(
   method: Method,
   span: Span,
   mean: Float32Array,
@@ -176,34 +176,34 @@ function cut({ compression, spans, me, vector, residual, isRobust, seed }: CutIn
 
 function add({ compression, span, passed, own, isExact, ownWeight, seed }: AddInput, context: TaskContext): AddResult {
   const values = isExact ? within(floatsOf(own, context), span) : decompressPart(compression, span, context.read(own));
-  const earlier = passed === null ? null : decoded(compression, passed.values, span, context);
+  const earlier = passed === null ? null : decodePart(compression, passed.values, span, context);
   if (passed === null || earlier === null || typeof earlier === 'string') {
     const unfit = typeof earlier === 'string' ? earlier : null;
-    return { ...encoded(compression, span, values.slice(), seed, isExact ? 1 : null, context), unfit };
+    return { ...encodePart(compression, span, values.slice(), seed, isExact ? 1 : null, context), unfit };
   }
   const mean = meanOf([earlier, values], [passed.weight, ownWeight]);
   return {
-    ...encoded(compression, span, mean, seed, isExact ? (passed.weight + ownWeight) / ownWeight : null, context),
+    ...encodePart(compression, span, mean, seed, isExact ? (passed.weight + ownWeight) / ownWeight : null, context),
     unfit: null,
   };
 }
 
 function inspect({ compression, span, values }: InspectInput, context: TaskContext): string | null {
-  const found = decoded(compression, values, span, context);
+  const found = decodePart(compression, values, span, context);
   return typeof found === 'string' ? found : null;
 }
 
 /** For adversaries. */
 function scale({ compression, span, values, factor }: ScaleInput, context: TaskContext): BlobRef {
   const scaled = decompressPart(compression, span, context.read(values)).map((value) => factor * value);
-  return encoded(compression, span, scaled, 0, null, context).values;
+  return encodePart(compression, span, scaled, 0, null, context).values;
 }
 
 function reduce(
   { compression, span, rule, terms, ownWeight, owed, isShared, seed }: ReduceInput,
   context: TaskContext,
 ): ReduceResult {
-  const found = terms.map(({ values }) => decoded(compression, values, span, context));
+  const found = terms.map(({ values }) => decodePart(compression, values, span, context));
   const unfit = found.flatMap((words, index) => (typeof words === 'string' ? [{ index, words }] : []));
   const vectors = found.filter((vector) => typeof vector !== 'string');
   const weights = terms.filter((_, index) => typeof found[index] !== 'string').map(({ weight }) => weight);
@@ -219,7 +219,7 @@ function reduce(
   const errorScale = weights.reduce((sum, weight) => sum + weight, 0) / ownWeight;
   if (owed !== null) addTimes(mean, within(secondHalf(floatsOf(owed, context)), span), 1 / errorScale);
   return {
-    ...encoded(isShared ? compression : null, span, mean, seed, owed === null ? null : errorScale, context),
+    ...encodePart(isShared ? compression : null, span, mean, seed, owed === null ? null : errorScale, context),
     unfit,
     refusal: null,
   };
@@ -269,7 +269,7 @@ function check(input: CheckInput, context: TaskContext): CheckResult {
   const shareOfMean = (2 * Math.max(1, byzantine)) / all.length;
   const failed = results.flatMap((values, part) => {
     if (values === null) return [];
-    const result = decoded(compression, values, spans[part]!, context);
+    const result = decodePart(compression, values, spans[part]!, context);
     if (typeof result === 'string') return [{ index: part, words: result }];
     const buckets = { offset: sketchBuckets * part, length: sketchBuckets };
     const { centre, spread } = cloudOf(
@@ -296,7 +296,7 @@ function join(input: JoinInput, context: TaskContext): JoinResult {
   const unfit: Unfit[] = [];
   for (const [index, { piece, values, hopError, isPlain, isCounted }] of parts.entries()) {
     const span = spans[index]!;
-    const result = values === null ? null : decoded(isPlain ? null : compression, values, span, context);
+    const result = values === null ? null : decodePart(isPlain ? null : compression, values, span, context);
     if (typeof result === 'string') unfit.push({ index, words: result });
     else if (result !== null) mean.set(result, span.offset);
     if (residual === null || piece === null) continue;

@@ -191,12 +191,13 @@ function publish(step: GossipStep): void {
   mixIfComplete(step);
 }
 
-const awaited = ({ links, round }: Learner): Link[] => links.filter((link) => !link.isLate && link.round < round);
+const listAwaitedLinks = ({ links, round }: Learner): Link[] =>
+  links.filter((link) => !link.isLate && link.round < round);
 
 /** Begins the mix, unless a neighbour is still awaited. */
 export function mixIfComplete(step: GossipStep): void {
   const learner = step.state;
-  if (learner.phase !== 'wait' || awaited(learner).length > 0 || lacksCompany(learner)) return;
+  if (learner.phase !== 'wait' || listAwaitedLinks(learner).length > 0 || lacksCompany(learner)) return;
   const { options, self, links, difference } = learner;
   const { model, compression, rule, mixing, staleness } = options;
   const heeded = heededOf(links);
@@ -348,7 +349,7 @@ export function graceUsOf(learner: Learner): number {
   const graceUs = Math.max(0, (options.waitGraceUs ?? 0) - options.wait);
   const hasEndedEarlier = ({ node }: Link): boolean =>
     site?.others.some((other) => other.site === node && other.hasEnded && other.round < round) === true;
-  if (awaited(learner).every(hasEndedEarlier)) return 0;
+  if (listAwaitedLinks(learner).every(hasEndedEarlier)) return 0;
   // Only sites send statuses.
   return site === undefined ? Math.min(graceUs, blindWaitUsMax) : graceUs;
 }
@@ -356,7 +357,7 @@ export function graceUsOf(learner: Learner): number {
 /** Marks the neighbours that are still awaited as late, and mixes without them. */
 export function endWait(step: GossipStep): void {
   const { links, round } = step.state;
-  const late = awaited(step.state);
+  const late = listAwaitedLinks(step.state);
   step.set({ links: links.map((link) => (late.includes(link) ? { ...link, isLate: true } : link)) });
   for (const { node } of late) step.observe('gossip-neighbour-late', { neighbour: node, round });
   mixIfComplete(step);

@@ -7,7 +7,7 @@ export type ByteQueue = { readonly chunks: readonly Uint8Array[]; readonly lengt
 
 export const emptyQueue: ByteQueue = { chunks: [], length: 0 };
 
-/** Unlike `concatBytes`, it takes any number of chunks, and does not copy a single one. */
+/** Concatenates the chunks. Unlike `concatBytes`, it takes any number of chunks, and does not copy a single one. */
 export function joined(chunks: readonly Uint8Array[]): Uint8Array {
   if (chunks.length === 1) return chunks[0]!;
   const whole = new Uint8Array(chunks.reduce((sum, chunk) => sum + chunk.length, 0));
@@ -19,7 +19,7 @@ export function joined(chunks: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-/** The queue shares `bytes`, which must not change afterwards. */
+/** Returns the queue with `bytes` appended. The queue shares `bytes`, which must not change afterwards. */
 export function pushed(queue: ByteQueue, bytes: Uint8Array): ByteQueue {
   if (bytes.length === 0) return queue;
   let kept = queue.chunks.length;
@@ -42,7 +42,7 @@ export function front({ chunks }: ByteQueue, count: number): Uint8Array {
   return joined(parts);
 }
 
-/** Without the first `count` bytes. */
+/** Returns the queue without its first `count` bytes. */
 export function dropped({ chunks, length }: ByteQueue, count: number): ByteQueue {
   if (count >= length) return emptyQueue;
   let index = 0;

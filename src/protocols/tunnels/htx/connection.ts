@@ -98,7 +98,7 @@ export const acceptConnection = (
   allowed: readonly Uint8Array[] | null,
 ): HtxStep => waiting({ ...begin(primitives, end), allowed });
 
-function established(
+function establishConnection(
   { primitives, nowUs }: Surroundings,
   { profile, settings, handshake }: Handshaking,
   peer: Limits,
@@ -137,7 +137,7 @@ function shakeHands(surroundings: Surroundings, connection: Handshaking, bytes: 
   }
   const peerKey = answer.state.rs!;
   const isAllowed = connection.allowed?.some((key) => equalBytes(key, peerKey)) ?? true;
-  const open = established(surroundings, next, limits);
+  const open = establishConnection(surroundings, next, limits);
   if (!isAllowed) return advanceOpen(surroundings, open, { type: 'close', reason: 'unknownPeer' });
   return advanceOpen(surroundings, open, { type: 'receive', bytes: rest }, [answer.bytes], [{ type: 'open', peerKey }]);
 }

@@ -1,6 +1,6 @@
 /** The integers of HTX on the wire. */
 
-/** Big-endian. */
+/** Encodes an unsigned integer in this many bytes, big-endian. */
 export function unsigned(value: number, bytes: number): number[] {
   const digits: number[] = [];
   for (let rest = value; digits.length < bytes; rest = Math.floor(rest / 256)) digits.push(rest % 256);

@@ -36,7 +36,7 @@ const controls = { close: 0, application: 1 } as const;
 export const hasFrame = (profile: ProfileName, type: HtxFrame['type']): boolean =>
   type === 'close' || profiles[profile].types.includes(type) || (type === 'padding' && profile === '1.1');
 
-const prefixed = (prefix: readonly number[], bytes: Uint8Array): Uint8Array =>
+const withPrefix = (prefix: readonly number[], bytes: Uint8Array): Uint8Array =>
   concatBytes(new Uint8Array(prefix), bytes);
 
 export function payloadOf(profile: ProfileName, frame: HtxFrame): Payload {
@@ -47,7 +47,7 @@ export function payloadOf(profile: ProfileName, frame: HtxFrame): Payload {
     case 'data':
       if (frame.offset === null) return as(frame.bytes);
       return as(
-        prefixed([Number(frame.fin), ...unsigned(frame.offset, 8), ...unsigned(frame.bytes.length, 2)], frame.bytes),
+        withPrefix([Number(frame.fin), ...unsigned(frame.offset, 8), ...unsigned(frame.bytes.length, 2)], frame.bytes),
       );
     case 'window':
       return as(new Uint8Array([...(profile === '1.2' ? [Math.sign(stream)] : []), ...unsigned(frame.credit, 4)]));
@@ -58,10 +58,10 @@ export function payloadOf(profile: ProfileName, frame: HtxFrame): Payload {
     case 'keyUpdate':
       return as(noBytes);
     case 'control':
-      return as(prefixed([controls.application], frame.bytes));
+      return as(withPrefix([controls.application], frame.bytes));
     case 'close': {
-      const bytes = prefixed([...unsigned(frame.code, 2), ...unsigned(frame.reason.length, 2)], frame.reason);
-      return profile === 'eight-types' ? as(prefixed([controls.close], bytes), 'control') : as(bytes);
+      const bytes = withPrefix([...unsigned(frame.code, 2), ...unsigned(frame.reason.length, 2)], frame.reason);
+      return profile === 'eight-types' ? as(withPrefix([controls.close], bytes), 'control') : as(bytes);
     }
     default:
       return as(frame.bytes);
@@ -111,7 +111,9 @@ export function frameOf(profile: ProfileName, payload: Payload): HtxFrame {
   if (type === 'data') return dataOf(profile, payload);
   if (type === 'window') return windowOf(profile, payload);
   if (type === 'padding') return { type, length: bytes.length };
-  check(bytes.length <= signalBytesMax && stream > 0 === (type === 'priority'));
+  const isOnStream = stream > 0;
+  const needsStream = type === 'priority';
+  check(bytes.length <= signalBytesMax && isOnStream === needsStream);
   switch (type) {
     case 'priority':
       check(bytes.length === 1);

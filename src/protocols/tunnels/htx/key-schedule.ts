@@ -29,7 +29,7 @@ const expand = (
   previous = noBytes,
 ): Uint8Array => primitives.mac('SHA256', secret, concatBytes(previous, info, Uint8Array.of(index)));
 
-const labelled = (primitives: Primitives, secret: Uint8Array, label: string): Uint8Array =>
+const expandWithLabel = (primitives: Primitives, secret: Uint8Array, label: string): Uint8Array =>
   expand(primitives, secret, encoder.encode(`betanet ${label}`));
 
 const hkdf = (primitives: Primitives, secret: Uint8Array, salt: string, info: Uint8Array): Uint8Array =>
@@ -37,10 +37,10 @@ const hkdf = (primitives: Primitives, secret: Uint8Array, salt: string, info: Ui
 
 function keysOf(primitives: Primitives, profile: ProfileName, secret: Uint8Array): Keys {
   const isDraft = profile === '1.2';
-  const salt = isDraft ? labelled(primitives, secret, 'nonce') : hkdf(primitives, secret, 'ns', noBytes);
+  const salt = isDraft ? expandWithLabel(primitives, secret, 'nonce') : hkdf(primitives, secret, 'ns', noBytes);
   return {
     secret,
-    key: isDraft ? labelled(primitives, secret, 'key') : secret,
+    key: isDraft ? expandWithLabel(primitives, secret, 'key') : secret,
     salt: salt.slice(0, saltBytes),
     frames: 0,
   };
@@ -53,7 +53,7 @@ function firstSecrets(
 ): readonly [Uint8Array, Uint8Array] {
   if (profile === '1.2') {
     const root = primitives.mac('SHA256', new Uint8Array(keyBytes), exporter);
-    return [labelled(primitives, root, 'ts_c'), labelled(primitives, root, 'ts_s')];
+    return [expandWithLabel(primitives, root, 'ts_c'), expandWithLabel(primitives, root, 'ts_s')];
   }
   // HKDF-Expand-Label of RFC 8446 §7.1, for 64 bytes and an empty context.
   const label = encoder.encode('tls13 htx inner v1');
@@ -72,7 +72,8 @@ export function firstKeys(
 }
 
 export function nextKeys(primitives: Primitives, profile: ProfileName, { secret }: Keys, transcript: Uint8Array): Keys {
-  const next = profile === '1.2' ? labelled(primitives, secret, 'next') : hkdf(primitives, secret, 'next', transcript);
+  const next =
+    profile === '1.2' ? expandWithLabel(primitives, secret, 'next') : hkdf(primitives, secret, 'next', transcript);
   return keysOf(primitives, profile, next);
 }
 

@@ -44,7 +44,7 @@ export const receiverOf = (keys: Keys, nowUs: Micros): Receiver => ({
   refilledUs: 0,
 });
 
-const advanced = (keys: Keys, frames = 1): Keys => ({ ...keys, frames: keys.frames + frames });
+const advanceFrameCount = (keys: Keys, frames = 1): Keys => ({ ...keys, frames: keys.frames + frames });
 const following = ({ primitives, profile, transcript }: Sealing, keys: Keys): Keys =>
   nextKeys(primitives, profile, keys, transcript);
 
@@ -73,7 +73,7 @@ export function seal(sealing: Sealing, sender: Sender, frame: HtxFrame, output: 
   const header = headerOf(sealing.profile, type, stream, bytes.length);
   output.push(header, sealing.primitives.seal('ChaChaPoly', keys.key, nonceOf(keys), header, bytes));
   if (type === 'keyUpdate') return senderOf(following(sealing, keys), sealing.nowUs);
-  return { keys: advanced(keys), sinceUs, bytes: sender.bytes + bytes.length };
+  return { keys: advanceFrameCount(keys), sinceUs, bytes: sender.bytes + bytes.length };
 }
 
 function openUnder(
@@ -85,7 +85,7 @@ function openUnder(
   return bytes && frameOf(profile, { type, stream, bytes });
 }
 
-function updated(sealing: Sealing, receiver: Receiver): Receiver {
+function applyKeyUpdate(sealing: Sealing, receiver: Receiver): Receiver {
   const { nowUs, profile } = sealing;
   const limit = profiles[profile].updateLimit;
   let { refilledUs } = receiver;
@@ -93,8 +93,8 @@ function updated(sealing: Sealing, receiver: Receiver): Receiver {
     refilledUs = Math.max(refilledUs, nowUs) + limit.refillUs;
     if (refilledUs - nowUs > limit.burst * limit.refillUs) throw new Violation('tooManyKeyUpdates');
   }
-  const keys = advanced(following(sealing, receiver.keys), receiver.ahead.length);
-  return { keys, sinceUs: nowUs, former: advanced(receiver.keys), ahead: [], refilledUs };
+  const keys = advanceFrameCount(following(sealing, receiver.keys), receiver.ahead.length);
+  return { keys, sinceUs: nowUs, former: advanceFrameCount(receiver.keys), ahead: [], refilledUs };
 }
 
 /** The frames that may now be handled, in the order in which they were sent. Throws `Violation`. */
@@ -105,10 +105,10 @@ export function open(
 ): { receiver: Receiver; frames: readonly HtxFrame[] } {
   const { keys, former, ahead, sinceUs } = receiver;
   const frame = openUnder(sealing, keys, sealed);
-  if (frame?.type === 'keyUpdate') return { receiver: updated(sealing, receiver), frames: [frame, ...ahead] };
+  if (frame?.type === 'keyUpdate') return { receiver: applyKeyUpdate(sealing, receiver), frames: [frame, ...ahead] };
   if (frame !== undefined) {
     return {
-      receiver: { ...receiver, keys: advanced(keys), former: keys.frames < overlapFramesMax ? former : null },
+      receiver: { ...receiver, keys: advanceFrameCount(keys), former: keys.frames < overlapFramesMax ? former : null },
       frames: [frame],
     };
   }
@@ -117,11 +117,11 @@ export function open(
     const { overlap } = profiles[sealing.profile];
     const isInTime = keys.frames < overlap.frames && sealing.nowUs - sinceUs <= overlap.us;
     if (!isInTime || late.type === 'keyUpdate') throw new Violation('oldKeyFrame');
-    return { receiver: { ...receiver, former: advanced(former) }, frames: [late] };
+    return { receiver: { ...receiver, former: advanceFrameCount(former) }, frames: [late] };
   }
   const early =
     ahead.length < overlapFramesMax
-      ? openUnder(sealing, advanced(following(sealing, keys), ahead.length), sealed)
+      ? openUnder(sealing, advanceFrameCount(following(sealing, keys), ahead.length), sealed)
       : undefined;
   if (early === undefined || early.type === 'keyUpdate') throw new Violation('notAuthentic');
   return { receiver: { ...receiver, ahead: [...ahead, early] }, frames: [] };

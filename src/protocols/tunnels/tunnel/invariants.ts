@@ -19,7 +19,7 @@ import type { Route } from './options.ts';
 
 const { property } = observing<TunnelData>();
 
-const broken = (observation: Observation, words: string): PropertyOutcome =>
+const violationAt = (observation: Observation, words: string): PropertyOutcome =>
   violated(`${observation.node} ${words}`, factOf(observation, words));
 
 /** This property's state holds what each direction of each flow has written and not read. */
@@ -38,7 +38,7 @@ const deliveredOnce: Property<Record<string, string[]>> = property({
     const due = queue.shift() ?? 'nothing';
     return due === content
       ? satisfied
-      : broken(observation, `read ${content} from flow ${flow} of ${session}, where ${due} was due`);
+      : violationAt(observation, `read ${content} from flow ${flow} of ${session}, where ${due} was due`);
   },
 });
 
@@ -54,7 +54,7 @@ const ticketsHold: Property<Record<string, boolean>> = property({
     if (observation.kind !== 'tunnel-ticket-admitted') return irrelevant;
     const { ticket } = observation.data;
     if (isSpent[ticket] !== false) {
-      return broken(observation, `admitted the ${ticket in isSpent ? 'spent' : 'forged'} ticket ${ticket}`);
+      return violationAt(observation, `admitted the ${ticket in isSpent ? 'spent' : 'forged'} ticket ${ticket}`);
     }
     isSpent[ticket] = true;
     return satisfied;
@@ -68,8 +68,11 @@ const buffersHold: Property<null> = property({
   start: () => null,
   observe(_, observation) {
     const { unacknowledged, unacknowledgedMax, mostUnread } = observation.data;
-    if (unacknowledged > unacknowledgedMax) return broken(observation, `holds ${unacknowledged} unacknowledged bytes`);
-    return mostUnread > flowWindow ? broken(observation, `holds ${mostUnread} unread bytes of one flow`) : satisfied;
+    if (unacknowledged > unacknowledgedMax)
+      return violationAt(observation, `holds ${unacknowledged} unacknowledged bytes`);
+    return mostUnread > flowWindow
+      ? violationAt(observation, `holds ${mostUnread} unread bytes of one flow`)
+      : satisfied;
   },
 });
 
@@ -133,7 +136,7 @@ function judgeChoice(
       client.links[route] = 'opening';
       const { privacy } = client.routes.find(({ name }) => name === route)!;
       const isExposed = client.policy === 'privacy-first' && privacy < client.privacyFloor;
-      return isExposed ? broken(observation, `opened ${route}, which is below its privacy floor`) : irrelevant;
+      return isExposed ? violationAt(observation, `opened ${route}, which is below its privacy floor`) : irrelevant;
     }
     case 'tunnel-moved': {
       const { to, battery } = data;
@@ -141,7 +144,7 @@ function judgeChoice(
       const missed = betterThanActive(client, battery).find(({ name }) => client.links[name] === 'ready');
       return missed === undefined
         ? satisfied
-        : broken(observation, `moved to ${to}, although ${client.policy} prefers ${missed.name}`);
+        : violationAt(observation, `moved to ${to}, although ${client.policy} prefers ${missed.name}`);
     }
     case 'tunnel-redundancy': {
       const pair = client.routes.filter(({ name }) => data.routes.includes(name));
@@ -150,12 +153,12 @@ function judgeChoice(
       const worse = active && pair.find((route) => comesBefore(client, 1, active, route));
       return worse === undefined
         ? irrelevant
-        : broken(observation, `sends copies on ${worse.name}, although ${client.policy} prefers ${client.active}`);
+        : violationAt(observation, `sends copies on ${worse.name}, although ${client.policy} prefers ${client.active}`);
     }
     case 'tunnel-account': {
       const debt = debtOf(client, data.battery);
       client.lingered = debt === undefined ? 0 : client.lingered + 1;
-      return client.lingered > client.dwellUs / microsPerSecond + 3 ? broken(observation, debt!) : irrelevant;
+      return client.lingered > client.dwellUs / microsPerSecond + 3 ? violationAt(observation, debt!) : irrelevant;
     }
     case 'tunnel-link-closed':
       if (data.reason === 'surplus' || data.reason === 'sessionEnded') delete client.links[data.route];
@@ -208,7 +211,7 @@ const sessionsLast: Property<null> = property({
   observe(_, observation) {
     if (observation.kind !== 'tunnel-session-ended') return satisfied;
     const { session, reason } = observation.data;
-    return broken(observation, `ended the session ${session} (${reason})`);
+    return violationAt(observation, `ended the session ${session} (${reason})`);
   },
 });
 
@@ -241,7 +244,7 @@ const crosses = (name: string, isToLocal: boolean): Property<{ local: string[] }
     },
   });
 
-const refused = (name: string, ...reasons: readonly string[]): Property =>
+const sometimesRefused = (name: string, ...reasons: readonly string[]): Property =>
   sometimesObserved(name, 'tunnel-refused', ({ reason }) => reasons.includes(reason as string));
 
 export const tunnelPhrases: readonly Property[] = [
@@ -253,8 +256,14 @@ export const tunnelPhrases: readonly Property[] = [
   sometimesObserved('a session used two routes at once', 'tunnel-redundancy', ({ state }) => state === 'on'),
   crosses('a session left the internet', true),
   crosses('a session returned to the internet', false),
-  refused('a forged ticket was refused', 'forgedTicket'),
-  refused('a replayed ticket was refused', 'replayedTicket'),
-  refused('a false handshake was refused', 'handshakeFailed'),
-  refused('a damaged frame was refused', 'notAuthentic', 'malformedFrame', 'frameTooLarge', 'unknownFrameType'),
+  sometimesRefused('a forged ticket was refused', 'forgedTicket'),
+  sometimesRefused('a replayed ticket was refused', 'replayedTicket'),
+  sometimesRefused('a false handshake was refused', 'handshakeFailed'),
+  sometimesRefused(
+    'a damaged frame was refused',
+    'notAuthentic',
+    'malformedFrame',
+    'frameTooLarge',
+    'unknownFrameType',
+  ),
 ];

@@ -48,7 +48,7 @@ const Buffer = SizeBytes.check(
 );
 const Name = Schema.String.check(Schema.isMinLength(1), Schema.isMaxLength(512));
 
-const ofRoute = (key: string) =>
+const routeOverrideSchema = (key: string) =>
   described(
     Schema.optionalKey(Period),
     `${key} for this route alone. That of a carried route follows from its carrier.`,
@@ -87,10 +87,10 @@ export const Route = Schema.Struct({
     Schema.optionalKey(Name),
     'The gateway that plays a real route in a run, and is not deployed. By default one is added.',
   ),
-  probeEvery: ofRoute('probeEvery'),
-  probeSpareEvery: ofRoute('probeSpareEvery'),
-  silenceFloor: ofRoute('silenceFloor'),
-  giveUpAfter: ofRoute('giveUpAfter'),
+  probeEvery: routeOverrideSchema('probeEvery'),
+  probeSpareEvery: routeOverrideSchema('probeSpareEvery'),
+  silenceFloor: routeOverrideSchema('silenceFloor'),
+  giveUpAfter: routeOverrideSchema('giveUpAfter'),
 });
 export type Route = typeof Route.Type;
 

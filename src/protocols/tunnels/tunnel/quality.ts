@@ -18,7 +18,7 @@ export type Quality = {
 
 export const unmeasured: Quality = { rttUs: null, variationUs: 0, quietRttUs: null, longestUs: 0, loss: 0 };
 
-const smoothed = (before: Micros | null, sample: Micros): Micros =>
+const updateMovingAverage = (before: Micros | null, sample: Micros): Micros =>
   Math.round(before === null ? sample : before + (sample - before) / 8);
 
 /**
@@ -29,11 +29,11 @@ export function withRoundTrip(quality: Quality, tookUs: Micros, isQuiet: boolean
   const { rttUs, variationUs, quietRttUs, longestUs, loss } = quality;
   const sampleUs = Math.min(tookUs, countsUpToUs);
   return {
-    rttUs: smoothed(rttUs, sampleUs),
+    rttUs: updateMovingAverage(rttUs, sampleUs),
     variationUs: Math.round(
       rttUs === null ? sampleUs / 2 : variationUs + (Math.abs(rttUs - sampleUs) - variationUs) / 4,
     ),
-    quietRttUs: isQuiet ? smoothed(quietRttUs, sampleUs) : quietRttUs,
+    quietRttUs: isQuiet ? updateMovingAverage(quietRttUs, sampleUs) : quietRttUs,
     longestUs: Math.max(tookUs, Math.floor(longestUs * 0.99)),
     loss: loss < 0.001 ? 0 : loss * 0.95,
   };

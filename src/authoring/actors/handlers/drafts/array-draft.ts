@@ -7,7 +7,7 @@ import { isObject } from '../../../../kernel/user-code/user-calls.ts';
 import { statePart, statePartOf } from '../../../../kernel/values/rich-values.ts';
 import { DraftCursor, exhausted } from './cursor.ts';
 import { ValueDraft, findValueDraft, addInspectHook, type DraftAccess, type SlotChanges } from './draft.ts';
-import { fieldWith } from './object-draft.ts';
+import { fieldDescriptorOf } from './object-draft.ts';
 import { editedList, elementAt, countListElements, type StoredList } from './stored-lists.ts';
 
 const target = addInspectHook<unknown[]>([], (proxy: unknown[]) => [...proxy]);
@@ -166,7 +166,7 @@ export class ArrayDraft extends ValueDraft<number, StoredList> implements ProxyH
 
   getOwnPropertyDescriptor(_target: object, key: string | symbol): PropertyDescriptor | undefined {
     if (key === 'length') return { value: this.length, writable: true };
-    return this.hasIndex(key) ? fieldWith(this.item(indexIn(key))) : undefined;
+    return this.hasIndex(key) ? fieldDescriptorOf(this.item(indexIn(key))) : undefined;
   }
 }
 

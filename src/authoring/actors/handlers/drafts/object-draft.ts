@@ -14,7 +14,7 @@ export function unescapeFields(stored: ValueMap): ValueMap {
 export const isScalar = (value: unknown): value is string | number | boolean | null =>
   typeof value === 'number' || typeof value === 'string' || typeof value === 'boolean' || value === null;
 
-export const fieldWith = (value: unknown): PropertyDescriptor => ({
+export const fieldDescriptorOf = (value: unknown): PropertyDescriptor => ({
   value,
   writable: true,
   enumerable: true,
@@ -101,6 +101,6 @@ export class ObjectDraft extends ValueDraft<string, ValueMap> implements ProxyHa
   }
 
   getOwnPropertyDescriptor(_target: object, key: string | symbol): PropertyDescriptor | undefined {
-    return Object.hasOwn(this.fields, key) ? fieldWith(this.get(target, key)) : undefined;
+    return Object.hasOwn(this.fields, key) ? fieldDescriptorOf(this.get(target, key)) : undefined;
   }
 }

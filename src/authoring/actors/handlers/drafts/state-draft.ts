@@ -211,7 +211,8 @@ export class StateDraft implements Scope, DraftAccess {
     if (!isContainer(value)) throw new Error(describeNotPlain(field, value));
     checkDepth(depth);
     // `Object.freeze` alone does not stop the methods of a Map or Set.
-    if (isPlainMap(value) || isSet(value) ? holdsRich(value) : Object.isFrozen(value)) {
+    const isImmutable = isPlainMap(value) || isSet(value) ? holdsRich(value) : Object.isFrozen(value);
+    if (isImmutable) {
       return isInFrozen ? this.#storeFrozen(value, field, depth) : this.#placeFrozen(value, field, depth);
     }
     this.mutablesSeen += 1;
