@@ -391,8 +391,10 @@ export abstract class TunnelStep<L extends Link = Link, State extends EndState<L
   /** Ends the step, and returns the new state. */
   commit(): State {
     const isCarrier = this.cargo !== undefined;
-    for (const { state } of isCarrier ? [] : this.#sessions.values()) {
-      if (state.outbox.weight > outboxWeightMax(this.options)) this.endSession(state.key, 'bufferOverflow');
+    if (!isCarrier) {
+      for (const { state } of this.#sessions.values()) {
+        if (state.outbox.weight > outboxWeightMax(this.options)) this.endSession(state.key, 'bufferOverflow');
+      }
     }
     this.settle();
     this.workload?.proceed();
@@ -405,9 +407,11 @@ export abstract class TunnelStep<L extends Link = Link, State extends EndState<L
       }
     }
     const written = [...this.#records].filter(([link]) => link in this.state.links);
-    for (const [link] of isCarrier ? written : []) {
-      const { session } = this.state.links[link]!;
-      if (session !== null && this.peek(session).link === link) this.#receipt(link, session, 1);
+    if (isCarrier) {
+      for (const [link] of written) {
+        const { session } = this.state.links[link]!;
+        if (session !== null && this.peek(session).link === link) this.#receipt(link, session, 1);
+      }
     }
     for (const { state } of this.#sessions.values()) {
       this.state.sessions = { ...this.state.sessions, [state.key]: state };

@@ -171,7 +171,7 @@ const someEffects: Expected = {
 };
 
 const isEmpty = (effects: Effects<object> | undefined): boolean =>
-  (effects?.wholeContext ?? effects?.context ?? effects?.commands) === undefined;
+  effects?.wholeContext === undefined && effects?.context === undefined && effects?.commands === undefined;
 
 /** Throws or warns where an action has returned something other than effects. */
 export function checkEffects(effects: Effects<object>): void {

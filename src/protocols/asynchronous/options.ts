@@ -235,7 +235,7 @@ function advise(words: Words, counts: PrepareInput['counts']): readonly string[]
   if (usual > stalenessMax) {
     advice.push(`${lag}, so asynchronous.stalenessMax ${stalenessMax} discards most: raise it, or buffer.`);
   }
-  if (usual > stableLagMax && (words.serverRate ?? words.strategy) === undefined && words.rate === 'auto') {
+  if (usual > stableLagMax && words.serverRate === undefined && words.strategy === undefined && words.rate === 'auto') {
     advice.push(`${lag}, and the training may diverge: lower asynchronous.serverRate, rate or concurrency.`);
   }
   return advice;

@@ -17,7 +17,7 @@ export const usesStreams = ({ server }: Commands): boolean => server !== undefin
 
 /** The commands as Python takes them; undefined for an app. */
 export function listCommands({ server, clients, simulation }: Commands): ValueMap | undefined {
-  if ((server ?? clients ?? simulation) === undefined) return undefined;
+  if (server === undefined && clients === undefined && simulation === undefined) return undefined;
   return {
     ...(server !== undefined && { server }),
     ...(clients !== undefined && { clients: [clients].flat() }),

@@ -43,9 +43,11 @@ function follow(
     requests.ended += 1;
     if (!isComplete(end) && end !== 'cancelled') requests.failure ??= `the ${name} failed: ${words}`;
   }
-  for (const [other, request] of deaths.some((death) => death === kind) ? Object.entries(open) : []) {
-    if (request.client === node) delete open[other];
-    else if (request.released > 0 && kind === 'world-killed') request.killedAt ??= at;
+  if (deaths.some((death) => death === kind)) {
+    for (const [other, request] of Object.entries(open)) {
+      if (request.client === node) delete open[other];
+      else if (request.released > 0 && kind === 'world-killed') request.killedAt ??= at;
+    }
   }
 }
 

@@ -168,21 +168,24 @@ export function accept(
   const repeated = Math.min(rows.length, stage.rows.length - first);
   const convictions: Conviction[] = [];
   Object.assign(seat, { position: first + rows.length, pending: null });
-  for (const [offset, row] of isVerifying ? rows.slice(0, repeated).entries() : []) {
-    const position = first + offset;
-    const agrees = (isHead && position + 1 < transcript.settled) || isSame(row, stage.rows[position]!);
-    if (position < stage.verified || server === stage.author) {
-      if (!agrees) return [...convictions, { server, reason: position < stage.verified ? 'outvoted' : 'inconsistent' }];
-    } else if (agrees) {
-      convictions.push(...convictAsOutvoted(stage.dissent));
-      Object.assign(stage, { verified: position + 1, dissent: [] });
-    } else {
-      const others = stage.dissent.filter((opinion) => !isSame(opinion.row, row));
-      if (others.length < stage.dissent.length) {
-        return [...convictions, ...convictAsOutvoted([{ server: stage.author! }, ...others])];
+  if (isVerifying) {
+    for (const [offset, row] of rows.slice(0, repeated).entries()) {
+      const position = first + offset;
+      const agrees = (isHead && position + 1 < transcript.settled) || isSame(row, stage.rows[position]!);
+      if (position < stage.verified || server === stage.author) {
+        if (!agrees)
+          return [...convictions, { server, reason: position < stage.verified ? 'outvoted' : 'inconsistent' }];
+      } else if (agrees) {
+        convictions.push(...convictAsOutvoted(stage.dissent));
+        Object.assign(stage, { verified: position + 1, dissent: [] });
+      } else {
+        const others = stage.dissent.filter((opinion) => !isSame(opinion.row, row));
+        if (others.length < stage.dissent.length) {
+          return [...convictions, ...convictAsOutvoted([{ server: stage.author! }, ...others])];
+        }
+        stage.dissent = [...others, { server, row }];
+        return convictions;
       }
-      stage.dissent = [...others, { server, row }];
-      return convictions;
     }
   }
   if (repeated === rows.length) return convictions;

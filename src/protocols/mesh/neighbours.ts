@@ -28,10 +28,10 @@ export function neighboursIn(words: Neighbours, phones: readonly NodeId[], self:
   });
 }
 
-/** Checks a written table of neighbours. Throws `SectionRefused`, for example if it names an unknown phone. */
+/** Throws `SectionRefused` for a link to an unknown phone or to the phone itself, and for too many neighbours. */
 export function checkNeighbours(words: Neighbours, phones: readonly NodeId[]): void {
-  if (typeof words === 'string') return;
-  for (const [phone, others] of Object.entries(words)) {
+  const writtenLinks = typeof words === 'string' ? [] : Object.entries(words);
+  for (const [phone, others] of writtenLinks) {
     const path = ['neighbours', phone];
     const unknown = [phone, ...others].find((one) => !phones.includes(one));
     if (unknown !== undefined) {

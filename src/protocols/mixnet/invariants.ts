@@ -63,9 +63,11 @@ function following(
       const known = 'id' in data ? messages[data.id] : undefined;
       if (what === 'mix-message-received' && known !== undefined) known.hasArrived = known.isKnown = true;
       if (what === 'mix-message-answered' && known !== undefined) known.isSettled = true;
-      for (const message of what === 'world-killed' ? Object.values(messages) : []) {
-        message.isKnown &&= message.to !== node;
-        message.isSettled ||= message.from === node;
+      if (what === 'world-killed') {
+        for (const message of Object.values(messages)) {
+          message.isKnown &&= message.to !== node;
+          message.isSettled ||= message.from === node;
+        }
       }
       return outcome;
     },

@@ -141,5 +141,7 @@ export function enterEpoch(step: ValidatorStep): void {
   }
   for (const { ballot } of votes) context.voter = withOwnVote(context.voter, ballot);
   for (const certificate of entries.flatMap((entry) => entry.certificates)) acceptCertificate(step, certificate);
-  for (const vote of context.seat < 0 ? [] : votes) publishVote(step, vote);
+  if (context.seat >= 0) {
+    for (const vote of votes) publishVote(step, vote);
+  }
 }

@@ -127,8 +127,10 @@ export function syncTicked(step: ValidatorStep): void {
     },
   } = context;
   if (sync.request !== null && sync.request.untilTick <= context.tick) recordPeerFailure(step, sync.request.peer);
-  for (const [peer, { failures }] of context.tick % forgivingTicks === 0 ? Object.entries(context.sync.claims) : []) {
-    changeClaim(step, peer, { failures: failures >> 1 });
+  if (context.tick % forgivingTicks === 0) {
+    for (const [peer, { failures }] of Object.entries(context.sync.claims)) {
+      changeClaim(step, peer, { failures: failures >> 1 });
+    }
   }
   change(step, {
     hasListened: true,

@@ -98,10 +98,12 @@ const certifying: Continuation<Ballot> = {
   done(step, ballot, [result]) {
     const { certificate, forgers } = result as Certifying;
     if (ballot.epoch !== step.set.epoch) return;
-    for (const vote of forgers.length === 0 ? [] : (pileOf(tallyOf(step, ballot.view), ballot)?.votes ?? [])) {
-      if (vote === null) continue;
-      hold(step, ballot, vote.signer, forgers.includes(vote.signer) ? null : { ...vote, isVerified: true });
-      if (forgers.includes(vote.signer)) step.blame(step.set.members[vote.signer]!.node, 'badVoteSignature');
+    if (forgers.length > 0) {
+      for (const vote of pileOf(tallyOf(step, ballot.view), ballot)?.votes ?? []) {
+        if (vote === null) continue;
+        hold(step, ballot, vote.signer, forgers.includes(vote.signer) ? null : { ...vote, isVerified: true });
+        if (forgers.includes(vote.signer)) step.blame(step.set.members[vote.signer]!.node, 'badVoteSignature');
+      }
     }
     if (certificate !== null) acceptCertificate(step, certificate);
   },

@@ -108,7 +108,7 @@ function addSiteRecovery(own: RecoveryRule, hidden: readonly string[]): Recovery
 }
 
 function completeLearnerRole(given: RoleDefinition, library: Pick<Jobs, 'tasks'>): RoleDefinition {
-  const hasOwnVault = (given.acts ?? given.ciphers) !== undefined;
+  const hasOwnVault = given.acts !== undefined || given.ciphers !== undefined;
   // Without acts or ciphers of its own, no entry of the vault is the role's.
   const recovery = given.recovery && addSiteRecovery(given.recovery, hasOwnVault ? accountHandles : ['']);
   const role: RoleDefinition = {

@@ -229,7 +229,7 @@ export const workerSection: SectionDefinition = {
  * trains even without these.
  */
 export const protectsUpdate = ({ options }: WorkerContext): boolean =>
-  (options.consent ?? options.privacy ?? options.secureAggregation) !== undefined;
+  options.consent !== undefined || options.privacy !== undefined || options.secureAggregation !== undefined;
 
 /** The round and the model that an update belongs to. */
 export const basisOf = ({ round, weights, broadcast }: WorkerContext): TrainingBasis => ({

@@ -80,7 +80,8 @@ function localStepsFields(options: WorkerContext['options'], steps: number, rows
 
 /** Whether the result of a training needs further steps before its update may be sent. */
 export function resultNeedsPostprocessing({ context, event }: WorkerArguments): boolean {
-  if (protectsUpdate(context) || (context.options.compression ?? context.options.sites) !== undefined) return true;
+  if (protectsUpdate(context) || context.options.compression !== undefined || context.options.sites !== undefined)
+    return true;
   const { kept, metrics, numerics } = (event.type === 'computed' ? event.result : {}) as Partial<TrainResult>;
   return kept !== undefined || metrics !== undefined || numerics !== undefined;
 }
@@ -187,7 +188,7 @@ export function hasStateToSave({ context }: WorkerArguments): boolean {
   const { kept, numerics } = trainingResultOf(context);
   if (kept !== null) return true;
   const { consent, privacy, sites, secureAggregation } = context.options;
-  const mayDiffer = (consent ?? privacy ?? sites ?? numerics) !== undefined;
+  const mayDiffer = consent !== undefined || privacy !== undefined || sites !== undefined || numerics !== undefined;
   return mayDiffer && secureAggregation === undefined;
 }
 

@@ -138,7 +138,7 @@ function findContradiction({ model, layers, loss, hidden }: Choice): string | un
     const fits = model === undefined || hidden === undefined || model === (hidden === 0 ? 'softmax' : 'mlp');
     return fits ? undefined : 'only the model mlp has `hidden` units, and at least one';
   }
-  if ((model ?? hidden) !== undefined) return 'with `layers`, give neither `model` nor `hidden`';
+  if (model !== undefined || hidden !== undefined) return 'with `layers`, give neither `model` nor `hidden`';
   const { layersBytesMax } = trainingLimits;
   return encode(layers).length > layersBytesMax
     ? `the layers have over ${layersBytesMax} letters: use a trainer`
@@ -225,7 +225,7 @@ const trainingStart = operation({
     const { inputs, classes, seed } = dataset;
     const before = !fresh && training?.dataset === dataset.id ? training : null;
     const usual = { inputs, classes, seed, hidden: 0, epochs: 1, batch: 16, rate: 0.02 };
-    const isUntunedTable = dataset.name === 'csv' && (epochs ?? rate ?? batch) === undefined;
+    const isUntunedTable = dataset.name === 'csv' && epochs === undefined && rate === undefined && batch === undefined;
     const fitted = isUntunedTable && fitToTable(Math.max(...dataset.shards.map(({ samples }) => samples)), usual);
     const settings = chooseModel(
       { ...usual, ...fitted, ...before?.settings, ...defined({ epochs, batch, rate }) },

@@ -53,8 +53,8 @@ export function continueWorkload(node: WorkNode): void {
   if (workload === null) return;
   const place = workload.peers.indexOf(node.self);
   const { authorizing: authorizerCount } = workload;
-const shouldAuthorize = place > 0 && place <= authorizerCount;
-if (shouldAuthorize && authorized.length === 0) {
+  const shouldAuthorize = place > 0 && place <= authorizerCount;
+  if (shouldAuthorize && authorized.length === 0) {
     node.operate('work.authorize', { peer: workload.peers[0]! });
   }
   after(node, 'workload', microsPerSecond, tick(null));
@@ -68,7 +68,7 @@ const tick = continuation<null>('tick', (node) => {
   const { training, absent } = node.state;
   // The coordinator disturbs its workers only while all take part, so that the training can finish.
   const areAllTraining = training?.phase === 'running' && Object.keys(absent).length === 0;
-if (workload.control && (!isCoordinator || areAllTraining)) {
+  if (workload.control && (!isCoordinator || areAllTraining)) {
     const others = workload.peers.filter((peer) => peer !== node.self);
     const [name, input] = controls[choose(node.dice, 'control', controls.length)]!;
     node.operate(name, { ...input, peer: others[choose(node.dice, 'controlled peer', others.length)]! });
@@ -82,7 +82,7 @@ if (workload.control && (!isCoordinator || areAllTraining)) {
  */
 function installBundle(node: WorkNode, { bundle, archive }: PreparedWorkload): void {
   const shouldInstall = bundle !== undefined && bundle.installedBy.includes(node.self);
-if (!shouldInstall || node.state.hasWorkloadInstalled) return;
+  if (!shouldInstall || node.state.hasWorkloadInstalled) return;
   const { digest, entry } = bundle;
   if (archive === undefined && Object.values(node.state.bundles).every(({ root }) => root !== digest)) return;
   change(node, { hasWorkloadInstalled: true });
@@ -118,7 +118,7 @@ const bundleSent = continuation('bundleSent', (node, keys: readonly string[], re
  * Whether the training reports why it is stuck. Only a training on the user's own files does, because other trainings
  * have pinned traces.
  */
-const reportsObstacles = ({ csv, bundle }: PreparedWorkload): boolean => (csv ?? bundle) !== undefined;
+const reportsObstacles = ({ csv, bundle }: PreparedWorkload): boolean => csv !== undefined || bundle !== undefined;
 
 const ticketOfTraining = (workload: PreparedWorkload): string => (reportsObstacles(workload) ? tickets.train : '');
 
@@ -159,7 +159,7 @@ function coordinate(node: WorkNode, workload: PreparedWorkload): void {
   if (isPreparing || training?.phase === 'finished') return;
   if (dataset === null) return distributeData(node, workload);
   const [firstAbsenceReason] = entriesOf(absent).map(([, reason]) => reason);
-observeObstacle(node, problem ?? firstAbsenceReason);
+  observeObstacle(node, problem ?? firstAbsenceReason);
   if (workload.archive !== undefined) {
     sendBundle(node, workload.archive);
     if (node.now < (node.state.deployment?.readyAt ?? Infinity)) return;

@@ -103,23 +103,25 @@ export function* saveTransitions(parts: AnyParts, { disk, keep }: RoleFacts): Ge
     Record<string, (given: object, node: RoleNode<RoleTypes>) => unknown>
   >;
   const tableSize = tableSizeOf(disk);
-  for (const type of parts.disk === undefined ? [] : diskEvents) {
-    const endSave: EventHandler = (node, { key, ticket, reason }, step) => {
-      const ended = withoutSave(step.state.saving, tableSize, String(ticket), type === 'saved');
-      if (ended === undefined) return undefined;
-      step.state.saving = ended.saving;
-      if (ended.isDurable) step.issue(...ended.save.commands);
-      const handler = on[type];
-      if (handler === undefined) return undefined;
-      let returned: unknown;
-      for (const [stored, value] of ended.save.changes ?? [[String(key), ended.save.value] as const]) {
-        if (step.state.finished) break;
-        const record = { key: writtenKey(disk, stored), value: readOnlyFromPlain(keep(value, stored), stored) };
-        returned = handler(reason === undefined ? record : { ...record, reason }, node) ?? returned;
-      }
-      return returned;
-    };
-    yield [type, type, endSave];
+  if (parts.disk !== undefined) {
+    for (const type of diskEvents) {
+      const endSave: EventHandler = (node, { key, ticket, reason }, step) => {
+        const ended = withoutSave(step.state.saving, tableSize, String(ticket), type === 'saved');
+        if (ended === undefined) return undefined;
+        step.state.saving = ended.saving;
+        if (ended.isDurable) step.issue(...ended.save.commands);
+        const handler = on[type];
+        if (handler === undefined) return undefined;
+        let returned: unknown;
+        for (const [stored, value] of ended.save.changes ?? [[String(key), ended.save.value] as const]) {
+          if (step.state.finished) break;
+          const record = { key: writtenKey(disk, stored), value: readOnlyFromPlain(keep(value, stored), stored) };
+          returned = handler(reason === undefined ? record : { ...record, reason }, node) ?? returned;
+        }
+        return returned;
+      };
+      yield [type, type, endSave];
+    }
   }
 }
 

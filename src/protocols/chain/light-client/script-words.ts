@@ -196,7 +196,7 @@ function checkAction(path: Path, { do: words, refused }: ScriptStep, counts: Pre
 
 function makesOf({ do: { propose, council, postJob }, refused }: ScriptStep): Makes {
   if (refused !== undefined) return 'step';
-  return (propose ?? council?.schedule) !== undefined ? 'proposal' : postJob !== undefined ? 'job' : 'step';
+  return propose !== undefined || council?.schedule !== undefined ? 'proposal' : postJob !== undefined ? 'job' : 'step';
 }
 
 /** Throws `SectionRefused`. A step uses only earlier labels, so no steps wait for each other. */

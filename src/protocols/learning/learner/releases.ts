@@ -175,7 +175,7 @@ export function reportEntry(round: number, report: SiteReport): ValueMap | undef
     const entry = { round, ...(samples !== undefined && { samples }) };
     return scores ? { what: 'noised scores', ...entry, scores } : { what: 'count of persons', ...entry };
   }
-  if ((test ?? training ?? hasFailed) === undefined) return undefined;
+  if (test === undefined && training === undefined && hasFailed === undefined) return undefined;
   return {
     what: 'metrics',
     round,

@@ -42,7 +42,7 @@ export interface TrainingNode {
 
 /** Whether a training has sites, consents or noise. Its learners then ask their vaults before they use a row. */
 export const guardsRows = ({ dataset, consent, privacy }: Partial<CommonTrainingOptions>): boolean =>
-  dataset === 'sites' || (consent ?? privacy) !== undefined;
+  dataset === 'sites' || consent !== undefined || privacy !== undefined;
 
 /** Whether a training adds real noise, and so costs budget. */
 export const costsBudget = ({ privacy }: PrivateOptions): boolean => privacy !== undefined && privacy.mock !== true;

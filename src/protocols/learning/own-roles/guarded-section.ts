@@ -122,7 +122,7 @@ export interface GuardSource {
 
 /** The plan only chooses the noise. A learner's vault keeps the budget, however often its role trains. */
 function prepareNoise({ raw, options: { model, learners, train }, blobs }: GuardSource): ValueMap {
-  if ((raw.privacy ?? raw.consent) === undefined) return {};
+  if (raw.privacy === undefined && raw.consent === undefined) return {};
   const rows = train && decodeDataset(blobs.read(train), 'training set').labels.length;
   const training = {
     model,

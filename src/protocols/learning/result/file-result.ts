@@ -45,7 +45,7 @@ export function scoreWeights(
   const samples = test.labels.length;
   const wanted = { observed, wantsAllFigures: true, groupMin: 1 };
   const measured = samples === 0 ? undefined : measureModel(model, weights, test, wanted);
-  if (measured === undefined || (observed ?? measured.figures.loss) === undefined) return undefined;
+  if (measured === undefined || (observed === undefined && measured.figures.loss === undefined)) return undefined;
 
   const all = { ...measured.figures, ...readSums(measured.sums, { model, names, samples }) };
   if (hasRareOutcome(all)) return all;

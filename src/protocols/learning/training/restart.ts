@@ -118,9 +118,11 @@ function continuedSection(
   warnings: string[],
 ): ValueMap | string {
   const marks = buildMetadata(asTrainedSection(node.section));
-  for (const key of earlier === undefined ? [] : [provenanceMetadataKeys.model, provenanceMetadataKeys.dataset]) {
-    const [before = 'data of your own', now = 'data of your own'] = [earlier?.marks[key], marks[key]];
-    if (before !== now) warnings.push(`this training began with ${before}, and continues with ${now}`);
+  if (earlier !== undefined) {
+    for (const key of [provenanceMetadataKeys.model, provenanceMetadataKeys.dataset]) {
+      const [before = 'data of your own', now = 'data of your own'] = [earlier?.marks[key], marks[key]];
+      if (before !== now) warnings.push(`this training began with ${before}, and continues with ${now}`);
+    }
   }
   try {
     return recodeSection(node, earlier?.marks[provenanceMetadataKeys.encoding], warnings);

@@ -184,7 +184,7 @@ export function refuseUnfitStatistics(raw: RawOptions, sites: number): void {
   if (encoding.columns === null) refuse('only tables have columns, and the sites have arrays or images');
   if (encoding.kind === 'text') refuse('free text cannot be summed: declare numbers or categories under sites.columns');
 
-  const unbounded = columnsOf(raw).find(({ categories, scale }) => (categories ?? scale) === undefined);
+  const unbounded = columnsOf(raw).find(({ categories, scale }) => categories === undefined && scale === undefined);
   if (raw.privacy === undefined || unbounded === undefined) return;
   const remedy = 'declare a rough scale from public knowledge, as in { mean: 50, deviation: 20 }';
   refuse(`noise needs bounds for each number: ${remedy}`, 'sites', unbounded.under, unbounded.name);

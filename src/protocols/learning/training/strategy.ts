@@ -94,7 +94,13 @@ export function prepareStrategy(
   if (raw.clientTest && model.name === 'bowl') {
     throw new SectionRefused('the quadratic model has no data to hold out', ['clientTest']);
   }
-  if ((raw.strategy ?? raw.serverRate ?? raw.serverRateSchedule ?? raw.personal) === undefined) return {};
+  if (
+    raw.strategy === undefined &&
+    raw.serverRate === undefined &&
+    raw.serverRateSchedule === undefined &&
+    raw.personal === undefined
+  )
+    return {};
   const { name, ...given } = strategyChoiceOf(raw);
   if (typeof name !== 'string') {
     throw new SectionRefused('a strategy needs its name, as in { name: fedprox, mu: 0.1 }', ['strategy']);

@@ -98,7 +98,7 @@ function isNearlySpent({ charges, limit }: Budget, { policy }: Home): boolean {
 
 /** Released traces contain the surveys of simulated owners that have neither a policy nor `counts`. */
 const keepsReleasedSurvey = ({ policy, counts }: Home, vault: ActContext): boolean =>
-  (policy ?? counts) === undefined && vault.primitives.isDeployed !== true;
+  policy === undefined && counts === undefined && vault.primitives.isDeployed !== true;
 
 function stockOf(
   home: Home,

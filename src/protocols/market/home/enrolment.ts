@@ -76,7 +76,7 @@ function rowsOf({ rows, encodedRows, policy, at }: Enrolment, form: RowForm, vau
 }
 
 function tableOf(input: Enrolment, vault: ActContext): { rows: RowsBySubject; encoding?: string } {
-  if ((input.rows ?? input.encodedRows) === undefined) return { rows: new Map() };
+  if (input.rows === undefined && input.encodedRows === undefined) return { rows: new Map() };
   const shape = parseJson(input.shape);
   if (!makeValidator(ProductShape, 'refused')(shape)) refuse('badShape');
   try {

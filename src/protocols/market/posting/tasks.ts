@@ -59,13 +59,15 @@ function planWithTuning(data: Dataset, preparation: Preparation, { sha256 }: Tas
   const { input, scalesRate, lostJobs, limits } = preparation;
   if (lostJobs === undefined) return planTableJob(data, input, scalesRate ? 'scaled' : 'fixed', limits);
 
-  for (const earlier of lostJobs.length === 0 ? [] : (['scaled', 'fixed'] as const)) {
-    try {
-      const job = planTableJob(data, input, earlier, limits);
-      if (isAmong(job, lostJobs, sha256)) return job;
-    } catch (error) {
-      // A post that this tuning refuses has not been paid under it.
-      if (!(error instanceof JobRefused)) throw error;
+  if (lostJobs.length > 0) {
+    for (const earlier of ['scaled', 'fixed'] as const) {
+      try {
+        const job = planTableJob(data, input, earlier, limits);
+        if (isAmong(job, lostJobs, sha256)) return job;
+      } catch (error) {
+        // A post that this tuning refuses has not been paid under it.
+        if (!(error instanceof JobRefused)) throw error;
+      }
     }
   }
   return planTableJob(data, input, 'matched', limits);

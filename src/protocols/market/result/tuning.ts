@@ -59,7 +59,7 @@ export function tunePost(input: PostInput, { layers, shape }: Form, tuning: Tuni
   }
 
   // Half the batch makes the further steps of a deep model cheaper. It suits only the default rate and steps.
-  const statesSchedule = (input.batch ?? input.steps ?? input.rate) !== undefined;
+  const statesSchedule = input.batch !== undefined || input.steps !== undefined || input.rate !== undefined;
   const matching = {
     shards: providers,
     rounds: input.rounds ?? matchedRounds,
@@ -99,7 +99,8 @@ export function scaleEpochs(
   const { model = 'softmax', epsilon = 0, localEpochs, rate, samplingRate } = changes;
   const isConvex = typeof model === 'string' ? model === 'softmax' : isLinear(model.layers);
   const epochs = Math.min(localEpochsMax, Math.floor(epsilon / 2));
-  if (!isConvex || epochs <= 1 || (localEpochs ?? rate ?? samplingRate) !== undefined) return {};
+  if (!isConvex || epochs <= 1 || localEpochs !== undefined || rate !== undefined || samplingRate !== undefined)
+    return {};
 
   // A regression converges in few steps, and further ones add only noise. So its rate falls as the epochs rise.
   const isRegression =

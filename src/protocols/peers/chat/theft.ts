@@ -42,13 +42,17 @@ export function readWithStolen(
     const stolen = handle.startsWith(partsPrefix)
       ? (value as Partial<Extract<Channel, { keys: Keys }>>).keys
       : undefined;
-    for (let keys of stolen === undefined ? [] : [stolen, keysOfOtherEnd(stolen)]) {
-      for (const { from, to, message } of texts) {
-        const { chat, number, envelope } = message as ChatText;
-        const opened = handle.startsWith(partsPrefix + chat) ? openText(primitives, keys, number, envelope) : undefined;
-        if (opened === undefined) continue;
-        keys = opened.keys;
-        read.set(`${chat} ${from} ${to} ${number}`, { chat, from, to, number, text: opened.text });
+    if (stolen !== undefined) {
+      for (let keys of [stolen, keysOfOtherEnd(stolen)]) {
+        for (const { from, to, message } of texts) {
+          const { chat, number, envelope } = message as ChatText;
+          const opened = handle.startsWith(partsPrefix + chat)
+            ? openText(primitives, keys, number, envelope)
+            : undefined;
+          if (opened === undefined) continue;
+          keys = opened.keys;
+          read.set(`${chat} ${from} ${to} ${number}`, { chat, from, to, number, text: opened.text });
+        }
       }
     }
   }
