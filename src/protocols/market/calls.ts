@@ -36,7 +36,7 @@ export type Calls = {
     readonly until: number;
   };
   'revoke-consent': { readonly consent: Digest };
-  /** Only a worker has a `ticket`. Owners join from rules 4 on. */
+  /** Only a worker has a `ticket`. Owners join from version 4 of the rules on. */
   join: Settings & {
     readonly role: 'worker' | 'auditor' | 'owner';
     readonly node: NodeId;
@@ -71,7 +71,7 @@ export type Calls = {
   seal: OfLease & { readonly seal: Digest };
   unseal: OfLease & { readonly root: Digest | null; readonly secret: Digest };
   reveal: OfLease & {
-    /** Under rules 2, the parts of the `hiddenRoot` to which the worker committed. */
+    /** Under version 2 of the rules, the parts of the `hiddenRoot` to which the worker committed. */
     readonly hidden?: { readonly root: Digest; readonly secret: Digest };
     readonly result: Opened;
     readonly ends: readonly { readonly before: Opened; readonly after: Opened }[];
@@ -110,7 +110,7 @@ const ChunkSchema = Schema.Uint8Array.check(Schema.isMaxLength(chunkBytes));
 const OpenedSchema = Schema.Struct({ digest: DigestSchema, proof: listOf(HashSchema, 7) });
 const EndsSchema = Schema.Struct({ before: OpenedSchema, after: OpenedSchema });
 
-/** The calls of rules 1. The node API has frozen them: they may gain only optional fields. */
+/** The calls under version 1 of the rules. The node API has frozen them: they may gain only optional fields. */
 export const FirstCallSchema = Schema.Union([
   structWithType('grant-consent', { manifest: Consent, data: DigestSchema, sponsor: DigestSchema, until: CountSchema }),
   structWithType('revoke-consent', { consent: DigestSchema }),

@@ -80,14 +80,14 @@ export type Lease = Offer & {
   readonly challenge: Challenge | null;
   /** The hash of the model with which it ends; null until it is revealed. */
   readonly result: Digest | null;
-  /** Only an audited lease of rules 2 has a trial. */
+  /** Only an audited lease under version 2 of the rules has a trial. */
   readonly trial?: Trial;
   /** The ends of each sampled segment. Until a trial ends, they are the shown ones. */
   readonly ends: readonly Ends[];
   readonly seats: readonly Seat[];
   /** What the sponsor has done about it. */
   readonly review: readonly ('approved' | 'disputed' | 'demanded')[];
-  /** Under rules 2: its worker was convicted in another job while it ran. */
+  /** Under version 2 of the rules: its worker was convicted in another job while it ran. */
   readonly isConvicted?: boolean;
 };
 
@@ -113,7 +113,7 @@ export type Dispute = {
   readonly defenders: readonly string[];
   /** How many of them have lost. */
   readonly lost: number;
-  /** From rules 5 on: the height by which the upload that began last must end. */
+  /** From version 5 of the rules on: the height by which the upload that began last must end. */
   readonly uploadDeadline?: number;
   /** Whether the witness is complete and waits for the referee. */
   readonly isUploaded: boolean;
@@ -154,7 +154,9 @@ export type MarketJob = {
   readonly offer: Offer | null;
   readonly lease: Lease | null;
   readonly dispute: Dispute | null;
-  /** Under rules 2: where a conviction would send it back to, and how many steps convictions have undone. */
+  /**
+   * Under version 2 of the rules: where a conviction would send it back to, and how many steps convictions have undone.
+   */
   readonly unaudited?: readonly Mark[];
   readonly redone?: number;
 };
@@ -171,7 +173,7 @@ export type Member = {
   readonly locked: Unsigned;
   /** The height from which it may withdraw; null while it takes part. */
   readonly freeAt: number | null;
-  /** The jobs in which it has an offer, a lease or a seat. Under rules 4, data leases are among them. */
+  /** The jobs in which it has an offer, a lease or a seat. Under version 4 of the rules, data leases are among them. */
   readonly jobs: readonly Digest[];
   /**
    * Of a worker: the jobs that it takes at once, its least pay for a unit, its measured gas per block, and its paid

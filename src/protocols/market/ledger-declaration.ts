@@ -26,8 +26,8 @@ export const declaration = {
   frozenActionSchema: Schema.Struct({ type: Schema.Literal('market'), call: FirstCallSchema }),
   keyKind: 'market',
   governed: {
-    // Parties read rules 1 or 2 from the genesis, and rules 3 ask nothing new of them. Rules 1 lack the field.
-    // Rules 4 and 5 change what parties do, so no proposal adopts or leaves them.
+    // Parties read version 1 or 2 of the rules from the genesis, and version 3 asks nothing new of them. Version 1
+    // lacks the field. Versions 4 and 5 change what parties do, so no proposal adopts or leaves them.
     marketRules: { key: 'market', field: 'rules', min: 3, max: 3, about: "The version of the market's rules." },
   },
   eventFields: { ...marketEventFields, ...dataEventFields },

@@ -56,7 +56,7 @@ const FilledSchema = Schema.Struct({
 
 type Written = typeof FilledSchema.Encoded;
 
-/** Rules 1 are never named in a decoded section, so that writing them changes no genesis. */
+/** Version 1 of the rules is never named in a decoded section, so that writing it changes no genesis. */
 function withDefaultsOfRules({ rules, ...written }: Written): Written {
   if (rules === undefined || rules === 1) return written;
   const ofRules5 = rules >= 5 && { witnessBytesMax: witnessParameterRule.usual };

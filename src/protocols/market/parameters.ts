@@ -117,7 +117,7 @@ export const marketParameterRules = {
 
 export type MarketParameterName = keyof typeof marketParameterRules;
 
-/** The parameters that rules 2 add. */
+/** The parameters that version 2 of the rules adds. */
 export const checkingParameterRules = {
   plantRateBps: share(wholeBps, 'From rules 2 on: the share of audits in which the worker must plant an error'),
   fineBps: count(
@@ -128,7 +128,7 @@ export const checkingParameterRules = {
   ),
 } as const;
 
-/** The defaults that rules 2 add or change. */
+/** The defaults that version 2 of the rules adds or changes. */
 export const rules2Defaults = {
   auditRateBps: 1_000,
   stakeBps: 30 * wholeBps,
@@ -136,10 +136,12 @@ export const rules2Defaults = {
   fineBps: checkingParameterRules.fineBps.usual,
 } as const;
 
-/** The bytes of a witness: the least and the most that a genesis may allow, and the limit before rules 5. */
+/**
+ * The bytes of a witness: the least and the most that a genesis may allow, and the limit before version 5 of the rules.
+ */
 export const witnessBounds = { least: 16 * 1024, most: 1024 * 1024, beforeRules5: 256 * 1024 } as const;
 
-/** The parameter that rules 5 add. */
+/** The parameter that version 5 of the rules adds. */
 export const witnessParameterRule = count(
   witnessBounds.most,
   witnessBounds.least,
@@ -159,17 +161,23 @@ export type MarketParameters = { readonly [Name in MarketParameterName]: number 
     readonly witnessBytesMax?: number;
   };
 
-/** Whether a market has all that rules 2 add. Later rules include them. */
+/** Whether a market has all that version 2 of the rules adds. Later versions include it. */
 export const hasRules2 = (parameters: MarketParameters): parameters is MarketParameters & CheckingParameters =>
   parameters.rules !== undefined;
 
 /** Whether sponsors take turns. Governance can switch that on, so only the ledger's own parameters tell. */
 export const hasRules3 = (parameters: MarketParameters): boolean => (parameters.rules ?? 1) >= 3;
 
-/** Whether a market has all that rules 4 add. Only a genesis chooses them, so a party may ask its genesis. */
+/**
+ * Whether a market has all that version 4 of the rules adds. Only a genesis chooses that version, so a party may ask
+ * its genesis.
+ */
 export const hasRules4 = (parameters: Pick<MarketParameters, 'rules'>): boolean => (parameters.rules ?? 1) >= 4;
 
-/** Whether a market has all that rules 5 add. Only a genesis chooses them, and only they have the parameter. */
+/**
+ * Whether a market has all that version 5 of the rules adds. Only a genesis chooses that version, and only it has the
+ * parameter.
+ */
 export const hasRules5 = (
   parameters: MarketParameters,
 ): parameters is MarketParameters & { readonly witnessBytesMax: number } => parameters.witnessBytesMax !== undefined;

@@ -4,7 +4,7 @@
  * worker's *opening* of each: its first state and its matrix products (protocols/market/work-proof/audits.ts). If an
  * opening is late or unreadable, the auditor trains the whole lease again.
  *
- * trials.ts has the sealed audits of *rules 2*, the second version of the market's rules (`ledger.market.rules`).
+ * trials.ts has the sealed audits of version 2 of the market's rules (`ledger.market.rules`).
  */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import {
@@ -115,7 +115,7 @@ function judgeLease(at: At): Verdict | undefined {
   const bundle = fetchLeaseBundle(at);
   const left = deadline - step.height;
   const { reviewBlocks } = parameters;
-  // Rules 2 have no openings.
+  // Version 2 of the rules has no openings.
   const findings = hasRules2(parameters)
     ? ['unreadable']
     : lease!.ends.map((_, place) => ensureOpeningChecked(at, bundle, place)?.finding);

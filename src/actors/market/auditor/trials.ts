@@ -1,7 +1,7 @@
 /**
- * An auditor's calls in a trial, which is the audit of rules 2. The auditor computes the lease's checkpoints, and
- * commits to their root in a seal so that no other auditor can copy it. It then unseals the root, and disputes a result
- * that differs.
+ * An auditor's calls in a trial, which is the audit under version 2 of the rules. The auditor computes the lease's
+ * checkpoints, and commits to their root in a seal so that no other auditor can copy it. It then unseals the root, and
+ * disputes a result that differs.
  */
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';

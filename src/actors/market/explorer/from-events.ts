@@ -33,7 +33,7 @@ class MarketBooks extends EventBooks {
   readonly dataLeases = new Map<string, LeaseOfData>();
   /** By lease of data, the time for each of its moves. */
   readonly turnBlocks = new Map<string, number>();
-  /** Under rules 4, the time for confirming a round. */
+  /** Under version 4 of the rules, the time for confirming a round. */
   readonly confirmBlocks = new Map<string, number>();
   readonly reputations = new Map<string, number>();
   readonly products = new Map<string, OfferedProduct>();

@@ -69,7 +69,10 @@ export function dataAwaited(status: OpenStatus, done: number): string {
 
 export const disputeAwaited = (done: number): string => `the auditors of the disputed round ${done + 1}`;
 
-/** The stake and the reputation of an owner of data. Undefined before rules 4, under which it has neither. */
+/**
+ * The stake and the reputation of an owner of data. Undefined before version 4 of the rules, since an owner had
+ * neither.
+ */
 export function ownerStandingOf(overview: Overview, owner: string): { stake: bigint; reputation: number } | undefined {
   if (!overview.members.some(({ account, role }) => account === owner && role === 'owner')) return undefined;
   return { stake: overview.balances.of(owner).stake, reputation: overview.reputations.get(owner) ?? 0 };

@@ -1,6 +1,6 @@
 /**
  * How a requester disputes a round that an owner has recorded on the ledger, but whose files are missing or wrong. Such
- * disputes exist from version 4 of the market's rules on (*rules 4*), and auditor/deliveries.ts judges them.
+ * disputes exist from version 4 of the market's rules on, and auditor/deliveries.ts judges them.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { isLess, plus } from '../../../protocols/chain/ledger/amounts.ts';

@@ -63,7 +63,9 @@ export type HeldLease = {
   readonly asks: number;
   readonly askAt: Micros;
   readonly checking: (RoundFiles & { readonly proved: LeaseProof }) | null;
-  /** Under rules 4: the node that gave `checking`, and those that have given wrong files in this turn. */
+  /**
+   * Under version 4 of the rules: the node that gave `checking`, and those that have given wrong files in this turn.
+   */
   readonly source?: NodeId;
   readonly faulty?: readonly NodeId[];
 };

@@ -1,4 +1,4 @@
-/** The moves of workers and auditors in the trials of rules 2. */
+/** The moves of workers and auditors in the trials under version 2 of the rules. */
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { hiddenRoot, plantOf, sealOf, withPlantedError } from '../../../protocols/market/audits/seals.ts';

@@ -1,4 +1,7 @@
-/** An owner's stake under rules 4. It joins with its first offer, and leaves and withdraws as a provider does. */
+/**
+ * An owner's stake under version 4 of the rules. It joins with its first offer, and leaves and withdraws as a provider
+ * does.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { isLess, least, minus, plus, shareOf, sumOf } from '../../../protocols/chain/ledger/amounts.ts';

@@ -42,14 +42,17 @@ export type LeaseRun = {
   readonly common?: CommonStart;
   /** The results of the last two rounds. */
   readonly results: readonly RoundResult[];
-  /** Under rules 4: the newest artifact on which the owner itself has run the auditors' check, with success. */
+  /**
+   * Under version 4 of the rules: the newest artifact on which the owner itself has run the auditors' check, with
+   * success.
+   */
   readonly checked?: Digest;
 };
 
 export type OwnerState = {
   readonly options: OwnerOptions;
   readonly account: string;
-  /** Absent before rules 4. */
+  /** Absent before version 4 of the rules. */
   readonly bond?: Bond;
   /** The sealed rows. */
   readonly held: BlobRef | null;

@@ -103,8 +103,9 @@ export function prepareReveal(scope: JobScopeOf<ProviderState>): PendingTransact
 }
 
 /**
- * Computes the opening of a sampled segment, which exists only before rules 2. From its false segment on, a cheater
- * opens no steps and gives the bare state, without matrix products. That costs nothing, and an auditor accepts it.
+ * Computes the opening of a sampled segment, which exists only before version 2 of the rules. From its false segment
+ * on, a cheater opens no steps and gives the bare state, without matrix products. That costs nothing, and an auditor
+ * accepts it.
  */
 export function ensureOpening(scope: JobScope, place: number): BlobRef | undefined {
   const { lease, terms } = scope.job;

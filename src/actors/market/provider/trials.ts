@@ -1,6 +1,7 @@
 /**
- * A provider's calls under rules 2, where an audit is a trial. The provider hides its commitment, and first shows its
- * auditors checkpoints in which it may have planted an error. An auditor that confirms such an error has not checked.
+ * A provider's calls under version 2 of the rules, where an audit is a trial. The provider hides its commitment, and
+ * first shows its auditors checkpoints in which it may have planted an error. An auditor that confirms such an error
+ * has not checked.
  */
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { withPlantedError } from '../../../protocols/market/audits/seals.ts';

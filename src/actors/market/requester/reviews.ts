@@ -32,8 +32,8 @@ import { numberLabel, type RequesterState } from './state.ts';
 type At = JobScopeOf<RequesterState>;
 
 /**
- * How many parts of a delivered result one task appends under rules 5. Each such task writes a blob with all bytes so
- * far, so one task for each part of a large result would take too much memory.
+ * How many parts of a delivered result one task appends under version 5 of the rules. Each such task writes a blob with
+ * all bytes so far, so one task for each part of a large result would take too much memory.
  */
 const partsPerJoin = 32;
 

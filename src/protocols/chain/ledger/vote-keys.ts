@@ -1,5 +1,5 @@
 /**
- * The replacement of a validator's vote key, which rules 2 of the ledger allow.
+ * The replacement of a validator's vote key, which version 2 of the ledger's rules allows.
  *
  * The account that owns the stake authorises it, so a lost key is not needed and a stolen key cannot prevent it. The new
  * key votes from the next election. It reaches validators and light clients as every new set does, by a handover.

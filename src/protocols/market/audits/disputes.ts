@@ -156,7 +156,10 @@ export const chooseInDispute: Handler<'choose'> = (books, from, call) => {
   return undefined;
 };
 
-/** From rules 5 on, the first part sets a deadline for all parts, so that a slow defender cannot hold a job for long. */
+/**
+ * From version 5 of the rules on, the first part sets a deadline for all parts, so that a slow defender cannot hold a
+ * job for long.
+ */
 function withUploadDeadline({ parameters, height }: Books, job: Disputed): Dispute {
   if (job.parts > 0 || !hasRules5(parameters)) return job.dispute;
   return { ...job.dispute, uploadDeadline: height + uploadBlocksOf(parameters) };

@@ -1,5 +1,6 @@
 /**
- * Under rules 2 a conviction sends every open job back to the model before the convict's first unaudited lease.
+ * Under version 2 of the rules a conviction sends every open job back to the model before the convict's first unaudited
+ * lease.
  *
  * A running lease is finished and paid first, and later leases stay paid, so other workers lose nothing. The convict
  * refills the escrow from the stake that it has left. Its forfeit is not used for that, or it could win the forfeit

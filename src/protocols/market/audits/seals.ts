@@ -8,7 +8,10 @@ import type { Digest } from '../../chain/simplex/votes.ts';
 import type { Challenge, Lease } from '../entries.ts';
 import { drawBelow } from './draws.ts';
 
-/** A worker's commitment under rules 2. Without the secret, an auditor cannot test shown checkpoints against it. */
+/**
+ * A worker's commitment under version 2 of the rules. Without the secret, an auditor cannot test shown checkpoints
+ * against it.
+ */
 export const hiddenRoot = (root: Digest, secret: Digest): Digest => digestOf('market-hidden-root', [root, secret]);
 
 /**

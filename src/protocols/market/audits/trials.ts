@@ -1,7 +1,8 @@
 /**
- * The trial that precedes the reveal of an audited lease under rules 2. The worker shows checkpoints, which may hold a
- * planted error. Each auditor seals the root of the checkpoints that it holds to be true, and unseals it when no more
- * can be sealed. Only then does the worker reveal what it had committed to, and whether it had to plant.
+ * The trial that precedes the reveal of an audited lease under version 2 of the rules. The worker shows checkpoints,
+ * which may hold a planted error. Each auditor seals the root of the checkpoints that it holds to be true, and unseals
+ * it when no more can be sealed. Only then does the worker reveal what it had committed to, and whether it had to
+ * plant.
  *
  * Plants are the forced errors of Truebit (Teutsch and Reitwießner, 2017), with two changes. A miss is fined and a
  * find wins no jackpot, so a tip from the worker saves a friend only its check. And a finding names the true

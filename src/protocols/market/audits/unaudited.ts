@@ -1,4 +1,7 @@
-/** Under rules 2 an open job remembers where the unaudited work of each worker began, so that redo.ts can undo it. */
+/**
+ * Under version 2 of the rules an open job remembers where the unaudited work of each worker began, so that redo.ts can
+ * undo it.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { Key } from '../../chain/ledger/entries.ts';

@@ -13,8 +13,9 @@ export const countWitnessParts = (parameters: MarketParameters): number =>
   Math.ceil(witnessLimitOf(parameters) / partBytes);
 
 /**
- * From rules 5 on, the blocks from the first part of a witness to its last. They include one whole move, so that the
- * defender survives a restart. Under earlier rules each part only has to follow the one before within a move.
+ * From version 5 of the rules on, the blocks from the first part of a witness to its last. They include one whole move,
+ * so that the defender survives a restart. Under earlier rules each part only has to follow the one before within a
+ * move.
  */
 export function uploadBlocksOf(parameters: MarketParameters): number {
   const { moveBlocks } = parameters;

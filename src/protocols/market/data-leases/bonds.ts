@@ -1,4 +1,7 @@
-/** Under rules 4 an owner is a member of the market. A lease keeps its stake bonded, and raises its reputation. */
+/**
+ * Under version 4 of the rules an owner is a member of the market. A lease keeps its stake bonded, and raises its
+ * reputation.
+ */
 import { assert } from '../../../kernel/assert.ts';
 import type { Draft } from '../../chain/ledger/draft.ts';
 import type { Books } from '../books.ts';

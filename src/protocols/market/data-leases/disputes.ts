@@ -1,5 +1,5 @@
 /**
- * The dispute of a round whose files the requester lacks (rules 4).
+ * The dispute of a round whose files the requester lacks (version 4 of the rules).
  *
  * A worker answers a disputed delivery by uploading its result to the ledger. A leased model is too large for that, and
  * must not become public. So the availability of its files is audited as that of a job's data: the beacon draws panels,

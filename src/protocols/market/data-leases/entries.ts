@@ -88,7 +88,7 @@ export const DataLeaseSchema = Schema.Struct({
   delivered: Schema.NullOr(DeliverySchema),
   /** Round `done`. */
   confirmed: Schema.NullOr(DeliverySchema),
-  /** Only an accepted lease of rules 4 has it. */
+  /** Only an accepted lease under version 4 of the rules has it. */
   recourse: Schema.optionalKey(RecourseSchema),
   dispute: Schema.optionalKey(RoundDisputeSchema),
 });

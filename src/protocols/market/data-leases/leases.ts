@@ -2,9 +2,9 @@
  * The life of a data lease.
  *
  * The ledger cannot see whether a model has arrived, so models and pay are exchanged one round at a time. An owner
- * gives out a model once the ledger has its artifact. From then on the round costs its whole price, however the requester
- * ends the lease. So no model is cheaper than its price. Before rules 4, an owner that withholds one gains a single
- * round. Under rules 4 the requester disputes that round (disputes.ts).
+ * gives out a model once the ledger has its artifact. From then on the round costs its whole price, however the
+ * requester ends the lease. So no model is cheaper than its price. Before version 4 of the rules, an owner that
+ * withholds one gains a single round. Under version 4 the requester disputes that round (disputes.ts).
  */
 import { checkedScale, compareUnsigned, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { minus, plus, shareOf } from '../../chain/ledger/amounts.ts';
@@ -95,7 +95,7 @@ export function leaseData(draft: Draft, requester: string, call: DataCalls['leas
   if (compareUnsigned(price, product.price) !== 0) return 'priceChanged';
   if (manifests !== product.manifests) return 'manifestsChanged';
   if (rounds < product.roundsMin) return 'tooFewRounds';
-  // Under rules 3 a product's last place is for a requester that has none of the others.
+  // Under version 3 of the rules a product's last place is for a requester that has none of the others.
   const reserved = hasRules3(draft.need(marketKey)) && product.leases.some((id) => lessee.leases.includes(id)) ? 1 : 0;
   if (product.leases.length + reserved >= dataLeaseLimits.openOfProduct) return 'productBusy';
   if (lessee.leases.length >= dataLeaseLimits.openOfRequester) return 'tooManyLeases';

@@ -40,7 +40,7 @@ function makeRoom(draft: Draft): Refusal {
   return undefined;
 }
 
-/** Under rules 4 only an active member offers products and accepts leases. */
+/** Under version 4 of the rules only an active member offers products and accepts leases. */
 export function lacksStake(draft: Draft, owner: string): boolean {
   if (!hasRules4(draft.need(marketKey))) return false;
 

@@ -1,6 +1,7 @@
 /**
- * Whether an auditor loses by not checking under rules 2: f · (A + F) > c. A share f of the audits has a plant. An
- * auditor that misses one loses its pay A and the fine F, and a check costs at most c, the cost of the work.
+ * Whether an auditor loses by not checking under version 2 of the rules: f · (A + F) > c. A share f of the audits has a
+ * planted error. An auditor that misses one loses its pay A and the fine F, and a check costs at most c, the cost of
+ * the work.
  *
  * An auditor that sees another root unsealed can leave its own seal closed. It then loses A and a few tokens for its
  * silence, instead of F. So checking pays for leases of every size only if f · A ≥ c, as it is by default.
@@ -31,7 +32,7 @@ export type Shirking = {
   readonly payMax: number | null;
 };
 
-/** Undefined under rules 1. */
+/** Undefined under version 1 of the rules. */
 export function shirkingOf(parameters: MarketParameters): Shirking | undefined {
   if (!hasRules2(parameters)) return undefined;
   const { plantRateBps, fineBps, auditPayBps, assumedCostBps, auditorStakeMin } = parameters;
@@ -52,7 +53,10 @@ export function shirkingOf(parameters: MarketParameters): Shirking | undefined {
   };
 }
 
-/** Why these parameters are refused, and which ones would do; undefined if checking pays, and under rules 1. */
+/**
+ * Why these parameters are refused, and which ones would do; undefined if checking pays, and under version 1 of the
+ * rules.
+ */
 export function shirkingRefusal(parameters: MarketParameters): string | undefined {
   const shirking = shirkingOf(parameters);
   if (shirking === undefined || shirking.deters) return undefined;

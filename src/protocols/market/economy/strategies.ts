@@ -165,8 +165,8 @@ export const reviewResponseOf = ({ strategy }: Player, rechecks: boolean): Respo
   strategy === 'silent' ? 'ignore' : strategy === 'griefing' ? 'dispute' : rechecks ? 'check' : 'confirm';
 
 /**
- * Under rules 2 a sponsor also repeats a lease that an auditor has denied, since that auditor may fail to dispute. A
- * silent one then repeats leases as the others do.
+ * Under version 2 of the rules a sponsor also repeats a lease that an auditor has denied, since that auditor may fail
+ * to dispute. A silent one then repeats leases as the others do.
  */
 export function sponsorResponseOf(
   player: Player,

@@ -1,4 +1,4 @@
-/** Properties of the work that rules 2 redo after a conviction. */
+/** Properties of the work that version 2 of the rules redoes after a conviction. */
 import { toBigInt as big } from '../../../kernel/numbers/integers.ts';
 import { alwaysOfHistory, forgetJob, leaseWords, short, type ById, type Judgement } from './history.ts';
 

@@ -1,4 +1,7 @@
-/** Properties of the trials of rules 2: their order, their plants, and what their findings earn. */
+/**
+ * Properties of the trials under version 2 of the rules: their order, their planted errors, and what their findings
+ * earn.
+ */
 import { alwaysOfHistory, leaseWords, short, take, type ById } from './history.ts';
 
 /** `closed` are the auditors whose seals are neither opened nor overdue. */

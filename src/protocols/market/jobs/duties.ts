@@ -72,7 +72,10 @@ export function trialDutyOf({ trial, result, worker, seats }: Lease, account: st
   return given === undefined ? turn : undefined;
 }
 
-/** Whether an open seat belongs to a trial. A panel that is seated after the reveal attests as under rules 1. */
+/**
+ * Whether an open seat belongs to a trial. A panel that is seated after the reveal attests as under version 1 of the
+ * rules.
+ */
 export const sitsInTrial = ({ result, seats }: Lease, account: string): boolean =>
   result === null || seats.some((seat) => seat.account === account && seat.dissents === true);
 
@@ -105,7 +108,7 @@ export function revealOf(job: Digest, { number, challenge }: Lease, digests: rea
   return { type: 'reveal', job, lease: number, result: opened(digests.length - 1), ends };
 }
 
-/** The reveal of rules 2. `secret` is the one behind the commitment. */
+/** The reveal under version 2 of the rules. `secret` is the one behind the commitment. */
 export function hiddenRevealOf(
   job: Digest,
   lease: Lease,

@@ -1,4 +1,6 @@
-/** Under rules 2 the end of a job outlasts its entry, so that its model can be proved long afterwards. */
+/**
+ * Under version 2 of the rules the end of a job outlasts its entry, so that its model can be proved long afterwards.
+ */
 import type { Key } from '../../chain/ledger/entries.ts';
 import { stateLimits } from '../../chain/ledger/state-tree.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';

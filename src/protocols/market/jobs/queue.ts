@@ -1,9 +1,9 @@
 /**
  * The order in which waiting jobs get their offers.
  *
- * Before rules 3, a job that has had an offer goes to the front. A few jobs that every worker declines, or the many
- * jobs of one sponsor, can then keep all others waiting. Under rules 3 the sponsors take turns (round robin), so one
- * whose job fits a worker waits for at most one offer to each other sponsor.
+ * Before version 3 of the rules, a job that has had an offer goes to the front. A few jobs that every worker declines,
+ * or the many jobs of one sponsor, can then keep all others waiting. Under version 3 the sponsors take turns (round
+ * robin), so one whose job fits a worker waits for at most one offer to each other sponsor.
  */
 import { isLess } from '../../chain/ledger/amounts.ts';
 import type { Digest } from '../../chain/simplex/votes.ts';
@@ -28,7 +28,10 @@ export function placeInQueue(books: Books, job: MarketJob, wasDeclined: boolean)
   return nextTurn < 0 ? queue.length : nextTurn;
 }
 
-/** These waiting jobs once `offered` has got an offer. Under rules 3, the others of its sponsor go to the back. */
+/**
+ * These waiting jobs once `offered` has got an offer. Under version 3 of the rules, the others of its sponsor go to the
+ * back.
+ */
 export function queueAfterOffer(books: Books, queue: readonly Digest[], offered: MarketJob): Digest[] {
   const rest = queue.filter((id) => id !== offered.id);
   if (!hasRules3(books.parameters)) return rest;
@@ -39,7 +42,8 @@ export function queueAfterOffer(books: Books, queue: readonly Digest[], offered:
 
 /**
  * The waiting job that must give its place in a full market to `newcomer`, if any. That is the cheapest one below the
- * newcomer's price. Failing that, rules 3 take an untrained job of the same price from the sponsor with most jobs.
+ * newcomer's price. Failing that, version 3 of the rules takes an untrained job of the same price from the sponsor with
+ * most jobs.
  */
 export function findDisplaced(books: Books, newcomer: MarketJob): MarketJob | undefined {
   const { parameters } = books;

@@ -14,7 +14,10 @@ import { hasWindow, isSpatial, parametersOf, weightCountOf } from './layers.ts';
 type Sizes = Pick<LayerTraining, 'weightType' | 'batch'>;
 type Model = Omit<LayerTraining, keyof Sizes | 'rate' | 'steps'> & { readonly limits?: StepLimits | undefined };
 
-/** The limits of a step in a market of rules 5 or later. A job for an earlier market is made for the default limits. */
+/**
+ * The limits of a step in a market with version 5 or later of the rules. A job for an earlier market is made for the
+ * default limits.
+ */
 export type StepLimits = { readonly witnessBytesMax: number; readonly stepGasMax: number };
 
 const usualBatch = { least: 32, most: 256, perEpoch: 200 } as const;
@@ -115,7 +118,8 @@ export function sizesOf(model: Model, rows: number, stated: number | undefined):
   const wanted = Math.min(rows, stated ?? (spatial ? usualBatch.least : byRows));
   const least = Math.min(wanted, stated ?? (spatial ? batchMin.spatial : batchMin.dense));
   const sizes = fitToWitness(model, wanted, least);
-  // Before rules 5, the batch of dense layers never followed the gas, and a repeated post must make the same job.
+  // Before version 5 of the rules, the batch of dense layers never followed the gas, and a repeated post must make the
+  // same job.
   const followsGas = spatial || model.limits !== undefined;
   return followsGas ? fitToWitness(model, fitToMachine(model, sizes.batch, least), least) : sizes;
 }

@@ -23,7 +23,7 @@ export type WorkDigests = Pick<Terms, 'contract' | 'data'>;
 /** The trial of an owner's contract takes each batch once, and at least this many steps. */
 const triedStepsMin = 64;
 
-/** The limits for which the jobs of a market are made. Undefined before rules 5. */
+/** The limits for which the jobs of a market are made. Undefined before version 5 of the rules. */
 export const stepLimitsOf = (parameters: MarketParameters): StepLimits | undefined =>
   hasRules5(parameters)
     ? { witnessBytesMax: parameters.witnessBytesMax, stepGasMax: parameters.stepGasMax }

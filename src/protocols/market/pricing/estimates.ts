@@ -39,7 +39,7 @@ export type Estimate = {
     readonly stake: Unsigned;
     readonly auditPay: Unsigned;
     readonly deposit: Unsigned;
-    /** Only rules 2 have fines. */
+    /** Only version 2 of the rules has fines. */
     readonly fine?: Unsigned;
   };
   readonly leases: number;

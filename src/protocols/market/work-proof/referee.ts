@@ -16,7 +16,7 @@ import { takeStep } from './training.ts';
 /** The limit of a witness in a market whose genesis states none. */
 export const witnessBytesMax: number = witnessBounds.beforeRules5;
 
-/** Holds a market's limit of a witness, as its parameters do. Before rules 5 it is empty. */
+/** Holds a market's limit of a witness, as its parameters do. Before version 5 of the rules it is empty. */
 export type WitnessLimit = { readonly witnessBytesMax?: number };
 
 /** The most bytes that a witness may have. */
