@@ -59,7 +59,10 @@ export function observeRules(step: LinkStep, { judged = [], sent = [], learned, 
   if (probed !== undefined) step.observe('flower-probed', probed);
 }
 
-/** Undefined for the former id of a restarted node, which stays online for up to a minute. */
+/**
+ * The name of the online node with this id. Undefined also for the former id of a restarted node, which stays online
+ * for up to a minute.
+ */
 function nameLiveNode(context: LinkContext, nodeId: number): string | undefined {
   const known = findNode(context, nodeId);
   if (known?.status !== 'online') return undefined;

@@ -154,7 +154,7 @@ export function relieve(step: ClientStep, request: Request): void {
   }
 }
 
-/** Undefined for the answer to a step that was rolled back, or answered before. */
+/** Finds the place that waits for this answer. Undefined if the step was rolled back, or was answered before. */
 function placeOf(
   { running }: Client,
   server: NodeId,

@@ -54,7 +54,7 @@ export function offerPiece(step: ClientStep, { id: operation, input }: EventOf<'
   sendUnpaced(step);
 }
 
-/** Without cover traffic there are no turns, and a piece leaves as soon as it has a route. */
+/** Sends a piece at once if there is no cover traffic. With cover traffic, a piece waits for its turn. */
 export function sendUnpaced(step: ClientStep): void {
   if (step.state.options.sendEvery === null) sendPiece(step);
 }

@@ -175,7 +175,9 @@ function sessionUp(node: ChatNode, peer: PeerName): void {
   }
 }
 
-/** Otherwise the chat would wait for a member that it can no longer reach. */
+/**
+ * Reports a removed contact as silent in each of its chats, so that no chat waits for a member that it cannot reach.
+ */
 function contactRemoved(node: ChatNode, key: string): void {
   for (const chat of Object.keys(node.state.chats).sort()) {
     const member = node.state.chats[chat]!.members.findIndex((other) => other.key === key);

@@ -43,7 +43,7 @@ const addressFailures: ReadonlySet<string> = new Set([
   'reflected',
 ]);
 
-/** Undefined while discovery is off. */
+/** The options of discovery; undefined while discovery is off. */
 export const discoveryOf = (step: SessionStep): DiscoveryOptions | undefined => step.profile.options.discovery;
 
 /** Whether a link leads to one of this peer's seeds. */

@@ -57,7 +57,7 @@ export function putContact(step: SessionStep, contact: Contact): void {
   step.set({ contacts: [...step.profile.contacts, contact].sort(byName) });
 }
 
-/** Null removes the record. */
+/** Saves a value with the number of its format, or removes the record if the value is null. */
 export function saveRecord(step: SessionStep, key: string, value: Value, ticket: string = ''): void {
   step.save(key, value === null ? null : { format, value }, ticket);
 }

@@ -29,7 +29,7 @@ type CheckpointEvent = Extract<RoleEvent<CheckpointMessage>, { type: (typeof che
 const concernsCheckpoints = (event: { readonly type: string }): event is CheckpointEvent =>
   checkpointEvents.some((type) => type === event.type);
 
-/** Null for an event that is not among `checkpointEvents`. */
+/** Converts an event to an input of the checkpoint protocol; null if it is not among `checkpointEvents`. */
 export function checkpointInputOf(event: { readonly type: string }): CheckpointInput | null {
   if (!concernsCheckpoints(event)) return null;
   return 'message' in event ? { type: 'message', from: event.from, message: event.message } : event;

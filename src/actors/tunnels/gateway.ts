@@ -45,7 +45,7 @@ function cut(node: Forwarder, kind: 'Refused' | 'Close', isGone: (end: End) => b
   node.set({ pipes: node.state.pipes.filter((pipe) => !ended.includes(pipe)) });
 }
 
-/** Undefined unless the gateway plays a shaped route. */
+/** The pace at which the gateway sends to this end; undefined unless the gateway plays a shaped route. */
 function paceToward({ self, options, state }: Forwarder, end: End): Pace | undefined {
   const route = options.routes.find(({ standIn }) => standIn === self);
   const paces = route && pacesOf(route);

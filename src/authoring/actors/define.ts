@@ -415,6 +415,6 @@ function originalOf(protocol: ProtocolDefinition & { readonly original?: Protoco
   return protocol.original ?? protocol;
 }
 
-/** Undefined for a role that uses no radio. */
+/** How the role's protocols use the radio; undefined if none does. */
 export const radioUseOf = ({ protocols }: RoleDefinition): ProtocolDefinition['radio'] =>
   protocols.find(({ radio }) => radio !== undefined)?.radio;

@@ -67,7 +67,7 @@ export function sealedSchema(contents: readonly (readonly Atom[])[], bytesMax = 
   return bytesSchema({ is: 'sealed', contents }, Math.min(...lengths), Math.max(bytesMax, ...lengths));
 }
 
-/** Undefined unless the field has one of the schemas above. */
+/** What a field means for security; undefined unless the field has one of the schemas above. */
 export function meaningOf({ checks }: SchemaAST.AST): FieldMeaning | undefined {
   return checks?.map((check) => meanings.get(check)).find((meaning) => meaning !== undefined);
 }

@@ -98,8 +98,8 @@ const entriesOfAccount = (pool: Mempool, account: string): readonly Entry[] =>
   placeOf(pool, account).queue?.entries ?? [];
 
 /**
- * Also compares the signature, which an id leaves out, so a transaction that the pool holds needs no second
- * verification.
+ * Whether the pool holds this very transaction. It also compares the signature, which an id leaves out, so such a
+ * transaction needs no second verification.
  */
 export function holds(pool: Mempool, transaction: Transaction): boolean {
   const entry = entriesOfAccount(pool, transaction.from).find((held) => held.transaction.nonce === transaction.nonce);

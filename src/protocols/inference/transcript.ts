@@ -173,8 +173,8 @@ export function accept(
       const position = first + offset;
       const agrees = (isHead && position + 1 < transcript.settled) || isSame(row, stage.rows[position]!);
       if (position < stage.verified || server === stage.author) {
-        if (!agrees)
-          return [...convictions, { server, reason: position < stage.verified ? 'outvoted' : 'inconsistent' }];
+        const reason = position < stage.verified ? 'outvoted' : 'inconsistent';
+        if (!agrees) return [...convictions, { server, reason }];
       } else if (agrees) {
         convictions.push(...convictAsOutvoted(stage.dissent));
         Object.assign(stage, { verified: position + 1, dissent: [] });

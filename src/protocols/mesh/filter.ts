@@ -26,7 +26,7 @@ export function encodeGolombRice(sorted: ArrayLike<number>, widthBits: number): 
   return bytes.slice(0, Math.ceil(at / 8));
 }
 
-/** Undefined if the bytes end too early. */
+/** Decodes `count` ascending values from their Golomb-Rice coded differences; undefined if the bytes end too early. */
 export function decodeGolombRice(bytes: Uint8Array, count: number, widthBits: number): number[] | undefined {
   const values: number[] = [];
   let at = 0;

@@ -109,7 +109,7 @@ export const meshOptionsOf = (config: ValueMap): MeshOptions => config[meshSecti
 export const phonesOf = (config: ValueMap): readonly NodeId[] =>
   (config['known'] as { readonly phone?: readonly NodeId[] }).phone ?? [];
 
-/** Undefined where links follow from positions. */
+/** The neighbours that the scenario gives this phone; undefined where links follow from positions. */
 export function fixedNeighboursOf(config: ValueMap, self: NodeId): NodeId[] | undefined {
   const { neighbours } = meshOptionsOf(config);
   return neighbours && neighboursIn(neighbours, phonesOf(config), self);

@@ -98,7 +98,7 @@ const outgoing = (geometry: Geometry, to: NodeId, packet: Uint8Array): Outgoing 
 
 const replyHandle = (replyId: Uint8Array): Handle => `mixnet/reply/${toHex(replyId)}`;
 
-/** Only the maker of a reply block sees its id. */
+/** The id of the reply block for one attempt at a message. Only the maker of a reply block sees its id. */
 const replyIdOf = (id: string, attempt: number): Uint8Array =>
   fromHex(id + attempt.toString(16).padStart(replyIdBytes, '0'));
 

@@ -52,7 +52,7 @@ export const budgetOf = (primitives: Primitives, fields: Omit<Budget, 'checksum'
 
 const accepts = makeValidator(Budget, 'refused');
 
-/** Undefined if the record is the intact budget of this owner. */
+/** What is wrong with a stored budget; undefined if the record is the intact budget of this owner. */
 export function faultOfBudget(
   primitives: Primitives,
   record: unknown,

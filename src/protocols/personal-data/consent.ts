@@ -70,7 +70,9 @@ const isIntact = memoizeByIdentity(
 export const isConsent = (value: unknown): value is AnyConsent =>
   typeof value === 'object' && value !== null && isIntact(value);
 
-/** Undefined if the consent covers the use. A revocation counts at once, so that no clock can undo it. */
+/**
+ * Why a consent does not cover a use; undefined if it does. A revocation counts at once, so that no clock can undo it.
+ */
 export function faultOfConsent(consent: unknown, subject: string, use: Use): keyof typeof consentFaults | undefined {
   if (!isConsent(consent) || consent.subject !== subject) return 'invalidConsent';
   if (consent.revocation !== null) return 'revoked';

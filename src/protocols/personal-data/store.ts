@@ -158,7 +158,7 @@ const boundTo = ({ subject, dataProduct }: Person): Uint8Array => encode([subjec
 const keyOf = (vault: ActContext, person: Person): Uint8Array | undefined =>
   vault.get(personalHandles.key(person)) as Uint8Array | undefined;
 
-/** Undefined if the person has no key. */
+/** Encrypts a person's rows under that person's key; undefined if the person has no key. */
 export function sealRows(
   vault: ActContext,
   { subject, dataProduct }: Person,

@@ -173,7 +173,7 @@ function vaultRefused(step: ChainStep, { ticket, reason }: Happened<'vaultRefuse
   begin(step);
 }
 
-/** False if no part has asked. */
+/** Passes an answer of the vault to the active parts. Returns false if no part has asked for it. */
 function answerParts(step: ChainStep, parts: readonly Part[], ticket: Value, result: Value, refusal?: string): boolean {
   if (!Array.isArray(ticket) || ticket[0] !== 'part') return false;
   for (const part of activeOf(step, parts)) {

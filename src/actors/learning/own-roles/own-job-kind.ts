@@ -30,13 +30,13 @@ export function planOwnJob(node: JobNode, request: OwnRequest, delivery?: OwnJob
     throw new Error(`the protocol does not have the job ${job}: add it to learning(protocol, { jobs: [ … ] })`);
   }
   const isQuadraticModel = model.name === 'bowl';
-if (rowSet !== null && isQuadraticModel) {
+  if (rowSet !== null && isQuadraticModel) {
     throw new Error(`the job ${job} needs rows, and the quadratic model has none: choose another model`);
   }
 
   const { hyperparameters, steps } = chooseSettings(node, request);
   // A vertical partition splits only the training and held-out rows by column. The other sets keep all columns.
-const readsAllColumns = rowSet !== null && !isOwnRowSet(rowSet);
+  const readsAllColumns = rowSet !== null && !isOwnRowSet(rowSet);
   const input: OwnJobInput = {
     ...packedFormOf(node),
     data: ownJobs.data,
@@ -46,8 +46,8 @@ const readsAllColumns = rowSet !== null && !isOwnRowSet(rowSet);
     tag,
     drawsBatchesByTag: training.batches === 'per-tag',
     given: jobArguments,
-on: rowSet,
-rows: rowSet === null ? null : findRows(node, job, rowSet),
+    on: rowSet,
+    rows: rowSet === null ? null : findRows(node, job, rowSet),
     ...(party !== undefined && !readsAllColumns && { party: { ...party, labelsAt: labelsAt! } }),
     settings: { ...hyperparameters, ...(steps !== undefined && { steps }) },
     rule: withoutRootRows(aggregate),

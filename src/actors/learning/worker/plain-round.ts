@@ -20,7 +20,10 @@ export const raiseLeaving = raise<WorkerContext, WorkerEvent>(() => ({ type: 'Le
 
 /** An aggregator redirects a worker that another aggregator serves. */
 export const onRedirect = { guard: 'isFromCommittee', actions: 'followRedirect' } as const;
-/** Also repeats the request of the state at once, unless this attempt has reached the limit of redirects. */
+/**
+ * The transitions that follow a redirect in the state `target`. They repeat the state's request at once, unless this
+ * attempt has reached the limit of redirects.
+ */
 export const onRedirectIn = <State extends 'joining' | 'submitting'>(target: State) =>
   [{ guard: 'mayFollowRedirect', target, reenter: true, actions: 'followRedirect' }, onRedirect] as const;
 /** An aggregator accepts the worker a second time if it does not know that the worker holds its shard. */

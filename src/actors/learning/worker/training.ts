@@ -80,8 +80,8 @@ function localStepsFields(options: WorkerContext['options'], steps: number, rows
 
 /** Whether the result of a training needs further steps before its update may be sent. */
 export function resultNeedsPostprocessing({ context, event }: WorkerArguments): boolean {
-  if (protectsUpdate(context) || context.options.compression !== undefined || context.options.sites !== undefined)
-    return true;
+  const { compression, sites } = context.options;
+  if (protectsUpdate(context) || compression !== undefined || sites !== undefined) return true;
   const { kept, metrics, numerics } = (event.type === 'computed' ? event.result : {}) as Partial<TrainResult>;
   return kept !== undefined || metrics !== undefined || numerics !== undefined;
 }

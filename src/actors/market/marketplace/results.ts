@@ -118,7 +118,10 @@ export function resultsOf({
   };
 }
 
-/** Undefined if a deviant has no honest participant on its side. */
+/**
+ * How much more the deviants earned, in total, than the mean honest participant on their side. Undefined if a deviant
+ * has no honest participant on its side.
+ */
 function gainOfDeviants(statements: readonly Statement[]): number | undefined {
   const honest = perHead(statements).filter(({ strategy }) => strategy === 'honest');
   let gain = 0;

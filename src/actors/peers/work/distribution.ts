@@ -98,7 +98,7 @@ const split = continuation(
   },
 );
 
-/** Null unless all its records are there. */
+/** Rebuilds the dataset from its records; null if one of them is missing. */
 export function restoredDataset(records: ValueMap): Dataset | null {
   const head = records['dataset'] as (Omit<Dataset, 'shards'> & { shards: number }) | undefined;
   const all = entriesOf(records, 'shard/').sort(([a], [b]) => Number(a) - Number(b));

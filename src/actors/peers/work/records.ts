@@ -6,12 +6,12 @@ const format = 1;
 
 export const laterRecords = "a later version of Orrery wrote this node's records of work and training: upgrade Orrery";
 
-/** Null removes the record. */
+/** Saves a value with the number of its format, or removes the record if the value is null. */
 export function saveRecord(node: WorkNode, key: string, value: Value, ticket?: string): void {
   node.save(key, value === null ? null : { format, value }, ticket);
 }
 
-/** Undefined if a record has another format. */
+/** Unwraps the values of saved records; undefined if a record has another format. */
 export function valuesOf(records: ValueMap): ValueMap | undefined {
   const entries = Object.entries(records as Readonly<Record<string, ValueMap>>);
   if (entries.some(([, record]) => record['format'] !== format)) return undefined;

@@ -86,7 +86,10 @@ function refuse(node: WorkNode, caller: Caller, reason: string, words: string = 
   reply(node, caller, requestError('invalid', words));
 }
 
-/** Also asked after the vault has answered, because the owner may have withdrawn the authorisation meanwhile. */
+/**
+ * Whether the caller is authorised. If it is not, this also replies with an error. The check is repeated after the
+ * vault has answered, because the owner may have withdrawn the authorisation meanwhile.
+ */
 function admits(node: WorkNode, caller: Caller): boolean {
   if (node.state.authorized.includes(caller.key)) return true;
   node.reject('unauthorizedRequest');

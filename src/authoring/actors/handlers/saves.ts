@@ -165,7 +165,9 @@ export function readDisk(
   };
 }
 
-/** Only another version of the role can have saved a record that this one does not declare. */
+/**
+ * Warns of records on the disk that the role does not declare. Only another version of the role can have saved them.
+ */
 function warnOfUndeclared({ owner, disk }: DiskFacts, keys: readonly string[]): void {
   const undeclared = keys.filter((key) => !isFixed(disk, key) && findRecordsName(disk, key) === undefined);
   for (const name of new Set(undeclared.map((key) => key.replace(/\/.*/su, '/…')))) {

@@ -133,7 +133,7 @@ function retry(step: StewardStep): void {
   fail(step, 'notJoined', describeExpiry(step) ?? `${place} did not answer the invitation of ${node}: ${advice}`);
 }
 
-/** Undefined while the invitation is valid. */
+/** Says that the node's invitation has expired, and what to do; undefined while it is valid. */
 function describeExpiry(step: StewardStep): string | undefined {
   const { node, expires } = step.state.joining!.invitation;
   if (expires > isoTextOf(step.wallMs)) return undefined;

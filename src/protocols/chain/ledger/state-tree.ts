@@ -183,8 +183,8 @@ function changeOf(key: string, value: Value | null): Change {
 }
 
 /**
- * Null deletes a key. Of several changes of one key, the last counts. The result shares all untouched nodes with
- * `tree`.
+ * Returns the tree with these keys changed. Null deletes a key, and of several changes of one key the last counts. The
+ * result shares all untouched nodes with `tree`.
  */
 export function withChanges(tree: StateTree, changes: Iterable<readonly [string, Value | null]>): StateTree {
   return (

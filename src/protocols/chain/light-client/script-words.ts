@@ -196,7 +196,8 @@ function checkAction(path: Path, { do: words, refused }: ScriptStep, counts: Pre
 
 function makesOf({ do: { propose, council, postJob }, refused }: ScriptStep): Makes {
   if (refused !== undefined) return 'step';
-  return propose !== undefined || council?.schedule !== undefined ? 'proposal' : postJob !== undefined ? 'job' : 'step';
+  if (propose !== undefined || council?.schedule !== undefined) return 'proposal';
+  return postJob === undefined ? 'step' : 'job';
 }
 
 /** Throws `SectionRefused`. A step uses only earlier labels, so no steps wait for each other. */

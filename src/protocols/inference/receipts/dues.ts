@@ -57,8 +57,8 @@ type ShareAccount = Salted & {
   readonly server: NodeId;
   readonly request: string;
   /** The answers that are not verified yet. */
-readonly seen: readonly Work[];
-/** The accepted answers that no receipt covers yet. */
+  readonly seen: readonly Work[];
+  /** The accepted answers that no receipt covers yet. */
   readonly accepted: readonly Work[];
   /** The receipt that the client countersigned last. */
   readonly last: Receipt | null;
@@ -72,7 +72,7 @@ export type Dues = {
   readonly shares: readonly ShareAccount[];
   readonly reputations: Reputations;
   /** How many receipts the client has asked for. The count numbers its requests. */
-readonly asks: number;
+  readonly asks: number;
   readonly forgivenAt: Micros;
   /** What the wall clock showed when this incarnation began. */
   readonly startedAt: Micros;
@@ -114,7 +114,7 @@ export function restoreDues(step: ClientStep, records: ValueMap, at: Micros): vo
 /** Counts the accepted positions of a server that were written off, or whose receipt is overdue. */
 export function unsignedPositions(dues: Dues, server: NodeId): number {
   const wasRepeated = ({ since, sentAt }: Exchange): boolean => sentAt > since;
-const isOverdue = ({ exchange }: ShareAccount): boolean => exchange !== null && wasRepeated(exchange);
+  const isOverdue = ({ exchange }: ShareAccount): boolean => exchange !== null && wasRepeated(exchange);
   const overdue = dues.shares.filter((share) => share.server === server && isOverdue(share));
   return overdue.reduce((sum, { accepted }) => sum + positionsIn(accepted), reputationOf(dues, server).lost);
 }
@@ -135,8 +135,9 @@ function requestReceiptIfDue(step: ClientStep, share: ShareAccount): ShareAccoun
   const { every, credit } = step.terms;
   if (share.exchange !== null || accepted.length === 0) return share;
   const positionsPerReceipt = Math.min(every, credit / receiptsPerCredit);
-const isReceiptDue = share.isEnded || accepted.length >= stepsPerReceiptMax || positionsIn(accepted) >= positionsPerReceipt;
-if (!isReceiptDue) return share;
+  const isReceiptDue =
+    share.isEnded || accepted.length >= stepsPerReceiptMax || positionsIn(accepted) >= positionsPerReceipt;
+  if (!isReceiptDue) return share;
   const ask = step.state.asks + 1;
   step.set({ asks: ask });
   const after = last && { serial: last.serial, units: last.units };
@@ -148,8 +149,14 @@ if (!isReceiptDue) return share;
 }
 
 /** Changes the chosen shares, asks for the receipts that are then due, and drops the shares that are done. */
-function updateShares(step: ClientStep, isChosen: (share: ShareAccount) => boolean, changes: (share: ShareAccount) => Partial<ShareAccount>): void {
-  const all = step.state.shares.map((share) => (isChosen(share) ? requestReceiptIfDue(step, { ...share, ...changes(share) }) : share));
+function updateShares(
+  step: ClientStep,
+  isChosen: (share: ShareAccount) => boolean,
+  changes: (share: ShareAccount) => Partial<ShareAccount>,
+): void {
+  const all = step.state.shares.map((share) =>
+    isChosen(share) ? requestReceiptIfDue(step, { ...share, ...changes(share) }) : share,
+  );
   const isDone = ({ isEnded, exchange }: ShareAccount): boolean => isEnded && exchange === null;
   const shares = all.filter((share) => !isDone(share));
   step.set({ shares });
@@ -170,13 +177,21 @@ function writeOff(
 ): void {
   if (work.length === 0) return;
   step.observe('work-written-off', { server, request, units: unitsIn(work), reason });
-const isFalseReceipt = scoreChange === points.falseReceipt;
-const lostMin = isFalseReceipt ? Math.ceil(step.terms.credit / falseReceiptsMax) : 0;
-  rate(step, server, scoreChange, { lost: reputationOf(step.state, server).lost + Math.max(lostMin, positionsIn(work)) });
+  const isFalseReceipt = scoreChange === points.falseReceipt;
+  const lostMin = isFalseReceipt ? Math.ceil(step.terms.credit / falseReceiptsMax) : 0;
+  rate(step, server, scoreChange, {
+    lost: reputationOf(step.state, server).lost + Math.max(lostMin, positionsIn(work)),
+  });
 }
 
 /** Ends the exchange of a share, and writes off its first `count` accepted answers. */
-function giveUp(step: ClientStep, share: ShareAccount, count: number, reason: string, scoreChange: number = points.writeOff): void {
+function giveUp(
+  step: ClientStep,
+  share: ShareAccount,
+  count: number,
+  reason: string,
+  scoreChange: number = points.writeOff,
+): void {
   writeOff(step, share, share.accepted.slice(0, count), reason, scoreChange);
   updateShares(
     step,
@@ -223,7 +238,10 @@ export function accept(step: ClientStep, request: string, isGood: (work: Work) =
   updateShares(
     step,
     (share) => chosen.includes(share),
-    (share) => ({ seen: share.seen.filter((work) => !isGood(work)), accepted: [...share.accepted, ...listGoodWork(share)] }),
+    (share) => ({
+      seen: share.seen.filter((work) => !isGood(work)),
+      accepted: [...share.accepted, ...listGoodWork(share)],
+    }),
   );
 }
 
@@ -249,7 +267,8 @@ export function convict(step: ClientStep, server: NodeId): void {
 
 /** Drops the unverified answers of a request that has ended, and asks for its last receipts. */
 export function endRequest(step: ClientStep, request: string): void {
-  if (!step.state.shares.some((share) => share.request === request)) return step.observe('request-receipted', { request });
+  if (!step.state.shares.some((share) => share.request === request))
+    return step.observe('request-receipted', { request });
   updateShares(
     step,
     (share) => share.request === request,
@@ -258,7 +277,11 @@ export function endRequest(step: ClientStep, request: string): void {
 }
 
 /** Finds the share that waits for the receipt with the number `ask`, and how many answers that receipt is to cover. */
-function findPendingRequest({ state }: ClientStep, server: NodeId, ask: number): { share: ShareAccount; count: number } | undefined {
+function findPendingRequest(
+  { state }: ClientStep,
+  server: NodeId,
+  ask: number,
+): { share: ShareAccount; count: number } | undefined {
   for (const share of state.shares) {
     const wanted = share.exchange?.message;
     if (share.server === server && wanted?.kind === 'ReceiptWanted' && wanted.ask === ask) {
@@ -298,7 +321,11 @@ export function takeSigned(step: ClientStep, server: NodeId, message: ReceiptSig
   else refuseReceipt(step, question, reason);
 }
 
-function sendCountersignature(step: ClientStep, { server, message }: ClientQuestion, countersignature: Uint8Array): void {
+function sendCountersignature(
+  step: ClientStep,
+  { server, message }: ClientQuestion,
+  countersignature: Uint8Array,
+): void {
   const asked = findPendingRequest(step, server, message.ask);
   const { receipt, signature } = message;
   if (asked === undefined) return;

@@ -196,7 +196,10 @@ export function makeResult(
   return warnings.length === 0 ? result : { ...result, warnings };
 }
 
-/** Without `trackLowestLoss`, a node knows the loss of only one earlier round. */
+/**
+ * Reads the lowest earlier loss and the training loss. Without `trackLowestLoss`, a node knows the loss of only one
+ * earlier round, which then counts as the lowest.
+ */
 function readHistory({ earlier, evaluation }: Received): LossHistory {
   return { lowest: earlier?.lowest ?? earlier, trainingLoss: evaluation?.metrics?.['train.loss'] };
 }
@@ -221,7 +224,9 @@ export function listMisnamed(section: ValueMap, way: ResultWay): (keyof typeof s
 const listOutputs = (section: ValueMap): readonly string[] =>
   parseEncoding(asTrainedSection(section).modelProvenance?.encoding)?.outputs ?? [];
 
-/** Undefined if no site has given noised scores, or if their noise hides the score. */
+/**
+ * Estimates the model's scores from noised ones. Undefined if no site has given any, or if their noise hides the score.
+ */
 const estimateNoised = ({ noised }: Received, section: ValueMap): EstimatedScores | undefined =>
   noised?.scores && estimateScores([noised.scores], listOutputs(section));
 

@@ -6,7 +6,7 @@ import type { ResultFigures } from './training-result.ts';
 /** A loss must be below this part of the trivial loss to count as better. */
 const lossPartMax = 0.99;
 
-/** Undefined if the loss of the trivial predictor is unknown. */
+/** Whether the model's loss is clearly below that of the trivial predictor; undefined if either loss is unknown. */
 function hasBetterLoss({ loss, trivial }: ResultFigures): boolean | undefined {
   if (loss === undefined || trivial?.loss === undefined) return undefined;
   return loss < lossPartMax * trivial.loss;

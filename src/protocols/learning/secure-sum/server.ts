@@ -59,7 +59,7 @@ type Transcript = {
   readonly groups: readonly { readonly context: Uint8Array; readonly adverts: Rows }[];
 };
 
-/** Only servers write transcripts. */
+/** Decodes a transcript without validating it, because only servers write transcripts. */
 const readTranscript = (blobs: TaskContext, ref: BlobRef): Transcript => decode(blobs.read(ref)) as Transcript;
 
 const toAll = ({ members }: SumGroup, seats: Iterable<number>, body: BlobRef): [NodeId, BlobRef][] =>

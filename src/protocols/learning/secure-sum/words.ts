@@ -74,7 +74,10 @@ export function wordsOfIntegers(integers: Float64Array): BigUint64Array {
   return new BigUint64Array(halves.buffer);
 }
 
-/** Undefined if a word is no safe integer, as nearly all are while a mask is left on them. */
+/**
+ * Reads 64-bit words as signed integers. Undefined if a word is no safe integer, which holds for nearly all words that
+ * are still masked.
+ */
 export function integersOfWords(words: BigUint64Array): Float64Array | undefined {
   const halves = new Int32Array(words.buffer, words.byteOffset, 2 * words.length);
   const integers = new Float64Array(words.length);

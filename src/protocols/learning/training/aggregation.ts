@@ -230,7 +230,10 @@ function whyNoScore({ model, train, privacy, consent }: Training): string | unde
   return `the server's rows are copies of training rows, which training.${key} would not cover: remove it, or ${otherRule}`;
 }
 
-/** Only the trial shows whether a rule scores, so the rules for idle keys cannot give this warning. */
+/**
+ * Warns that `rootSamples` has no effect. Only a trial call shows whether a rule uses `score`, so the rules for idle
+ * keys cannot give this warning.
+ */
 function warnOfIdleRows(file: string): void {
   const remedy = 'remove the key, or add "export const usesScore = true" if the rule calls score in later rounds';
   warnOnce(`rootSamples has no effect, because the rule of ${file} does not call score: ${remedy}`);

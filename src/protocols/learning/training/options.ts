@@ -243,7 +243,7 @@ function refuseWhatCannotWork(raw: RawOptions, counts: PrepareInput['counts']): 
 
 /** Makes `TrainingConfig` of the decoded section. Throws `SectionRefused`. */
 function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
-const section = withPlaceholderEpochs(decoded);
+  const section = withPlaceholderEpochs(decoded);
   const raw = section as unknown as RawOptions;
   refuseWhatCannotWork(raw, input.counts);
   const writtenBlobs = new Map<string, Uint8Array>();
@@ -252,10 +252,13 @@ const section = withPlaceholderEpochs(decoded);
     writtenBlobs.set(ref.blob, bytes);
     return ref;
   };
-  const modelAndData = prepareLearning(withPrediction(raw), { ...input, write }, (train) => refuseTooManySteps(raw, train));
+  const modelAndData = prepareLearning(withPrediction(raw), { ...input, write }, (train) =>
+    refuseTooManySteps(raw, train),
+  );
   // The steps below read the rule as the scenario names it. The prepared rule replaces it in the result.
-const learning = { aggregate: ruleOf(raw), ...withStatistics(raw, modelAndData, input) };
-  const samplesIn = (data: BlobRef): number => decodeDataset(writtenBlobs.get(data.blob)!, 'training set').labels.length;
+  const learning = { aggregate: ruleOf(raw), ...withStatistics(raw, modelAndData, input) };
+  const samplesIn = (data: BlobRef): number =>
+    decodeDataset(writtenBlobs.get(data.blob)!, 'training set').labels.length;
   const read = ({ blob }: BlobRef): Uint8Array => writtenBlobs.get(blob)!;
   const workers = input.counts['worker'] ?? 0;
   const weighing = prepareWeighing(raw, learning, input);
@@ -276,20 +279,22 @@ const learning = { aggregate: ruleOf(raw), ...withStatistics(raw, modelAndData, 
       rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : samplesIn(learning.train) / workers,
     });
   const ruleSettings = { ...raw, ...learning, rootSteps: raw.localSteps };
-const preparedRule = prepareAggregation(raw, ruleSettings, updatesPerRound(raw, workers), {
+  const preparedRule = prepareAggregation(raw, ruleSettings, updatesPerRound(raw, workers), {
     ...input,
     read,
   });
   // A strategy that reads each update gets the rule `average`, under which aggregators exchange the updates themselves.
-// Under `mean` they exchange only sums.
-const aggregate: AggregationRule = takesEachUpdate(strategy.strategy) ? { name: 'average', byzantine: 0 } : preparedRule;
+  // Under `mean` they exchange only sums.
+  const aggregate: AggregationRule = takesEachUpdate(strategy.strategy)
+    ? { name: 'average', byzantine: 0 }
+    : preparedRule;
   const indices = input.indices?.['worker'];
   const isWeightedByAssignedRows = !hasSites(raw) && learning.train !== null && Object.keys(weighing).length === 0;
   const { compression: _, sites: __, ...rest } = withoutSiteDate(section);
   return {
     ...rest,
-...learning,
-aggregate,
+    ...learning,
+    aggregate,
     ...weighing,
     ...strategy,
     ...prepareParticipation(raw, input),
@@ -313,16 +318,16 @@ const sharedFiles = (section: ValueMap): readonly string[] =>
 
 /** The steps that add defaults to the section. Each step sees the defaults of the steps before it. */
 const defaultingSteps: readonly ((section: ValueMap, input: DefaultsInput) => ValueMap)[] = [
-(section, input) => withSiteDefaults(section, input, { ...federatedRounds, siteDefaults: chooseRoundDefaults }),
-(section, input) => withPrivateDefaults(section, input, federatedRounds),
-asStatistics,
-withoutEpochsIfStepsAreSet,
-withDefaultComparison,
-(section, input) => withSiteNames(section, input, federatedRounds.role),
-withDefaultResting,
-withDefaultPartition,
-withDefaultResult,
-withDefaultTimeouts,
+  (section, input) => withSiteDefaults(section, input, { ...federatedRounds, siteDefaults: chooseRoundDefaults }),
+  (section, input) => withPrivateDefaults(section, input, federatedRounds),
+  asStatistics,
+  withoutEpochsIfStepsAreSet,
+  withDefaultComparison,
+  (section, input) => withSiteNames(section, input, federatedRounds.role),
+  withDefaultResting,
+  withDefaultPartition,
+  withDefaultResult,
+  withDefaultTimeouts,
 ];
 
 export const trainingSection: SectionDefinition = {
@@ -333,7 +338,8 @@ export const trainingSection: SectionDefinition = {
   // Another seed would split the data anew, and score a resumed model on rows that it was trained on.
   trainingSeedKey: ({ resume }) => (resume === undefined ? 'seed' : undefined),
   trainedModelKey: findTrainedModelKey,
-  withDefaults: (written, input) => defaultingSteps.reduce((section, addDefaults) => addDefaults(section, input), written),
+  withDefaults: (written, input) =>
+    defaultingSteps.reduce((section, addDefaults) => addDefaults(section, input), written),
   dealsData: { role: 'worker', whyAllHoldData },
   ...siteHooks(federatedRounds, sharedFiles),
   takesSiteRules: (section) => hasSites(section as unknown as RawOptions) && section['statistics'] !== 'columns',
@@ -365,9 +371,9 @@ export const trainingSection: SectionDefinition = {
     ),
   program: (section) => trainerProgram(section as unknown as RawOptions),
   prepare(section, input) {
-const prepared = prepareTraining(section, input);
-return withResumed(withStretchedTimeouts(prepared, input.counts), input);
-},
+    const prepared = prepareTraining(section, input);
+    return withResumed(withStretchedTimeouts(prepared, input.counts), input);
+  },
   simulationBytesMin: (prepared, { worker = 0 }) =>
     simulatedBlobBytes(
       prepared as unknown as TrainingConfig,
@@ -385,7 +391,13 @@ return withResumed(withStretchedTimeouts(prepared, input.counts), input);
       ...deltaAdvice(raw, counts['worker'] ?? 0),
     ];
     const ruleWarnings = [...aggregationAdvice(raw, perRound), ...weighingAdvice(raw), ...sparsityAdvice(raw)];
-    return [...learningAdvice(raw), ...partitionAdvice(raw), ...strategyAdvice(raw), ...ruleWarnings, ...privacyWarnings];
+    return [
+      ...learningAdvice(raw),
+      ...partitionAdvice(raw),
+      ...strategyAdvice(raw),
+      ...ruleWarnings,
+      ...privacyWarnings,
+    ];
   },
   ...privacyHooks(federatedRounds),
   simulatedKeys: {

@@ -90,7 +90,7 @@ export function buildMetadata({ model, dataset, consent, modelProvenance = {} }:
 export const trainedModelFile = (trained: TrainedSection, weights: Uint8Array, more: Metadata = {}): Uint8Array =>
   modelFileOf(trained.model, weights, { ...buildMetadata(trained), ...more });
 
-/** Undefined for a file that cannot be read. */
+/** The metadata of a safetensors file; undefined if the file cannot be read. */
 export function readMetadata(file: Uint8Array): Metadata | undefined {
   try {
     return readSafetensors(file).metadata;

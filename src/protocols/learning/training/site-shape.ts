@@ -110,7 +110,7 @@ function predictionOf(sites: SiteDataShape = {}): Encoding['predicts'] {
   return sites.classes === undefined && declaresText(sites) ? 'text' : 'classes';
 }
 
-/** Null where the trainer reads the data. */
+/** The format in which Orrery reads the sites' data; null where the trainer reads the data itself. */
 export function formatOf(sites: SiteDataShape = {}): OwnFormat | null {
   if (sites.format !== undefined || sites.columns === undefined) return sites.format ?? null;
   return declaresText(sites) ? 'jsonl' : 'csv';

@@ -94,13 +94,8 @@ export function prepareStrategy(
   if (raw.clientTest && model.name === 'bowl') {
     throw new SectionRefused('the quadratic model has no data to hold out', ['clientTest']);
   }
-  if (
-    raw.strategy === undefined &&
-    raw.serverRate === undefined &&
-    raw.serverRateSchedule === undefined &&
-    raw.personal === undefined
-  )
-    return {};
+  const strategySettings = [raw.strategy, raw.serverRate, raw.serverRateSchedule, raw.personal];
+  if (strategySettings.every((value) => value === undefined)) return {};
   const { name, ...given } = strategyChoiceOf(raw);
   if (typeof name !== 'string') {
     throw new SectionRefused('a strategy needs its name, as in { name: fedprox, mu: 0.1 }', ['strategy']);

@@ -28,7 +28,7 @@ export function artifactChunks(artifact: StatedArtifact): Uint8Array[] {
   return Array.from({ length }, (_, index) => bytes.slice(index * chunkBytes, (index + 1) * chunkBytes));
 }
 
-/** Undefined if the bytes are not JSON. */
+/** Parses the bytes as JSON; undefined if they are not JSON. */
 export function jsonIn(bytes: Uint8Array): unknown {
   try {
     return JSON.parse(new TextDecoder().decode(bytes));

@@ -106,7 +106,10 @@ export function claimedCheckpoints({ work, state, span, trained }: Claim, segmen
   return checkpoints;
 }
 
-/** Null if all segments are true, as they also are where an earlier cheater has left the fixed point. */
+/**
+ * The index of the first segment that a cheater has not fully trained. Null if all segments are true, as they also are
+ * where an earlier cheater has left the state at the fixed point.
+ */
 export function falseSegmentOf({ state, span, trained }: Omit<Claim, 'work'>, segments: number): number | null {
   if (trained >= span.steps || equalBytes(state, fixedPointLike(state))) return null;
   return Array.from({ length: segmentCount(span, segments) }, (_, index) => segmentOf(span, segments, index)).findIndex(

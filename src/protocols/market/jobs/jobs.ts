@@ -81,7 +81,10 @@ export const draftJob: Handler<'draft'> = (books, from, call) => {
   return undefined;
 };
 
-/** So jobs that no honest worker takes at their price cannot keep a full market closed. */
+/**
+ * Closes a job that this one may displace, and returns whether there was one. This keeps jobs that no honest worker
+ * takes at their price from blocking a full market.
+ */
 function makeRoomFor(books: Books, job: MarketJob): boolean {
   const displaced = findDisplaced(books, job);
   if (displaced === undefined) return false;

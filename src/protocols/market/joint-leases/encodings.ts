@@ -27,7 +27,7 @@ type Scale = { readonly mean: number; readonly deviation: number };
 const unscaled: Scale = { mean: 0, deviation: 1 };
 const union = (lists: readonly (readonly string[])[]): string[] => [...new Set(lists.flat())];
 
-/** Undefined if the file holds no encoding. */
+/** Parses the encoding in a file; undefined if the file holds none. */
 export const readEncoding = (file: Uint8Array): Encoding | undefined => parseEncoding(new TextDecoder().decode(file));
 
 /** What must be equal for a conversion: all but scaling, order, categories and classes. */

@@ -38,7 +38,7 @@ export function largestGroup<Item>(items: readonly Item[], areAlike: (a: Item, b
   return groups.reduce((largest, group) => (group.length > largest.length ? group : largest), []);
 }
 
-/** Without the marks that describe one owner's training. */
+/** Returns the metadata without the entries that describe one owner's training. */
 function commonMarks(metadata: Metadata): Metadata {
   const { [lineageMark]: _, [provenanceMetadataKeys.privacy]: __, ...common } = metadata;
   return common;
@@ -49,7 +49,7 @@ function layoutOf({ tensors, metadata }: ModelFile): string {
   return JSON.stringify([tensors.map(({ name, shape }) => [name, shape]), marks]);
 }
 
-/** Undefined unless the file has a lineage and finite weights. */
+/** Reads one owner's model file; undefined unless it has a lineage and finite weights. */
 function readPart(bytes: Uint8Array, place: number): Part | undefined {
   try {
     const file = readSafetensors(bytes);
@@ -63,7 +63,7 @@ function readPart(bytes: Uint8Array, place: number): Part | undefined {
   }
 }
 
-/** Undefined if the file is no sound part. */
+/** Reads the lineage of one owner's model file; undefined if `readPart` does not accept the file. */
 export const readLineage = (file: Uint8Array): Lineage | undefined => readPart(file, 0);
 
 function averageTensors(parts: readonly Part[]): NamedTensor[] {

@@ -5,7 +5,7 @@ export type Refusal = { readonly code: string; readonly message: string };
 
 export const isRefusal = (value: object): value is Refusal => 'code' in value;
 
-/** Undefined for a text of another form. */
+/** Parses a refusal of the form `code: message`; undefined for a text of another form. */
 export function parseRefusal(text: string): Refusal | undefined {
   const [, code, message = ''] = /^(\w+): (.*)$/su.exec(text) ?? [];
   return code === undefined ? undefined : { code, message };

@@ -39,7 +39,7 @@ export type Estimate = {
     readonly stake: Unsigned;
     readonly auditPay: Unsigned;
     readonly deposit: Unsigned;
-    /** Only version 2 of the rules has fines. */
+    /** Fines exist from version 2 of the rules on. */
     readonly fine?: Unsigned;
   };
   readonly leases: number;

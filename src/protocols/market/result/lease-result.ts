@@ -83,7 +83,7 @@ function readTestRows(table: Exclude<TestTable, string>, { encoding, vocabulary 
   return joinPersons([...persons.values()].map((rows) => encodeDataset(rows))).data;
 }
 
-/** Undefined where the requester no longer has the first weights. */
+/** Whether the leased model differs from its first weights; undefined where the requester no longer has those. */
 function haveWeightsMoved({ terms }: LeaseFacts, leased: Leased | undefined): boolean | undefined {
   if (terms?.start !== null || leased === undefined) return terms?.rate === 0 ? false : undefined;
   return firstWeights(leased.model, terms.seed).some((weight, at) => weight !== leased.weights[at]);

@@ -99,8 +99,8 @@ export function scaleEpochs(
   const { model = 'softmax', epsilon = 0, localEpochs, rate, samplingRate } = changes;
   const isConvex = typeof model === 'string' ? model === 'softmax' : isLinear(model.layers);
   const epochs = Math.min(localEpochsMax, Math.floor(epsilon / 2));
-  if (!isConvex || epochs <= 1 || localEpochs !== undefined || rate !== undefined || samplingRate !== undefined)
-    return {};
+  const statesSchedule = localEpochs !== undefined || rate !== undefined || samplingRate !== undefined;
+  if (!isConvex || epochs <= 1 || statesSchedule) return {};
 
   // A regression converges in few steps, and further ones add only noise. So its rate falls as the epochs rise.
   const isRegression =

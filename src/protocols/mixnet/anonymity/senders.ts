@@ -75,7 +75,10 @@ export function traceSenders(view: View, reached: (crossing: number, chances: Fl
   }
 }
 
-/** Only clients send to clients. Where the view allows none of them, all are equally likely. */
+/**
+ * Scales the weights of the clients, who are the only possible senders, to add up to 1. Where the view allows none of
+ * them, all are equally likely.
+ */
 function normaliseWeights(weights: Float64Array): Float64Array {
   const sum = sumOf(weights);
   return weights.map((weight) => (sum > 0 ? weight / sum : 1 / weights.length));

@@ -190,7 +190,10 @@ function takeKey(
   return { state: { ...state, receiving: { key: header.key, chainKey, next: header.index + 1 } }, messageKey };
 }
 
-/** Undefined for a message that is forged, repeated or too far ahead; the caller then keeps its state. */
+/**
+ * Decrypts a message and advances the ratchet. Undefined for a message that is forged, repeated or too far ahead; the
+ * caller then keeps its state.
+ */
 export function ratchetDecrypt(
   primitives: Primitives,
   before: Ratchet,

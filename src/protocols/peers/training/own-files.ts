@@ -18,7 +18,7 @@ export type PreparedBundle = {
   readonly digest: string;
   readonly entry: BundleEntry;
   /** The peers whose owners are to install the bundle. */
-readonly installedBy: readonly NodeId[];
+  readonly installedBy: readonly NodeId[];
 };
 
 /** `peerWork` as the peers get it. Only the first peer has the `table`, and the `archive` of the bundle. */

@@ -25,7 +25,7 @@ export function quicVarint(value: number): number[] {
   return digits;
 }
 
-/** Undefined if the source ends first. */
+/** Reads a variable-length integer of QUIC; undefined if the source ends first. */
 export function quicVarintAt(source: Uint8Array, at: number): Varint | undefined {
   const first = source[at];
   if (first === undefined) return undefined;
@@ -38,7 +38,10 @@ export function quicVarintAt(source: Uint8Array, at: number): Varint | undefined
 export const leb128 = (value: number): number[] =>
   value < 0x80 ? [value] : [0x80 | (value & 0x7f), ...leb128(value >>> 7)];
 
-/** Undefined if the source ends first. A number that goes on after four bytes is infinite. */
+/**
+ * Reads an unsigned LEB128 integer; undefined if the source ends first. A number that goes on after four bytes is read
+ * as infinite.
+ */
 export function leb128At(source: Uint8Array, at: number): Varint | undefined {
   let value = 0;
   for (let index = 0; index < 4; index += 1) {

@@ -25,7 +25,7 @@ export const mimicPaces: Readonly<Record<CarrierName, Paces>> = {
 
 const coverPace = pace(Infinity, 2.5);
 
-/** Undefined for a route without shaping. */
+/** The paces at which the client and the server of a route send; undefined for a route without shaping. */
 export function pacesOf({ shaping = 'none', address = '' }: Route): Paces | undefined {
   if (shaping === 'none') return undefined;
   if (shaping === 'cover') return { client: coverPace, server: coverPace };

@@ -41,10 +41,10 @@ export class TurnLaws {
   /** The nodes that are down or have finished. */
   readonly #departed = new Set<NodeId>();
   /** The faults that have hit at least once. */
-readonly #faultsSeen = new Set<string>();
+  readonly #faultsSeen = new Set<string>();
   /** When the last fault ended that disturbed all learners. */
-#allQuietFromUs: Micros = 0;
-/** For each learner, when the last fault ended that disturbed only some learners, and this one among them. */
+  #allQuietFromUs: Micros = 0;
+  /** For each learner, when the last fault ended that disturbed only some learners, and this one among them. */
   readonly #quietFromUs = new Map<NodeId, Micros>();
   /** When the latest rounds began. A round begins with the first training of a higher round than all before it. */
   #beginnings: Micros[] = [];
@@ -77,7 +77,7 @@ readonly #faultsSeen = new Set<string>();
       this.#disturb([[node]], at);
       this.#departed.delete(node);
     } else if (kind === 'world-killed' || kind === 'world-left') {
-// The last round ends with the server, and not with the beginning of another round.
+      // The last round ends with the server, and not with the beginning of another round.
       if (kind === 'world-left') this.#checkLeftOut(at);
       this.#departed.add(node);
     }
@@ -93,12 +93,12 @@ readonly #faultsSeen = new Set<string>();
   #disturb(groups: Disturbance['groups'], untilUs: Micros): void {
     const learnerGroups = groups.filter((group) => group.length > 0 && group.every(this.#isLearner));
     const otherGroupCount = groups.length - learnerGroups.length;
-const isConfined = this.#hasServers && learnerGroups.length > 0 && otherGroupCount <= 1;
+    const isConfined = this.#hasServers && learnerGroups.length > 0 && otherGroupCount <= 1;
     if (!isConfined) {
-this.#allQuietFromUs = Math.max(untilUs, this.#allQuietFromUs);
-return;
-}
-for (const node of learnerGroups.flat()) {
+      this.#allQuietFromUs = Math.max(untilUs, this.#allQuietFromUs);
+      return;
+    }
+    for (const node of learnerGroups.flat()) {
       this.#quietFromUs.set(node, Math.max(untilUs, this.#quietFromUs.get(node) ?? 0));
     }
   }
@@ -120,7 +120,7 @@ for (const node of learnerGroups.flat()) {
     learner.roundsBegun = this.#roundsBegun;
     // A learner that catches up trains rounds which are over, and nobody expects these to count.
     const isCatchingUp = round < this.#highestRound;
-if (!isCountable || isCatchingUp || learner.uncounted.at(-1)?.round === round) return;
+    if (!isCountable || isCatchingUp || learner.uncounted.at(-1)?.round === round) return;
     learner.uncounted = [...learner.uncounted, { round, observation }].slice(-missedRoundsMin);
     learner.uncountedMax = Math.max(learner.uncountedMax, learner.uncounted.length);
   }
@@ -163,10 +163,14 @@ if (!isCountable || isCatchingUp || learner.uncounted.at(-1)?.round === round) r
     const role = this.#role;
     const checks = [...this.#learners.values()].flatMap((learner): LawCheck[] => {
       const hasNothingToJudge = learner.last === undefined && learner.turnsViolation === undefined;
-if (hasNothingToJudge) return [];
+      if (hasNothingToJudge) return [];
       const gapMax = Math.max(learner.gapMax, this.#roundsBegun - learner.roundsBegun + 1);
       const turnsCheck = learner.turnsViolation ?? { law: 'turns', role, supportsLaw: gapMax <= usualGapMax };
-      const countedCheck = learner.countedViolation ?? { law: 'heard', role, supportsLaw: learner.uncountedMax <= usualGapMax };
+      const countedCheck = learner.countedViolation ?? {
+        law: 'heard',
+        role,
+        supportsLaw: learner.uncountedMax <= usualGapMax,
+      };
       return this.#canTellCounted === true ? [turnsCheck, countedCheck] : [turnsCheck];
     });
     return [...checks, ...this.#checkEveryone()];
