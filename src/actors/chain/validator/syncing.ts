@@ -280,8 +280,9 @@ const checkingHead: Continuation<{ from: NodeId; height: number }> = {
 };
 
 function expire(step: ValidatorStep, height: number): void {
-  if (!step.context.sync.isExpired)
+  if (!step.context.sync.isExpired) {
     step.observe('checkpoint-expired', { trusted: latestTrustedSet(step).height, height });
+  }
   change(step, { isExpired: true, request: null });
 }
 

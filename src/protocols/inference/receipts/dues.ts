@@ -267,8 +267,9 @@ export function convict(step: ClientStep, server: NodeId): void {
 
 /** Drops the unverified answers of a request that has ended, and asks for its last receipts. */
 export function endRequest(step: ClientStep, request: string): void {
-  if (!step.state.shares.some((share) => share.request === request))
+  if (!step.state.shares.some((share) => share.request === request)) {
     return step.observe('request-receipted', { request });
+  }
   updateShares(
     step,
     (share) => share.request === request,

@@ -199,9 +199,9 @@ function listChangedPlaces(earlier: Workers, later: Workers): readonly number[] 
 
 /** The workers that take part in one of two ledgers only, as the later one has them, in the order of admission. */
 export function changedWorkers({ workers: earlier }: CheckpointState, { workers: later }: CheckpointState): Workers {
-  const takesPart = (rows: Workers, place: number): boolean => rows[place]?.removed === '';
+  const isActiveAt = (rows: Workers, place: number): boolean => rows[place]?.removed === '';
   return listChangedPlaces(earlier, later)
-    .filter((place) => takesPart(later, place) !== takesPart(earlier, place))
+    .filter((place) => isActiveAt(later, place) !== isActiveAt(earlier, place))
     .map((place) => later[place]!);
 }
 

@@ -18,8 +18,9 @@ export const leasesMatchOffers = alwaysOfHistory(
     'product-withdrawn': ({ product }, offers) => void take(offers, product),
     'data-lease-requested'({ lease, product, owner, price, manifests }, offers, { isWhole }) {
       const offer = offers[product];
-      if (offer === undefined)
+      if (offer === undefined) {
         return isWhole ? `${describeLease(lease)} is of a product that is not offered` : undefined;
+      }
       const isSame = owner === offer.owner && big(price) === big(offer.price) && manifests === offer.manifests;
       return isSame || `${describeLease(lease)} differs from the offer of its product`;
     },
@@ -177,8 +178,9 @@ export const panelsDecide = alwaysOfHistory(
     'data-round-attested'({ lease, auditor, finding }, tallies) {
       const tally = tallies[lease];
       if (tally === undefined) return undefined;
-      if (!tally.open.includes(auditor))
+      if (!tally.open.includes(auditor)) {
         return `${short(auditor)} attested in ${describeLease(lease)} without an open seat`;
+      }
 
       tally.open = tally.open.filter((other) => other !== auditor);
       tally.lead += { sound: 1, unavailable: -1, silent: 0 }[finding];

@@ -68,8 +68,9 @@ const buffersHold: Property<null> = property({
   start: () => null,
   observe(_, observation) {
     const { unacknowledged, unacknowledgedMax, mostUnread } = observation.data;
-    if (unacknowledged > unacknowledgedMax)
+    if (unacknowledged > unacknowledgedMax) {
       return violationAt(observation, `holds ${unacknowledged} unacknowledged bytes`);
+    }
     return mostUnread > flowWindow
       ? violationAt(observation, `holds ${mostUnread} unread bytes of one flow`)
       : satisfied;
