@@ -4,9 +4,10 @@
  * Each part is loaded at its first use: an invalid file needs no world, a simulated run needs no libp2p, and
  * neither needs the code that replays runs or draws charts.
  */
+import type { SystemOutline } from '../authoring/actors/system.ts';
 import { isOwnFailure } from '../judge/verdict.ts';
 import type { ReportWriter } from '../run/result.ts';
-import { isLiveWorld } from '../scenario/resolved.ts';
+import { isLiveWorld, type ResolvedScenario } from '../scenario/resolved.ts';
 import { systemsOnDemand as systems } from '../scenario/systems-on-demand.ts';
 import type { Engine } from '../terminal/engine.ts';
 
@@ -15,9 +16,16 @@ const writeReport: ReportWriter = async (folder, registry) => {
   return writeRunReport(folder, registry);
 };
 
-const readSummaryTables: Engine['readSummaryTables'] = async (folder, registry, tell) => {
-  const hasTables = registry.systems.some(({ report }) => report?.listings?.some(({ isInSummary }) => isInSummary));
-  if (!hasTables) return [];
+/** Whether a system can add tables to the summary of a scenario with these sections. */
+function maySummarise({ report }: SystemOutline, sections: ResolvedScenario['sections']): boolean {
+  if (report?.listings?.some(({ isInSummary }) => isInSummary) !== true) return false;
+  if (report.hasSummary !== undefined) return report.hasSummary(sections);
+  return [report.facts ?? []].flat().some(({ section }) => sections[section] !== undefined);
+}
+
+const readSummaryTables: Engine['readSummaryTables'] = async (folder, { sections }, registry, tell) => {
+  // Reading the trace again takes time, which a run without such tables is spared.
+  if (!registry.systems.some((system) => maySummarise(system, sections))) return [];
 
   const { maskMaterial, readRunMaterial } = await import('../report/run-report.ts');
   const { alignedLines } = await import('../kernel/text/table.ts');

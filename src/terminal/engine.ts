@@ -28,6 +28,7 @@ export interface Engine {
   /** Gives the same lines as `writeReport`, but writes nothing. If the folder cannot be read, it tells the reason. */
   readonly readSummaryTables?: (
     folder: string,
+    scenario: ResolvedScenario,
     registry: Registry,
     tell: (sentence: string) => void,
   ) => Promise<readonly string[]>;

@@ -104,6 +104,12 @@ test('a run without a report prints the same tables as a run with one', async ()
   expect(await readTables('--out without --no-report')).toBe(await readTables('--out with'));
 });
 
+test('a compressed training prints its table without a report too', async () => {
+  const training = { ...attacked.training, compression: 'int8' };
+  const { orrery } = writeProject({ ...attacked, training, faults: [], expect: attacked.expect.slice(0, 1) });
+  expect((await orrery('run small.yaml --no-report')).summary).toContain('Compression:');
+});
+
 test('a failing hunt of attacks offers no chaos, and lists its coverage only with --verbose', async () => {
   const { orrery } = writeProject(attacked);
   const short = await orrery('hunt small.yaml --seeds 1 --jobs 1');

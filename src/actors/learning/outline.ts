@@ -74,7 +74,12 @@ export const learningOutline: SystemOutline = {
     isTrafficInSummary: ({ training }) => (training?.['compression'] ?? null) !== null,
   },
   leadership: { begun: 'leader-elected', ended: 'leader-stepped-down', term: 'term' },
-  report: withCompressionReport(withWeakenedAttacks(withSiteReport(roundReport))),
+  report: {
+    ...withCompressionReport(withWeakenedAttacks(withSiteReport(roundReport))),
+    // A user's own roles have their options in another section than `training`.
+    hasSummary: (sections) =>
+      Object.values(sections).some(({ dataset, compression = null }) => dataset === 'sites' || compression !== null),
+  },
   work: trainingWork,
   duties: { entrance: 'bootstrap', committee: 'aggregator', front: 'client' },
   ladder,

@@ -215,6 +215,11 @@ export interface ReportDefinition {
     readonly data: string;
     readonly isInSummary?: boolean;
   }[];
+  /**
+   * Whether a run with these sections may have tables for the terminal. If not, a run without a report reads none. By
+   * default, the run must have a section that `facts` names.
+   */
+  readonly hasSummary?: (sections: Readonly<Record<string, ValueMap>>) => boolean;
   readonly nodeMetrics?: NodeMetricsDefinition;
   /** @internal The names that the report shows in the place of some nodes' ids. */
   readonly nameNodes?: (run: NamingSource) => ReadonlyMap<string, string>;

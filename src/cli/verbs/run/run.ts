@@ -196,7 +196,7 @@ async function execute(
   const result = { ...ended, notes: [...lateWarnings, ...(ended.notes ?? [])] };
   // The writer of the report reads these tables in passing, so a run without a report has to read them itself.
   if (flags.report === false && flags.quiet !== true && ended.folder !== null) {
-    result.reportLines = (await readSummaryTables?.(ended.folder, registry, terminal.words)) ?? [];
+    result.reportLines = (await readSummaryTables?.(ended.folder, scenario, registry, terminal.words)) ?? [];
   }
 
   const isWritten = (path: string): boolean => isDecided(root, path);
