@@ -143,7 +143,7 @@ export class Turn {
     if (duty === 'audit' && luck.happens('checks', 55)) return this.#audit(job, job.lease!);
     const [type, cheats] = [luck.pick('answer', answers[duty]), luck.happens('cheats', 45)];
     const calls = callsAbout(job, parameters.segments).filter(
-      ({ call, isFalse }) => call.type === type && (cheats || !isFalse),
+      ({ call, isDishonest }) => call.type === type && (cheats || !isDishonest),
     );
     return calls.length === 0 ? undefined : luck.pick('contents', calls).call;
   }

@@ -1,7 +1,7 @@
 /** The thirty known faults (docs/guides/known-faults.md). No role and no property knows which of them is planted. */
 import {
   altered,
-  lifeCyclePlants,
+  lifeCycleBugs,
   onBooks,
   withCalls,
   withParameters,
@@ -26,7 +26,7 @@ type Plant = Partial<Parts>;
 const inLedger = (rules: MarketRules): Plant => ({ rulesAt: () => rules });
 
 const ofPandacea = {
-  ...Object.fromEntries(Object.entries(lifeCyclePlants).map(([name, rules]) => [name, inLedger(rules)])),
+  ...Object.fromEntries(Object.entries(lifeCycleBugs).map(([name, rules]) => [name, inLedger(rules)])),
 
   // The settings belong to the market itself, which sends no calls.
   P9: inLedger(

@@ -4,6 +4,7 @@ import { isObject } from '../kernel/user-code/user-calls.ts';
 /** Arrays, each with the items that it had. */
 export type ArrayOrders = ReadonlyMap<unknown[], readonly unknown[]>;
 
+/** Records the present order of the items of every array that is reachable from a state. */
 export function ordersIn(state: unknown): ArrayOrders {
   const orders = new Map<unknown[], unknown[]>();
   const parts = new Set([state]);

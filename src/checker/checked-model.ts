@@ -242,8 +242,8 @@ function condition<State>(
 
 function checkedProperty<State>(property: ModelProperty<State>, watch: Watch<State>): ModelProperty<State> {
   const { name, kind, because, awaits } = property;
-  const of = `of the expectation "${name}"`;
-  const what = `\`holds\` ${of}`;
+  const whose = `of the expectation "${name}"`;
+  const what = `\`holds\` ${whose}`;
   const holds = (state: State): boolean => {
     forgetStrayViolation();
     const answer = property.holds(state);
@@ -253,8 +253,8 @@ function checkedProperty<State>(property: ModelProperty<State>, watch: Watch<Sta
   return {
     ...property,
     holds: kind === 'always' ? watch(what, holds, aBoolean) : condition(what, holds, watch),
-    ...(because && { because: watch(`\`because\` ${of}`, because.bind(property), aString) }),
-    ...(awaits && { awaits: watch(`\`awaits\` ${of}`, awaits.bind(property)) }),
+    ...(because && { because: watch(`\`because\` ${whose}`, because.bind(property), aString) }),
+    ...(awaits && { awaits: watch(`\`awaits\` ${whose}`, awaits.bind(property)) }),
   };
 }
 

@@ -136,7 +136,7 @@ function movesFrom<State, Operation, Result>(
   return { moves, refused, tried: ready.length };
 }
 
-/** For each operation those that name it as a predecessor. */
+/** Lists, for each operation, the operations that name it as a predecessor. */
 function followersOf<Operation, Result>(operations: History<Operation, Result>): readonly (readonly number[])[] {
   const followers: number[][] = operations.map(() => []);
   for (const [index, { after }] of operations.entries()) {

@@ -134,12 +134,12 @@ export function conflict(a: ActionGroup, b: ActionGroup): boolean {
   return disturbs(a, b) || disturbs(b, a);
 }
 
-/** Whether what `by` changes matters to `group`. */
-function disturbs(by: ActionGroup, group: ActionGroup): boolean {
+/** Whether what `writer` changes matters to `group`. */
+function disturbs(writer: ActionGroup, group: ActionGroup): boolean {
   const added = group.adds ?? [];
   return (
-    by.writes.some((name) => group.reads.includes(name) || group.writes.includes(name) || added.includes(name)) ||
-    (by.adds ?? []).some((name) => group.reads.includes(name))
+    writer.writes.some((name) => group.reads.includes(name) || group.writes.includes(name) || added.includes(name)) ||
+    (writer.adds ?? []).some((name) => group.reads.includes(name))
   );
 }
 

@@ -50,7 +50,7 @@ export function addExport(program: Command, surroundings: Surroundings, end: (ex
       ),
     )
     .action(async (run: string, flags: ExportFlags, command: Command) => {
-      if (flags.format !== 'jepsen' && (flags.model ?? flags.with ?? flags.key) !== undefined) {
+      if (flags.format !== 'jepsen' && [flags.model, flags.with, flags.key].some((given) => given !== undefined)) {
         command.error('error: --model, --with and --key need --format jepsen');
       }
       const { exportStoredRun } = await import('./verbs/results/export.ts');

@@ -36,7 +36,7 @@ const unless = (other: string, values: readonly string[], flags: readonly string
 });
 
 /** The flags of `orrery ready` that only these checks read. */
-const ofChecks = (checks: readonly string[], flags: readonly string[]): IdleFlags => ({
+const makeIdleFlagsOfChecks = (checks: readonly string[], flags: readonly string[]): IdleFlags => ({
   flags,
   isIdle: ({ flagValue }) =>
     flagValue('--only') !== undefined &&
@@ -95,10 +95,10 @@ const idleFlags: Readonly<Record<string, readonly IdleFlags[]>> = {
     without('--backup', ['--backup-age']),
     without('--soak', ['--soak-time']),
     without('--release', ['--key']),
-    ofChecks(['quorum', 'machines'], ['--faults']),
-    ofChecks(['health', 'clocks'], ['--control']),
-    ofChecks(['simulation'], ['--seeds', '--set']),
-    ...['backup', 'soak', 'release', 'notices'].map((check) => ofChecks([check], [`--${check}`])),
+    makeIdleFlagsOfChecks(['quorum', 'machines'], ['--faults']),
+    makeIdleFlagsOfChecks(['health', 'clocks'], ['--control']),
+    makeIdleFlagsOfChecks(['simulation'], ['--seeds', '--set']),
+    ...['backup', 'soak', 'release', 'notices'].map((check) => makeIdleFlagsOfChecks([check], [`--${check}`])),
   ],
   'data show': [
     unless('--partition', ['dirichlet'], ['--alpha']),

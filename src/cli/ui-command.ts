@@ -32,8 +32,8 @@ export function addUi(program: Command, surroundings: Surroundings, end: (exitCo
       ),
     )
     .action(async (run: string, flags: UiFlags) => {
-      const { offerFor, watchNetwork } = await import('./verbs/results/ui-live.ts');
-      const offer = offerFor(run, flags, liveViewsOf(program));
+      const { findLiveViewOffer, watchNetwork } = await import('./verbs/results/ui-live.ts');
+      const offer = findLiveViewOffer(run, flags, liveViewsOf(program));
       if (offer !== undefined) {
         end(await watchNetwork(run, flags, offer, surroundings));
         return;

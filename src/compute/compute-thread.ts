@@ -43,9 +43,9 @@ let started: Promise<unknown> = startBackends(modules);
 started.catch(() => {}); // The first task reports the rejection; until then it must not count as unhandled.
 
 /** Answers one task. Its blobs are in a store of their own, which is dropped afterwards. */
-async function serve({ number, task: name, isStock, input, blobs, spare }: ToThread): Promise<FromThread> {
+async function serve({ number, task: name, isBuiltIn, input, blobs, spare }: ToThread): Promise<FromThread> {
   // The chain keeps the tasks in their order.
-  const found = started.then(() => tasks.find(name, isStock));
+  const found = started.then(() => tasks.find(name, isBuiltIn));
   started = found;
   let task;
   try {
@@ -54,7 +54,7 @@ async function serve({ number, task: name, isStock, input, blobs, spare }: ToThr
     if (error instanceof BackendUnavailable) return { kind: 'unavailable', words: error.message };
     throw error;
   }
-  const given = new Map(blobs.map(([ref, bytes]) => [ref.blob, isStock === true ? bytes : guarded(bytes)]));
+  const given = new Map(blobs.map(([ref, bytes]) => [ref.blob, isBuiltIn === true ? bytes : guarded(bytes)]));
   const store = new BlobStore(sha256Node);
   const made: NamedBlob[] = [];
   let hasDropped = false;

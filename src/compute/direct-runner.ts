@@ -55,7 +55,7 @@ export class DirectRunner implements TaskRunner {
   readonly #hashesUpdates: boolean;
   readonly #garbage: DirectGarbage | undefined;
   /** The tasks of this round by the digests of their inputs. Aggregators and colluders ask for the same ones. */
-  readonly #ofRound = new Map<string, DeferredTask>();
+  readonly #tasksOfRound = new Map<string, DeferredTask>();
   /** The heavy tasks that have not begun. */
   readonly #heavy = new Set<DeferredTask>();
   /** The names of the transient blobs that were written in this round, or that an adversary held at its start. */
@@ -80,9 +80,9 @@ export class DirectRunner implements TaskRunner {
   begin(task: TaskDefinition, input: Value): TaskJob {
     const digest = this.#digestOf([task.name, task.version, task.decidingPartOf?.(input) ?? input]);
     const isHeavy = task.work(input) >= heavyWorkMin;
-    const deferred = this.#ofRound.get(digest) ?? { task, input };
-    if (isHeavy && !this.#ofRound.has(digest)) this.#heavy.add(deferred);
-    this.#ofRound.set(digest, deferred);
+    const deferred = this.#tasksOfRound.get(digest) ?? { task, input };
+    if (isHeavy && !this.#tasksOfRound.has(digest)) this.#heavy.add(deferred);
+    this.#tasksOfRound.set(digest, deferred);
     return {
       answer: () => (deferred.answer ??= isHeavy ? this.#answerHeavy(deferred) : this.#answerLight(deferred, digest)),
       ready: () => deferred.onThread?.ready() ?? Promise.resolve(),
@@ -155,11 +155,11 @@ export class DirectRunner implements TaskRunner {
 
     if (blobs.residentBytes >= this.#bytesAfterCollection + bytesBeforeCollection) {
       // A node that shares a task with another one may not have got its answer yet.
-      const answers = Array.from(this.#ofRound.values(), ({ answer }) => answer ?? null);
+      const answers = Array.from(this.#tasksOfRound.values(), ({ answer }) => answer ?? null);
       blobs.collect([...all, ...answers]);
       this.#bytesAfterCollection = blobs.residentBytes;
     }
-    this.#ofRound.clear();
+    this.#tasksOfRound.clear();
     this.#garbage?.endRound(writtenBytes);
     this.#bytesAfterRound = blobs.residentBytes;
   }

@@ -40,7 +40,7 @@ export interface ToThread {
   readonly number: number;
   readonly task: string;
   /** Whether the task runs no code of the user, so that the thread need not load the user's files for it. */
-  readonly isStock?: boolean;
+  readonly isBuiltIn?: boolean;
   readonly input: Value;
   /** The blobs that the input names; for a resident task, the small ones. */
   readonly blobs: readonly NamedBlob[];

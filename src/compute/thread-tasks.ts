@@ -1,8 +1,9 @@
 /**
  * Finds the tasks of a compute thread by name, and loads as few modules as that takes.
  *
- * Each thread evaluates its modules again, and its garbage collector scans them. The roles of a system have several
- * times as many as its tasks.
+ * Every module costs each thread time, because the thread evaluates it again and its garbage collector scans it. A
+ * system's roles import several times as many modules as its tasks do. So a thread first looks among the frequently used
+ * tasks, which a system can load without its roles, and loads roles only for other tasks.
  */
 import { present } from '../kernel/assert.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
@@ -14,29 +15,36 @@ type TasksByName = ReadonlyMap<string, TaskDefinition>;
 /** The tasks that one thread has loaded so far. */
 export class ThreadTasks {
   readonly #setup: ThreadSetup;
-  #frequent: TasksByName = new Map();
-  #ofRoles: TasksByName = new Map();
+  #tasksLoadedWithoutRoles: TasksByName = new Map();
+  #tasksOfRoles: TasksByName = new Map();
 
   constructor(setup: ThreadSetup) {
     this.#setup = setup;
   }
 
-  /** Rejects if no role has such a task. A user's role may replace a built-in task, unless this one `isStock`. */
-  async find(name: string, isStock: boolean = this.#setup.roleFiles.length === 0): Promise<TaskDefinition> {
-    if (isStock && !this.#frequent.has(name) && !this.#ofRoles.has(name)) {
-      this.#frequent = new Map([...this.#frequent, ...(await loadFrequentTasks(name))]);
+  /**
+   * Finds a task, and rejects if no role has one of that name. `isBuiltIn` says that the task runs no code of the user.
+   * Any other task is looked up in the roles, because a user's role may replace a built-in task of the same name.
+   */
+  async find(name: string, isBuiltIn: boolean = this.#setup.roleFiles.length === 0): Promise<TaskDefinition> {
+    if (isBuiltIn) {
+      const isLoaded = this.#tasksLoadedWithoutRoles.has(name) || this.#tasksOfRoles.has(name);
+      if (!isLoaded) {
+        this.#tasksLoadedWithoutRoles = new Map([...this.#tasksLoadedWithoutRoles, ...(await loadFrequentTasks(name))]);
+      }
+      const task = this.#tasksLoadedWithoutRoles.get(name);
+      if (task !== undefined) return task;
     }
-    const frequent = isStock ? this.#frequent.get(name) : undefined;
-    if (frequent !== undefined) return frequent;
 
     const { roleFiles, roleNames } = this.#setup;
-    if (!this.#ofRoles.has(name)) this.#ofRoles = await loadTasksOfRoles({ roleFiles, roleNames });
-    // A later run may take this thread over, with other systems.
-    if (!this.#ofRoles.has(name)) this.#ofRoles = await loadTasksOfRoles({ roleFiles });
-    return present(this.#ofRoles.get(name), `the task "${name}"`);
+    if (!this.#tasksOfRoles.has(name)) this.#tasksOfRoles = await loadTasksOfRoles({ roleFiles, roleNames });
+    // If the roles that the thread started with lack the task, a later run has taken the thread over: load all systems.
+    if (!this.#tasksOfRoles.has(name)) this.#tasksOfRoles = await loadTasksOfRoles({ roleFiles });
+    return present(this.#tasksOfRoles.get(name), `the task "${name}"`);
   }
 }
 
+/** Loads the frequently used tasks, without any role, of each system that may have the task `wanted`. */
 async function loadFrequentTasks(wanted: string): Promise<TasksByName> {
   const lists = await Promise.all(
     systemServices.map(async ({ frequentTasks }) => (await frequentTasks?.(wanted)) ?? []),
@@ -44,6 +52,7 @@ async function loadFrequentTasks(wanted: string): Promise<TasksByName> {
   return new Map(lists.flat().map((task) => [task.name, task]));
 }
 
+/** Loads the tasks of the user's role files and of the systems that `roleNames` need, by default of all systems. */
 async function loadTasksOfRoles({ roleFiles, roleNames }: ThreadSetup): Promise<TasksByName> {
   const { loadSystems } = await import('../scenario/needed-systems.ts');
   const { createRegistry } = await import('../scenario/registry.ts');

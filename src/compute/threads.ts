@@ -8,7 +8,7 @@
 import type { Worker } from 'node:worker_threads';
 import type { TaskJob, TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import type { Value } from '../kernel/codec.ts';
-import { stockTasks, type TaskDefinition } from '../kernel/node/tasks.ts';
+import { builtInTasks, type TaskDefinition } from '../kernel/node/tasks.ts';
 import { forEachBlobRef, type BlobRef, type BlobStore } from '../kernel/storage/blobs.ts';
 import { adoptBuffer, releaseBuffer, takeSpare } from '../kernel/storage/reused-buffers.ts';
 import { isModulePath } from '../kernel/user-code/modules.ts';
@@ -33,7 +33,7 @@ interface Waiting {
   readonly number: number;
   readonly task: string;
   /** See `ToThread`. */
-  readonly isStock: boolean;
+  readonly isBuiltIn: boolean;
   readonly input: Value;
   readonly blobs: BlobStore;
   /**
@@ -111,22 +111,25 @@ export class ThreadPool {
     this.#spread();
   };
 
-  /** A module, such as a user's model or rule, runs inside Orrery's own tasks. A role does not. */
-  #isStock(task: TaskDefinition): boolean {
+  /**
+   * Whether a task runs no code of the user. A user's module, such as a model or a rule, may run inside any of Orrery's
+   * own tasks, whereas a user's role never does.
+   */
+  #isBuiltIn(task: TaskDefinition): boolean {
     const { roleFiles } = this.#setup;
-    return roleFiles.length === 0 || (stockTasks.has(task) && !roleFiles.some(({ name }) => isModulePath(name)));
+    return roleFiles.length === 0 || (builtInTasks.has(task) && !roleFiles.some(({ name }) => isModulePath(name)));
   }
 
   /** Whether the memory of a task's blobs may be reused once the task has ended. */
   lendsBlobsTo(task: TaskDefinition): boolean {
-    return task.keepsNoBlobs === true && this.#servesSimulations && this.#isStock(task);
+    return task.keepsNoBlobs === true && this.#servesSimulations && this.#isBuiltIn(task);
   }
 
   #begin(task: TaskDefinition, input: Value, blobs: BlobStore, signal: AbortSignal | undefined): TaskJob {
     signal?.addEventListener('abort', this.#dropAborted);
     this.#number += 1;
     const inputBlobs: [BlobRef, Uint8Array][] = [];
-    const isStock = this.#isStock(task);
+    const isBuiltIn = this.#isBuiltIn(task);
     const mayBorrow = this.lendsBlobsTo(task);
     forEachBlobRef(input, (ref) => {
       // A user's data may look like a reference.
@@ -137,7 +140,7 @@ export class ThreadPool {
     const waiting: Waiting = {
       number: this.#number,
       task: task.name,
-      isStock,
+      isBuiltIn,
       input,
       blobs,
       inputBlobs,
@@ -174,12 +177,12 @@ export class ThreadPool {
 
   #post(thread: Worker, waiting: Waiting, sentAlong: readonly NamedBlob[]): void {
     this.#threads.get(thread)!.add(waiting);
-    const { number, task, isStock, input } = waiting;
+    const { number, task, isBuiltIn, input } = waiting;
     const blobs = sentAlong.map(([ref, bytes]) => [ref, this.#share(bytes)] as const);
     const taken = takeSpare(this.#reusableLengths.get(task) ?? 0);
     // A direct run leaves spares of plain memory, which a message would only copy.
     const spare = taken?.buffer instanceof SharedArrayBuffer ? taken : undefined;
-    const message: ToThread = { number, task, isStock, input, blobs, spare };
+    const message: ToThread = { number, task, isBuiltIn, input, blobs, spare };
     thread.postMessage(message, buffersToMove(blobs));
   }
 
@@ -246,9 +249,9 @@ export class ThreadPool {
   }
 
   /** Lets a simulation reuse a blob that `task` has made. A user's model or strategy might keep a view of it. */
-  #adopt({ task, isStock }: Waiting, bytes: Uint8Array | undefined): void {
+  #adopt({ task, isBuiltIn }: Waiting, bytes: Uint8Array | undefined): void {
     this.#reusableLengths.delete(task);
-    if (bytes === undefined || !this.#servesSimulations || !isStock) return;
+    if (bytes === undefined || !this.#servesSimulations || !isBuiltIn) return;
     adoptBuffer(bytes);
     this.#reusableLengths.set(task, bytes.length);
   }

@@ -48,7 +48,9 @@ export function merkleTree(sha256: Sha256, leaves: readonly Uint8Array[]): Merkl
   };
 }
 
-/** False, and never an error, for a proof that does not fit. */
+/**
+ * Whether `proof` shows that `leaf` is in the tree with this root. A malformed proof gives false, and never an error.
+ */
 export function verifyMerkleProof(sha256: Sha256, root: Uint8Array, leaf: Uint8Array, proof: MerkleProof): boolean {
   let { index, count } = proof;
   if (!Number.isSafeInteger(index) || !Number.isSafeInteger(count) || index < 0 || index >= count) return false;

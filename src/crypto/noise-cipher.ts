@@ -26,6 +26,7 @@ function nonceOf(cipher: NoiseCipher, counter: number): Uint8Array {
   return cipher === 'ChaChaPoly' ? writeCounter(nonce, 4, 1, counter) : writeCounter(nonce, 11, -1, counter);
 }
 
+/** Encrypts one Noise message with the nonce `n`, and authenticates `bound` as its associated data. */
 export function encrypt(
   primitives: Primitives,
   { cipher, key }: CipherKey,
@@ -37,6 +38,7 @@ export function encrypt(
   return primitives.seal(cipher, key, nonceOf(cipher, n), bound, bytes);
 }
 
+/** Decrypts one Noise message with the nonce `n` and the associated data `bound`. Throws if it is not authentic. */
 export function decrypt(
   primitives: Primitives,
   { cipher, key }: CipherKey,

@@ -76,8 +76,9 @@ function inPieces(
   return concatBytes(...pieces.map((piece, index) => use(primitives, key, first + index, bound, piece)));
 }
 
-const noncesFor = (plaintext: Uint8Array): number => Math.max(1, Math.ceil(plaintext.length / pieceBytes));
+const countNonces = (plaintext: Uint8Array): number => Math.max(1, Math.ceil(plaintext.length / pieceBytes));
 
+/** Encrypts a plaintext in pieces, prefixed with the first nonce that it uses, and returns the advanced session too. */
 export function sealInSession(
   primitives: Primitives,
   { send, receive, missing, exporter }: NoiseSession,
@@ -88,10 +89,14 @@ export function sealInSession(
     counterOf(send.next),
     inPieces(primitives, encrypt, send.key, send.next, plaintext, pieceBytes),
   );
-  const next = send.next + noncesFor(plaintext);
+  const next = send.next + countNonces(plaintext);
   return { state: { send: advanced(primitives, send, next, next), receive, missing, exporter }, sealed };
 }
 
+/**
+ * Decrypts what `sealInSession` made, and returns the advanced session too. Messages may arrive out of order within the
+ * replay window, but each is accepted only once.
+ */
 export function openInSession(
   primitives: Primitives,
   session: NoiseSession,
@@ -105,7 +110,7 @@ export function openInSession(
   if (epochOf(first) > receive.epoch + rekeysAheadMax) throw new ActRefused('notAuthentic');
   const key = keyAt(primitives, receive, first);
   const plaintext = inPieces(primitives, decrypt, key, first, sealed.subarray(counterBytes), noiseMessageBytesMax);
-  const end = first + noncesFor(plaintext);
+  const end = first + countNonces(plaintext);
   const next = Math.max(receive.next, end);
   const missing = session.missing.filter((nonce) => nonce >= next - replayWindow && (nonce < first || nonce >= end));
   for (let nonce = Math.max(receive.next, next - replayWindow); nonce < first; nonce += 1) missing.push(nonce);

@@ -92,6 +92,7 @@ function decryptAndHash(primitives: Primitives, state: Draft, sealed: Uint8Array
   return plaintext;
 }
 
+/** Creates one party's state at the start of a handshake, as `Initialize` of the Noise specification does. */
 export function startHandshake(
   primitives: Primitives,
   suite: Suite,
@@ -177,6 +178,9 @@ export function readMessage(
   return { state, payload: decryptAndHash(primitives, state, message.payload ?? noBytes) };
 }
 
+/**
+ * Derives the transport keys of a finished handshake, as `Split` of the Noise specification does, and an exporter key.
+ */
 export function split(primitives: Primitives, state: Handshake): TransportKeys {
   assert(isFinished(state), 'a Noise handshake is split before its last message');
   const { pattern, cipher, hash } = state.suite;

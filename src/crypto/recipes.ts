@@ -100,7 +100,7 @@ const wordRules: Partial<Record<Parameter, readonly [RegExp, string]>> = {
 
 export const recipeOf = (call: string, ...inputs: readonly Recipe[]): Recipe => ({ call, inputs });
 
-/** Throws `RecipeFailed`. */
+/** Parses a recipe, which is a name or a call whose inputs are recipes. Throws `RecipeFailed`. */
 export function parseRecipe(text: string): Recipe {
   if (text.length > lettersMax) throw new RecipeFailed(`a recipe has at most ${lettersMax} characters`);
   const tokens = (text.match(/[\w.-]+|\S/gu) ?? []).toReversed();
@@ -158,9 +158,9 @@ export function evaluateRecipe(recipe: Recipe, scope: RecipeScope): Value {
     const parameter = parameters[index] ?? 'bytes';
     if (parameter in wordRules) return parameter === 'count' ? Number(input) : input;
     const value = evaluateRecipe(input, scope);
-    if (parameter === 'text' ? typeof value === 'string' : value instanceof Uint8Array && value.length <= bytesMax) {
-      return value;
-    }
+    const fitsParameter =
+      parameter === 'text' ? typeof value === 'string' : value instanceof Uint8Array && value.length <= bytesMax;
+    if (fitsParameter) return value;
     throw new RecipeFailed(
       `input ${index + 1} of ${call} must be ${parameter === 'text' ? 'text' : `at most ${bytesMax} bytes`}`,
     );

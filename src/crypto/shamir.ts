@@ -1,7 +1,7 @@
 /** Secret sharing (A. Shamir, "How to Share a Secret", 1979) of each byte, in the field GF(256) of AES. */
 import { assert } from '../kernel/assert.ts';
 
-/** Without tables or branches, so that its time does not depend on a secret. */
+/** Multiplies in GF(2⁸). It uses no tables or branches, so that its time does not depend on a secret. */
 function multiply(a: number, b: number): number {
   let product = 0;
   for (let bit = 7; bit >= 0; bit -= 1) product = (product << 1) ^ (-(product >> 7) & 0x11b) ^ (-((b >> bit) & 1) & a);

@@ -291,8 +291,8 @@ export class Vault {
   }
 
   /** All entries, or those kept in one place, sorted by handle. */
-  entries(only?: Keep): readonly VaultEntry[] {
-    const chosen = [...this.#entries.values()].filter(({ keep }) => only === undefined || keep === only);
+  entries(wantedPlace?: Keep): readonly VaultEntry[] {
+    const chosen = [...this.#entries.values()].filter(({ keep }) => wantedPlace === undefined || keep === wantedPlace);
     return chosen
       .map(({ handle, value, keep }) => ({ handle, value, keep }))
       .sort((a, b) => compareText(a.handle, b.handle));

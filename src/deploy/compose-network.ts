@@ -159,7 +159,7 @@ function service(plan: ComposePlan, id: NodeId, port: number | undefined, forPee
     .map((path) => posix.basename(path))
     .map((source) => ({ source, target: `${mountedSharesFolder}/${source}` }));
   const downloads = mayDownload(plan, id);
-  const ofHub = downloads ? { XDG_CACHE_HOME: cacheFolder, ...hubVariables } : {};
+  const hubEnvironment = downloads ? { XDG_CACHE_HOME: cacheFolder, ...hubVariables } : {};
   const data = (plan.mounts ?? [])
     .filter(({ nodes }) => members.some((member) => nodes.includes(member)))
     .map(({ source, target }) => ({ type: 'bind', source: literal(source), target: literal(target), read_only: true }));
@@ -170,7 +170,7 @@ function service(plan: ComposePlan, id: NodeId, port: number | undefined, forPee
   const ports = forPeers.map(mappingOf);
 
   const own = {
-    environment: { ...nodeEnvironment, ORRERY_NODE_ID: id, ORRERY_VAULT_PASSPHRASE: null, ...ofHub },
+    environment: { ...nodeEnvironment, ORRERY_NODE_ID: id, ORRERY_VAULT_PASSPHRASE: null, ...hubEnvironment },
     volumes: [`${id}:${dataFolder}`, ...(downloads ? [`${cacheVolume}:${cacheFolder}`] : []), ...data],
     secrets: [...keys, ...shares],
     ...(Object.keys(labels).length > 0 && { labels }),

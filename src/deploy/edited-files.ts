@@ -83,9 +83,9 @@ export function versionOf(name: string, content: Content): Version {
 
 /** `versions` has several entries after an interrupted command: the file may then be any of them. */
 export function decide(name: string, found: Content, wanted: Content, versions: readonly Version[]): Decision {
-  const ofFound = digestOf(found);
-  const ofWanted = digestOf(wanted);
-  const isUnedited = ofFound === ofWanted || versions.some(({ digest }) => digest === ofFound);
+  const foundDigest = digestOf(found);
+  const wantedDigest = digestOf(wanted);
+  const isUnedited = foundDigest === wantedDigest || versions.some(({ digest }) => digest === foundDigest);
   if (isUnedited) return { content: wanted, kept: [] };
   if (versions.length === 0) return { content: wanted, kept: [], conflict: 'was not written by orrery deploy' };
   // No node can use an edited share.
@@ -94,7 +94,7 @@ export function decide(name: string, found: Content, wanted: Content, versions: 
   if (isRoster(name) && isSignedFormat(textOf(wanted))) return { content: wanted, kept: [] };
   const wantedParts = partsOf(name, wanted);
   if (wantedParts === undefined) {
-    if (versions.every(({ digest }) => digest === ofWanted)) {
+    if (versions.every(({ digest }) => digest === wantedDigest)) {
       return { content: found, kept: ['your edits'] };
     }
     return { content: wanted, kept: [], conflict: 'was edited, and this deployment changes it too' };

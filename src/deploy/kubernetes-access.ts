@@ -19,21 +19,21 @@ export function balancedPorts(plan: NetworkPlan): PublishedPort[] {
   return portsOfSystems(plan, (host) => innerNames.has(host) || /\.svc(?:\.cluster\.local)?$/u.test(host));
 }
 
-/** None for a network that publishes no port. */
+/** Builds the services and network policies for the published ports, and nothing if no port is published. */
 export function accessObjects(plan: NetworkPlan): KubernetesFile[] {
-  const ofSites = portsForSites(plan);
-  const ofSystems = balancedPorts(plan);
-  const all = [...ofSites, ...ofSystems];
+  const sitePorts = portsForSites(plan);
+  const systemPorts = balancedPorts(plan);
+  const all = [...sitePorts, ...systemPorts];
   if (all.length === 0) return [];
 
   const pods = podsOf(plan);
   const byPod = (ports: readonly PublishedPort[]) => [...Map.groupBy(ports, ({ node }) => pods.get(node)!.pod)];
   return [
-    ...byPod(ofSites).map(([pod, ports]) => service(plan, pod, 'NodePort', ports)),
-    ...byPod(ofSystems).map(([pod, ports]) => service(plan, pod, 'LoadBalancer', ports)),
+    ...byPod(sitePorts).map(([pod, ports]) => service(plan, pod, 'NodePort', ports)),
+    ...byPod(systemPorts).map(([pod, ports]) => service(plan, pod, 'LoadBalancer', ports)),
     ...byPod(all).map(([pod, ports]) => ingressPolicy(plan, pod, ports)),
-    ...egressToSites(plan, ofSites),
-    ...egressToSystems(plan, ofSystems),
+    ...egressToSites(plan, sitePorts),
+    ...egressToSystems(plan, systemPorts),
   ];
 }
 

@@ -284,9 +284,9 @@ function hubPolicies(plan: KubernetesPlan): KubernetesFile[] {
     ...new Set(fetchingNodes.map((node) => sets.find(({ pods }) => pods.flat().includes(node))!.component)),
   ];
   if (roles.length === 0) return [];
-  const ofRoles = { key: 'app.kubernetes.io/component', operator: 'In', values: roles };
+  const roleSelector = { key: 'app.kubernetes.io/component', operator: 'In', values: roles };
   const spec = {
-    podSelector: { matchLabels: labelsOf(name), matchExpressions: [ofRoles] },
+    podSelector: { matchLabels: labelsOf(name), matchExpressions: [roleSelector] },
     policyTypes: ['Egress'],
     egress: [{ ports: [{ protocol: 'TCP', port: 443 }] }],
   };

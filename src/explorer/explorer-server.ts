@@ -13,7 +13,7 @@ import {
   GatedServer,
   bearerOf,
   callerByToken,
-  challengeFor,
+  formatBearerChallenge,
   type Caller,
   type GatingOptions,
 } from '../platform/http/gated-server.ts';
@@ -117,7 +117,7 @@ async function answer(
   } catch (error) {
     const [status, message] = refusalOf(error);
     if (response.headersSent) return;
-    if (status === 401) response.setHeader('WWW-Authenticate', challengeFor(tokenIn(request)));
+    if (status === 401) response.setHeader('WWW-Authenticate', formatBearerChallenge(tokenIn(request)));
     const refusal: Refusal = { message };
     // Errors of page requests are plain text; those of the API are JSON.
     const isForProgram = request.url?.startsWith('/api/') === true;

@@ -63,7 +63,7 @@ export class LiveReadings {
   }
 }
 
-/** Throws `PortRefused`. */
+/** Serves the page of a live view and its readings behind a token. Throws `PortRefused`. */
 export async function serveLiveView(readings: LiveReadings, port: number): Promise<ExplorerServer> {
   const answer = async (method: string, words: readonly string[], query: Query): Promise<LiveAnswer> => {
     if (method === 'GET' && words.join('/') === 'view') return readings.answer(query);

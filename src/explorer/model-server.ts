@@ -31,14 +31,14 @@ export interface ModelServer {
 /** Serves the model on a port of 127.0.0.1; 0 takes any free one. Throws `PortRefused`. */
 export async function serveModel(
   loaded: LoadedModel,
-  of: CheckedFile,
+  checkedFile: CheckedFile,
   port: number,
   gating?: GatingOptions,
 ): Promise<ModelServer> {
   const { server } = new GatedServer(
     {
       callerOf: () => 'guest',
-      answer: (request, response) => answer(request, response, loaded, of),
+      answer: (request, response) => answer(request, response, loaded, checkedFile),
     },
     gating,
   );
@@ -46,7 +46,12 @@ export async function serveModel(
   return { address: `http://127.0.0.1:${taken}/`, close: () => closeServer(server) };
 }
 
-function answer(request: IncomingMessage, response: ServerResponse, loaded: LoadedModel, of: CheckedFile): void {
+function answer(
+  request: IncomingMessage,
+  response: ServerResponse,
+  loaded: LoadedModel,
+  checkedFile: CheckedFile,
+): void {
   if (!isAskedByLoopbackName(request)) {
     return show(response, 421, refusalPage('This server answers only at 127.0.0.1 and localhost.'));
   }
@@ -61,7 +66,7 @@ function answer(request: IncomingMessage, response: ServerResponse, loaded: Load
   try {
     const first = numbers.length === 0 ? firstStatesOf(loaded) : [];
     if (first.length > 1) return show(response, 200, firstStatesPage(loaded.model.name, loaded.model.about, first));
-    const view = viewModel(loaded, numbers.length === 0 ? [0] : numbers, of);
+    const view = viewModel(loaded, numbers.length === 0 ? [0] : numbers, checkedFile);
     if ('refused' in view) return show(response, 404, refusalPage(`There is no such path: ${view.refused}.`));
     return show(response, 200, modelPage(view));
   } catch (error) {

@@ -34,7 +34,7 @@ export function castIn(path: string, { systems, dataFolder }: RunDependencies): 
   return { systems, scenario, cast: () => (cast ??= scenario().then((stored) => storedCast({ path }, stored))) };
 }
 
-/** Throws `FolderRefused`. */
+/** Opens a run's folder for the explorer. Throws `FolderRefused`, for example if the run has no trace. */
 export function openStoredRun(folder: string, dependencies: RunDependencies): OpenedRun {
   const stored = openRunFolder(folder, { sha256: sha256Node, acceptPartial: true });
   try {

@@ -15,7 +15,7 @@ const eventsPerBatch = 5_000;
 const maskers = new WeakMap<ShownRun, Masker | undefined>();
 const traffics = new WeakMap<ShownRun, Promise<Traffic>>();
 
-/** Undefined for a run with neither programs nor credentials. */
+/** Returns the cached masker for a run's secrets, or undefined if the run has neither programs nor credentials. */
 export function maskerOfRun(run: ShownRun): Masker | undefined {
   if (!maskers.has(run)) maskers.set(run, maskerOfText(run.scenarioText, run.listSecrets()));
   return maskers.get(run);

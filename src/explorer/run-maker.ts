@@ -183,8 +183,8 @@ function orRefuse(loaded: Loaded): Extract<Loaded, { kind: 'loaded' }> {
 }
 
 /** `runs/calm/1-branch-2`, the first free name; a branch of a branch gets a folder beside it. */
-function freeFolder(of: string): string {
-  const base = of.replace(/-branch-\d+$/u, '');
+function freeFolder(parentFolder: string): string {
+  const base = parentFolder.replace(/-branch-\d+$/u, '');
   let number = 1;
   while (existsSync(`${base}-branch-${number}`)) number += 1;
   return `${base}-branch-${number}`;

@@ -180,7 +180,8 @@ export async function faultsWithStates(run: ShownRun): Promise<FaultBand[]> {
   const bands: FaultBand[] = [];
   for (const time of faultTimesOf(run, scenario, endUs)) {
     const selected = new Map<Selection, readonly NodeId[] | undefined>();
-    for (const selection of time.fault === undefined ? [] : networkSelectionsOf(time.fault.effect)) {
+    const selections = time.fault === undefined ? [] : networkSelectionsOf(time.fault.effect);
+    for (const selection of selections) {
       const known = selectedByLabel(selection, nodes, time.beginUs);
       const needsStates = known === undefined && selection.kind === 'state';
       selected.set(selection, needsStates ? await selectedByState(run, selection, nodes, time.beginUs) : known);

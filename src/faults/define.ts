@@ -35,13 +35,16 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   read(words: Words, reader: FaultReader): NoInfer<FieldsOf<Effect>>;
   /** Converts an effect back to its scenario value. */
   write(effect: Effect): NoInfer<Words>;
-  /** The fields of the effect that hold selections of nodes. */
+  /** The names of the effect's fields that select the nodes which the fault concerns, such as `['who']`. */
   readonly concerns: readonly string[];
-  /** Nodes that it names in another way, and without which it means nothing. */
+  /** Lists the nodes that the effect names outside its selections. The effect is meaningless without these nodes. */
   names?(effect: Effect): readonly NodeId[];
   /**
-   * How long it lasts: `none`, it is over once it has struck; `restart`, it stops nodes, and `restart: 2s` beside it
-   * starts them again; `for`, as long as `for` says; `open`, as long as `for` says, or until the end of the run.
+   * How long the fault lasts:
+   * - `none`: it is over once it has struck.
+   * - `restart`: it stops nodes, and a key such as `restart: 2s` beside it starts them again.
+   * - `for`: it lasts as long as its key `for` says.
+   * - `open`: it lasts as long as `for` says, or without that key until the end of the run.
    */
   readonly lasts: 'none' | 'restart' | 'for' | 'open';
   /** Whether this effect is over once it has struck, although its kind may last. */
@@ -58,7 +61,7 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   strike?(effect: Effect, node: NodeId, nodes: NodeFaults, fault: string): boolean;
   /** For a kind that lasts `none`: the time from one node to the next. By default it strikes all at once. */
   betweenNodesUs?(effect: Effect): Micros | undefined;
-  /** Ends it on a node; left out where nothing has to end. */
+  /** Ends the fault on one node. A kind that leaves nothing to undo omits this. */
   relieve?(effect: Effect, node: NodeId, nodes: NodeFaults, fault: string): void;
   /**
    * Set if the fault strikes only the selected nodes. By default it strikes all that share a machine with one of them.
@@ -66,13 +69,14 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   readonly sparesMates?: true;
   /** A hit ends the node's incarnation. */
   readonly endsLives?: true;
+  /** Returns what the fault does to frames while it lasts. */
   frames?(effect: Effect): FrameFault;
   /** Makes the fault's attacker, once for each simulated world. */
   attacker?(effect: Effect, world: AttackerWorld): Attacker;
 
   // Descriptions.
 
-  /** Defaults to the form `kill worker-03`; `who` describes a selection. */
+  /** Describes the effect for reports, by default in the form `kill worker-03`. `who` describes a selection. */
   tell?(effect: Effect, who: (selection: Selection) => string): string;
   /** A suggested name for an unnamed fault. */
   nameFor?(effect: Effect): string;
@@ -81,8 +85,9 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
 
   // Hooks for other tools.
 
+  /** The milder versions of an effect that the shrinker tries in its place. */
   readonly weaker?: WeakerForms<NoInfer<Effect>>;
-  /** How chaos generates it. */
+  /** How chaos draws random faults of this kind. */
   readonly drawn?: readonly DrawnKind<NoInfer<Effect>>[];
   /** How much of a node's limits it uses, for the bounds of a scenario. */
   load?(effect: Effect): NodeLoad;
@@ -220,10 +225,13 @@ export interface WeakerForms<Effect extends BasicEffect> {
   withoutChance?(effect: Effect): Effect | null | undefined;
 }
 
-/** A number of an effect, never tried below `least`. */
+/** A number in an effect that the shrinker may reduce, such as a delay. */
 export interface Amount<Effect> {
+  /** The number's present value. */
   readonly size: number;
+  /** The smallest value that the shrinker tries. */
   readonly least: number;
+  /** Returns a copy of the effect in which the number is `size`. */
   readonly put: (size: number) => Effect;
 }
 
@@ -235,7 +243,7 @@ export interface NodeLoad {
   readonly slowDiskFactor?: number;
 }
 
-/** Weaker forms of settings that stand side by side: the same without each of them in turn, as long as one is left. */
+/** Returns copies of `settings` that each lack one setting, for the shrinker. A single setting gives no copies. */
 export function partsOf<Settings extends object>(settings: Settings): Settings[] {
   const names = Object.keys(settings);
   if (names.length < 2) return [];

@@ -52,7 +52,8 @@ export function isWellFormed(bytes: Uint8Array): boolean {
   for (;;) {
     if (offset >= bytes.length) return false;
     const major = bytes[offset]! >>> 5;
-    if (major === simpleMajor ? !readSimple(bytes, offset) : !readHead(bytes, offset)) return false;
+    const isReadable = major === simpleMajor ? readSimple(bytes, offset) : readHead(bytes, offset);
+    if (!isReadable) return false;
     offset = next;
     if (major > mapMajor && major !== simpleMajor) return false;
     if (major === arrayMajor || major === mapMajor) {

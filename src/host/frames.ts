@@ -132,9 +132,10 @@ export class MessageType {
   keyOf(message: Message): DeclaredKey {
     const fields = this.definition.key;
     if (fields.length === 0) return noKey;
-    const only = fields.length === 1 ? keyField(message[fields[0]!]) : undefined;
-    const isCount = typeof only === 'number' && Number.isInteger(only) && only >= 0 && only <= countMax;
-    const number = isCount ? only : this.#hashOf(message);
+    const soleField = fields.length === 1 ? keyField(message[fields[0]!]) : undefined;
+    const isCount =
+      typeof soleField === 'number' && Number.isInteger(soleField) && soleField >= 0 && soleField <= countMax;
+    const number = isCount ? soleField : this.#hashOf(message);
     const recent = this.#recent[number & (recentKeys - 1)]!;
     if (recent !== noKey && recent.number === number) return recent;
     return (this.#recent[number & (recentKeys - 1)] = { text: declaredKey(this.definition, message), number });

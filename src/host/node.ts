@@ -162,9 +162,9 @@ export class HostedNode implements ChartPosition, CommandingNode {
 
   /** All values in the node's memory. The world keeps the blobs that they name. */
   get values(): readonly Value[] {
-    const ofActor = this.#state === undefined ? [] : memoryOfActor(this.#state);
+    const actorMemory = this.#state === undefined ? [] : memoryOfActor(this.#state);
     const { vault } = this.#ports;
-    return vault === undefined ? ofActor : [...ofActor, vault.entries(), this.#vaultAnswers ?? []];
+    return vault === undefined ? actorMemory : [...actorMemory, vault.entries(), this.#vaultAnswers ?? []];
   }
 
   /** The actor's state as a plain value; undefined while the node is down. */

@@ -93,54 +93,54 @@ class InputWalk {
 
   refusalOf(value: unknown): InputRefusal | undefined {
     // Numbers count as bytes, so that a long vector fits.
-    if (typeof value === 'number' && (Number.isFinite(value) || !this.#isTyped)) return this.#ofSize(8);
+    if (typeof value === 'number' && (Number.isFinite(value) || !this.#isTyped)) return this.#checkSize(8);
     this.#items += 1;
     if (this.#items > limits.inputItemsMax) return tooManyItems(this.#path);
     if (value === null || typeof value === 'boolean') return undefined;
-    if (typeof value === 'string') return this.#ofText(value);
-    if (value instanceof Float32Array || value instanceof Float64Array) return this.#ofFloats(value);
-    if (isTypedArray(value)) return this.#ofSize(value.byteLength);
+    if (typeof value === 'string') return this.#checkText(value);
+    if (value instanceof Float32Array || value instanceof Float64Array) return this.#checkFloats(value);
+    if (isTypedArray(value)) return this.#checkSize(value.byteLength);
     if (typeof value === 'number') return inputRefusalAt(this.#path, `is ${value}: give a finite number`);
-    if (typeof value === 'bigint') return this.#ofDigits(String(value).length);
-    if (isPlainMap(value) || isSet(value)) return this.#ofParts([...value].entries());
-    if (Array.isArray(value)) return this.#ofParts(value.entries());
-    if (isRecord(value)) return this.#ofParts(Object.entries(value));
+    if (typeof value === 'bigint') return this.#checkDigits(String(value).length);
+    if (isPlainMap(value) || isSet(value)) return this.#checkParts([...value].entries());
+    if (Array.isArray(value)) return this.#checkParts(value.entries());
+    if (isRecord(value)) return this.#checkParts(Object.entries(value));
     return inputRefusalAt(this.#path, `is ${describeValue(value)}, which cannot be stored`);
   }
 
-  #ofParts(parts: Iterable<readonly [string | number, unknown]>): InputRefusal | undefined {
+  #checkParts(parts: Iterable<readonly [string | number, unknown]>): InputRefusal | undefined {
     if (this.#path.length >= depthMaxOf(this.#isTyped)) return tooDeep(this.#path, this.#path.length);
     for (const [key, part] of parts) {
       this.#path.push(key);
-      const refusal = this.#ofKey(key) ?? this.refusalOf(part);
+      const refusal = this.#checkKey(key) ?? this.refusalOf(part);
       if (refusal !== undefined) return refusal;
       this.#path.pop();
     }
     return undefined;
   }
 
-  #ofFloats(floats: Float32Array | Float64Array): InputRefusal | undefined {
+  #checkFloats(floats: Float32Array | Float64Array): InputRefusal | undefined {
     const index = floats.findIndex((float) => !Number.isFinite(float));
-    if (index === -1) return this.#ofSize(floats.byteLength);
+    if (index === -1) return this.#checkSize(floats.byteLength);
     return inputRefusalAt([...this.#path, index], `is ${floats[index]}: give a finite number`);
   }
 
-  #ofKey(key: string | number): InputRefusal | undefined {
+  #checkKey(key: string | number): InputRefusal | undefined {
     if (key === '__proto__') return inputRefusalAt(this.#path, 'has a name that JavaScript reserves: rename it');
-    return typeof key === 'string' ? this.#ofText(key) : undefined;
+    return typeof key === 'string' ? this.#checkText(key) : undefined;
   }
 
-  #ofDigits(digits: number): InputRefusal | undefined {
-    if (digits <= limits.bigIntDigitsMax) return this.#ofSize(digits);
+  #checkDigits(digits: number): InputRefusal | undefined {
+    if (digits <= limits.bigIntDigitsMax) return this.#checkSize(digits);
     return inputRefusalAt(this.#path, `has more than ${groupDigits(limits.bigIntDigitsMax)} digits`, 'tooLarge');
   }
 
-  #ofText(text: string): InputRefusal | undefined {
-    if (text.isWellFormed()) return this.#ofSize(utf8Length(text));
+  #checkText(text: string): InputRefusal | undefined {
+    if (text.isWellFormed()) return this.#checkSize(utf8Length(text));
     return inputRefusalAt(this.#path, 'holds half a surrogate pair, which has no form in UTF-8');
   }
 
-  #ofSize(bytes: number): InputRefusal | undefined {
+  #checkSize(bytes: number): InputRefusal | undefined {
     const { inputValueBytesMax, inputBytesMax } = limits;
     if (bytes > inputValueBytesMax) {
       const problem = `has ${groupDigits(bytes)} bytes, and may have ${mebibytes(inputValueBytesMax)}: split it`;

@@ -135,7 +135,9 @@ function undeclaredInUnion({ types }: SchemaAST.Union, value: Fields): string[] 
   return paths.includes(undefined) ? undefined : paths[0];
 }
 
-/** False for null, and for a struct with another tag. */
+/**
+ * Whether a value may belong to this member of a union. It cannot if the member is null or a struct with another tag.
+ */
 function mayFit(member: SchemaAST.AST, value: Fields): boolean {
   if (member._tag !== 'Objects') return member._tag !== 'Null';
   return !member.propertySignatures.some(({ name, type }) => isOtherTag(type, value[String(name)]));

@@ -4,7 +4,7 @@ import type { RosterChanged, RosterState } from '../kernel/contract.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 
-/** Undefined for a role that does not follow the roster. */
+/** Builds the `rosterChanged` event for a role. Returns undefined if the role does not follow the roster. */
 export function rosterEventFor(
   { followsRoster, knowsKeysOf = [] }: RoleDefinition,
   { version, nodes, removed, decliners }: RosterState,

@@ -182,7 +182,7 @@ export function armTripwires(who: StepSubject): void {
   forgetStrayViolation();
 }
 
-/** Throws the trip of the step that has ended, if there was one. */
+/** Stops watching when a step has ended, and throws the error of a tripwire that the step set off. */
 export function disarmTripwires(): void {
   subject = undefined;
   if (tripped !== undefined) throw tripped;

@@ -4,6 +4,7 @@ import { drawWord, type DrawKey } from '../kernel/draws.ts';
 import type { TaskContext } from '../kernel/node/tasks.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
 
+/** Lets acts read and write a node's blobs. Reading a missing blob refuses the act. */
 export function blobsForActs(blobs: BlobStore): TaskContext {
   return {
     read(ref) {

@@ -4,6 +4,7 @@ import { factOf, observing, satisfied, violated, type Property } from '../kernel
 
 export const aroundCarrierPhrase = 'nothing goes around the carrier';
 
+/** The property that a node which has a carrier sends and receives no frame over a direct link to another machine. */
 export function nothingAroundCarrier(placing: Placing): Property<null> {
   const ways = new MachineRoutes(placing);
   return observing<{}>().property({

@@ -78,7 +78,8 @@ export function compareSegments(
     const aBytes = a.bytes.subarray(a.bounds[index], a.bounds[index + 1] ?? a.bounds[index]);
     const bBytes = b.bytes.subarray(b.bounds[index], b.bounds[index + 1] ?? b.bounds[index]);
     const past = index === records;
-    if (past ? a.damage === undefined && b.damage === undefined : equalBytes(aBytes, bBytes)) continue;
+    const isSame = past ? a.damage === undefined && b.damage === undefined : equalBytes(aBytes, bBytes);
+    if (isSame) continue;
     const leftSide = sideOf(left, a, index);
     const rightSide = sideOf(right, b, index);
     const position = a.firstPosition + index;

@@ -199,7 +199,8 @@ export class TraceReader {
     const view = this.#viewOf(segment.bytes);
     const position = segment.firstPosition + index;
     const kind = recordKindName(view.getUint8(start + kindOffset), this.format);
-    if (kind === undefined || (kind === 'observation') !== (this.chain === 'observations')) {
+    const chainOfKind = kind === 'observation' ? 'observations' : 'trace';
+    if (kind === undefined || chainOfKind !== this.chain) {
       throw this.#refusal(position, 'has a kind that does not belong there');
     }
     const at = readInteger(view, start + atOffset);

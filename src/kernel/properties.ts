@@ -70,7 +70,7 @@ export interface PropertyOutcome {
 
 export type PropertyKind = 'always' | 'sometimes' | 'eventually';
 
-/** Throws for a kind that is mistyped, under which a property would never be judged. */
+/** Throws if a property's `kind` is mistyped, because such a property would never be judged. */
 export function checkKind(name: string, kind: unknown): void {
   if (kind === 'always' || kind === 'sometimes' || kind === 'eventually') return;
   const remedy = "write 'always', 'sometimes' or 'eventually'";

@@ -64,16 +64,16 @@ const padded = (value: number, digits: number): string => String(Math.floor(valu
 export function isoTextOf(ms: number): string {
   const days = Math.floor(ms / dayMs);
   const era = Math.floor((days + 719_468) / 146_097);
-  const ofEra = days + 719_468 - 146_097 * era;
+  const dayOfEra = days + 719_468 - 146_097 * era;
   const year = Math.floor(
-    (ofEra - Math.floor(ofEra / 1_460) + Math.floor(ofEra / 36_524) - Math.floor(ofEra / 146_096)) / 365,
+    (dayOfEra - Math.floor(dayOfEra / 1_460) + Math.floor(dayOfEra / 36_524) - Math.floor(dayOfEra / 146_096)) / 365,
   );
-  const ofYear = ofEra - (365 * year + Math.floor(year / 4) - Math.floor(year / 100));
-  const month = Math.floor((5 * ofYear + 2) / 153);
-  const day = ofYear - Math.floor((153 * month + 2) / 5) + 1;
+  const dayOfYear = dayOfEra - (365 * year + Math.floor(year / 4) - Math.floor(year / 100));
+  const month = Math.floor((5 * dayOfYear + 2) / 153);
+  const day = dayOfYear - Math.floor((153 * month + 2) / 5) + 1;
   const date = [padded(400 * era + year + Number(month > 9), 4), padded(((month + 2) % 12) + 1, 2), padded(day, 2)];
 
-  const ofDay = ms - dayMs * days;
-  const time = [ofDay / 3_600_000, (ofDay / 60_000) % 60, (ofDay / 1_000) % 60].map((part) => padded(part, 2));
-  return `${date.join('-')}T${time.join(':')}.${padded(ofDay % 1_000, 3)}Z`;
+  const msOfDay = ms - dayMs * days;
+  const time = [msOfDay / 3_600_000, (msOfDay / 60_000) % 60, (msOfDay / 1_000) % 60].map((part) => padded(part, 2));
+  return `${date.join('-')}T${time.join(':')}.${padded(msOfDay % 1_000, 3)}Z`;
 }

@@ -112,7 +112,10 @@ function addFourDistances(
   distances[first + 3] = distances[first + 3]! + sum3;
 }
 
-/** The same for a single other vector, bit for bit. */
+/**
+ * Adds the squared distance of one pair of vectors, over the coordinates from `begin` to `end`, to `distances`. The
+ * result has the same bits as when several pairs are computed together.
+ */
 function addDistance(
   vectors: readonly Float32Array[],
   row: number,

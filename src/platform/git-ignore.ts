@@ -22,7 +22,7 @@ export function keepFolderOutOfGit(folder: string, names: readonly string[] = ['
 
 /** Ignores one file and its drafts, in an existing folder that the user chose. */
 export function keepFileOutOfGit(file: string): void {
-  const rule = ruleFor(basename(file));
+  const rule = makeIgnoreRule(basename(file));
   addRules(dirname(file), [rule, `${rule}.*.tmp`]);
 }
 
@@ -30,11 +30,12 @@ export function keepFileOutOfGit(file: string): void {
 export function keepPathsOutOfGit(folder: string, paths: readonly string[]): void {
   addRules(
     folder,
-    paths.map((path) => ruleFor(posix.normalize(path))),
+    paths.map((path) => makeIgnoreRule(posix.normalize(path))),
   );
 }
 
-const ruleFor = (path: string): string => `/${path}`.replaceAll(/[\\*?[ ]/gu, '\\$&').replaceAll(/[\r\n]/gu, '?');
+const makeIgnoreRule = (path: string): string =>
+  `/${path}`.replaceAll(/[\\*?[ ]/gu, '\\$&').replaceAll(/[\r\n]/gu, '?');
 
 function matches(entry: string, name: string): boolean {
   return new RegExp(`^${name.replaceAll('.', '\\.').replaceAll('*', '.*')}$`, 'u').test(entry);

@@ -44,8 +44,8 @@ function readRepositoryRules(root: string): RuleFile[] {
 
   const configs = [join(shared, 'config'), join(homedir(), '.gitconfig'), join(settings, 'config')];
   const named = /^\s*excludesfile\s*=\s*"?([^"#;\r\n]+)/imu.exec(configs.map(readText).join('\n'))?.[1];
-  const ofUser = named?.trim().replace(/^~/u, homedir) ?? join(settings, 'ignore');
-  return [resolve(root, ofUser), join(shared, 'info', 'exclude')].flatMap((file) => readRules(root, file));
+  const userIgnoreFile = named?.trim().replace(/^~/u, homedir) ?? join(settings, 'ignore');
+  return [resolve(root, userIgnoreFile), join(shared, 'info', 'exclude')].flatMap((file) => readRules(root, file));
 }
 
 function matchPath({ base, matcher }: RuleFile, path: string, isFolder: boolean): ignore.TestResult {

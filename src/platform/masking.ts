@@ -67,7 +67,8 @@ export const listKnownSecrets = (): readonly string[] => masker?.secrets ?? [];
 export function maskText(text: string): string {
   if (masker === undefined) return text;
   const masked = masker.maskText(text);
-  for (const found of masked === text ? [] : masker.listCredentialsIn(text)) {
+  if (masked === text) return text;
+  for (const found of masker.listCredentialsIn(text)) {
     if (recognized.size < recognizedMax) recognized.add(found);
   }
   return masked;

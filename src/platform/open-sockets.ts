@@ -21,7 +21,7 @@ function orNothing<Entry>(read: () => readonly Entry[]): readonly Entry[] {
 
 const portOf = (address: string): number => Number.parseInt(address.split(':')[1]!, 16);
 
-/** None on other systems. */
+/** Lists the open sockets of a process from Linux's /proc. On other systems the list is empty. */
 export function openSocketsOf(pid: number): OpenSocket[] {
   const descriptors = orNothing(() => readdirSync(`/proc/${pid}/fd`));
   const held = new Set(descriptors.flatMap((name) => orNothing(() => [readlinkSync(`/proc/${pid}/fd/${name}`)])));

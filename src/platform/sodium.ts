@@ -35,7 +35,10 @@ function withSecret<Result>(secret: Uint8Array, work: () => Result): Result {
   }
 }
 
-/** Undefined if the package is absent, or has no build for this machine. */
+/**
+ * Loads the primitives that libsodium speeds up. Returns undefined if its package is absent or has no build for this
+ * machine.
+ */
 export function primitivesSodium(): Primitives | undefined {
   let sodium: Sodium;
   try {

@@ -56,8 +56,8 @@ const wordsBySqliteCode: Readonly<Record<number, string>> = {
 export function diskErrorWords(error: unknown): string | undefined {
   if (!(error instanceof Error)) return undefined;
   const { code = '', syscall, path, errcode }: NodeJS.ErrnoException & { errcode?: number } = error;
-  const ofDatabase = errcode === undefined ? undefined : wordsBySqliteCode[errcode & 0xff];
-  if (ofDatabase !== undefined) return `cannot write a database: ${ofDatabase}`;
+  const sqliteWords = errcode === undefined ? undefined : wordsBySqliteCode[errcode & 0xff];
+  if (sqliteWords !== undefined) return `cannot write a database: ${sqliteWords}`;
   const words = syscall === undefined ? undefined : wordsByCode[code];
   if (words === undefined) return error.cause === error ? undefined : diskErrorWords(error.cause);
   return path === undefined ? `cannot ${syscall}: ${words}` : `cannot use ${path}: ${words}`;

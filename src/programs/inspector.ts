@@ -1,7 +1,7 @@
 /** The inspector of the own thread, which reads closures, profiles and sets breakpoints. */
 import type { Session } from 'node:inspector';
 
-/** Throws in a build of Node without the inspector, which cannot even import it. */
+/** Connects to the inspector. Throws in a build of Node without one, where even importing the module fails. */
 export function openSession(): Session {
   const session = new (process.getBuiltinModule('node:inspector').Session)();
   session.connect();

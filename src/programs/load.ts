@@ -64,7 +64,7 @@ export async function loadProgram(
   guardHeap();
   const code = await findCode(file, options.files ?? [], inputs, options.start);
   const warn = (warning: string): void => warnOnce(`the program of the role "${name}" ${warning}`);
-  for (const warning of namesFile(file) ? [] : listUnsimulated(inputs)) warn(warning);
+  if (!namesFile(file)) for (const warning of listUnsimulated(inputs)) warn(warning);
   if (typeof code === 'string') return code;
   for (const warning of code.warnings ?? []) warn(warning);
   if (isImage(code.bundle)) for (const command of code.bundle.skipped ?? []) warn(`starts without ${command}`);

@@ -107,9 +107,9 @@ export class CallOutcomeCounter {
     for (const { name, calledAtUs, endedAtUs, outcome, wasRetried } of this.#calls.values()) {
       const isBefore = this.#hitFaults.size === 0 || endedAtUs < this.#faultsBeginUs;
       const counts = operations.get(name) ?? createPhaseCounts();
-      const ofPhase = counts[isBefore ? 'before' : calledAtUs > faultsEndUs ? 'after' : 'during'];
-      ofPhase[outcome] += 1;
-      if (wasRetried) ofPhase.retried = (ofPhase.retried ?? 0) + 1;
+      const phaseCounts = counts[isBefore ? 'before' : calledAtUs > faultsEndUs ? 'after' : 'during'];
+      phaseCounts[outcome] += 1;
+      if (wasRetried) phaseCounts.retried = (phaseCounts.retried ?? 0) + 1;
       operations.set(name, counts);
     }
     return Object.fromEntries([...operations].sort(([a], [b]) => compareText(a, b)));

@@ -140,11 +140,11 @@ async function compressIfDue(
 
 /** What a user should know before passing a run folder on. Most runs have nothing to say, and load neither module. */
 async function listDisclosures(folder: string, { ignored }: KeptInputs): Promise<string[]> {
-  const ofIgnored = ignored.length === 0 ? [] : [(await import('./ignored-note.ts')).describeIgnored(ignored)];
-  if (collectCredentials() === undefined) return ofIgnored;
+  const ignoredNotes = ignored.length === 0 ? [] : [(await import('./ignored-note.ts')).describeIgnored(ignored)];
+  if (collectCredentials() === undefined) return ignoredNotes;
 
   const { describeCredentialFiles } = await import('../platform/credential-files.ts');
-  return [...ofIgnored, ...(await describeCredentialFiles([folder]))];
+  return [...ignoredNotes, ...(await describeCredentialFiles([folder]))];
 }
 
 /** A run without credentials in the texts that its verdict and its summary quote. */

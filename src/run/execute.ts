@@ -117,7 +117,7 @@ export async function execute(scenario: ResolvedScenario, registry: Registry, po
   const loading = loadJudges(scenario, registry);
   if (loading !== undefined) await loading;
   const calls = scenario.calls && (await ownerFor(scenario.calls, scenario, registry, ports));
-  const carriage = scenario.carry && (await carriageFor(scenario, registry));
+  const carriage = scenario.carry && (await loadCarriage(scenario, registry));
   return new RunningScenario(scenario, registry, ports, { calls, carriage }).run();
 }
 
@@ -136,8 +136,8 @@ export async function ownerFor(
   return (parts) => new SimCalls(parts, { ...options, onMade: (call) => witness?.called?.(call) });
 }
 
-/** What makes the carriages of a scenario with `carry` in its world. */
-export async function carriageFor(scenario: ResolvedScenario, registry: Registry): Promise<Owners['carriage']> {
+/** Loads the factory of simulated carriages, which a scenario with `carry` needs. */
+export async function loadCarriage(scenario: ResolvedScenario, registry: Registry): Promise<Owners['carriage']> {
   const { SimCarriage } = await import('../simulator/network/carriage.ts');
   const { machines, carry = [] } = scenario;
   const figures = new Map(carry.map((rule) => [rule.over, figuresOf(rule, scenario, registry)]));

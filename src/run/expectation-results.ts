@@ -11,10 +11,10 @@ export function expectationResults(
   run: FinishedRun,
 ): ExpectationResult[] {
   const stated = statedResults(scenario, registry, run);
-  const ofPrograms = programInvariantsOf(scenario, registry);
-  const unstated = ofPrograms.filter((name) => stated.every((line) => line.name !== name));
+  const programInvariants = programInvariantsOf(scenario, registry);
+  const unstated = programInvariants.filter((name) => stated.every((line) => line.name !== name));
   return [...stated, ...unstated.map((name) => invariantResult(name, run))].map((line) => {
-    const isCounted = line.kind === 'always' && line.status === 'met' && ofPrograms.includes(line.name);
+    const isCounted = line.kind === 'always' && line.status === 'met' && programInvariants.includes(line.name);
     const judgement = run.evidence.expectations.find(({ name }) => name === line.name);
     const isOnlyBeforeFaults =
       line.status === 'met' && judgement?.isJudged === true && judgement.isJudgedAfterFault === false;

@@ -199,10 +199,10 @@ export class JudgedRun {
     const unexplored = [...vocabulary.roles.values()].flatMap(
       (role) => (interleaves ? undefined : role.unexploredWithoutInterleaving) ?? role.unexplored ?? [],
     );
-    const ofSections = Object.entries(scenario.sections).flatMap(
+    const sectionNotes = Object.entries(scenario.sections).flatMap(
       ([key, section]) => registry.sections.get(key)?.unexplored?.describe(section) ?? [],
     );
-    this.#unexplored = [...new Set([...unexplored, ...ofSections])];
+    this.#unexplored = [...new Set([...unexplored, ...sectionNotes])];
     this.#attacks = listAttacksOnLearning(scenario, registry).map((wrap) => ({
       as: wrap.as,
       words: nameAttack(wrap, registry),
@@ -337,21 +337,21 @@ export class JudgedRun {
   finish(blobs: BlobStore, end: JudgedEnd): Judged {
     const { stopped, isStopRequested } = this.#outcome;
     const calls = this.#calls?.counts();
-    const ofWorld = { sequence: this.lastEvent, at: end.at, node: '', role: '', honest: true };
+    const worldOrigin = { sequence: this.lastEvent, at: end.at, node: '', role: '', honest: true };
     if (calls !== undefined) {
       // Like `world-run-ended`, it is the judge's own observation, and not part of the trace.
       for (const part of [this.#evaluation, this.#outcome]) {
-        part.observe({ ...ofWorld, kind: 'world-operations-counted', data: calls });
+        part.observe({ ...worldOrigin, kind: 'world-operations-counted', data: calls });
       }
     }
-    this.#laws?.observe({ ...ofWorld, kind: runEndedKind, data: { complete: end.complete } });
+    this.#laws?.observe({ ...worldOrigin, kind: runEndedKind, data: { complete: end.complete } });
     const brokenLaws = this.#laws?.listWarnings() ?? [];
     const outcome = withLawWarnings(this.#outcome.end(blobs), brokenLaws);
     if (end.complete) {
       const awaitsNoNode = (end.unfinished ?? []).length === 0;
       const { measures: values, whyOmitted = {}, rounds: round } = outcome;
       const data: FinalMeasures = { values, whyOmitted, round, awaitsNoNode, abandoned: end.abandoned ?? [] };
-      this.#evaluation.observe({ ...ofWorld, kind: finalMeasuresKind, data });
+      this.#evaluation.observe({ ...worldOrigin, kind: finalMeasuresKind, data });
       this.#triggerFields.warnOfUnseen();
     }
     const missing = end.complete ? this.#listMissing(end) : [];
@@ -412,8 +412,8 @@ export class JudgedRun {
   }
 
   #listMissing({ at, isQuiet = false }: JudgedEnd): Finding[] {
-    const ofCalls = this.#calls?.missing(at, this.lastEvent) ?? [];
-    return [...(this.#exits?.judgeEnd(at, this.lastEvent, isQuiet) ?? []), ...ofCalls];
+    const missingCalls = this.#calls?.missing(at, this.lastEvent) ?? [];
+    return [...(this.#exits?.judgeEnd(at, this.lastEvent, isQuiet) ?? []), ...missingCalls];
   }
 
   /** A run that has learned nothing does not pass, however little its scenario expects. */
@@ -436,7 +436,7 @@ export class JudgedRun {
   #collectEvidence({ complete }: JudgedEnd, missing: readonly Finding[]): RunEvidence {
     const before = this.#appliedBeforeFault;
     const atEnd = this.#evaluation.timesApplied();
-    const ofProperties = this.#evaluation
+    const propertyJudgements = this.#evaluation
       .listJudgements(complete)
       .map((judgement) => {
         if (!complete || before === undefined || judgement.kind !== 'always') return judgement;
@@ -449,7 +449,7 @@ export class JudgedRun {
     const refusals = this.#calls?.listRefusals() ?? [];
     const shortfalls = missing.filter((finding) => finding.class === 'vacuous');
     return {
-      expectations: [...ofProperties, ...(this.#calls?.listJudgements(complete) ?? [])],
+      expectations: [...propertyJudgements, ...(this.#calls?.listJudgements(complete) ?? [])],
       shortfalls: shortfalls.map(({ property, message }) => ({ name: property, because: message })),
       dueAfterFault: this.#dueAfterFault,
       operations: this.#callOutcomes?.count() ?? {},

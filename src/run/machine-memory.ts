@@ -6,7 +6,7 @@ import type { ResolvedScenario } from '../scenario/resolved.ts';
 
 const gigabytes = (bytes: number): string => `${(bytes / 1e9).toFixed(1)} GB`;
 
-/** Throws `SectionRefused`. */
+/** Throws `SectionRefused` if simulating a section of the scenario needs more than `memoryBytes`. */
 export function requireMemory(
   { nodes }: ResolvedScenario,
   registry: Registry,

@@ -153,8 +153,8 @@ export class OutcomeWatch {
     this.#statistics = outcome?.statistics?.isWanted(this.#section) === true ? outcome.statistics : undefined;
     this.#result = outcome?.result?.watch(this.#section, scenario.draws ?? 1);
     const measured = scenario.wrap.find((wrap) => wrap.measure !== undefined);
-    const ofAttack = measured && findAdversary(vocabulary, measured.role, measured.as)?.measure;
-    this.#attack = ofAttack && { measure: ofAttack, options: measured.options, sections: prepared };
+    const attackMeasure = measured && findAdversary(vocabulary, measured.role, measured.as)?.measure;
+    this.#attack = attackMeasure && { measure: attackMeasure, options: measured.options, sections: prepared };
     const works = outcome ? [] : [...vocabulary.protocols.values()].flatMap(({ orderedWork }) => orderedWork ?? []);
     this.#orders = works.flatMap((work) => work.watch(prepared) ?? []);
     this.#expectsFailure = scenario.expect.some(

@@ -67,9 +67,9 @@ export async function replayFolder(
 
 /** Says which programs are replayed, and on which Node, where that is not what the user may expect. */
 function notesOnPrograms({ verdict }: OpenRun, { scenario, file }: StoredScenario): string[] {
-  const ofPrograms = notesOnStoredPrograms(scenario.roles, file);
-  const ofNode = otherNodeWords(verdict);
-  return [ofPrograms, ofNode === undefined ? [] : `Note that ${ofNode}.`].flat();
+  const programNotes = notesOnStoredPrograms(scenario.roles, file);
+  const otherNodeNote = otherNodeWords(verdict);
+  return [programNotes, otherNodeNote === undefined ? [] : `Note that ${otherNodeNote}.`].flat();
 }
 
 function hasProjectChanged({ scenario, file, files }: StoredScenario): boolean {

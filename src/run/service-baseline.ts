@@ -83,7 +83,10 @@ function listCalls({ observations }: ObservedRun): Call[] {
   });
 }
 
-/** At the default latency, a migration of many statements outlasts a workload. */
+/**
+ * Proposes a lower latency if the service was too slow at the default one, at which a migration of many statements can
+ * outlast a workload.
+ */
 function fitLatency(run: ObservedRun): Adjustment | undefined {
   const kinds = new Set(run.observations.map(({ kind }) => kind));
   if (run.isWritten('network.latency') || kinds.has('world-fault-hit')) return undefined;

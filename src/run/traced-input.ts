@@ -23,8 +23,8 @@ export class TracedInputs {
 
   /** Takes the trace's header. The keys of a warm run follow from the seed of its start. */
   constructor(header: { readonly seed: number; readonly scenario?: Value }) {
-    const ofStart = (header.scenario as { readonly warm?: { readonly seed?: unknown } } | undefined)?.warm?.seed;
-    const seed = typeof ofStart === 'number' ? ofStart : header.seed;
+    const warmStartSeed = (header.scenario as { readonly warm?: { readonly seed?: unknown } } | undefined)?.warm?.seed;
+    const seed = typeof warmStartSeed === 'number' ? warmStartSeed : header.seed;
     this.#identities = new SimulatedIdentities({ seed, sha256: sha256Pure, scheme: ed25519Pure });
   }
 

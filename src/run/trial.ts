@@ -123,7 +123,7 @@ export class TrialRunner {
 
   async #execute(scenario: ResolvedScenario, options: TrialOptions, digest?: 'fingerprint'): Promise<Execution> {
     const { registry, files, watch, witness, recorder, signal, intent, quick = false, onProgress = () => {} } = options;
-    const restores = quick && (watch ?? witness ?? recorder ?? options.mergeWatch) === undefined;
+    const restores = quick && [watch, witness, recorder, options.mergeWatch].every((given) => given === undefined);
     const opened = programOf(files);
     const program = new ProgramRunner(opened, options.asksAgain === true ? new AnswersInMemory() : this.#answers);
     const mayReplay = opened?.stored !== undefined && !restores;

@@ -61,17 +61,17 @@ function heaviest(
   add: (sum: number, size: number) => number,
   context: ResolveContext,
 ) {
-  const ofNode = new Map<NodeId, Weight[]>();
+  const weightsByNode = new Map<NodeId, Weight[]>();
   const ways = waysOf(context);
   for (const weight of weights) {
     const { who } = weight;
     const named = who.kind === 'nodes' ? who.nodes : (context.nodes.get(who.role) ?? []);
     for (const node of isObserver(who) ? [...context.nodes.values()].flat() : ways.withMates(named)) {
-      ofNode.set(node, [...(ofNode.get(node) ?? []), weight]);
+      weightsByNode.set(node, [...(weightsByNode.get(node) ?? []), weight]);
     }
   }
   let worst = { node: '', size: start };
-  for (const [node, own] of ofNode) {
+  for (const [node, own] of weightsByNode) {
     const spans = own.map(({ fault, size }) => ({ ...spanOf(fault), size }));
     // The most are in force at the moment in which one of them begins.
     for (const { fromUs: moment } of spans) {

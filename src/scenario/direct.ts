@@ -38,8 +38,8 @@ export async function listDirectRefusals(
   root: SourceNode,
 ): Promise<KeyRemark[]> {
   const rounds = await loadDirectRounds();
-  const ofRoles = refuseRoles(scenario, registry, rounds);
-  if (ofRoles.length > 0) return ofRoles;
+  const roleRefusals = refuseRoles(scenario, registry, rounds);
+  if (roleRefusals.length > 0) return roleRefusals;
 
   const refusals = [
     ...refuseFaults(scenario, root),
@@ -148,8 +148,8 @@ function refuseAdversary(
 ): DirectRefusal[] {
   const { role, as, nodes, options } = wrap;
   if (nodes.length === 0) return [];
-  const ofRole = scenario.wrap.filter((one) => one.role === role);
-  const path = ofRole.length === 1 ? ['wrap', role] : ['wrap', role, ofRole.indexOf(wrap)];
+  const roleWraps = scenario.wrap.filter((one) => one.role === role);
+  const path = roleWraps.length === 1 ? ['wrap', role] : ['wrap', role, roleWraps.indexOf(wrap)];
   if (!isModulePath(as) && !adversaries.includes(as)) {
     const because = `the world direct has only attacks on updates and data, and ${as} needs messages`;
     return [{ path, because, remedy: 'choose another adversary' }];

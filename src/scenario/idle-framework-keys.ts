@@ -30,7 +30,7 @@ export function idleFrameworkKeys(
   const fixing = [...registry.protocols.values()].find((protocol) => hasFixedLinks(protocol, sections));
   const warm = youngerKey('warm', registry);
   const devices = weather.devices?.map(({ model }) => model) ?? [];
-  const ofDevices = (keys: readonly string[], isUsed: boolean, because: string, remedy: string): IdleKeys => ({
+  const makeIdleDeviceKeys = (keys: readonly string[], isUsed: boolean, because: string, remedy: string): IdleKeys => ({
     each: youngerKey('devices', registry),
     ...idleIf(keys, () => !isUsed, because, remedy),
   });
@@ -61,12 +61,12 @@ export function idleFrameworkKeys(
       ['pause', 'slowest', 'fastest'].map((key) => `${radio}.walk.${key}`),
     ),
     notWith(`${warm}.cold`, '100%', [`${warm}.starts`]),
-    ofDevices(
+    makeIdleDeviceKeys(
       ['charge', 'charger'],
       devices.some(({ batteryJoules }) => batteryJoules !== null),
       'no device has a battery',
       'set battery',
     ),
-    ofDevices(['allowance'], mayBeMetered, 'no link is metered', 'set metered to true'),
+    makeIdleDeviceKeys(['allowance'], mayBeMetered, 'no link is metered', 'set metered to true'),
   ];
 }

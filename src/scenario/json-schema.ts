@@ -45,7 +45,8 @@ export function scenarioJsonSchema(registry: Registry): Json {
 function withShortForms(schema: Json, ast: AST.AST): Json {
   const { properties, description } = schema;
   const inner = isJson(properties) ? { ...properties } : {};
-  for (const { name, type } of AST.isObjects(ast) ? ast.propertySignatures : []) {
+  const signatures = AST.isObjects(ast) ? ast.propertySignatures : [];
+  for (const { name, type } of signatures) {
     const property = inner[String(name)];
     if (isJson(property)) inner[String(name)] = withShortForms(property, type);
   }
@@ -101,9 +102,9 @@ class OwnRoles {
     const { $ref } = part;
     if (typeof $ref === 'string') return { ...part, $ref: ownName($ref) };
     const opened = Object.fromEntries(Object.entries(part).map(([key, value]) => [key, this.#opened(value)]));
-    const ofRole = isJson(opened['properties']) ? opened['properties'][this.#role] : undefined;
-    if (!isJson(ofRole)) return opened;
-    const { description: _, ...others } = ofRole;
+    const roleSchema = isJson(opened['properties']) ? opened['properties'][this.#role] : undefined;
+    if (!isJson(roleSchema)) return opened;
+    const { description: _, ...others } = roleSchema;
     return { ...opened, additionalProperties: others };
   }
 }

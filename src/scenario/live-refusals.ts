@@ -29,8 +29,8 @@ export function liveRefusals(
   roles: ReadonlyMap<string, RoleDefinition> = new Map(),
 ): string[] {
   const refusals = faults.flatMap((fault) => {
-    const ofSystem = world === 'tcp' ? describeMissingSignal(fault.effect) : undefined;
-    const why = faultKindOf(fault.effect).liveRefusal?.(fault.effect, world) ?? ofSystem;
+    const missingSignal = world === 'tcp' ? describeMissingSignal(fault.effect) : undefined;
+    const why = faultKindOf(fault.effect).liveRefusal?.(fault.effect, world) ?? missingSignal;
     const advice = fault.drawn ? '. This fault was drawn by chaos: list only other kinds in chaos.kinds' : '';
     return why === undefined ? [] : [`faults.${fault.id} (${faultWords(fault)}): ${why}${advice}`];
   });
@@ -82,11 +82,14 @@ export function deploymentProblems({ scenario, registry, place }: Extract<Loaded
 export function deploymentWarnings(loaded: Extract<Loaded, { kind: 'loaded' }>, invited: readonly NodeId[]): Problem[] {
   const { scenario, registry, place } = loaded;
   const carriers = scenario.carry?.map(({ over }) => over) ?? [];
-  const ofSections = Object.entries(scenario.sections).flatMap(([key, section]) => {
+  const sectionWarnings = Object.entries(scenario.sections).flatMap(([key, section]) => {
     const message = registry.sections.get(key)?.deploymentWarning?.(section, carriers);
     return message === undefined ? [] : [{ ...place([key]), message }];
   });
 
-  const ofInvitations = listObjectionsToInviting(loaded, invited).map((message) => ({ ...place(['nodes']), message }));
-  return [...ofSections, ...ofInvitations];
+  const invitationObjections = listObjectionsToInviting(loaded, invited).map((message) => ({
+    ...place(['nodes']),
+    message,
+  }));
+  return [...sectionWarnings, ...invitationObjections];
 }

@@ -156,9 +156,9 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
     if (added !== undefined) return loadScenario({ ...request, changes: [...changes, added] });
   }
 
-  const ofEdition = parts.isStored ? [] : notesOnEdition(written.root, loaded, request);
-  const ofApproval = verdict?.warning === undefined ? [] : [`warning: ${verdict.warning}`];
-  loaded = { ...loaded, notes: [...ofApproval, ...ofEdition, ...(completed.notes ?? []), ...loaded.notes] };
+  const editionNotes = parts.isStored ? [] : notesOnEdition(written.root, loaded, request);
+  const approvalWarnings = verdict?.warning === undefined ? [] : [`warning: ${verdict.warning}`];
+  loaded = { ...loaded, notes: [...approvalWarnings, ...editionNotes, ...(completed.notes ?? []), ...loaded.notes] };
   if (loaded.scenario.carry === undefined) return loaded;
   return (await import('./machines/carrier-warnings.ts')).withCarrierWarnings(loaded, request.isDeployed === true);
 }
@@ -212,8 +212,8 @@ async function loadAmong(
   const joined = registryOf(systems, roles, written.root);
   if (joined.kind === 'refused') return joined;
   const invited = await loadStewards(joined.registry, written.root, request);
-  const ofProperties = needsPropertyCode(joined.registry, written.root) ? await propertyCode() : undefined;
-  const extended = (await ofProperties?.loadPropertyFiles(invited.registry, written.root, request)) ?? invited;
+  const loadedPropertyCode = needsPropertyCode(joined.registry, written.root) ? await propertyCode() : undefined;
+  const extended = (await loadedPropertyCode?.loadPropertyFiles(invited.registry, written.root, request)) ?? invited;
   if ('problems' in extended) return extended;
   const available = extended.registry;
   const { keys, problems } = switchedIn(written.root, available, isStored ? {} : (request.variables ?? {}));
@@ -240,12 +240,12 @@ async function loadAmong(
   const unknown = unknownKinds(scenario, registry, file, opened.root);
   const mistakes = [
     ...unknown.problems,
-    ...(ofProperties?.problemsOfProperties(scenario, available, opened.root) ?? []),
+    ...(loadedPropertyCode?.problemsOfProperties(scenario, available, opened.root) ?? []),
   ];
   if (mistakes.length > 0) return { kind: 'refused', problems: mistakes };
   const isDirect = scenario.world === 'direct' && request.isDeployed !== true && request.isUnjudged !== true;
-  const ofDirect = isDirect ? await checkDirect(scenario, registry, resolution.root) : { problems: [], notes: [] };
-  if (ofDirect.problems.length > 0) return { kind: 'refused', problems: ofDirect.problems };
+  const directCheck = isDirect ? await checkDirect(scenario, registry, resolution.root) : { problems: [], notes: [] };
+  if (directCheck.problems.length > 0) return { kind: 'refused', problems: directCheck.problems };
   const misfit = await findMisfit(scenario, registry);
   if (misfit !== undefined) {
     return { kind: 'refused', problems: [{ ...placeOf(opened.root, misfit.path), message: misfit.message }] };
@@ -263,7 +263,7 @@ async function loadAmong(
     place: (path) => placeOf(opened.root, path),
     idleKeys,
     notes: [
-      ...ofDirect.notes,
+      ...directCheck.notes,
       ...seedNotes(request.seed, scenario.seed),
       ...notesOnStoredRoles(scenario.roles, file),
       ...notesOnStoredPrograms(scenario.roles, file),
@@ -288,8 +288,8 @@ async function checkDirect(
   const place = ({ path, message }: KeyRemark): Problem => ({ ...placeOf(root, path), message });
   const problems = inOrderOfPlace((await listDirectRefusals(scenario, registry, root)).map(place));
   if (problems.length > 0) return { problems, notes: [] };
-  const ofLimits = listUnappliedLimits(scenario).map(place).map(warningText);
-  return { problems, notes: [...(await describeUnjudgeable(scenario, registry)), ...ofLimits] };
+  const limitWarnings = listUnappliedLimits(scenario).map(place).map(warningText);
+  return { problems, notes: [...(await describeUnjudgeable(scenario, registry)), ...limitWarnings] };
 }
 
 function withExpectation(opened: Opened, phrase: string | undefined): Opened {

@@ -20,11 +20,11 @@ function listMisbehaviours({ scenario, registry }: LoadedScenario): Misbehaviour
   const cast = Object.fromEntries(
     Object.entries(scenario.nodes).map(([role, indices]) => [role, indices.map((index) => makeNodeId(role, index))]),
   );
-  const ofSections = Object.entries(scenario.sections).flatMap(([key, section]) => {
+  const sectionMisbehaviours = Object.entries(scenario.sections).flatMap(([key, section]) => {
     const listed = registry.sections.get(key)?.misbehaviours?.(section, cast) ?? [];
     return listed.map((one) => ({ ...one, path: [key, ...one.path] }));
   });
-  return [...wrapped, ...ofSections].filter(({ nodes }) => nodes.length > 0);
+  return [...wrapped, ...sectionMisbehaviours].filter(({ nodes }) => nodes.length > 0);
 }
 
 const describe = ({ path, nodes, conduct }: Misbehaviour): string =>

@@ -152,7 +152,7 @@ export function specificationsOf(
 ): NodeSpecification[] {
   const { counts, ids, all } = membersOf(scenario);
   const draws: Edition = scenario.draws ?? firstEdition;
-  const ofSomeNodes = Object.entries(sections)
+  const nodeSpecificSections = Object.entries(sections)
     .filter(([, section]) => section?.['ofNodes'] !== undefined)
     .map(([key, section]) => [registry.sections.get(key)?.configures ?? key, section] as const);
   const running = (role: RoleDefinition, nodes: readonly NodeId[]): NodeSpecification[] => {
@@ -169,7 +169,7 @@ export function specificationsOf(
     if (role.followsRoster === true) Object.assign(own, { publicKeyOf: supplies.publicKeyOf });
     const wrappings = wrappingsOf(role.name, scenario, nodes, registry, sections);
     return nodes.map((id) => {
-      const config = withOwnOptions(common, ofSomeNodes, id);
+      const config = withOwnOptions(common, nodeSpecificSections, id);
       const wrapping = wrappings.get(id);
       if (wrapping === undefined) return { id, role: honest, config, draws, ...own };
       return { id, role: withActsOf(wrapping, role), config, draws, wrapping, ...own };
@@ -206,14 +206,14 @@ function wrappingsOf(
   registry: Registry,
   sections: Readonly<Record<string, ValueMap>>,
 ): ReadonlyMap<NodeId, NodeSpecification['wrapping']> {
-  const ofRole = scenario.wrap.filter((one) => one.role === role);
-  const wrapped = new Set(ofRole.flatMap((one) => one.nodes));
+  const roleWraps = scenario.wrap.filter((one) => one.role === role);
+  const wrapped = new Set(roleWraps.flatMap((one) => one.nodes));
   const honest = nodes.filter((node) => !wrapped.has(node));
   return new Map(
-    ofRole.flatMap((wrap, index) => {
+    roleWraps.flatMap((wrap, index) => {
       const { id, as, options, nodes: liars } = wrap;
       const named = present(findAdversaryOfWrap(registry, scenario, wrap), `the adversary "${as}"`);
-      const path = ofRole.length === 1 ? ['wrap', role] : ['wrap', role, String(index)];
+      const path = roleWraps.length === 1 ? ['wrap', role] : ['wrap', role, String(index)];
       const definition = underKeys(path, () => named.fit?.(options, sections) ?? named);
       return listFirstAttackRounds(wrap).map((fromRound, rank) => {
         const delayed = fromRound === undefined ? definition : delayAdversary(definition, fromRound);

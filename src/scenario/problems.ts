@@ -46,7 +46,7 @@ export function problemText(problem: Problem): string {
   return lines.map(printable).join('\n  ');
 }
 
-/** In order of line and column; flags last. */
+/** Sorts problems by line and column. Problems without a line, such as those of flags, come last. */
 export function inOrderOfPlace(problems: readonly Problem[]): Problem[] {
   const line = (problem: Problem): number => problem.at.line ?? Number.MAX_SAFE_INTEGER;
   return [...problems].sort((a, b) => line(a) - line(b) || (a.at.column ?? 0) - (b.at.column ?? 0));

@@ -34,7 +34,7 @@ import { checkRadioUse, resolveRadio, type RadioWords } from './machines/radio.t
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
 import { checkPrograms } from './programs/program-refusals.ts';
 import { fileOfRole } from './programs/program-roles.ts';
-import { withProgramTexts, withStockRoles } from './programs/program-words.ts';
+import { withProgramTexts, withBuiltInServerRoles } from './programs/program-words.ts';
 import { resolveExpectations } from './properties/expectations.ts';
 import { modelFilesOf, resolveLinearizable } from './properties/linearizable.ts';
 import { checkDatagrams, checkOutcomes } from './protocol-checks.ts';
@@ -109,7 +109,7 @@ export function openScenario(
   }
   return problems.length > 0
     ? { kind: 'refused', problems }
-    : { kind: 'opened', root: withStockRoles(withProgramTexts(root), givenRoles) };
+    : { kind: 'opened', root: withBuiltInServerRoles(withProgramTexts(root), givenRoles) };
 }
 
 function decodeScenario(root: SourceNode, registry: Registry): DecodedSource {

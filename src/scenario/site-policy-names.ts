@@ -9,7 +9,7 @@ import { decodeText } from '../kernel/text/text-encoding.ts';
 const otherSpelling = /^\s*policy\.ya?ml(?:\.(?:txt|rtf|ya?ml))?[\s.]*$/iu;
 /** Such as `policy.yaml.bak`, which is harmless beside the policy itself. */
 const withSuffix = /^policy\.ya?ml/iu;
-const ofNoPolicy = /\.(?:example|sample|template|md|py|[jt]s)\b/iu;
+const nonPolicyEnding = /\.(?:example|sample|template|md|py|[jt]s)\b/iu;
 /** What surrounds the word in `.policy.yaml`, `site-policy.json`, `policy (1).yaml` and `policy - Copy.txt`. */
 const aroundStem = /^[\s._]*(?:site[-_. ]?)?|(?:[-_, ]?ya?ml|[-_ ]*copy|\s*\(\d+\)| \d+)?(?:\..*)?$/giu;
 
@@ -30,7 +30,7 @@ function beginsWithKey(path: string, keys: readonly string[]): boolean {
 
 /** A name such as `policies.yaml` or `policy.json` may be that of other data, so the content decides. */
 function isMeantAsPolicy(folder: string, name: string, keys: readonly string[]): boolean {
-  if (ofNoPolicy.test(name)) return false;
+  if (nonPolicyEnding.test(name)) return false;
   if (otherSpelling.test(name) || withSuffix.test(name)) return true;
   if (!resemblesPolicyName(name)) return false;
   try {

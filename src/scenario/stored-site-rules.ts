@@ -12,7 +12,9 @@ import { youngerKey, type Registry } from './registry.ts';
 import type { Change } from './text/overrides.ts';
 import { nodeAt, type SourceNode } from './text/source.ts';
 
-/** Undefined if the scenario has no readable verdict beside it. */
+/**
+ * Infers a stored run's site rules from the version in its verdict. Returns undefined if there is no readable verdict.
+ */
 function readStoredSiteRules(scenarioFile: string): SiteRules | undefined {
   try {
     const text = readFileSync(join(dirname(scenarioFile), 'verdict.json'), 'utf8');

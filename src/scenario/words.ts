@@ -60,7 +60,7 @@ const limitWords = Schema.Struct({
 /** The keys that every scenario file may have, independent of its roles. */
 function builtInWords(registry: Registry) {
   const roleNames = [...registry.roles.keys()];
-  const ofRoles = Object.fromEntries(
+  const roleFields = Object.fromEntries(
     [...registry.roles.values()].map(({ name, about }) => [
       name,
       optional(NodesOfRole).annotate({ description: about }),
@@ -79,7 +79,7 @@ function builtInWords(registry: Registry) {
       optional(Schema.Literals(worldNames)),
       'The simulator (default), federated rounds without a network or time, live nodes in one process, or live processes over TCP.',
     ),
-    nodes: Schema.Struct(ofRoles).annotate({ title: 'role', description: 'The nodes of each role.' }),
+    nodes: Schema.Struct(roleFields).annotate({ title: 'role', description: 'The nodes of each role.' }),
     roles: optional(
       Schema.Record(
         Schema.String,
@@ -184,7 +184,9 @@ const knownFailureWords = Schema.Struct({
 }).check(
   Schema.makeFilter(
     ({ expectation, message }) =>
-      (expectation ?? message) !== undefined || 'would accept every failure: add expectation, message or both',
+      expectation !== undefined ||
+      message !== undefined ||
+      'would accept every failure: add expectation, message or both',
   ),
 );
 
@@ -254,6 +256,6 @@ function makeSchema(registry: Registry): LooseSchema {
     [youngerKey('carry', registry)]: optional(carryWords(selectorSchemas([...registry.roles.keys()]).who)),
   };
   const lifted = [...registry.sections.values()].flatMap(({ topLevel = {} }) => Object.entries(topLevel));
-  const ofSections = Object.fromEntries(lifted.map(([key, schema]) => [key, optional(schema)]));
-  return Schema.Struct({ ...builtIn, ...ofSections, ...sections, ...younger }) as unknown as LooseSchema;
+  const sectionFields = Object.fromEntries(lifted.map(([key, schema]) => [key, optional(schema)]));
+  return Schema.Struct({ ...builtIn, ...sectionFields, ...sections, ...younger }) as unknown as LooseSchema;
 }

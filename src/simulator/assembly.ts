@@ -34,7 +34,7 @@ import { SimCompute } from './node/compute.ts';
 import { InputIntake } from './node/intake.ts';
 import { Lifecycle, type LifecycleParts } from './node/lifecycle.ts';
 import { hasVault, SimNode, type NodeDependencies } from './node/sim-node.ts';
-import { diskFor } from './node/storage.ts';
+import { makeDisk } from './node/storage.ts';
 import { SimTimers } from './node/timers.ts';
 import { Playback } from './playback/playback.ts';
 import { RecordedEvents } from './playback/recorded-events.ts';
@@ -188,7 +188,7 @@ export function assembleWorld(options: SimWorldOptions, world: WorldListener): W
   // The nodes. Attackers stand between them and the network.
   const transport = attackers ?? network;
   const store = (id: NodeId, command: SaveCommand): string => lifecycle.store(requireNode(nodes, id), command);
-  const callsOperations = (options.calls ?? carriage ?? supervisor) !== undefined;
+  const callsOperations = [options.calls, carriage, supervisor].some((given) => given !== undefined);
   const nodeDependencies: NodeDependencies = {
     ports: {
       blobs,
@@ -267,6 +267,6 @@ function createNode(
   // The nodes of one machine draw the same clock.
   const firstOnMachine = ways?.firstOf(specification.id) ?? specification.id;
   const clock = drawnClock(dependencies.chance.standing(`${firstOnMachine} clock`), environment.clock);
-  const disk = diskFor(environment.disk, hasVault(specification), specification.role.fileDamage);
+  const disk = makeDisk(environment.disk, hasVault(specification), specification.role.fileDamage);
   return new SimNode(specification, index, clock, disk, dependencies);
 }

@@ -35,7 +35,7 @@ import { primitivesNode } from '../platform/primitives.ts';
 import { sha256Node } from '../platform/sha256.ts';
 import { installNodeTripwires } from '../platform/tripwires.ts';
 import { AskedPorts } from './asked-ports.ts';
-import { configurationFor, type Surroundings } from './configuration.ts';
+import { makeTestConfiguration, type Surroundings } from './configuration.ts';
 import { InputScript } from './input-script.ts';
 
 /** These fields may hold Maps, Sets, BigInts and typed arrays. */
@@ -109,7 +109,7 @@ export class ActorHarness {
     this.#stored = new Map(Object.entries(toPlain(options.records ?? {})));
     this.#identities = new SimulatedIdentities({ seed: this.#seed, sha256: sha256Node, scheme: ed25519Node });
     const publicKeyOf = (node: NodeId): Uint8Array => this.#identities.publicKeyOf(node);
-    const config = configurationFor(role, options, { blobs: this.blobs, publicKeyOf });
+    const config = makeTestConfiguration(role, options, { blobs: this.blobs, publicKeyOf });
     this.#vault = usesVault({ role, config }) ? this.#makeVault() : undefined;
     this.#asked = new AskedPorts(this.blobs, this.#identities, this.#vault);
     this.#node = new HostedNode(

@@ -24,7 +24,7 @@ export interface Surroundings {
 }
 
 /** The configuration of an actor. Throws where a section is not valid. */
-export function configurationFor(
+export function makeTestConfiguration(
   role: RoleDefinition,
   { nodes = { [role.name]: 1 }, sections = {}, isCarrying = false }: Surroundings,
   { blobs, publicKeyOf }: { readonly blobs: BlobStore; readonly publicKeyOf: (node: NodeId) => Uint8Array },

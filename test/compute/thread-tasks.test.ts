@@ -5,7 +5,7 @@ import { frequentTasks } from '../../src/actors/learning/frequent-tasks.ts';
 import { jobTasks } from '../../src/actors/learning/own-roles/tasks.ts';
 import { systems } from '../../src/actors/systems.ts';
 import { ThreadTasks } from '../../src/compute/thread-tasks.ts';
-import { stockTasks } from '../../src/kernel/node/tasks.ts';
+import { builtInTasks } from '../../src/kernel/node/tasks.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -30,6 +30,6 @@ test("a task of the jobs stays Orrery's own in a user's role, and a changed copy
   const worker = systems.flatMap(({ roles }) => roles).find(({ name }) => name === 'worker');
   const [task] = jobTasks;
   const register = (listed) => createRegistry([], [{ ...worker, tasks: [listed] }]).tasks.get(task.name);
-  expect(stockTasks.has(register(task))).toBe(true);
-  expect(stockTasks.has(register({ ...task, run: () => null }))).toBe(false);
+  expect(builtInTasks.has(register(task))).toBe(true);
+  expect(builtInTasks.has(register({ ...task, run: () => null }))).toBe(false);
 });

@@ -85,11 +85,11 @@ export function summarizeCheck(
   loaded: LoadedModel,
   request: CheckRequest,
   done: DoneCheck,
-  of: CheckedFile,
+  checkedFile: CheckedFile,
 ): CheckSummary {
   const counted = countsOf(loaded, request, done);
   try {
-    return { ...counted, ...findingsOf(loaded, done, of) };
+    return { ...counted, ...findingsOf(loaded, done, checkedFile) };
   } catch (error) {
     const message = messageOf(done.check.crash?.error ?? error);
     return { ...counted, check: 'crash', properties: [], crash: { message, path: null } };
@@ -124,15 +124,15 @@ function countsOf(
 function findingsOf(
   { model, rebuild }: LoadedModel,
   { check, wasInterrupted }: DoneCheck,
-  of: CheckedFile,
+  checkedFile: CheckedFile,
 ): Pick<CheckSummary, 'check' | 'properties' | 'crash'> {
   const outcome = check.outcome();
   const { crash } = check;
   const tell = (path: ModelPath<unknown, unknown> | null): ToldPath | null => {
     if (path === null) return null;
-    if (rebuild === undefined || !hasOpportunities(model)) return tellPath(model, path, of);
+    if (rebuild === undefined || !hasOpportunities(model)) return tellPath(model, path, checkedFile);
     const fresh = rebuild();
-    return tellPath(fresh, pathOfTrail(fresh, trailOfPath(model, path)), of);
+    return tellPath(fresh, pathOfTrail(fresh, trailOfPath(model, path)), checkedFile);
   };
   return {
     check: crash !== null ? 'crash' : wasInterrupted && outcome !== 'fail' ? 'interrupted' : outcome,
@@ -190,7 +190,11 @@ export function emptyCheck(model: string, order: CheckSummary['order']): CheckSu
 }
 
 /** Formats a path for display. */
-export function tellPath(model: Model<unknown, unknown>, path: ModelPath<unknown, unknown>, of: CheckedFile): ToldPath {
+export function tellPath(
+  model: Model<unknown, unknown>,
+  path: ModelPath<unknown, unknown>,
+  checkedFile: CheckedFile,
+): ToldPath {
   const before = [path.first, ...path.steps.map((step) => step.state)];
   return {
     numbers: pathText(path),
@@ -199,7 +203,7 @@ export function tellPath(model: Model<unknown, unknown>, path: ModelPath<unknown
       action: model.actionText(action),
       changes: changesBetween(model, before[index], state),
     })),
-    replay: runLine(of, ['--path', pathText(path)]),
+    replay: runLine(checkedFile, ['--path', pathText(path)]),
   };
 }
 

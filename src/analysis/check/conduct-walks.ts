@@ -20,7 +20,7 @@ export async function conductWalks(
   loaded: Required<LoadedModel>,
   request: WalksRequest,
   { signal, nowMs, onProgress, limitReached }: CheckPorts,
-  of: CheckedFile,
+  checkedFile: CheckedFile,
 ): Promise<CheckSummary> {
   const { model, values, rebuild } = loaded;
   const walks = new DeepWalks(rebuild, request);
@@ -45,7 +45,7 @@ export async function conductWalks(
     // Shortening has a limit in steps, so that a seed always gives the same counterexample.
     if (!isShortening) limit = limitReached?.();
   }
-  const refusal = refusalOfScenario(walks.crash?.error, of);
+  const refusal = refusalOfScenario(walks.crash?.error, checkedFile);
   if (refusal !== undefined) return { ...emptyCheck(model.name, request.order), messages: [refusal] };
   // A later check knows check.json by its first key, `model`.
   const { check: _, ...empty } = emptyCheck(model.name, request.order);
@@ -62,11 +62,13 @@ export async function conductWalks(
     wallSeconds: wallSeconds(),
   };
   try {
-    const properties = model.properties.map((_property, index) => summaryOf(loaded, index, walks.found.get(index), of));
+    const properties = model.properties.map((_property, index) =>
+      summaryOf(loaded, index, walks.found.get(index), checkedFile),
+    );
     if (walks.crash !== null) {
       const { error, trail } = walks.crash;
       const fresh = rebuild();
-      const path = trail && tellPath(fresh, pathOfTrail(fresh, trail), of);
+      const path = trail && tellPath(fresh, pathOfTrail(fresh, trail), checkedFile);
       return { ...counts, check: 'crash', properties, crash: { message: messageOf(error), path } };
     }
     if (walks.failedAfter === null) {
@@ -87,7 +89,7 @@ function summaryOf(
   loaded: Required<LoadedModel>,
   index: number,
   trail: Trail | undefined,
-  of: CheckedFile,
+  checkedFile: CheckedFile,
 ): PropertySummary {
   const { name, kind } = loaded.model.properties[index]!;
   if (trail === undefined) return { name, kind, verdict: 'open', because: null, path: null, circleFrom: null };
@@ -99,7 +101,7 @@ function summaryOf(
     kind,
     verdict: kind === 'sometimes' ? 'holds' : 'fails',
     because,
-    path: tellPath(model, path, of),
+    path: tellPath(model, path, checkedFile),
     circleFrom: null,
   };
 }

@@ -27,7 +27,7 @@ export interface Counterexample {
   readonly folder: string;
 }
 
-/** Undefined for a model that makes no scenarios. */
+/** Turns a counterexample into a scenario. Returns undefined for a model that makes no scenarios. */
 export function scenarioOfModel(
   model: Model<unknown, unknown>,
   file: string,

@@ -50,7 +50,7 @@ export function firstStatesOf({ model }: LoadedModel): readonly FirstState[] {
 export function viewModel(
   { model, values }: LoadedModel,
   numbers: readonly number[],
-  of: CheckedFile,
+  checkedFile: CheckedFile,
 ): ModelView | { readonly refused: string } {
   const path = followPath(model, numbers);
   if ('refused' in path) return path;
@@ -80,7 +80,7 @@ export function viewModel(
       holdsHere: model.properties[index]!.holds(state),
     })),
     actions: model.actions(state).map((action, index) => possibleAction(model, state, action, `${text}/${index}`)),
-    replay: runLine(of, ['--path', text]),
+    replay: runLine(checkedFile, ['--path', text]),
   };
 }
 

@@ -29,13 +29,13 @@ export interface WalkSummary {
 }
 
 /** Walks and judges. What the model throws becomes the verdict `crash`. */
-export function walkModel({ model, values }: LoadedModel, request: WalkRequest, of: CheckedFile): WalkSummary {
+export function walkModel({ model, values }: LoadedModel, request: WalkRequest, checkedFile: CheckedFile): WalkSummary {
   const { seed } = request;
   const flags =
     request.kind === 'path'
       ? ['--path', request.numbers]
       : ['--seed', String(seed), '--steps', String(request.stepsMax)];
-  const known = { model: model.name, parameters: values, seed, replay: runLine(of, flags) };
+  const known = { model: model.name, parameters: values, seed, replay: runLine(checkedFile, flags) };
   const without = (verdict: WalkSummary['verdict'], message: string): WalkSummary => ({
     ...known,
     verdict,
@@ -48,15 +48,20 @@ export function walkModel({ model, values }: LoadedModel, request: WalkRequest, 
     if (typeof path === 'string') return without('invalid', path);
     const properties = judgePath(model, path);
     const verdict = properties.some((property) => property.verdict === 'fails') ? 'fail' : 'pass';
-    return { ...known, verdict, path: tellPath(model, path, of), properties, messages: [] };
+    return { ...known, verdict, path: tellPath(model, path, checkedFile), properties, messages: [] };
   } catch (error) {
     return without('crash', `The model threw: ${messageOf(error)}`);
   }
 }
 
 /** The summary of a walk that could not begin. */
-export function invalidWalk(model: string, seed: number, of: CheckedFile, messages: readonly string[]): WalkSummary {
-  const replay = runLine(of, ['--seed', String(seed)]);
+export function invalidWalk(
+  model: string,
+  seed: number,
+  checkedFile: CheckedFile,
+  messages: readonly string[],
+): WalkSummary {
+  const replay = runLine(checkedFile, ['--seed', String(seed)]);
   return { verdict: 'invalid', model, parameters: {}, seed, path: null, properties: [], messages, replay };
 }
 

@@ -94,11 +94,11 @@ export async function warnOfLowBaseline(
     return signal?.aborted === true ? NaN : (outcome.measures[measure] ?? NaN);
   };
   try {
-    const ofMean = await measureBaseline(mean.sections);
-    if (ofMean - findLowestQuality(evidence) <= baselineGapMax) return undefined;
+    const baselineWithMean = await measureBaseline(mean.sections);
+    if (baselineWithMean - findLowestQuality(evidence) <= baselineGapMax) return undefined;
     const own = await measureBaseline(scenario.sections);
-    const figures = `${measure} ${own.toFixed(3)} without attackers, and ${mean.name} ${ofMean.toFixed(3)}`;
-    return ofMean - own > baselineGapMax
+    const figures = `${measure} ${own.toFixed(3)} without attackers, and ${mean.name} ${baselineWithMean.toFixed(3)}`;
+    return baselineWithMean - own > baselineGapMax
       ? `this rule reaches ${figures}, so a bound relative to its baseline says little: add a fixed bound`
       : undefined;
   } catch (error) {

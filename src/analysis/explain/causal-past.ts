@@ -42,8 +42,12 @@ export function causalPast(log: StepLog, from: Iterable<number>): CausalPast {
  * The chain of direct causes of a step, nearest first and without the step itself, at most `depth` long; looked up as
  * it is read.
  */
-export function* directCauses(log: StepLog, of: LoggedStep, depth: number): Generator<LoggedStep, void, undefined> {
-  let step = of;
+export function* directCauses(
+  log: StepLog,
+  effectStep: LoggedStep,
+  depth: number,
+): Generator<LoggedStep, void, undefined> {
+  let step = effectStep;
   for (let place = 0; place < depth; place += 1) {
     // A `restored` event is caused by the start before it.
     const before = step.cause ?? (step.event === 'restored' ? step.previous : null);

@@ -161,8 +161,8 @@ class Cutting {
   }
 
   /** Keeps `depth` direct causes of a step. With `onward`, the count restarts at each cause that shares a key. */
-  #keepChain(of: number, depth: number, reason: Reason, onward = false): void {
-    let step = this.#log.step(of);
+  #keepChain(effectSequence: number, depth: number, reason: Reason, onward = false): void {
+    let step = this.#log.step(effectSequence);
     if (step === undefined) return;
     let left = depth;
     for (const cause of directCauses(this.#log, step, chainMax)) {
@@ -196,14 +196,14 @@ class Cutting {
     for (const detail of this.#byNode.get(node) ?? []) {
       if (detail.sequence <= from) continue;
       if (detail.sequence >= until) break;
-      const reason = this.#reasonFor(detail);
+      const reason = this.#findReason(detail);
       if (reason !== undefined && this.#keep(detail.sequence, reason)) {
         this.#keepChain(detail.sequence, stateDepth, 'led to state');
       }
     }
   }
 
-  #reasonFor({ sequence, records, saves, settles, pairs }: StepDetail): Reason | undefined {
+  #findReason({ sequence, records, saves, settles, pairs }: StepDetail): Reason | undefined {
     const step = this.#log.step(sequence);
     if (step === undefined) return undefined;
     if (step.event === 'start' || step.event === 'restored') return settles ? 'life' : undefined;
@@ -235,8 +235,8 @@ class Cutting {
       const { sequence, node, cause, causedBy, event } = step;
       const joined = cause !== null && this.#kept.has(cause);
       if (joined) {
-        const ofCause = causedBy === 'message' ? troubles.get(cause) : undefined;
-        const befell = ofCause?.filter(({ to, kind }) => to === node && kind === event) ?? [];
+        const causeTrouble = causedBy === 'message' ? troubles.get(cause) : undefined;
+        const befell = causeTrouble?.filter(({ to, kind }) => to === node && kind === event) ?? [];
         edges.push({ from: cause, to: sequence, kind: causedBy, troubles: befell });
       }
       const before = latest.get(node);
@@ -278,17 +278,17 @@ class Cutting {
     const nodes = new Set(steps.map(({ step }) => step.node));
     const last = steps.at(-1)?.step.at ?? 0;
     const { strikes, troubles } = this.#details;
-    const ofSlice = strikes.filter(({ node, at }) => nodes.has(node) && at <= last);
+    const strikesInSlice = strikes.filter(({ node, at }) => nodes.has(node) && at <= last);
     const { told } = this.#options;
-    if (told === undefined) return ofSlice;
+    if (told === undefined) return strikesInSlice;
     const onFrames = troubles.flatMap(({ at, to, fault, fate }) =>
       fault === null ? [] : { at, node: to, fault, what: fate },
     );
-    const listed = new Set(ofSlice.map(({ fault }) => fault));
+    const listed = new Set(strikesInSlice.map(({ fault }) => fault));
     const others = [...strikes, ...onFrames].filter(
       ({ fault, at }) => told.faults.has(fault) && !listed.has(fault) && at <= last,
     );
-    return [...ofSlice, ...Array.from(Map.groupBy(others, ({ fault }) => fault).values(), (hits) => hits[0]!)];
+    return [...strikesInSlice, ...Array.from(Map.groupBy(others, ({ fault }) => fault).values(), (hits) => hits[0]!)];
   }
 }
 

@@ -84,8 +84,8 @@ function headLines(explanation: Explanation, { scenario, seed }: WhyNames): stri
     ...(story.programs === undefined ? [] : wrapped(programLimits[story.programs], '  ', 2)),
     ...(forgotten === 0 ? [] : [`the first ${forgotten} steps of the run were dropped to limit memory`]),
   ].map(shortened);
-  const ofCalls = explanation.calls === undefined ? '' : ' > a call,';
-  const legend = `  time (s)  step, node, input → effects  (* a fact, ! a fault,${ofCalls} - never came)`;
+  const callLegend = explanation.calls === undefined ? '' : ' > a call,';
+  const legend = `  time (s)  step, node, input → effects  (* a fact, ! a fault,${callLegend} - never came)`;
   return [...head, legend];
 }
 
@@ -145,7 +145,7 @@ function fittingMoments(
   const shown = new Map<Moment, string[]>();
   const faults = moments.filter(({ reason }) => reason === 'fault').length;
   const moreLines = linesPerFault * Math.max(0, faults - usualMainFaultsMax);
-  const roomFor = ({ reason }: Moment): number => {
+  const countAllowedLines = ({ reason }: Moment): number => {
     if (rankOf(reason) <= rankOf('value')) return twoScreens + moreLines;
     if (rankOf(reason) <= rankOf('other fault')) return standstill === null || faults > 1 ? twoScreens : reportLinesMax;
     return reason === 'related' && faults > 1 ? 1.5 * reportLinesMax : 0.75 * reportLinesMax;
@@ -154,7 +154,7 @@ function fittingMoments(
   for (const moment of moments.toSorted((a, b) => rankOf(a.reason) - rankOf(b.reason) || b.at - a.at)) {
     const lines = momentLines(moment, ...widths, programs !== undefined);
     used += lines.length;
-    if (used > roomFor(moment)) break;
+    if (used > countAllowedLines(moment)) break;
     shown.set(moment, lines);
   }
   return shown;

@@ -122,10 +122,10 @@ async function observeBaseline(
 
   const otherRuns: Observation[][] = [];
   for (const other of listOtherBaselines(scenario, learner)) {
-    const ofOther = new LearnerWatch(learner);
+    const otherWatch = new LearnerWatch(learner);
     const inTime = AbortSignal.any([interrupted, AbortSignal.timeout(Math.ceil(secondsMax * 1_000))]);
-    const again = await trials.execute(other, { registry, files, signal: inTime, watch: ofOther, quick: true });
-    otherRuns.push(ofOther.observations);
+    const again = await trials.execute(other, { registry, files, signal: inTime, watch: otherWatch, quick: true });
+    otherRuns.push(otherWatch.observations);
     if (haveSameModel(execution, again)) break;
   }
 

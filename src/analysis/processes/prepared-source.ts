@@ -72,7 +72,7 @@ export class PreparedSource {
     await importKnownFiles([...properties, ...filesOf(names)]); // One of them may define what `upgrade` means.
     const versions = root === null || source.roleNames !== undefined ? [] : versionFilesIn(root);
     const files = filesOf([...names, ...versions.map(({ title }) => title)]);
-    const loaded = await registryFor(source, root, await importKnownFiles([...properties, ...files]));
+    const loaded = await loadSourceRegistry(source, root, await importKnownFiles([...properties, ...files]));
     const prepared = new PreparedSource(source, loaded.root, loaded.registry, dataFolder);
     for (const { name, path } of files) prepared.#digests.set(name, roleFileDigest(path));
     return prepared;
@@ -135,12 +135,12 @@ export class PreparedSource {
 }
 
 /** Runs that come resolved, as those of a study do, may have the roles and measures of any system. */
-async function registryFor(
+async function loadSourceRegistry(
   source: ScenarioSource,
   root: SourceNode | null,
   own: readonly RoleDefinition[],
 ): Promise<{ readonly registry: Registry; readonly root: SourceNode | null }> {
-  const loadRegistry = async (roleNames?: readonly string[]): ReturnType<typeof registryFor> => {
+  const loadRegistry = async (roleNames?: readonly string[]): ReturnType<typeof loadSourceRegistry> => {
     const plain = createRegistry(await loadSystems(systemsOnDemand, roleNames), own);
     if (root === null) return { registry: plain, root };
     const { registry, opened } = await loadStewards(plain, root, source);

@@ -153,9 +153,9 @@ export class WorkerProcess<Question extends WorkerMessage, Answer extends Worker
         if ('kind' in answer) return settle(answer);
         settle({ lost: `aborted the run: ${answer.abort.message}`, wallSeconds: wallSeconds(), abort: answer.abort });
       };
-      const exited = (code: number | null, by: NodeJS.Signals | null): void => {
+      const exited = (code: number | null, exitSignal: NodeJS.Signals | null): void => {
         // The process's last output may not have been read yet, so its death is reported when stderr has ended.
-        finished(child.stderr!, () => lose(this.#deathWords(code, by), this.#troubleBehindDeath(by)));
+        finished(child.stderr!, () => lose(this.#deathWords(code, exitSignal), this.#troubleBehindDeath(exitSignal)));
       };
       const failed = (error: Error): void => lose(`could not be reached: ${error.message}`);
       child.once('message', answered).once('exit', exited).once('error', failed);
@@ -187,17 +187,17 @@ export class WorkerProcess<Question extends WorkerMessage, Answer extends Worker
     return child;
   }
 
-  #troubleBehindDeath(by: NodeJS.Signals | null): AbortCode | undefined {
-    if (by === 'SIGKILL') return 'killed';
+  #troubleBehindDeath(exitSignal: NodeJS.Signals | null): AbortCode | undefined {
+    if (exitSignal === 'SIGKILL') return 'killed';
     return this.#words.includes('heap out of memory') ? 'heap' : findTroubleInOutput(this.#words);
   }
 
-  #deathWords(code: number | null, by: NodeJS.Signals | null): string {
+  #deathWords(code: number | null, exitSignal: NodeJS.Signals | null): string {
     if (this.#words.includes('heap out of memory')) {
       return `ran out of memory: its heap has ${this.#options.program.memoryMebibytes} MiB`;
     }
     const last = this.#words.trim().split('\n')[0] ?? '';
-    const how = by === null ? `ended with code ${code}` : `was ended by ${by}`;
+    const how = exitSignal === null ? `ended with code ${code}` : `was ended by ${exitSignal}`;
     return last === '' ? how : `${how}: ${last}`;
   }
 

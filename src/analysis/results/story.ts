@@ -97,7 +97,7 @@ function addSenders(facts: readonly StoryStep[], ancestors: Judged['ancestors'])
     if (own?.node !== step.node || cause === undefined || cause.node === own.node) return [step];
 
     const sender = { node: cause.node, event: cause.sequence, atUs: cause.at };
-    const isOfProgram = (own.happening ?? cause.happening) !== undefined;
+    const isOfProgram = own.happening !== undefined || cause.happening !== undefined;
     if (step.kind !== 'fact' || isOfProgram || shown.has(sender.event)) return [{ ...step, sender }];
     shown.add(sender.event);
     const sending = { ...sender, kind: 'step', words: cause.event, effects: [`sends ${own.event}`] } as const;

@@ -159,7 +159,8 @@ export class AbstractState {
     for (let other = 0; other < this.#names.length; other += 1) {
       const theirs = this.at(field, other);
       if (theirs.kind !== own.kind) continue;
-      if (own.kind === 'id' ? theirs.number === own.number : theirs.number > own.number) code += 0x10;
+      const isSameIdOrAhead = own.kind === 'id' ? theirs.number === own.number : theirs.number > own.number;
+      if (isSameIdOrAhead) code += 0x10;
       if (hasConflict(own, theirs)) code += 0x100;
     }
     if (own.kind === 'id') return code + (own.number === this.#names[row] ? 4 : 0);

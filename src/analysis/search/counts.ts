@@ -40,7 +40,7 @@ export class Counts {
   readonly #knownRuns = new Map<number, number>();
   /** The indexes of the known failures that the current run has met. */
   readonly #knownNow = new Set<number>();
-  #ofWholeRuns: Evidence;
+  #wholeRunEvidence: Evidence;
   #curve: { runs: number; situations: number }[] = [];
   #runsPerPoint = 1;
   #firstUnconfirmed = '';
@@ -59,7 +59,7 @@ export class Counts {
       kind: breaks ? 'breaks' : kind,
       name,
     }));
-    this.#ofWholeRuns = { ...noEvidence, expectations: stated.map((one) => ({ ...one, ...unjudged })) };
+    this.#wholeRunEvidence = { ...noEvidence, expectations: stated.map((one) => ({ ...one, ...unjudged })) };
   }
 
   /** Begins the curve at the situations of a corpus. */
@@ -115,7 +115,7 @@ export class Counts {
       failures.every(({ property }) => property !== name);
     const evidence = countEvidence(execution, (name) => isHeldTo(name) && !isExcused(name));
     this.wholeRuns += 1;
-    this.#ofWholeRuns = sumEvidence([this.#ofWholeRuns, evidence]);
+    this.#wholeRunEvidence = sumEvidence([this.#wholeRunEvidence, evidence]);
 
     const invariants = new Set(this.#always);
     for (const { name, runs } of evidence.expectations) {
@@ -133,7 +133,10 @@ export class Counts {
     situations: number,
   ): Omit<SearchTally, 'events' | 'strategies' | 'situationsMetOnce' | 'inputs' | 'bounds' | 'areBoundsAssumed'> {
     const { runs, wholeRuns, resumedRuns, unconfirmed, faultsMax } = this;
-    const expectations = this.#ofWholeRuns.expectations.map((one) => ({ ...one, runs: this.#countJudged(one.name) }));
+    const expectations = this.#wholeRunEvidence.expectations.map((one) => ({
+      ...one,
+      runs: this.#countJudged(one.name),
+    }));
     return {
       runs,
       wholeRuns,
@@ -147,7 +150,7 @@ export class Counts {
       sometimes: Object.fromEntries(this.#sometimes.map((name) => [name, this.#countJudged(name)])),
       idleFaults: [...this.#idleFaults],
       unexercised: this.#always.filter((name) => this.#countJudged(name) === 0),
-      evidence: { ...this.#ofWholeRuns, expectations },
+      evidence: { ...this.#wholeRunEvidence, expectations },
       failures: Object.fromEntries(this.failures),
       ...(this.#knownRuns.size > 0 && { knownFailures: Object.fromEntries(this.#knownRuns) }),
     };

@@ -128,8 +128,8 @@ export class CoverageTracker {
     if (row >= rowsMax || (changed.length === 0 && !isStart)) return hash;
     const isRestart = step.event.type === 'restored';
     // A restart says nothing about how a field usually changes.
-    for (const field of isRestart ? [] : changed) {
-      role.learn(field, row, before[field.index] ?? absent);
+    if (!isRestart) {
+      for (const field of changed) role.learn(field, row, before[field.index] ?? absent);
     }
     this.#compare(position, changed, hash);
     const sender = this.#positions.get(String(step.event['from']));

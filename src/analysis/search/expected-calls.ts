@@ -122,10 +122,10 @@ export function* controlsOf(scenario: ResolvedScenario, log: CallLog, missed: Lo
   };
 
   const lines = new Set(plan.written.map(({ id }) => id));
-  const ofLines = unanswered.filter(({ line }) => lines.has(line));
-  const open = ofLines.filter(({ outcome }) => outcome === 'unknown');
+  const unansweredOfLines = unanswered.filter(({ line }) => lines.has(line));
+  const open = unansweredOfLines.filter(({ outcome }) => outcome === 'unknown');
   yield without(open);
-  if (plan.workloads.length > 0 && ofLines.length < unanswered.length) {
+  if (plan.workloads.length > 0 && unansweredOfLines.length < unanswered.length) {
     const answered = earlier.filter(({ line, outcome }) => outcome === 'answered' && !lines.has(line));
     yield without(open, answered.map(writeOutAtItsEnd));
   }

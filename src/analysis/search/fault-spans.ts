@@ -8,7 +8,7 @@ import { delayOf } from '../../simulator/faults/steering.ts';
 /** Before this time, a fault has not begun. */
 export const earliestUs = ({ trigger }: Fault): Micros => (trigger.kind === 'time' ? trigger.atUs : 0);
 
-/** By when a fault is over, and what it has delayed has arrived. */
+/** Returns the time by which a fault is over and all frames that it delayed have arrived. */
 function overUs(fault: Fault): Micros {
   const { trigger } = fault;
   const { forUs = 0, restartAfterUs = 0 }: BasicEffect = fault.effect;

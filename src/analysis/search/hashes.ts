@@ -4,8 +4,8 @@ import { hashOfText } from '../../kernel/hashing/short-hash.ts';
 
 /** Folds a number into a hash of 32 bits, with the finalizer of MurmurHash3. */
 export function mixHash(hash: number, value: number): number {
-  const once = Math.imul((Math.imul(hash, 0x9e3779b1) + value + 1) ^ (hash >>> 15), 0x85ebca6b);
-  const twice = Math.imul(once ^ (once >>> 13), 0xc2b2ae35);
+  const firstMix = Math.imul((Math.imul(hash, 0x9e3779b1) + value + 1) ^ (hash >>> 15), 0x85ebca6b);
+  const twice = Math.imul(firstMix ^ (firstMix >>> 13), 0xc2b2ae35);
   return twice ^ (twice >>> 16);
 }
 

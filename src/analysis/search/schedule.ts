@@ -130,12 +130,12 @@ export class FaultSchedule {
    */
   #makeRoom({ role, atOnceMax }: StruckRole, machine: readonly NodeId[], atUs: Micros): boolean {
     const nodes = this.#bounds.nodesByRole.get(role)!;
-    const ofRole = (node: NodeId): boolean => nodes.includes(node);
+    const hasRole = (node: NodeId): boolean => nodes.includes(node);
     const struckBy = ({ victim }: Mutation): NodeId[] =>
-      victim === undefined ? [] : withMates([victim], this.#bounds.topology).filter(ofRole);
+      victim === undefined ? [] : withMates([victim], this.#bounds.topology).filter(hasRole);
     const rivals = (): Mutation[] =>
       this.path.mutations.filter((mutation) => overAt(mutation, this.#bounds) >= atUs && struckBy(mutation).length > 0);
-    const known = [...machine.filter(ofRole), ...nodes.filter((node) => this.#isDownByScenario(node))];
+    const known = [...machine.filter(hasRole), ...nodes.filter((node) => this.#isDownByScenario(node))];
     const hasRoom = (): boolean => new Set([...known, ...rivals().flatMap(struckBy)]).size <= atOnceMax;
     for (const mutation of rivals()) {
       if (!machine.includes(mutation.victim!) && !hasRoom()) this.endAt(mutation, this.nextUs);

@@ -19,7 +19,7 @@ import { InvariantViolation } from '../../kernel/assert.ts';
 import { findAbort, RunAborted } from '../../kernel/verdicts/aborts.ts';
 import { AnswersInMemory } from '../../platform/subprocesses/kept-answers.ts';
 import { watched } from '../../platform/watchdog.ts';
-import { carriageFor, ownerFor, type Execution } from '../../run/execute.ts';
+import { loadCarriage, ownerFor, type Execution } from '../../run/execute.ts';
 import { TrialRunner, type TrialOptions } from '../../run/trial.ts';
 import { countLadderSeeds } from '../../scenario/faults/attack-ladder.ts';
 import { programsAmong } from '../../scenario/programs/program-roles.ts';
@@ -152,8 +152,8 @@ export class GuidedSearch {
       bounds.kinds.map(({ name }) => name),
     );
     this.#lastNumber = Math.max(0, ...base.faults.map(({ id }) => Number(/-(\d{1,9})$/u.exec(id)?.[1] ?? 0)));
-    const ofSeed = new Random(seed, 0, 0);
-    this.#rootSeeds = Array.from({ length: rootSeedsMax }, () => ofSeed.between(1, seedMax));
+    const seedRandom = new Random(seed, 0, 0);
+    this.#rootSeeds = Array.from({ length: rootSeedsMax }, () => seedRandom.between(1, seedMax));
     for (const corpus of corpora) this.#resume(corpus);
     this.#scheduler.beginWith(this.#archive.seen.size);
     this.#counts.beginWith(this.#archive.seen.size);
@@ -357,7 +357,7 @@ export class GuidedSearch {
     const scenario = resolve();
     const machine = this.#trials.machineFor(files, this.#program);
     const calls = scenario.calls && (await ownerFor(scenario.calls, scenario, registry, { pure: false }));
-    const carriage = scenario.carry && (await carriageFor(scenario, registry));
+    const carriage = scenario.carry && (await loadCarriage(scenario, registry));
     this.#runner.addSimulation(scenario, { registry, machine, calls, carriage });
   }
 

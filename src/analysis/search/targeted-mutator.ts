@@ -155,9 +155,9 @@ export class TargetedMutator implements Mutator {
 
   #delayOrDrop(frame: Frame, stepFaults: StepFaults): void {
     // The draws depend on the receiver alone, so a node that misses one targeted message misses the others too.
-    const ofReceiver = new Random(this.#origin.salt, 4, hashOfName(frame.to) >>> 1);
-    const delivery = ofReceiver.pick(this.#plan.deliveries);
-    const scope = ofReceiver.pick(this.#plan.scopes);
+    const receiverRandom = new Random(this.#origin.salt, 4, hashOfName(frame.to) >>> 1);
+    const delivery = receiverRandom.pick(this.#plan.deliveries);
+    const scope = receiverRandom.pick(this.#plan.scopes);
     if (delivery === 'prompt') return;
     const forUs = scope === 'step' ? 2 : stepFaults.forUs;
     // The longest delay acts like a loss, but a later branch can still shorten it.

@@ -106,7 +106,7 @@ function listUnhealed({ faults }: ResolvedScenario): { family: string; target: s
 /** A node counts as down for each of these times after its restart, since it may have to recover. */
 const recoveriesUs = [0, microsPerSecond];
 
-/** For each time of recovery, the most nodes that were down at once. */
+/** For each of `recoveriesUs`, counts the most nodes that were down, or within that time of their restart, at once. */
 function downAtOnce({ faults }: ResolvedScenario, { firstHits }: RunNotes): number[] {
   const outages = faults.flatMap((fault) => {
     const fromUs = firstHits.get(fault.id);

@@ -79,15 +79,15 @@ export async function fitLinks(smallest: Smallest): Promise<void> {
 
 async function mergeOnce(smallest: Smallest, tried: Set<string>): Promise<boolean> {
   const { scenario, finding } = await smallest.observed();
-  const ofNetwork = scenario.faults.filter(
+  const networkFaults = scenario.faults.filter(
     (fault) => ['link', 'partition'].includes(fault.effect.kind) && startOf(fault) !== undefined,
   );
-  if (ofNetwork.length < 2) return false;
+  if (networkFaults.length < 2) return false;
   const traffic = new Traffic();
   const virtualTimeMaxUs = Math.min(finding.at + 1, smallest.trials.horizonUs ?? Infinity, scenario.virtualTimeMaxUs);
   await smallest.trials.execute({ ...scenario, virtualTimeMaxUs }, traffic);
-  const mergers = fittedMergers(ofNetwork, [...traffic.messages.values()]);
-  for (const { fault, removedId } of mergers.slice(0, trialsPerFault * ofNetwork.length)) {
+  const mergers = fittedMergers(networkFaults, [...traffic.messages.values()]);
+  for (const { fault, removedId } of mergers.slice(0, trialsPerFault * networkFaults.length)) {
     const key = JSON.stringify([fault, removedId]);
     if (tried.has(key)) continue;
     tried.add(key);

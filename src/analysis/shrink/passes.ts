@@ -114,7 +114,7 @@ export function withSize(scenario: ResolvedScenario, section: string, option: st
   return { ...scenario, sections: { ...scenario.sections, [section]: changed } };
 }
 
-/** For sizes, smaller is always simpler: bisect, then decrease by one at a time. */
+/** Shrinks each size option of the scenario, first by bisection and then by one at a time. */
 async function smallerSizes(smallest: Smallest): Promise<void> {
   for (const { section, option, size } of sizesOf(smallest.scenario, smallest.registry)) {
     const offer = (smaller: number): Promise<boolean> =>

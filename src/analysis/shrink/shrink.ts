@@ -95,7 +95,9 @@ export type NotShrunk =
 const steadySecondsMax = 10;
 const longScheduleFaultsMin = 13;
 
-/** Only a run of the scenario tells how many calls its workloads make. */
+/**
+ * Counts a scenario's faults, nodes and calls. The calls that workloads make are known only from the `notes` of a run.
+ */
 export function sizeOf(scenario: ResolvedScenario, notes?: RunNotes): ScenarioSize {
   const size = { faults: scenario.faults.length, nodes: nodesOf(scenario).length };
   if (!hasOrdinaryCalls(scenario.calls)) return size;

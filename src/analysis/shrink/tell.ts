@@ -153,10 +153,10 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
     expect,
     limits,
   } as PlainWords;
-  const ofProject = projectWordsOf(words, standard, registry);
+  const projectWords = projectWordsOf(words, standard, registry);
   return Object.fromEntries(
     Object.entries(inOrder).flatMap(([key, value]): [string, PlainValue][] => {
-      if (Object.hasOwn(ofProject, key)) return [[key, ofProject[key]!]];
+      if (Object.hasOwn(projectWords, key)) return [[key, projectWords[key]!]];
       const short =
         key === 'network'
           ? shorterNetwork(value, scenario, registry)

@@ -20,7 +20,7 @@ export const isRatio = ({ over, relative }: ContrastWords): boolean => over !== 
 export const candidatesOf = ({ of }: ContrastWords): readonly string[] => (typeof of === 'string' ? [of] : of);
 
 /** A contrast as a column of the tables. */
-export function columnFor(contrast: ContrastWords, measures: readonly ChosenMeasure[]): ChosenMeasure {
+export function makeContrastColumn(contrast: ContrastWords, measures: readonly ChosenMeasure[]): ChosenMeasure {
   const unit = isRatio(contrast) ? '' : measures.find(({ column }) => column === candidatesOf(contrast)[0])!.unit;
   return { column: contrast.as, measure: contrast.as, unit, isShare: false, parameters: {} };
 }
@@ -28,15 +28,15 @@ export function columnFor(contrast: ContrastWords, measures: readonly ChosenMeas
 /** The measures and then the contrasts. */
 export const columnsOf = ({ measures, contrasts = [] }: StudyPlan): ChosenMeasure[] => [
   ...measures,
-  ...contrasts.map((contrast) => columnFor(contrast, measures)),
+  ...contrasts.map((contrast) => makeContrastColumn(contrast, measures)),
 ];
 
 /** What a contrast is, as a sentence. */
 export function contrastText(contrast: ContrastWords): string {
   const { as, minus, over, baseline, relative } = contrast;
   const candidates = candidatesOf(contrast);
-  const of = candidates.length > 1 ? `the greatest of ${candidates.join(', ')}` : candidates[0]!;
-  const figure = minus === undefined ? of : `${of}, less ${minus}`;
+  const minuend = candidates.length > 1 ? `the greatest of ${candidates.join(', ')}` : candidates[0]!;
+  const figure = minus === undefined ? minuend : `${minuend}, less ${minus}`;
   if (baseline === undefined) return `${as} is ${figure}${over === undefined ? '' : `, over ${over}`}.`;
   const where = `its value at ${cellText({ labels: baseline })}`;
   if (relative === true) return `${as} is ${figure}, over ${where}.`;

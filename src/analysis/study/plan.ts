@@ -121,8 +121,8 @@ class Planner {
     this.#scenarioFile = isAbsolute(scenario) ? scenario : join(dirname(request.file), scenario);
     this.#cells = cellsOf(study.axes);
     const smallSet = request.grid === 'small' ? changesOf(nodeAt(study.root, ['small', 'set'])) : [];
-    const ofWorld = request.world === undefined ? [] : [plainChange('world', request.world, { file: '--world' })];
-    this.#changes = [...changesOf(nodeAt(study.root, ['set'])), ...smallSet, ...ofWorld];
+    const worldChanges = request.world === undefined ? [] : [plainChange('world', request.world, { file: '--world' })];
+    this.#changes = [...changesOf(nodeAt(study.root, ['set'])), ...smallSet, ...worldChanges];
   }
 
   readonly #report: ReportProblem = (path, message, nearest) => {

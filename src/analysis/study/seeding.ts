@@ -75,8 +75,8 @@ function findUnchanged(plan: StudyPlan, estimates: readonly CellEstimate[]): Cel
   const comparable = estimates.filter(
     ({ measure, estimate }) => plan.measures.includes(measure) && measure.measure !== passedMeasure && estimate.n > 1,
   );
-  const ofModel = comparable.filter(({ measure }) => isOfModel(measure));
-  const decisive = ofModel.length > 0 ? ofModel : comparable;
+  const comparableOfModel = comparable.filter(({ measure }) => isOfModel(measure));
+  const decisive = comparableOfModel.length > 0 ? comparableOfModel : comparable;
   return decisive.every(isConstant) ? decisive : [];
 }
 

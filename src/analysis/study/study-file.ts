@@ -167,7 +167,8 @@ function checkClaims(chart: ChartWords, columns: readonly string[], path: KeyPat
   for (const key of ['regions', 'marks'] as const) {
     chart[key]?.forEach(({ of, above, below }, index) => {
       checkColumn(of, columns, [...path, key, index, 'of'], report);
-      if ((above === undefined) === (below === undefined)) {
+      const bounds = [above, below].filter((bound) => bound !== undefined);
+      if (bounds.length !== 1) {
         report([...path, key, index], 'expected exactly one of above and below');
       }
     });

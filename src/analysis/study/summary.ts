@@ -8,7 +8,7 @@ import { counted } from '../../kernel/text/plain-words.ts';
 import type { LedgerEntry } from '../results/entry.ts';
 import { describeWeakened, noEvidence, sumEvidence } from '../results/evidence.ts';
 import { isFailure } from './conduct.ts';
-import { columnFor, Figures } from './contrasts.ts';
+import { makeContrastColumn, Figures } from './contrasts.ts';
 import { cellText, type Cell } from './grid.ts';
 import { figureName, type ChosenMeasure } from './measures/define.ts';
 import type { PlannedRun, StudyPlan } from './plan.ts';
@@ -60,12 +60,14 @@ export interface StudySummary {
 
 /** Sums a study up. */
 export function summarize(plan: StudyPlan, entries: readonly LedgerEntry[]): StudySummary {
-  const ofCell = new Map<Cell, LedgerEntry[]>(plan.cells.map((cell) => [cell, []]));
-  plan.runs.forEach(({ cell }, index) => ofCell.get(cell)!.push(entries[index]!));
-  const figures = new Figures(plan, ofCell);
-  const contrasts = (plan.contrasts ?? []).map((contrast) => [contrast, columnFor(contrast, plan.measures)] as const);
+  const entriesByCell = new Map<Cell, LedgerEntry[]>(plan.cells.map((cell) => [cell, []]));
+  plan.runs.forEach(({ cell }, index) => entriesByCell.get(cell)!.push(entries[index]!));
+  const figures = new Figures(plan, entriesByCell);
+  const contrasts = (plan.contrasts ?? []).map(
+    (contrast) => [contrast, makeContrastColumn(contrast, plan.measures)] as const,
+  );
   const estimates = plan.cells.flatMap((cell) => [
-    ...estimateMeasures(plan, cell, ofCell.get(cell)!),
+    ...estimateMeasures(plan, cell, entriesByCell.get(cell)!),
     ...contrasts.map(([contrast, column]) => figures.estimate(cell, contrast, column)),
   ]);
   const sensitivities = (plan.sensitivity ?? []).map((column) => sensitivityOf(plan, figures, column));
@@ -76,7 +78,7 @@ export function summarize(plan: StudyPlan, entries: readonly LedgerEntry[]): Stu
   const verdicts: Record<string, number> = {};
   for (const name of entries.map(({ verdict }) => verdict).sort()) verdicts[name] = (verdicts[name] ?? 0) + 1;
   const unread = unreadAxes(plan, entries);
-  const attackNotes = plan.cells.flatMap((cell) => describeAttacksOf(cell, ofCell.get(cell)!));
+  const attackNotes = plan.cells.flatMap((cell) => describeAttacksOf(cell, entriesByCell.get(cell)!));
   const seedNotes = describeIdleSeeds(plan, estimates);
   return { plan, entries, estimates, failures, verdicts, unread, sensitivities, attackNotes, seedNotes };
 }

@@ -48,7 +48,7 @@ export function changedScenario(
   return { ...scenario, faults, reseed };
 }
 
-const only = (...nodes: readonly NodeId[]): Selection => ({ kind: 'nodes', nodes });
+const selectNodes = (...nodes: readonly NodeId[]): Selection => ({ kind: 'nodes', nodes });
 
 const lasting = (forUs: Micros | undefined): { readonly forUs?: Micros } => (forUs === undefined ? {} : { forUs });
 
@@ -60,15 +60,18 @@ function effectOf(change: Exclude<Change, { kind: 'reseed' }>, scenario: Resolve
     case 'kill':
     case 'powerOff': {
       const { kind, node, restartAfterUs } = change;
-      return [`branch-${node}`, { kind, who: only(node), ...(restartAfterUs === undefined ? {} : { restartAfterUs }) }];
+      return [
+        `branch-${node}`,
+        { kind, who: selectNodes(node), ...(restartAfterUs === undefined ? {} : { restartAfterUs }) },
+      ];
     }
     case 'pause':
-      return [`branch-pause-${change.node}`, { kind: 'pause', who: only(change.node), forUs: change.forUs }];
+      return [`branch-pause-${change.node}`, { kind: 'pause', who: selectNodes(change.node), forUs: change.forUs }];
     case 'slow link': {
       const { from, to, delayUs, forUs } = change;
       return [
         `branch-late-${from}-${to}`,
-        { kind: 'link', from: only(from), to: only(to), link: { delayUs }, ...lasting(forUs) },
+        { kind: 'link', from: selectNodes(from), to: selectNodes(to), link: { delayUs }, ...lasting(forUs) },
       ];
     }
     case 'cut': {
@@ -76,7 +79,7 @@ function effectOf(change: Exclude<Change, { kind: 'reseed' }>, scenario: Resolve
       const rest = nodesOf(scenario).filter((node) => !away.has(node));
       return [
         'branch-cut',
-        { kind: 'partition', sides: [only(...change.nodes), only(...rest)], ...lasting(change.forUs) },
+        { kind: 'partition', sides: [selectNodes(...change.nodes), selectNodes(...rest)], ...lasting(change.forUs) },
       ];
     }
   }

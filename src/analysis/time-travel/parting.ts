@@ -20,7 +20,7 @@ export interface Parting {
   readonly right: Side;
 }
 
-/** Undefined where every record is the same. */
+/** Finds the first record in which two runs differ. Returns undefined if every record is the same. */
 export function partingOf(left: TracedRun, right: TracedRun): Parting | undefined {
   const a = left.trace.table.segments;
   const b = right.trace.table.segments;

@@ -12,7 +12,7 @@ import {
   GatedServer,
   bearerOf,
   callerByToken,
-  challengeFor,
+  formatBearerChallenge,
   type Caller,
   type GatingOptions,
   type HttpReason,
@@ -79,7 +79,7 @@ const bareReasons: Readonly<Partial<Record<HttpReason, string>>> = {
   headerSize: 'header_too_large',
 };
 
-/** Throws `PortRefused`. */
+/** Serves the inference API on a local port. Throws `PortRefused`. */
 export async function serveEndpoint(options: EndpointOptions): Promise<Endpoint> {
   const api = new Api(options);
   const { server } = new GatedServer(
@@ -142,7 +142,7 @@ class Api {
     this.count(refusal.code);
     if (response.headersSent) return void response.end(`data: ${JSON.stringify(refusal)}\n\n`);
     if (refusal.status === 429 || refusal.status === 503) response.setHeader('Retry-After', 1);
-    if (refusal.status === 401) response.setHeader('WWW-Authenticate', challengeFor(bearerOf(request)));
+    if (refusal.status === 401) response.setHeader('WWW-Authenticate', formatBearerChallenge(bearerOf(request)));
     if (!request.readableEnded) response.setHeader('Connection', 'close');
     sendJson(response, refusal.status, refusal);
   }

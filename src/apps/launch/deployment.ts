@@ -108,21 +108,23 @@ function servicesIn(file: string): ReturnType<typeof composeServices> {
 }
 
 function candidatesAt(place: string): Candidate[] {
-  const ofProcess = (file: string): Candidate => ({
+  const makeProcessCandidate = (file: string): Candidate => ({
     file,
     folder: place,
     runsIn: 'process',
     environment: {},
     published: [],
   });
-  if (!orRefuse('read', place, () => statSync(place)).isDirectory()) return [ofProcess(place)];
+  if (!orRefuse('read', place, () => statSync(place)).isDirectory()) return [makeProcessCandidate(place)];
   const shared = { file: join(place, 'node.yaml'), folder: place };
   if (existsSync(join(place, 'compose.yaml'))) {
     return servicesIn(join(place, 'compose.yaml'))
       .filter(({ environment }) => 'ORRERY_NODE_ID' in environment)
       .map(({ environment, ports }) => ({ ...shared, runsIn: 'compose', environment, published: ports }));
   }
-  if (!existsSync(join(place, 'kustomization.yaml'))) return filesIn(place, depthMax).filter(isNodeFile).map(ofProcess);
+  if (!existsSync(join(place, 'kustomization.yaml'))) {
+    return filesIn(place, depthMax).filter(isNodeFile).map(makeProcessCandidate);
+  }
   const { nodes = [] } =
     Option.getOrUndefined(Schema.decodeUnknownOption(RosterIds)(textOf(join(place, 'roster.json')))) ?? {};
   const inCluster = nodes.filter(({ invitation }) => invitation === undefined);

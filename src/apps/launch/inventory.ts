@@ -45,7 +45,7 @@ export type Inventory = typeof InventorySchema.Type;
 export const operatorFile = (name: string): string =>
   fileURLToPath(new URL(`../../../assets/operator/${name}`, import.meta.url));
 
-/** Throws `CommandRefused`, which names the line of each problem. */
+/** Reads a YAML file and decodes it with `schema`. Throws `CommandRefused`, which names the line of each problem. */
 export async function readYaml<Shape extends LooseSchema>(file: string, schema: Shape): Promise<Shape['Type']> {
   const text = await readText(file, 'file of YAML');
   const parsed = text.kind === 'refused' ? text : parseSource(text.text, file);
@@ -119,12 +119,13 @@ export async function inventory(
   const scenario = loaded?.scenario;
   const shown = scenario === undefined ? await readInventory() : inventoryOf(await readInventory(), scenario);
   const unlisted = scenario === undefined ? [] : unlistedRoles(scenario);
-  if (flags.json === true) terminal.result(printableJson({ ...shown, unlistedRoles: unlisted }));
-  for (const { kind, names, roles, holds, personal, purpose, retention, deletion } of flags.json === true
-    ? []
-    : shown.entries) {
-    const head = `${kind} ${names.join(', ')} (${roles?.join(', ') ?? 'all roles'}): ${personalWords[personal]}`;
-    terminal.result([head, `${holds}. ${purpose}`, `Kept: ${retention}`, `Deletion: ${deletion}`].join('\n  '));
+  if (flags.json === true) {
+    terminal.result(printableJson({ ...shown, unlistedRoles: unlisted }));
+  } else {
+    for (const { kind, names, roles, holds, personal, purpose, retention, deletion } of shown.entries) {
+      const head = `${kind} ${names.join(', ')} (${roles?.join(', ') ?? 'all roles'}): ${personalWords[personal]}`;
+      terminal.result([head, `${holds}. ${purpose}`, `Kept: ${retention}`, `Deletion: ${deletion}`].join('\n  '));
+    }
   }
   if (unlisted.length > 0) terminal.words(`The records of your own roles are not listed: ${unlisted.join(', ')}.`);
   return exitCodes.pass;

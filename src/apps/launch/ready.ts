@@ -48,7 +48,7 @@ function timeOf(flag: string, text: string): number {
   return us;
 }
 
-/** In the order of the output. The simulator comes last, because it takes longest. */
+/** Lists the readiness checks in the order of the output. The simulation comes last, because it takes longest. */
 function checksOf(flags: ReadyFlags, surroundings: Surroundings): Readonly<Record<string, Check>> {
   const backupAgeUs = timeOf('--backup-age', flags.backupAge);
   const soakTimeUs = timeOf('--soak-time', flags.soakTime);
@@ -89,8 +89,8 @@ function waiversOf(given: readonly string[], names: readonly string[]): Readonly
   );
 }
 
-function chosenOf(only: string | undefined, names: readonly string[]): readonly string[] {
-  const chosen = only?.split(',') ?? names;
+function chosenOf(wantedNames: string | undefined, names: readonly string[]): readonly string[] {
+  const chosen = wantedNames?.split(',') ?? names;
   const unknown = chosen.find((name) => !names.includes(name));
   if (unknown !== undefined) {
     throw new CommandRefused(`--only ${unknown}: these checks can be chosen: ${names.join(', ')}`);

@@ -102,12 +102,12 @@ function refuseHeartbeats({ resting }: ValueMap): DirectRefusal[] {
 
 function listRefusals(sections: Sections, isWritten: IsWritten): DirectRefusal[] {
   const training = sections[trainingSection.key]!;
-  const ofKeys = Object.entries(refusedKeys).flatMap(([key, because]) => {
+  const keyRefusals = Object.entries(refusedKeys).flatMap(([key, because]) => {
     const path = key.split('.');
     return valueAt(sections, path) === null ? [] : [{ path, because, remedy: `remove ${path.at(-1)}` }];
   });
-  const ofTraining = [refuseStretching(training, isWritten), refuseOort(training), refuseHeartbeats(training)];
-  return [...refuseTimeouts(sections), ...ofTraining.flat(), ...ofKeys];
+  const trainingRefusals = [refuseStretching(training, isWritten), refuseOort(training), refuseHeartbeats(training)];
+  return [...refuseTimeouts(sections), ...trainingRefusals.flat(), ...keyRefusals];
 }
 
 /**

@@ -18,8 +18,8 @@ function listNames(names: readonly string[]): string {
 
 function describePolicies(files: ReadonlySet<string>, sites: PoliciesOfSites): string {
   const others = sites.filter(({ policy }) => policy === undefined).map(({ name }) => name);
-  const ofOthers = others.length === 0 ? '' : ` The defaults apply to ${listNames(others)}.`;
-  return `Site policies: ${listNames([...files])}.${ofOthers}`;
+  const defaultsNote = others.length === 0 ? '' : ` The defaults apply to ${listNames(others)}.`;
+  return `Site policies: ${listNames([...files])}.${defaultsNote}`;
 }
 
 /** Files of JSON Lines are sites only in a training that reads this format. They come last, so no other site moves. */
@@ -27,7 +27,10 @@ function listPossibleSites(folder: string): string[] {
   return [...new Set([...siteNamesIn(folder), ...siteNamesIn(folder, (name) => fileEndings.jsonl.test(name))])];
 }
 
-/** Undefined if no site in the folder has a policy. A text says why one cannot be read. */
+/**
+ * Reads the policies of the sites in a folder. Returns undefined if no site has one, and the reason as a text if one
+ * cannot be read.
+ */
 export async function readPolicies(parent: string, path: string): Promise<FoundFile | string | undefined> {
   const folder = join(parent, path);
   if (!isFolder(folder)) return undefined;

@@ -6,7 +6,7 @@ import { isBlobRef, forEachBlobRef, type BlobStore } from '../../kernel/storage/
 import type { JournalEntry } from '../../live/node/host/journal-entry.ts';
 import type { LiveNode } from '../../live/node/host/live-node.ts';
 import type { Supervisor } from '../../live/service/supervisor/supervisor.ts';
-import { refusalFor } from './reasons.ts';
+import { makeRefusalFromReason } from './reasons.ts';
 
 /** One incarnation of a peer. */
 export interface PeerIncarnation {
@@ -48,12 +48,12 @@ export class ActorCalls {
   operate(name: string, input: ValueMap, privateFields: readonly string[], signal: AbortSignal): Promise<ValueMap> {
     const asked = this.#waitForRestart(signal).then(async () => {
       const incarnation = await this.#supervisor.running(signal);
-      if (incarnation === undefined) throw refusalFor(signal.aborted ? 'aborted' : 'nodeStopped');
+      if (incarnation === undefined) throw makeRefusalFromReason(signal.aborted ? 'aborted' : 'nodeStopped');
 
       const { node, blobs } = incarnation;
       const stored = mapFields(input, (value) => (value instanceof Uint8Array ? blobs.put(value) : value));
       const outcome = await node.operate(name, stored, privateFields, signal);
-      if ('declined' in outcome) throw refusalFor(outcome.declined);
+      if ('declined' in outcome) throw makeRefusalFromReason(outcome.declined);
 
       const read = (blob: string): Uint8Array =>
         present(blobs.named(blob) ?? this.#answered.get(blob), `a file of ${name}`);

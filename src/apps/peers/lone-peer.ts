@@ -30,7 +30,7 @@ import type { SeedLinks } from './discovery/seed-links.ts';
 import type { Listen } from './folder.ts';
 import { reachableHost } from './invitation.ts';
 import type { OperatedPeer } from './operator.ts';
-import { refusalFor } from './reasons.ts';
+import { makeRefusalFromReason } from './reasons.ts';
 import { OperationRefused } from './refused.ts';
 import { startWire, wireRole } from './wire.ts';
 
@@ -78,8 +78,8 @@ const file = 'peer.yaml';
 
 /** The role gets its defaults in the same way as in a simulation: from a scenario, which has this one node. */
 async function loadPeer(allowed: Allowed, hasProxy: boolean): Promise<LoadedScenario> {
-  const ofModels = Object.entries(allowed).map(([key, value]) => `peerWork.${key}=${JSON.stringify(value)}`);
-  const overrides = [...ofModels, ...(hasProxy ? behindProxy : [])];
+  const modelOverrides = Object.entries(allowed).map(([key, value]) => `peerWork.${key}=${JSON.stringify(value)}`);
+  const overrides = [...modelOverrides, ...(hasProxy ? behindProxy : [])];
   const loaded = await loadScenario({ file, text: scenarioText, overrides, systems: [peers] });
   if (loaded.kind === 'loaded') return loaded;
   throw new OperationRefused('invalid', loaded.problems.map(problemText).join('; '));
@@ -163,7 +163,7 @@ export class LonePeer implements OperatedPeer {
     if (advertised === this.#advertises) return;
     // The old incarnation ends at once, so that it cannot send its address by the new route.
     this.#supervisor.restart();
-    if ((await this.#supervisor.running()) === undefined) throw refusalFor('nodeStopped');
+    if ((await this.#supervisor.running()) === undefined) throw makeRefusalFromReason('nodeStopped');
   }
 
   /**

@@ -78,8 +78,11 @@ const kinds: ReadonlyMap<string, RefusalKind> = new Map([
 const ownBundleAdvice =
   '; a coordinator trains too, so it installs the archive that it sent with "orrery peer bundle install --tar FILE"';
 
-/** A reason that is a sentence already stays as it is, except for the cause of a failed dial and a missing model. */
-export function refusalFor(reason: string): OperationRefused {
+/**
+ * Turns a reason into a refusal. A reason that is already a sentence stays as it is, except for the cause of a failed
+ * dial and a missing model.
+ */
+export function makeRefusalFromReason(reason: string): OperationRefused {
   const explained = reason
     .replaceAll(/it cannot be reached(?= \((\w+)\))/gu, (plain, cause: string) => words.get(cause) ?? plain)
     .replace(/^the peer's owner has not allowed the model (?!(?:softmax|mlp|cnn|layers) ).*/u, `$&${ownBundleAdvice}`);

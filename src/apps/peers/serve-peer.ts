@@ -79,7 +79,7 @@ export async function servePeer(options: PeerOptions): Promise<ServedPeer> {
   }
 }
 
-/** Only a peer with discovery loads libp2p. */
+/** Imports and creates the links to seeds on demand, so that only a peer with discovery loads libp2p. */
 async function loadSeedLinks(options: SeedLinksOptions): Promise<SeedLinks> {
   const loaded = await import('./discovery/seed-links.ts');
   return new loaded.SeedLinks(options);

@@ -141,7 +141,7 @@ export function fileAt(path: string): string {
 /** Where a running end keeps its lock, and the address at which it tells its status. */
 export const stateFolderOf = (file: string): string => `${resolve(file).replace(/\.ya?ml$/u, '')}.state`;
 
-/** Throws `TunnelRefused`. */
+/** Reads the configuration of one end of a tunnel. Throws `TunnelRefused` if it is invalid or is for the other end. */
 export async function loadEnd<End extends TunnelConfiguration['end']>(
   path: string,
   end: End,

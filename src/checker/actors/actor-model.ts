@@ -264,7 +264,7 @@ export function modelOfSystem(system: ActorSystem): ActorModel {
     actionText: (action) => textOfMove(system, action),
     describe: (state) => describeState(system, state),
     scenarioOf: (path, property, modelImport) => scenarioOfPath(system, path, property, modelImport),
-    ...(within === undefined ? {} : { within: ofStates(views, within) }),
+    ...(within === undefined ? {} : { within: makeStateQuery(views, within) }),
     ...(symmetry === undefined ? {} : { symmetry }),
   };
 }
@@ -290,7 +290,10 @@ const copying = (view: SystemView): SystemView => ({
 });
 
 /** The data of a view are frozen. A function that tries to change them, as `sort` does, gets copies from then on. */
-function ofStates<Answer>(views: SystemViews, ask: (view: SystemView) => Answer): (state: CheckedState) => Answer {
+function makeStateQuery<Answer>(
+  views: SystemViews,
+  ask: (view: SystemView) => Answer,
+): (state: CheckedState) => Answer {
   let needsCopies = false;
   return (state) => {
     try {
@@ -323,8 +326,8 @@ export function propertiesOf(
   const predicates = system.predicates.map((predicate): ModelProperty<CheckedState> => ({
     name: predicate.name,
     kind: predicate.kind,
-    holds: ofStates(views, (view) => predicate.holds(view)),
-    because: ofStates(views, (view) => predicate.because?.(view) ?? 'it does not hold in this state'),
+    holds: makeStateQuery(views, (view) => predicate.holds(view)),
+    because: makeStateQuery(views, (view) => predicate.because?.(view) ?? 'it does not hold in this state'),
   }));
   return [
     ...(system.rules?.clients === undefined ? folds : folds.slice(1)),

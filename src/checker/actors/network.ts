@@ -87,11 +87,11 @@ export class FrameTable {
   numberOf(frame: CheckedFrame): number {
     const { from, incarnation, to, message } = frame;
     const number = this.#table.numberOf([from, incarnation, to, message] as Value);
-    this.#known[number] ??= { ...frame, event: this.#eventOf(frame), channel: this.#channelFor(frame, number) };
+    this.#known[number] ??= { ...frame, event: this.#eventOf(frame), channel: this.#chooseChannel(frame, number) };
     return number;
   }
 
-  #channelFor({ from, incarnation, message }: CheckedFrame, number: number): number {
+  #chooseChannel({ from, incarnation, message }: CheckedFrame, number: number): number {
     const sender = from * 0x1_0000 + incarnation;
     if (!this.byProtocol) return sender;
     const { role } = this.#nodes[from]!;

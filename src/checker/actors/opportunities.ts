@@ -69,11 +69,11 @@ export class Opportunities {
     const add = (kind: Entry['kind'], actions: Entry['actions']): void => {
       this.list.push({ kind, node, from, label: message.kind, identity, timer: undefined, actions });
     };
-    const only = (wanted: MoveKind) => (): NodeMove[] =>
+    const movesOfKind = (wanted: MoveKind) => (): NodeMove[] =>
       moves.onFrame(this.#present(node), frame).filter(({ kind }) => kind === wanted);
     if (this.#nodes[node]!.snapshot >= 0 && !isAcross(layout.cutOf(this.#state), from, node)) {
-      add('message', only('deliver'));
-      if (this.#has('duplications') && moves.mayDuplicate(frame)) add('duplicate', only('duplicate'));
+      add('message', movesOfKind('deliver'));
+      if (this.#has('duplications') && moves.mayDuplicate(frame)) add('duplicate', movesOfKind('duplicate'));
     }
     const loss = moves.lossCost(this.#nodes[node]!, frame);
     if (loss === 'free' || (loss === 'losses' && this.#has(loss))) {

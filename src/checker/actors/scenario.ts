@@ -139,6 +139,7 @@ export function stepsOf(system: ActorSystem, { first, firstIndex, steps }: Syste
   return [...births, ...moves];
 }
 
+/** Throws `CheckRefused` if a step of the checker's path is one that no scenario can make a run repeat. */
 export function refuseUnrepeatable(system: ActorSystem, { choices }: NodeStep, move: NodeMove | undefined): void {
   const [choice] = choices;
   if (choice !== undefined) {
@@ -252,6 +253,7 @@ export function faultsOfCrashes(system: ActorSystem, steps: readonly PathStep[],
   });
 }
 
+/** Builds a scenario's `roles`, in which every role that is not built in comes from the model's file. */
 export function rolesOf(
   { system }: ActorSystem,
   { builtIn = [] }: Pick<ScenarioFrame, 'builtIn'>,
@@ -266,6 +268,7 @@ export function editionKeyOf({ system }: ActorSystem): string {
   return youngerKeyOf(system, 'edition');
 }
 
+/** Gives each role its number of nodes, or the list of their indices if those do not count up from 0. */
 export function countsOf({ system }: ActorSystem): ValueMap {
   const indices: Record<string, number[]> = {};
   for (const { id, role } of system.nodes) (indices[role.name] ??= []).push(parseNodeId(id)!.index);
@@ -303,6 +306,7 @@ const plainText = /^(?:\.{0,2}\/)?[A-Za-z][\w./-]*(?: [\w./-]+)*$/u;
 const plainQuantity = /^\d+(?:\.\d+)?[a-z]+$/u;
 const wordsOfYaml = new Set(['true', 'false', 'null', 'yes', 'no', 'on', 'off', 'y', 'n']);
 
+/** Writes a value as one line of YAML in flow style. */
 export function inline(value: Value): string {
   if (typeof value === 'string') {
     const isPlain = (plainText.test(value) || plainQuantity.test(value)) && !wordsOfYaml.has(value.toLowerCase());

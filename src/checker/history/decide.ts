@@ -19,6 +19,7 @@ export type Violation = Conflict & { readonly last: Call };
 /** The steps for one answer after which a conflict is first looked for among the latest calls alone. */
 export const firstPatience = 20_000;
 
+/** Turns calls into the operations that the search puts in order. Declined calls are left out. */
 export function operationsOf(machine: Machine, calls: readonly Call[]): Operation[] {
   const effective = calls.filter(({ end }) => end?.isDeclined !== true);
   return machine.behavioursOf(effective).map(({ effect, likeness, lastReadAt, apply }, index) => {

@@ -38,6 +38,7 @@ const inAnyOrder: Guess = () => ({ earliest: -Infinity, latest: Infinity });
 const patiencePerCall = 50;
 const stepsPerPairOfCalls = 4;
 
+/** Tries a few likely orders of the items, and returns whether one of them explains the calls. False proves nothing. */
 export function hasGuessedOrder(machine: Machine, calls: readonly Call[], items: Items): boolean {
   const operations = operationsOf(machine, calls).sort((a, b) => a.ended - b.ended || a.begun - b.begun);
   const sightings = new Map<Item, Sighting>();

@@ -34,7 +34,7 @@ function searched(model: HistoryModel, calls: readonly Call[], patience: number)
   return violation && { machine, calls, violation };
 }
 
-/** Undefined unless the calls look like those of a collection. */
+/** Finds the items that the calls add to a collection. Returns undefined unless the calls look like those of one. */
 function itemsIn(model: HistoryModel, calls: readonly Call[]): Items | undefined {
   if (calls.every(({ end }) => end?.value === undefined)) return undefined;
   const changes = operationsOf(model.newMachine(), calls).filter(({ effect }) => effect === 'changes');

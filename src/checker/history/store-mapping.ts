@@ -126,8 +126,8 @@ function mappedFields(
 ): MappedOperation['fields'] {
   let free = input;
   return parts.map((part) => {
-    const only = part !== 'key' && free.length === 1 ? free[0] : undefined;
-    const field = words[part] ?? usualNames[part].find((usual) => free.includes(usual)) ?? only ?? part;
+    const soleField = part !== 'key' && free.length === 1 ? free[0] : undefined;
+    const field = words[part] ?? usualNames[part].find((usual) => free.includes(usual)) ?? soleField ?? part;
     if (!free.includes(field)) {
       throw new ModelRefused(
         `the input { ${input.join(', ')} } of ${name} has no field "${field}": ` +
@@ -163,11 +163,11 @@ function wrapperOf(
     // An object cannot be the value itself if only other values are written.
     return words.result ?? (membersOf(written.ast).every(({ _tag }) => scalarTags.has(_tag)) ? 'value' : undefined);
   }
-  const ofValue = fieldsIn(written.ast);
-  const isValue = fields.length === ofValue.size && fields.every((field) => ofValue.has(field));
+  const valueFields = fieldsIn(written.ast);
+  const isValue = fields.length === valueFields.size && fields.every((field) => valueFields.has(field));
   if (words.result === undefined && isValue) return undefined;
-  const only = fields.length === 1 ? fields[0] : undefined;
-  const wrapper = words.result ?? [written.field, 'value'].find((field) => fields.includes(field)) ?? only;
+  const soleField = fields.length === 1 ? fields[0] : undefined;
+  const wrapper = words.result ?? [written.field, 'value'].find((field) => fields.includes(field)) ?? soleField;
   if (wrapper !== undefined && fields.includes(wrapper)) return wrapper;
   throw new ModelRefused(
     `${name} returns { ${fields.join(', ')} }: say which of these holds the value, as linearizable: { result: FIELD }`,

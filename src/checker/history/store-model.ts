@@ -5,6 +5,7 @@ import { HistoryRefused, type Behaviour, type Call, type HistoryModel } from './
 import type { MappedOperation, StoreMapping, Verb } from './store-mapping.ts';
 import { tokenOf, tokenWords } from './tokens.ts';
 
+/** Builds the history model of a key-value store, in which the calls on each key are checked separately. */
 export function storeModel({ operations, initial }: StoreMapping): HistoryModel {
   const start = tokenOf(initial);
   const mapped = (name: string): MappedOperation => operations.get(name)!;

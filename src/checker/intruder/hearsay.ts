@@ -44,6 +44,9 @@ export const fillingOf = (term: Term): Filling => ({ key: term.number, value: te
 const fillingOfValue = (terms: Terms, value: Value): Filling =>
   value instanceof Uint8Array ? fillingOf(terms.read(value)) : { key: keyOf(value), value };
 
+/**
+ * Splits an overheard frame into its fields and the terms that the intruder learns, each with a recipe to extract it.
+ */
 export function heardFrame(terms: Terms, number: number, { from, incarnation, to, message }: CheckedFrame): HeardFrame {
   const fieldsIn = (owner: Value, path: string): HeardField[] => {
     if (typeof owner !== 'object' || owner === null || owner instanceof Uint8Array) return [];

@@ -36,6 +36,7 @@ const sealedFrame = defineMessage(sealedKind, { session: Schema.String, body: Sc
 export const product = <Item>(lists: readonly (readonly Item[])[]): Item[][] =>
   lists.reduce<Item[][]>((ways, list) => ways.flatMap((way) => list.map((item) => [...way, item])), [[]]);
 
+/** Lists the shapes of the messages that the intruder may forge for a role. Throws for messages that the host signs. */
 export function shapesOf({ protocols, ciphers }: RoleDefinition): readonly Shape[] {
   const clear = protocols.flatMap(({ messages }) => messages).filter(({ sealed }) => sealed !== true);
   return [...clear, ...(ciphers === undefined ? [] : [sealedFrame])].flatMap(({ kind, schema, signed }) => {

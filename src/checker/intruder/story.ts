@@ -56,6 +56,7 @@ function originalOf(
   return frame && { frame, changed: Object.fromEntries(changesOf(frame)) };
 }
 
+/** Describes one step of an attack: a leak, an ordinary move, or a frame that the intruder forges or passes on. */
 export function textOfAction(states: IntrudedStates, action: IntruderAction): string {
   const { ids, actors } = states;
   if (action.kind === 'leak') return `the static key of ${ids[action.node]} leaks`;

@@ -164,13 +164,13 @@ class HistoryJudge<Data, Reading> {
     state.calls.push(call);
     state.pending.set(id, call.index);
 
-    const ofKey = ensureEntry(state.keys, key, () => ({
+    const keyState = ensureEntry(state.keys, key, () => ({
       data: this.#checker.start(),
       pendingWrites: new Map(),
       finalFailures: new Map(),
     }));
-    if (!isReading(verb)) ofKey.pendingWrites.set(call.index, []);
-    this.#checker.begin(ofKey.data, call, state, written);
+    if (!isReading(verb)) keyState.pendingWrites.set(call.index, []);
+    this.#checker.begin(keyState.data, call, state, written);
   }
 
   #noteRetry(state: State<Data, Reading>, { data }: ObservationOfKind<unknown, 'world-operation-retried'>): void {
@@ -230,8 +230,8 @@ class HistoryJudge<Data, Reading> {
       // A node that times out gets no reads of further keys, so that counts even for a key with nothing to lose.
       for (const [node, reason] of finalFailures) {
         if (reason === null || (conclusion === 'idle' && reason !== 'timedOut')) continue;
-        const ofKey = key === '' ? '' : ` of ${tokenWords(key)}`;
-        unreadNode ??= `${node} answered no final read${ofKey} (${printable(abridged(reason, 200))})`;
+        const keyWords = key === '' ? '' : ` of ${tokenWords(key)}`;
+        unreadNode ??= `${node} answered no final read${keyWords} (${printable(abridged(reason, 200))})`;
       }
     }
 

@@ -27,7 +27,10 @@ export interface RoleMapping {
 
 const spell: SpellOption = (name, value) => `with: { ${name}: ${value} }`;
 
-/** Throws `ModelRefused`. A role without any of the data type's operations is left out. */
+/**
+ * Maps the operations of roles to those of a data type, and leaves out a role that has none of them. Throws
+ * `ModelRefused`.
+ */
 export function mapRoles(type: DataType, options: MappingOptions, roles: readonly RoleDefinition[]): RoleMapping {
   const offeredBy = (some: readonly RoleDefinition[]): Offered =>
     new Map(some.flatMap((role) => Object.entries(operationsOf(role))));
@@ -35,7 +38,7 @@ export function mapRoles(type: DataType, options: MappingOptions, roles: readonl
     throw new ModelRefused('judges calls of operations, but no role in use declares `operations`');
   }
 
-  const verbs = findVerbs(requestFor(type, options, offeredBy(roles)));
+  const verbs = findVerbs(makeMappingRequest(type, options, offeredBy(roles)));
   const ignored = new Set([options.ignore ?? []].flat());
   const isNamed = (name: string): boolean => verbs.size === 0 || verbs.has(name) || ignored.has(name);
   const serving = roles.filter((role) => Object.keys(operationsOf(role)).some(isNamed));
@@ -54,7 +57,7 @@ export function mapRoles(type: DataType, options: MappingOptions, roles: readonl
   return { mapping, reader: new ResultReader(mapping, spell, isText) };
 }
 
-function requestFor(type: DataType, options: MappingOptions, offered: Offered): MappingRequest {
+function makeMappingRequest(type: DataType, options: MappingOptions, offered: Offered): MappingRequest {
   const signatures = new Map(
     [...offered].map(([name, { input, changes }]) => [name, { fields: Object.keys(input.fields), changes }]),
   );
@@ -62,7 +65,7 @@ function requestFor(type: DataType, options: MappingOptions, offered: Offered): 
 }
 
 function mapOffered(type: DataType, options: MappingOptions, offered: Offered): Mapping {
-  const mapping = mapOperations(requestFor(type, options, offered));
+  const mapping = mapOperations(makeMappingRequest(type, options, offered));
 
   const written: AST[] = [];
   for (const [name, { valueField }] of mapping.operations) {
@@ -73,8 +76,10 @@ function mapOffered(type: DataType, options: MappingOptions, offered: Offered): 
   }
 
   const { itemFields } = new ResultReader(mapping, spell, false);
-  const ofItem = [...itemFields, ...usualFields.list];
-  const usual = { set: usualFields.list, counter: usualFields.total, queue: ofItem, store: ofItem }[type];
+  const itemFieldNames = [...itemFields, ...usualFields.list];
+  const usual = { set: usualFields.list, counter: usualFields.total, queue: itemFieldNames, store: itemFieldNames }[
+    type
+  ];
   const wrappers = new Set<string | undefined>();
   for (const [name, { verb }] of mapping.operations) {
     if (!isReading(verb) || verb === 'contains') continue;

@@ -68,7 +68,7 @@ export class Weights {
     const shares = opportunities.map((opportunity) => this.#shareOf(opportunity, opportunities));
     for (const [index, { kind }] of opportunities.entries()) totals[kind] += shares[index]!;
     const isAimed = last !== undefined && this.#random() < this.#aimedCrash * this.#factorOf(`after ${last.label}`);
-    const ofKind = {
+    const weightByKind = {
       step: 1,
       message: 1,
       loss: this.#loss,
@@ -79,7 +79,7 @@ export class Weights {
       fault: this.#faults / totals.fault,
     };
     return opportunities.map(({ kind, node }, index) =>
-      isAimed && kind === 'fault' && node === last.node ? 1_000 : ofKind[kind] * shares[index]!,
+      isAimed && kind === 'fault' && node === last.node ? 1_000 : weightByKind[kind] * shares[index]!,
     );
   }
 

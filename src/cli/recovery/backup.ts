@@ -19,12 +19,12 @@ function whyLeftOut({ rule, role, data }: ConfiguredNode): string | undefined {
   return hasRecords(data) ? undefined : `it has not run in ${data}`;
 }
 
-function* copiesOf(nodes: readonly ConfiguredNode[], ofFolder: FolderFiles): Generator<NodeToBackUp> {
+function* copiesOf(nodes: readonly ConfiguredNode[], folderFiles: FolderFiles): Generator<NodeToBackUp> {
   for (const { node, scenario, publicKey, data, rule } of nodes) {
     const takenAtMs = Date.now();
     const copy = copyNode(data, fromHex(publicKey), backedUpFiles);
-    const carriesFolder = node === nodes[0]!.node && ofFolder.length > 0;
-    const added = carriesFolder && { files: { ...copy.files, ...asFilesOfNode(ofFolder) } };
+    const carriesFolder = node === nodes[0]!.node && folderFiles.length > 0;
+    const added = carriesFolder && { files: { ...copy.files, ...asFilesOfNode(folderFiles) } };
     yield {
       node,
       scenario,
@@ -57,9 +57,9 @@ export async function backup(
     return why === undefined;
   });
   if (nodes.length === 0) throw new CommandRefused('there is no node to back up');
-  const ofFolder = places.length === 1 && flags.node === undefined ? readFolderFiles(places[0]!, nodes) : [];
-  await refusingFiles(() => writeBackup(out, copiesOf(nodes, ofFolder)));
-  if (ofFolder.length === 0 && nodes.some(({ rule }) => rule?.folderFiles !== undefined)) {
+  const folderFiles = places.length === 1 && flags.node === undefined ? readFolderFiles(places[0]!, nodes) : [];
+  await refusingFiles(() => writeBackup(out, copiesOf(nodes, folderFiles)));
+  if (folderFiles.length === 0 && nodes.some(({ rule }) => rule?.folderFiles !== undefined)) {
     terminal.words("The backup lacks the secrets of the network's folder. For those, name only that folder.");
   }
   return showBackup(out, json, terminal);
@@ -79,9 +79,11 @@ function showBackup(folder: string, json: boolean, terminal: Terminal): number {
   terminal.words(
     `${folder} is intact: ${counted(nodes.length, 'node')}, ${Math.round(ageMs / 1_000)} s old. It holds their secret keys.`,
   );
-  const ofFolder = folderFilesIn(folder, nodes);
-  if (ofFolder.length > 0) {
-    terminal.words(`It also holds ${counted(ofFolder.length, 'file')} of the network's folder: ${namesOf(ofFolder)}.`);
+  const folderFiles = folderFilesIn(folder, nodes);
+  if (folderFiles.length > 0) {
+    terminal.words(
+      `It also holds ${counted(folderFiles.length, 'file')} of the network's folder: ${namesOf(folderFiles)}.`,
+    );
   }
   terminal.words(
     nodes.every(({ isEncrypted }) => isEncrypted)

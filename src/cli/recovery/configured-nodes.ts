@@ -99,10 +99,10 @@ function filesOf(place: string): readonly string[] {
   );
 }
 
-/** In id order. With `only`, exactly those nodes. Throws `CommandRefused`. */
+/** Lists the configured nodes in id order: all of them, or exactly `wantedNodes`. Throws `CommandRefused`. */
 export async function configuredNodes(
   places: readonly string[],
-  only: readonly string[] | undefined,
+  wantedNodes: readonly string[] | undefined,
   environment: Environment,
 ): Promise<readonly ConfiguredNode[]> {
   const networks = new Map<string, ListedNetwork>();
@@ -112,12 +112,12 @@ export async function configuredNodes(
     if (read.kind === 'refused') throw refusalOf(read);
     const { id, data, scenario, set, roster } = read.configuration;
     // Only the scenario shows which other nodes a file configures.
-    if (only?.every((wanted) => found.has(wanted)) === true && !only.includes(id)) continue;
+    if (wantedNodes?.every((wanted) => found.has(wanted)) === true && !wantedNodes.includes(id)) continue;
     const key = JSON.stringify([scenario, set, roster, isStrangerId(id) && id]);
     if (!networks.has(key)) networks.set(key, await networkOf(read.configuration, environment));
     const { nodes, machines } = networks.get(key)!;
     const machine = sharedMachineOf(machines, id);
-    for (const member of (machine ?? [id]).filter((one) => only?.includes(one) !== false)) {
+    for (const member of (machine ?? [id]).filter((one) => wantedNodes?.includes(one) !== false)) {
       if (found.has(member)) {
         throw new CommandRefused(`${file} configures ${member} a second time: name one deployment, and each node once`);
       }
@@ -127,7 +127,7 @@ export async function configuredNodes(
       found.set(member, { ...node, data: folder });
     }
   }
-  const missing = only?.find((id) => !found.has(id));
+  const missing = wantedNodes?.find((id) => !found.has(id));
   if (missing !== undefined) {
     const advice =
       'correct --node; if its folder is lost, repeat `orrery deploy` with the same flags and `keys`, which writes it again';

@@ -34,7 +34,7 @@ function bytesOf(file: string): Uint8Array {
   return new Uint8Array(orRefuse('read', file, () => readFileSync(file)));
 }
 
-/** None unless `folder` has the first file that a role names. */
+/** Reads the files in `folder` that the roles' recovery rules name. Returns none if the first of them is missing. */
 export function readFolderFiles(folder: string, nodes: readonly ConfiguredNode[]): FolderFiles {
   const patterns = [...new Set(nodes.flatMap(({ rule }) => rule?.folderFiles ?? []))];
   if (patterns[0] === undefined || !existsSync(join(folder, patterns[0]))) return [];

@@ -8,7 +8,7 @@ import { fromHex } from '../../kernel/encoding/bytes.ts';
 import { restoreStorage } from '../../kernel/storage/recovery.ts';
 import { printable, printableJson } from '../../kernel/text/plain-words.ts';
 import { describeBackup, manifestName, readBackedUp, type BackedUpNode } from '../../live/node/storage/backup.ts';
-import { passphraseFor, variablesOf } from '../../live/node/storage/encryption.ts';
+import { readPassphrase, variablesOf } from '../../live/node/storage/encryption.ts';
 import { identityFileName, openIdentity } from '../../live/node/storage/identity.ts';
 import {
   beginRestore,
@@ -41,7 +41,8 @@ function check(chosen: readonly Chosen[], rewinds: boolean, nowMs: number): void
     const why = whyRefused(one, nowMs);
     if (why !== undefined) throw new CommandRefused(`${one.node} cannot be restored: ${why}`);
   }
-  for (const [role, nodes] of rewinds ? [] : Map.groupBy(chosen, (one) => one.role)) {
+  if (rewinds) return;
+  for (const [role, nodes] of Map.groupBy(chosen, (one) => one.role)) {
     const { rule, nodesOfRole } = nodes[0]!;
     const most = rule!.atOnceMax?.(nodesOfRole) ?? Infinity;
     if (nodes.length <= most) continue;
@@ -119,7 +120,7 @@ export async function restore(
   const rewinds = flags.rewind === true;
   check(chosen, rewinds, nowMs);
   const warnings = rewinds ? checkRewind(configured, chosen) : [];
-  const passphrase = await refusingFiles(() => passphraseFor('VAULT'));
+  const passphrase = await refusingFiles(() => readPassphrase('VAULT'));
   const unlocks: (() => void)[] = [];
   try {
     await refusingFiles(async () => {

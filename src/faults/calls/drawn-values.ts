@@ -82,7 +82,7 @@ export function drawValue(ast: AST, drawing: Drawing): unknown {
   }
 }
 
-/** Null is rare, because it is the same in every call. */
+/** Draws a member of a union. It seldom draws null, because null does not tell one call from another. */
 function memberOf({ types }: SchemaAST.Union, drawing: Drawing): AST {
   const members = types.filter(({ _tag }) => _tag !== 'Undefined');
   const telling = members.filter(({ _tag }) => _tag !== 'Null');

@@ -213,11 +213,11 @@ export class CallDriver {
   }
 
   #definitionOf({ node, name }: OpenCall): HostedOperation | undefined {
-    return this.#ownersFor(name)?.operations[name] ?? operationOf(this.#world.roleOf(node), name);
+    return this.#findOwners(name)?.operations[name] ?? operationOf(this.#world.roleOf(node), name);
   }
 
   /** Undefined unless a steward has the operation. */
-  #ownersFor(name: string): CallWorld['owners'] {
+  #findOwners(name: string): CallWorld['owners'] {
     const { owners } = this.#world;
     return owners && Object.hasOwn(owners.operations, name) ? owners : undefined;
   }
@@ -235,7 +235,7 @@ export class CallDriver {
     const judged = definition === undefined ? 'unknownOperation' : admitted(definition, call.input);
     // A refused input is not observed: it may be too large for a trace, or hold a secret under a misspelt name.
     const [input, mistake] = typeof judged === 'string' ? [{}, judged] : [judged, undefined];
-    const owners = this.#ownersFor(name);
+    const owners = this.#findOwners(name);
     const refusal = (owners === undefined ? this.#refusalBy(node) : undefined) ?? mistake;
     const operation = { id, name, input, privateFields: definition?.privateFields ?? [] };
     this.#opened(id, { node, name });
@@ -249,7 +249,7 @@ export class CallDriver {
   #noteFirstAttempt(call: NextCall, input: ValueMap, isValid: boolean): void {
     const { id, node, name } = call;
     this.#world.noteCall?.({ ...call, atUs: this.#world.now, isValid });
-    if (isValid && this.#ownersFor(name) === undefined) {
+    if (isValid && this.#findOwners(name) === undefined) {
       this.#ending?.noteCall(call);
       this.#retries.begin(call);
     }
@@ -298,7 +298,7 @@ export class CallDriver {
   nodeStopped(node: NodeId): void {
     this.#clients.nodeStopped(node);
     for (const [id, call] of this.#open) {
-      if (call.node === node && this.#ownersFor(call.name) === undefined) {
+      if (call.node === node && this.#findOwners(call.name) === undefined) {
         this.#end(id, { outcome: 'unknown', reason: 'nodeStopped' });
       }
     }

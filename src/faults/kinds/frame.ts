@@ -1,4 +1,4 @@
-/** What happens to a single frame, which is known by its identity. */
+/** The fault `frame`, which decides what happens to a single frame that the scenario names by its identity. */
 import * as Schema from 'effect/Schema';
 import { DurationUs, described } from '../../authoring/protocols/schemas/quantities.ts';
 import { readFrameIdentity } from '../../host/frames.ts';
@@ -8,9 +8,10 @@ import { defineFault, type FaultReader } from '../define.ts';
 import type { NamedFrameVerdict } from '../faults.ts';
 
 /**
- * One named frame (see frameIdentityText), which no rule and no chance strikes any more: `pass` brings it over once and
- * unaltered. A partition still stops it, and so do frames held before it. One that is never sent is not a fault of the
- * scenario: shrinking leaves such names behind.
+ * Fixes the verdict on one frame, whose identity has the form of `frameIdentityText`. Link faults and random network
+ * faults no longer apply to that frame, so the verdict `pass` delivers it once and unaltered. A partition still stops
+ * the frame, and it still waits for held frames ahead of it. A scenario may name a frame that is never sent, because
+ * shrinking leaves such names behind.
  */
 export interface FrameEffect {
   readonly kind: 'frame';
@@ -67,6 +68,13 @@ export const frame = defineFault({
   },
 });
 
+/** The verdicts that are possible on only one transport. */
+const requiredTransports: Readonly<Partial<Record<NamedFrameVerdict, 'stream' | 'datagram'>>> = {
+  break: 'stream',
+  corrupt: 'datagram',
+  duplicate: 'datagram',
+};
+
 /** Reports a verdict that the frame's transport does not allow, and a meaningless delay. */
 function checkVerdict(
   verdict: NamedFrameVerdict,
@@ -74,13 +82,14 @@ function checkVerdict(
   transport: ReturnType<FaultReader['transportOfFrame']>,
   { report }: FaultReader,
 ): void {
-  const arrives = verdict === 'tamper' || verdict === 'corrupt' || verdict === 'duplicate';
-  if (verdict === 'delay' ? delay === undefined : delay !== undefined && !arrives) {
+  const needsDelay = verdict === 'delay';
+  const allowsDelay = needsDelay || verdict === 'tamper' || verdict === 'corrupt' || verdict === 'duplicate';
+  const hasDelay = delay !== undefined;
+  if ((needsDelay && !hasDelay) || (hasDelay && !allowsDelay)) {
     report([], 'delay: 200ms goes with verdict: delay, and beside tamper, corrupt and duplicate');
   }
-  const only =
-    verdict === 'break' ? 'stream' : verdict === 'corrupt' || verdict === 'duplicate' ? 'datagram' : transport;
-  if (transport !== undefined && transport !== only) {
+  const requiredTransport = requiredTransports[verdict];
+  if (transport !== undefined && requiredTransport !== undefined && transport !== requiredTransport) {
     const travels = transport === 'stream' ? 'on a stream' : 'as a datagram';
     report(['verdict'], `${verdict} cannot happen to a frame that travels ${travels}`);
   }
@@ -96,7 +105,7 @@ const verdictWords: Readonly<Record<NamedFrameVerdict, string>> = {
   duplicate: 'doubled',
 };
 
-/** `late-update-submitted`, from what happens to the frame and what it carries. */
+/** Names the fault after its verdict and the frame's kind of message, as in `late-update-submitted`. */
 function frameFaultName({ frame: identity, verdict }: FrameEffect): string {
   const kind = readFrameIdentity(identity)?.kind ?? 'frame';
   return `${verdictWords[verdict]}${kind.replaceAll(/[A-Z]/gu, (letter) => `-${letter.toLowerCase()}`)}`;

@@ -192,7 +192,8 @@ export class Carriage {
     const isPressing = accepted === 'repeated' || link.unreceipted >= piecesOfReceipt;
     link.receiptAt = isPressing ? now : (link.receiptAt ?? now + Math.ceil(this.#figures.roundTripUs / 4));
     if (accepted === 'repeated') return this.#count(node, 'pieceRepeated');
-    for (const segment of link.isClosing ? [] : accepted) {
+    if (link.isClosing) return;
+    for (const segment of accepted) {
       const { parcels, refusal } = unpack(link.incoming, segment, (head) => this.#admits(node, head));
       for (const parcel of parcels) this.#events.push({ kind: 'arrived', node, peer, parcel });
       if (refusal === undefined) continue;

@@ -198,7 +198,10 @@ export function unpack(
   }
 }
 
-/** Undefined while bytes are missing. */
+/**
+ * Takes the next parcel from the bytes that a lane has received, or refuses it. Returns undefined while bytes are
+ * missing.
+ */
 function readParcel(reading: Reading, admits: (head: ParcelHead) => boolean): FrameParcel | Unpacked['refusal'] {
   const take = (bytes: number): Uint8Array => {
     reading.heldBytes -= bytes;

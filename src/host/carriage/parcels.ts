@@ -72,7 +72,7 @@ export type ParcelHead = {
 
 const isCount = (value: Value | undefined): value is number => Number.isSafeInteger(value) && (value as number) >= 0;
 
-/** Undefined if the bytes have another form. */
+/** Decodes and validates the head of a parcel. Returns undefined if the bytes have another form. */
 export function readParcelHead(head: Uint8Array): ParcelHead | undefined {
   const list = decode(head);
   if (!Array.isArray(list) || list.length !== 10) return undefined;

@@ -48,6 +48,7 @@ const fixedOverheadBytes = signatureBytes + 2 * 9 + 2 * 5 + windowPiecesMax / 8 
 /** What a piece between two nodes adds to its segments at most. */
 export const pieceOverheadBytes = (from: NodeId, to: NodeId): number => fixedOverheadBytes + from.length + to.length;
 
+/** Encodes a piece and appends its sender's signature. */
 export function writeCarriedPiece(piece: CarriedPiece, signer: SignerPort): Uint8Array {
   const { from, to, mine, yours, ending, expected, early, number, segments } = piece;
   const body = encode([version, from, to, mine, yours, ending, expected, early, number, segments]);

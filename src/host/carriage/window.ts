@@ -62,7 +62,7 @@ export function timeOutUs({ smoothedUs, variationUs, timeOuts, pacing }: Sending
 const waitsSince = ({ movedAt, provenAt }: Sending, { sentAt }: Flight): Micros =>
   sentAt < provenAt ? sentAt : Math.max(sentAt, movedAt);
 
-/** Null if no piece is under way. */
+/** Returns when the next piece in flight times out, or null if no piece is in flight. */
 export function nextTimeOut(sending: Sending, figures: CarrierFigures): Micros | null {
   const since = sending.flights.filter(({ isDue }) => !isDue).map((flight) => waitsSince(sending, flight));
   return since.length === 0 ? null : Math.min(...since) + timeOutUs(sending, figures);

@@ -42,6 +42,9 @@ export interface StepperDependencies {
   readonly scope: ActorScope;
 }
 
+/**
+ * Compiles one action of a state chart into a function. Throws `NotCompiled` for an action that it does not support.
+ */
 export function compileAction(action: unknown, { machine, output, scope }: StepperDependencies): CompiledAction {
   const resolved = resolveAction(action, machine);
   const { type } = resolved;

@@ -188,9 +188,11 @@ export class EventQueue<T> {
           d = times[first + 3]!;
         const left = first + +(b < a);
         const right = first + 2 + +(d < c);
-        const ofLeft = times[left]!,
-          ofRight = times[right]!;
-        if (a !== b && c !== d && ofLeft !== ofRight) least = left + ((right - left) & (0 - +(ofRight < ofLeft)));
+        const leftTime = times[left]!,
+          rightTime = times[right]!;
+        if (a !== b && c !== d && leftTime !== rightTime) {
+          least = left + ((right - left) & (0 - +(rightTime < leftTime)));
+        }
       }
       if (least < 0) least = this.#firstAmong(first, Math.min(first + 4, size));
       const earliest = times[least]!;

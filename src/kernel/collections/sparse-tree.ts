@@ -19,6 +19,7 @@ export const isList = (value: Value | undefined): value is readonly Value[] => A
 export const spanAt = (height: number): number => 1 << (digitBits * height);
 const digitAt = (position: number, height: number): number => (position >>> (digitBits * height)) & (width - 1);
 
+/** Builds a tree that has `items` as its leaves, by grouping them level by level. */
 export function makeSparseTree(items: readonly Value[]): SparseTree {
   let root = items;
   let height = 0;

@@ -73,7 +73,10 @@ export const padding = 32.501960784313724;
 export const encodedLengthMax = 96;
 const scratch = new DataView(new ArrayBuffer(encodedLengthMax + 16));
 
-/** Undefined for a text that is too long, or not ASCII. */
+/**
+ * Encodes a text in advance, as its length in bytes followed by words of 8 bytes. Returns undefined if the text is too
+ * long or not ASCII.
+ */
 export function encodedText(text: string): EncodedText | undefined {
   const bytes = text.length > encodedLengthMax ? -1 : putAscii(scratch, 0, text);
   if (bytes < 0) return undefined;

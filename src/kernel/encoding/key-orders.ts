@@ -64,7 +64,7 @@ export class KeyOrders<Encoded = Uint8Array> {
     let count = 0;
     // Unlike Object.keys, this makes no list.
     for (const key in value) {
-      if (count === keysMax || key.length > keyLengthMax) return this.#ofLong(Object.keys(value));
+      if (count === keysMax || key.length > keyLengthMax) return this.#orderManyKeys(Object.keys(value));
       count += 1;
       step = step.after(key) ?? this.#add(step, key);
     }
@@ -74,7 +74,7 @@ export class KeyOrders<Encoded = Uint8Array> {
   /**
    * Orders keys that are too many or too long for the trie. The last list of each length is cached, as records recur.
    */
-  #ofLong(written: readonly string[]): OrderedKeys<Encoded> {
+  #orderManyKeys(written: readonly string[]): OrderedKeys<Encoded> {
     const last = this.#long[written.length];
     if (last?.written.every((key, index) => key === written[index]) === true) return last.order;
     const order = { keys: inOrder(written) };

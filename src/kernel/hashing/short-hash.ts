@@ -52,11 +52,11 @@ export class ShortHash {
 
 /** The finalizer of MurmurHash3: every bit of the word affects every bit of the result. */
 export function avalanche(word: number): number {
-  const once = Math.imul(word ^ (word >>> 16), 0x85ebca6b);
-  const twice = Math.imul(once ^ (once >>> 13), 0xc2b2ae35);
+  const firstMix = Math.imul(word ^ (word >>> 16), 0x85ebca6b);
+  const twice = Math.imul(firstMix ^ (firstMix >>> 13), 0xc2b2ae35);
   return twice ^ (twice >>> 16);
 }
 
-const ofTexts = new ShortHash();
+const textHash = new ShortHash();
 
-export const hashOfText = (text: string): number => ofTexts.begin().text(text).end();
+export const hashOfText = (text: string): number => textHash.begin().text(text).end();

@@ -77,8 +77,8 @@ export interface TaskDefinition {
   run(input: Value, context: TaskContext): Value;
 }
 
-/** Tasks of Orrery itself that a user's role may list too. A changed copy of such a task is not among them. */
-export const stockTasks = new WeakSet<TaskDefinition>();
+/** Orrery's built-in tasks, which a user's role may list too. A changed copy of such a task is not among them. */
+export const builtInTasks = new WeakSet<TaskDefinition>();
 
 /**
  * The reason of `computeFailed` where the device failed and the task did not: the same task may well succeed when

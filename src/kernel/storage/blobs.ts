@@ -279,7 +279,9 @@ export class BlobStore {
   /** Frees every blob that no root names; `roots` must yield all values that are still alive. */
   collect(roots: Iterable<Value>): void {
     const alive = new Set<string>();
-    for (const root of this.#blobs.size === 0 ? [] : roots) forEachBlobRef(root, (ref) => alive.add(ref.blob));
+    if (this.#blobs.size > 0) {
+      for (const root of roots) forEachBlobRef(root, (ref) => alive.add(ref.blob));
+    }
     for (const blob of this.#blobs.keys()) if (!alive.has(blob)) this.remove(blob);
     this.#bytesSinceCollection = 0;
   }

@@ -176,7 +176,7 @@ export const treeFields: readonly string[] = ['$rich', 'height', 'root', 'start'
 const isCount = (value: unknown): value is number => Number.isSafeInteger(value) && Number(value) >= 0;
 const isPair = (value: Value): value is readonly [Value, Value] => isList(value) && value.length === 2;
 
-/** Undefined for anything but a large collection. */
+/** Converts a large collection from its tree form to its flat form. Returns undefined for any other value. */
 function flatFormOf(tagged: ValueMap): Value | undefined {
   if (tagged['$rich'] === undefined) return undefined;
   const { $rich: tag, height, root, start = 0 } = tagged;
@@ -236,7 +236,10 @@ export function bigIntOf(digits: unknown): bigint | undefined {
   return /^(?:0|-?[1-9]\d*)$/u.test(digits) ? BigInt(digits) : undefined;
 }
 
-/** Undefined for a malformed tag. */
+/**
+ * Rebuilds the Map, Set, BigInt, typed array or escaped object that a `$rich` tag encodes, or undefined if it is
+ * malformed.
+ */
 function untagged(tagged: ValueMap, depth: number): unknown {
   if (Object.keys(tagged).length !== 2) return richAt(flatFormOf(tagged), depth);
   const { $rich: tag, entries, items, digits, bytes } = tagged;

@@ -79,14 +79,14 @@ export function forgeUpdate(attack: Attack, knowledge: Knowledge): Forged {
   switch (attack.name) {
     case 'non-finite':
       return {
-        update: nonFinite(ownOf(attack, knowledge), attack.share, streamFor(attack, knowledge)),
+        update: nonFinite(ownOf(attack, knowledge), attack.share, makeAttackStream(attack, knowledge)),
         weakenings: [],
       };
     case 'mimic':
-      return mimic(honestOf(attack, knowledge, 1), attack.victim, streamFor(attack, knowledge));
+      return mimic(honestOf(attack, knowledge, 1), attack.victim, makeAttackStream(attack, knowledge));
     case 'fang': {
       if (attack.against !== 'krum') {
-        return sendable(fangAgainstTrimming(honestOf(attack, knowledge, 1), streamFor(attack, knowledge)));
+        return sendable(fangAgainstTrimming(honestOf(attack, knowledge, 1), makeAttackStream(attack, knowledge)));
       }
       const { update, isSelected } = fangAgainstKrum(honestOf(attack, knowledge, 2), knowledge.liars);
       return sendable(
@@ -171,7 +171,7 @@ function forgeByFile(attack: Extract<Attack, { name: 'file' }>, knowledge: Knowl
     byzantine: liars,
     round,
     options,
-    random: streamFor(attack, knowledge),
+    random: makeAttackStream(attack, knowledge),
     rehearse: rehearse && clampRehearsed(rehearse),
     readRank: playsParts && (() => findRank(knowledge, liars)),
   });
@@ -218,7 +218,7 @@ function lieOf(
     case 'scaling':
       return scaling(ownOf(attack, knowledge), attack.factor);
     case 'gaussian':
-      return gaussian(knowledge.dimensions, attack.mean, attack.deviation, streamFor(attack, knowledge));
+      return gaussian(knowledge.dimensions, attack.mean, attack.deviation, makeAttackStream(attack, knowledge));
     case 'zero':
       // The free rider of Y. Fraboni, R. Vidal, M. Lorenzi, "Free-rider Attacks on Model Aggregation", AISTATS 2021.
       return new Float32Array(knowledge.dimensions);
@@ -255,7 +255,7 @@ function hiddenZOf({ workers, liars }: Knowledge): number {
 }
 
 /** A random stream of this adversary, round and attack. */
-function streamFor({ name }: Attack, { seed, worker, round }: Knowledge): Stream {
+function makeAttackStream({ name }: Attack, { seed, worker, round }: Knowledge): Stream {
   return streamOf(numberedKey(childKey(childKey(childKey(seedKey(seed, 0), 'forge'), name), worker), round));
 }
 

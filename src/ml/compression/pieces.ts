@@ -18,6 +18,7 @@ export function pieceOf(method: Compression | null, ranges: readonly Range[]): P
 
 export const bytesOfPieces = (pieces: readonly Piece[]): number => pieces.reduce((sum, { bytes }) => sum + bytes, 0);
 
+/** Copies the ranges of `vector` that belong to a piece into one contiguous array. */
 export function gather(piece: Piece, vector: Float32Array): Float32Array {
   const values = new Float32Array(piece.length);
   let at = 0;

@@ -34,6 +34,7 @@ interface Workspace {
 
 let kept: Workspace | undefined;
 
+/** Returns this thread's WebAssembly compression kernels and their buffers, which the first call creates. */
 export function workspace(): Workspace {
   if (kept !== undefined) return kept;
   const memory = new WebAssembly.Memory({ initial: 3, maximum: 3 });

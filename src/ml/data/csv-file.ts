@@ -164,9 +164,9 @@ function chooseFeatures(
   const { ignore = [], consentColumns: declarations } = options;
   const taken = client === undefined ? outputs : [...outputs, client];
   if (options.appliesQuestions !== true || table.prose.length > 0) {
-    const ofAllRows = table.prose.length > 0 ? proseColumnsOf(table, taken) : columnsOf(table, options, taken);
-    const features = ofAllRows.features.map(({ column }) => column);
-    return { ofAllRows, screened: screenDataSet(files, { learned, features, declarations }) };
+    const columnsOfAllRows = table.prose.length > 0 ? proseColumnsOf(table, taken) : columnsOf(table, options, taken);
+    const features = columnsOfAllRows.features.map(({ column }) => column);
+    return { ofAllRows: columnsOfAllRows, screened: screenDataSet(files, { learned, features, declarations }) };
   }
 
   const screened = screenDataSet(files, { learned, features: [], declarations });

@@ -153,8 +153,8 @@ export function encodeDataset(dataset: Dataset): Uint8Array {
   const view = new DataView(bytes.buffer);
   bytes.set(magic);
   view.setUint8(4, 'values' in dataset ? numberLayout : pixelLayout);
-  const ofValues = (vocabulary ? flags.tokens : 0) | (text ? flags.text : 0);
-  view.setUint8(5, (targets ? flags.targets : 0) | (owners ? flags.owners : 0) | ofValues);
+  const valueFlags = (vocabulary ? flags.tokens : 0) | (text ? flags.text : 0);
+  view.setUint8(5, (targets ? flags.targets : 0) | (owners ? flags.owners : 0) | valueFlags);
   view.setUint16(6, dataset.classes, true);
   view.setUint32(8, labels.length, true);
   view.setUint32(12, dataset.channels, true);

@@ -82,6 +82,7 @@ function scalingOf(scale: Scale | undefined, stride: number = 1): Scaling {
   return scale === undefined ? null : { means: thinned(scale.means), deviations: thinned(scale.deviations) };
 }
 
+/** Records how the samples were turned into a model's inputs and outputs: their shape, columns and scaling. */
 export function encodingOf(samples: OwnSamples, { scales, fills }: DatasetSplit, options: OwnOptions): Encoding {
   const {
     kind,
@@ -104,7 +105,7 @@ export function encodingOf(samples: OwnSamples, { scales, fills }: DatasetSplit,
   };
 }
 
-/** Undefined for a text that is missing, damaged or contradicts itself. */
+/** Parses an encoding from JSON. Returns undefined if the text is missing, is damaged or contradicts itself. */
 export function parseEncoding(text: string | undefined): Encoding | undefined {
   const value = parseJson(text);
   if (!Schema.is(Encoding)(value)) return undefined;
@@ -156,11 +157,15 @@ function whyColumnsUnmatched(data: readonly FeatureReading[], model: readonly Fe
   const missing = lacking(namesOf(model), namesOf(data));
   if (missing.length > 0) return `the data lack, or leave out, the model's columns ${fewOf(missing)}`;
   const found = placedColumns(data);
-  if (found.size < data.length && !isSame(data, model)) return 'several columns have the same name';
-  for (const { column, kind, texts } of found.size < data.length ? [] : model) {
+  const repeatsNames = found.size < data.length;
+  if (repeatsNames && !isSame(data, model)) return 'several columns have the same name';
+  const comparedColumns = repeatsNames ? [] : model;
+  for (const { column, kind, texts } of comparedColumns) {
     const own = found.get(column)!;
-    if ((own.kind === 'number') !== (kind === 'number')) {
-      return `the model takes ${kind === 'number' ? 'numbers' : 'categories'} in column ${quoted(column)}`;
+    const hasNumbers = own.kind === 'number';
+    const takesNumbers = kind === 'number';
+    if (hasNumbers !== takesNumbers) {
+      return `the model takes ${takesNumbers ? 'numbers' : 'categories'} in column ${quoted(column)}`;
     }
     const unknown = lacking(own.texts, texts);
     if (unknown.length > 0) return `the model has no categories ${fewOf(unknown)} in column ${quoted(column)}`;
@@ -237,8 +242,8 @@ export function fitTo(data: Encoding, model: Encoding): Fit | string {
   const { durations: _, siteColumn: __, ...kept } = model;
   const units = data.durations && { durations: data.durations };
   const { siteColumn } = data;
-  const ofSite = siteColumn !== undefined && namesOf(columns ?? []).includes(siteColumn) && { siteColumn };
-  const named = { ...kept, columns, label: data.label, outputs, features: data.features, ...units, ...ofSite };
+  const siteFields = siteColumn !== undefined && namesOf(columns ?? []).includes(siteColumn) && { siteColumn };
+  const named = { ...kept, columns, label: data.label, outputs, features: data.features, ...units, ...siteFields };
   const why = whyUnmatched(data, named);
   if (why !== undefined) return why;
   if (data.predicts === 'classes' && model.label !== null && data.label !== model.label) {

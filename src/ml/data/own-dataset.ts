@@ -27,6 +27,9 @@ const known = new WeakMap<
   { readonly key: string; readonly contents: readonly Uint8Array[]; readonly samples: OwnSamples }
 >();
 
+/**
+ * Defines a data set from the user's own files. It reuses the parsed samples while the files and options are the same.
+ */
 export function ownDataset(format: OwnFormat, path: string, options: OwnOptions): DatasetDefinition {
   const sources = sourcesOf(format, path, options);
   const hasArrays = format === 'numpy' || format === 'safetensors';

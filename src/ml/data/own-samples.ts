@@ -239,8 +239,11 @@ function numbersOf(
 ): Features<{ values: Float32Array; vocabulary?: number }> {
   const { kind, shape } = samples;
   const tokens = kind === 'tokens' ? { vocabulary: vocabularyOf(samples) } : {};
-  const ofEach = kind === 'tokens' || features === 'raw' ? undefined : statisticsOf(samples, split.train);
-  const scale = ofEach !== undefined && kind === 'planes' ? pooled(ofEach, shape.height * shape.width) : ofEach;
+  const featureStatistics = kind === 'tokens' || features === 'raw' ? undefined : statisticsOf(samples, split.train);
+  const scale =
+    featureStatistics !== undefined && kind === 'planes'
+      ? pooled(featureStatistics, shape.height * shape.width)
+      : featureStatistics;
   return {
     train: { values: scaledRows(samples, split.train, scale), ...tokens },
     test: { values: scaledRows(samples, split.test, scale), ...tokens },

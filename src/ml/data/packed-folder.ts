@@ -26,18 +26,19 @@ const lengthAt = 8;
 const indexAt = 12;
 
 /** A folder has the first version that can express it, and so keeps its digest. */
-function versionFor(entries: readonly FolderEntry[]): number {
+function chooseFormatVersion(entries: readonly FolderEntry[]): number {
   if (entries.some(({ bytes, size, aside }) => aside !== undefined || (!size && isTypedTable(bytes)))) return 3;
   return entries.some(({ bits }) => bits === 16) ? 2 : 1;
 }
 
+/** Packs a folder into one byte array: a version mark, the length of a JSON index, the index, and each file's bytes. */
 export function packFolder(entries: readonly FolderEntry[]): Uint8Array {
   const index = new TextEncoder().encode(
     JSON.stringify(entries.map((entry) => ({ ...entry, bytes: entry.bytes.length }))),
   );
   const parts = [index, ...entries.map(({ bytes }) => bytes)];
   const packed = new Uint8Array(parts.reduce((sum, { length }) => sum + length, indexAt));
-  packed.set(markOf(versionFor(entries)));
+  packed.set(markOf(chooseFormatVersion(entries)));
   new DataView(packed.buffer).setUint32(lengthAt, index.length, true);
   let at = indexAt;
   for (const part of parts) {

@@ -64,6 +64,7 @@ let latest: { readonly name: string; readonly shares: Shares } | undefined;
 /** Indices of the samples that each worker holds, ascending. */
 type Shares = ReadonlyMap<NodeId, readonly number[]>;
 
+/** Divides a data set, and returns the indices of each worker's samples. The latest result is cached. */
 export function samplesOfShares(division: Division, data: Labels): Shares {
   const workers = inIdOrder(division.workers);
   const name = JSON.stringify([division.partition, division.seed, division.data, workers]);

@@ -90,7 +90,7 @@ const architectures: ReadonlyMap<string, string> = new Map([
   ['bitnet', 'BitNetForCausalLM'],
 ]);
 
-/** Throws `LanguageModelRefused`. */
+/** Parses a language model's configuration. Throws `LanguageModelRefused` for a model that is not supported. */
 export function readConfig(text: string): ModelConfig {
   const json = parseJsonObject(file, text);
   const { model_type: type, architectures: named } = decodeJson(file, Common, json);

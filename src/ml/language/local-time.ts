@@ -59,7 +59,7 @@ function fieldsOf({ year, month, day, weekday, hour, minute, second }: LocalTime
   };
 }
 
-/** Throws `LanguageModelRefused`. */
+/** Formats a time for a chat template. Throws `LanguageModelRefused` for a directive that is not supported. */
 export function strftime(format: string, time: LocalTime): string {
   const fields = fieldsOf(time);
   return format.replaceAll(/%(-?)([A-Za-z%])/gu, (directive, unpadded: string, letter: string) => {

@@ -25,6 +25,7 @@ export interface Unit {
   readonly bias: number;
 }
 
+/** Copies the chosen samples with their labels. Pixels are normalised as the model sees them. */
 export function rowsOf(data: Dataset, indices: readonly number[]): Row[] {
   const features = featuresPerSample(data);
   const [values, table] = 'values' in data ? [data.values, undefined] : [data.pixels, normalisedPixels(data)];

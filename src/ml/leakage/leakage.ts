@@ -90,9 +90,9 @@ export function measureLeakage(network: Network, victims: readonly Victim[], tes
     const guesses = views.flatMap(({ update }) => reconstruct(network, update));
     const matches = bestMatches(guesses, inputsOf(candidates));
     const baseline = bestMatches(inputsOf(publicRows.slice(0, guesses.length)), inputsOf(members));
-    const ofStrangers = scores.splice(members.length);
+    const strangerScores = scores.splice(members.length);
     const control = matches.splice(members.length);
-    return { members: scores, strangers: ofStrangers, matches, control, baseline };
+    return { members: scores, strangers: strangerScores, matches, control, baseline };
   });
   const all = (key: keyof (typeof results)[number]): number[] => results.flatMap((result) => result[key]);
   const matches = all('matches');

@@ -110,7 +110,7 @@ function termOf({ delta, samples }: WeightedUpdate, samplesUnit: number | undefi
   return { delta, factor: (scale * samples) / samplesUnit, weight: 1 };
 }
 
-/** Throws `UpdateRefused`. */
+/** Adds weighted updates to `sums` in plain JavaScript. Throws `UpdateRefused` for an update that cannot be merged. */
 function addWithoutSimd(sums: Float64Array, updates: readonly WeightedUpdate[], samplesUnit: number | undefined): void {
   if (samplesUnit !== undefined) {
     for (const update of updates) addScaled(sums, update, termOf(update, samplesUnit).factor);

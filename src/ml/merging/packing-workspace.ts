@@ -20,6 +20,7 @@ interface PackingWorkspace {
 
 let kept: PackingWorkspace | undefined;
 
+/** Returns this thread's WebAssembly packing kernels and their buffers, which the first call creates. */
 export function packingWorkspace(): PackingWorkspace {
   if (kept !== undefined) return kept;
   const memory = new WebAssembly.Memory({ initial: 1, maximum: 1 });

@@ -84,8 +84,8 @@ export function parametersOfFile(model: Model, file: Uint8Array, firstWeights?: 
   const drawn = firstWeights === undefined ? [] : listDrawnTensors(model, firstWeights);
   const isOfPredictor = ({ name }: NamedTensor): boolean =>
     predictorMark in metadata && name.startsWith(predictorTensorPrefix);
-  const ofModel = tensors.filter((tensor) => !isOfPredictor(tensor));
-  const found = new Map([...drawn, ...ofModel].map((tensor) => [tensor.name, tensor]));
+  const modelTensors = tensors.filter((tensor) => !isOfPredictor(tensor));
+  const found = new Map([...drawn, ...modelTensors].map((tensor) => [tensor.name, tensor]));
   requireSameNames(
     [...found.keys()],
     tensorsOf(model).map(({ name }) => name),

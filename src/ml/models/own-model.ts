@@ -278,6 +278,7 @@ export function fileModelOf(source: Source, seed: number): FileModel {
   return { ...source, tensors };
 }
 
+/** Gets the initial tensors of a user's model, checks them, and joins them into one vector of weights. */
 export function ownFirstWeights(model: FileModel, seed: number): Float32Array {
   const given = firstTensors(model, seed);
   const weights = new Float32Array(parameterCount(model));

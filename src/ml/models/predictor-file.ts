@@ -17,7 +17,10 @@ export const predictorTensorPrefix = 'predictor/';
 /** The last character is the version of the format. */
 const magic = new TextEncoder().encode('ORPM1');
 
-/** In `given`, `{ $tensor: NAME }` stands for one of the `tensors`. */
+/**
+ * Writes a predictor's file: a mark, followed by safetensors. In `given`, `{ $tensor: NAME }` stands for one of the
+ * `tensors`.
+ */
 export function packPredictor(
   tensors: readonly NamedTensor[],
   predictor: { readonly name: string; readonly given: unknown },

@@ -104,6 +104,7 @@ function refusePickled(bytes: Uint8Array): void {
   );
 }
 
+/** Parses the JSON header of a safetensors file, and refuses one that is malformed or too long. */
 export function headerOf(bytes: Uint8Array): Header {
   refusePickled(bytes);
   if (bytes.length < lengthBytes) refuse(`${bytes.length} bytes are fewer than the length of a header`);

@@ -3,7 +3,7 @@
  * itself to `learning/forge`. Integer tensors, such as labels and indices, stay as they are.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
-import { stockTasks, TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
+import { builtInTasks, TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
 import { blobBytesIn, type BlobRef } from '../../kernel/storage/blobs.ts';
 import { notesKey } from '../../kernel/verdicts/notes.ts';
 import type { Weakening } from '../attacks/forge.ts';
@@ -196,4 +196,4 @@ export const forgePartsTask: TaskDefinition = {
   work: (input) => blobBytesIn([(input as Input).parts, (input as Input).honest]),
   run: (input, context) => forgeParts(input as Input, context),
 };
-stockTasks.add(forgePartsTask);
+builtInTasks.add(forgePartsTask);

@@ -56,7 +56,7 @@ function readStoredRows({ model, party }: OwnJobInput, rows: BlobRef, context: T
   return party.columns.length === 0 ? selectColumns(stored, []) : stored;
 }
 
-/** For each number in a row of the job, its index among the inputs of the model. */
+/** Lists, for each number in a row of the job, its index among the inputs of the model. */
 export function listInputsOfJob({ data, party }: OwnJobInput): number[] {
   if (data === null) return [];
   if (party !== undefined) return listInputIndices(data.shape, party.columns);

@@ -25,7 +25,7 @@ import { NotFiniteResult, ResultRefused } from './tensors.ts';
 import { callTrainerFunction } from './trainer-job.ts';
 import { findThrowingLine, withLongStacks, type DefinitionSite } from './user-lines.ts';
 
-/** The fields that a job gives. */
+/** The schema of the fields that a job returns, which the user declares under `gives`. */
 export interface ResultSchema {
   readonly ast: SchemaAST.AST;
   /** Why the schema refuses some fields; undefined if it accepts them. */
@@ -35,22 +35,24 @@ export interface ResultSchema {
 /** A job as its task needs it. */
 export interface JobSource {
   readonly name: string;
-  readonly site: DefinitionSite | undefined;
-  /** A function, or the name of one of the trainer's. */
+  /** Where the user's source code defines the job. */
+  readonly definedAt: DefinitionSite | undefined;
+  /** The job's function, or the name of a function of the trainer. */
   readonly run: string | ((given: never, tools: JobTools) => unknown);
-  /** `outputs` makes the job a predictor. */
-  readonly gives: ResultSchema | 'outputs';
+  /** A predictor returns one tensor of predictions. Any other job returns fields that must match a schema. */
+  readonly returns: { readonly kind: 'predictions' } | { readonly kind: 'fields'; readonly schema: ResultSchema };
   /** Its work in forward passes of the model over one row; undefined for the default. */
   readonly passes: number | undefined;
 }
 
-/** The result of a task that is no predictor's. */
+/** The result of a job that is not a predictor. `gives` holds the fields that its function returned. */
 export type OwnJobResult = { readonly gives: ValueMap; readonly [notesKey]?: readonly Weakening[] };
 
 const quotedErrorMax = 600;
 
-function refuse({ name, gives }: JobSource, place: string | undefined, words: string): never {
-  const who = `the ${gives === 'outputs' ? 'predictor' : 'job'} ${name}`;
+/** Fails the task with a message of the form `PLACE: the job NAME WORDS`. */
+function refuse({ name, returns }: JobSource, place: string | undefined, words: string): never {
+  const who = `the ${returns.kind === 'predictions' ? 'predictor' : 'job'} ${name}`;
   throw new TaskRefused(printable(`${place === undefined ? '' : `${place}: `}${who} ${words}`));
 }
 
@@ -65,10 +67,15 @@ function callFunction(job: JobSource, run: Exclude<JobSource['run'], string>, so
     if (error instanceof BackendUnavailable) throw error;
     const thrown = error instanceof Error ? `${error.name}: ${error.message}` : describeValue(error);
     const words = error instanceof ResultRefused ? `used ${error.message}` : `threw ${thrown}`;
-    return refuse(job, findThrowingLine(error, job.site), truncated(words.replaceAll(/\s+/gu, ' '), quotedErrorMax));
+    const oneLine = truncated(words.replaceAll(/\s+/gu, ' '), quotedErrorMax);
+    return refuse(job, findThrowingLine(error, job.definedAt), oneLine);
   }
 }
 
+/**
+ * Stores the fields that a job returned, and checks them against its schema. The message of a `ResultRefused` is a
+ * fragment, with which `runJob` completes the sentence "the job NAME returned …".
+ */
 function writeFields(result: unknown, schema: ResultSchema, { input, context }: ToolSource): ValueMap {
   if (!isObject(result) || Array.isArray(result)) {
     throw new ResultRefused(`${describeValue(result)}, and must return the fields under its gives, by name`);
@@ -103,29 +110,40 @@ function findForgedInput({ input, context }: ToolSource): string | undefined {
   return paths[0];
 }
 
-/** A job without rows trains no model, so the learning rate is not the likely cause there. */
+/** Suggests why a result is not finite. A job without rows trains no model, so its learning rate is not to blame. */
 const adviseOnNotFinite = ({ on }: OwnJobInput): string =>
   on === null
     ? '; its tensors were finite, so look for a division by 0, a logarithm of 0 or an overflow'
     : '; if the training has diverged, lower the learning rate';
 
-function runJob(job: JobSource, input: OwnJobInput, context: TaskContext): object {
-  const { name, run, gives } = job;
-  const data = readJobRows(input, context);
-  const whyNoLabels = explainHiddenLabels(input, gives === 'outputs');
-  const used: { appliedRule?: true } = {};
-  const source = { name, input, data, whyNoLabels, context, onRule: () => void (used.appliedRule = true) };
-  const ofDelivery = (): object => (input.delivers === undefined ? {} : { file: writePredictor(name, input, context) });
-  if (gives === 'outputs' && (data === undefined || data.labels.length === 0)) return ofDelivery();
+/** Calls a job's function in TypeScript or in the trainer. `place` is the source line that messages about it name. */
+function callJob(job: JobSource, source: ToolSource): { result: unknown; place: string | undefined } {
+  const { run, returns, definedAt } = job;
+  if (typeof run !== 'string') return { result: callFunction(job, run, source), place: definedAt?.place };
+  const resultAst = returns.kind === 'fields' ? returns.schema.ast : undefined;
+  const { result, place = definedAt?.place } = callTrainerFunction({ name: run, gives: resultAst }, source);
+  return { result, place };
+}
 
-  const { result, place = job.site?.place } =
-    typeof run === 'string'
-      ? callTrainerFunction({ name: run, gives: gives === 'outputs' ? undefined : gives.ast }, source)
-      : { result: callFunction(job, run, source), place: undefined };
+/** Runs a job on its rows. The task's result holds a predictor's scores, or the fields that another job returned. */
+function runJob(job: JobSource, input: OwnJobInput, context: TaskContext): object {
+  const { name, returns } = job;
+  const isPredictor = returns.kind === 'predictions';
+  const data = readJobRows(input, context);
+  const whyNoLabels = explainHiddenLabels(input, isPredictor);
+  // The result records whether the job applied an aggregation rule other than the mean.
+  const ruleUsage: { appliedRule?: true } = {};
+  const source = { name, input, data, whyNoLabels, context, onRule: () => void (ruleUsage.appliedRule = true) };
+  const writeDeliveredFile = (): object =>
+    input.delivers === undefined ? {} : { file: writePredictor(name, input, context) };
+  if (isPredictor && (data === undefined || data.labels.length === 0)) return writeDeliveredFile();
+
+  const { result, place } = callJob(job, source);
   if (isPromise(result)) refuse(job, place, 'returned a promise: leave out `async`, because nothing waits for it');
   try {
-    if (gives === 'outputs') return { ...scorePredictions(result, data!), ...ofDelivery(), ...used };
-    return { ...scaleBackdoor(writeFields(result, gives, source), input, context), ...used };
+    if (isPredictor) return { ...scorePredictions(result, data!), ...writeDeliveredFile(), ...ruleUsage };
+    const fields = writeFields(result, returns.schema, source);
+    return { ...scaleBackdoor(fields, input, context), ...ruleUsage };
   } catch (error) {
     if (!(error instanceof ResultRefused)) throw error;
     const forged = findForgedInput(source);

@@ -151,14 +151,14 @@ export function makeJobTools(source: ToolSource): JobTools {
   const { optimizer: optimizerName = 'sgd', rate, momentum, weightDecay = 0, batch } = input.settings;
   const settings = Object.freeze({ optimizer: optimizerName, rate, momentum, weightDecay, batch });
   const random = makeJobStream(name, input);
-  const ofRows = makeRowTools(source);
+  const rowTools = makeRowTools(source);
   const { optimizer, modelGradients } = makeStepTools(input, settings, random);
 
   const minimize: JobTools['minimize'] = (from, objective, changes) => {
     const step = optimizer(changes);
     let weights = from;
     let lossSum = 0;
-    for (const rows of ofRows.batches()) {
+    for (const rows of rowTools.batches()) {
       const found = checkAnswer('the objective of minimize', objective(weights, rows));
       if (!isObject(found) || typeof found.loss !== 'number') {
         throw new Error('the objective of minimize must return { loss, gradients }, with a number as its loss');
@@ -166,7 +166,7 @@ export function makeJobTools(source: ToolSource): JobTools {
       weights = step(weights, found.gradients);
       lossSum += found.loss;
     }
-    return { weights, loss: lossSum / Math.max(1, ofRows.batchCount) };
+    return { weights, loss: lossSum / Math.max(1, rowTools.batchCount) };
   };
 
   return {
@@ -177,7 +177,7 @@ export function makeJobTools(source: ToolSource): JobTools {
     outputs: input.data?.classes ?? 0,
     random,
     normal: () => gaussian(1, 0, 1, random)[0]!,
-    ...ofRows,
+    ...rowTools,
     optimizer,
     minimize,
     modelGradients,

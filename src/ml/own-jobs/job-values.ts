@@ -57,9 +57,9 @@ export function replaceStored(
  */
 export function readStored(stored: Stored, path: Path, form: PackedForm, context: TaskContext): Named {
   if (isTensorsRef(stored)) return readTensors(stored, context);
-  const ofModel = { shapes: listShapesOfModel(form.model), integers: [] };
-  if (!isPackedRef(stored)) return readTensors({ ...ofModel, values: stored }, context);
-  const { shapes, integers } = stored.tensors ?? ofModel;
+  const modelLayout = { shapes: listShapesOfModel(form.model), integers: [] };
+  if (!isPackedRef(stored)) return readTensors({ ...modelLayout, values: stored }, context);
+  const { shapes, integers } = stored.tensors ?? modelLayout;
   return splitTensors(unpack(form, stored, `the field ${path.join('.')}`, context), shapes, integers);
 }
 

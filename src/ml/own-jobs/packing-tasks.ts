@@ -1,6 +1,6 @@
 /** The tasks of the jobs `compress` and `expand`, and the task by which an attack forges what is compressed. */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
-import { stockTasks, TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
+import { builtInTasks, TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { parameterCount } from '../models/models.ts';
 import { operationsOfCoding } from '../tasks/compressed-updates.ts';
@@ -32,7 +32,7 @@ function defineTask<Input extends PackedForm>(
     work: (input) => work(input as Input),
     run: (input, context) => run(input as Input, context),
   };
-  stockTasks.add(task);
+  builtInTasks.add(task);
   return task;
 }
 

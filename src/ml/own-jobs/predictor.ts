@@ -65,8 +65,8 @@ export function scorePredictions(result: unknown, data: Dataset): Evaluation & H
 /** Stores a predictor's inputs beside the delivered weights, if there are any. The blob becomes the model's file. */
 export function writePredictor(name: string, input: OwnJobInput, context: TaskContext): BlobRef {
   const weights = input.delivers?.weights ?? null;
-  const ofModel = weights === null ? {} : readStored(weights, ['weights'], input, context);
-  const tensors: NamedTensor[] = Object.entries(ofModel).map(([own, { shape, values }]) => ({
+  const modelTensors = weights === null ? {} : readStored(weights, ['weights'], input, context);
+  const tensors: NamedTensor[] = Object.entries(modelTensors).map(([own, { shape, values }]) => ({
     name: own,
     shape,
     values,
@@ -74,7 +74,7 @@ export function writePredictor(name: string, input: OwnJobInput, context: TaskCo
 
   const given = replaceStored(input.given, (stored, path) => {
     if (isBlobRef(stored) && stored.blob === weights?.blob) {
-      return mapNamed(ofModel, (_, own) => ({ $tensor: own }));
+      return mapNamed(modelTensors, (_, own) => ({ $tensor: own }));
     }
     return mapNamed(readStored(stored, path, input, context), ({ shape, values, isInteger }, own) => {
       const nameInFile = predictorTensorPrefix + [...path, own].map(encodeURIComponent).join('/');

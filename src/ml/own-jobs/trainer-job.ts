@@ -55,9 +55,9 @@ function makeRequest(called: TrainerFunction, model: ProcessModel, source: ToolS
   const settings = { ...others, optimizer, weightDecay, ...(steps !== undefined && { localSteps: steps }) };
   const call = { call: 'job', function: called.name, job: name, given, vectors, rows, seed, worker, round, tag };
   const { head, body } = requestOf({ ...call, ...settings }, model, {}, arrays);
-  const ofParty = input.party?.hasLabels === false && whyNoLabels !== undefined && { whyNoLabels };
+  const partyFields = input.party?.hasLabels === false && whyNoLabels !== undefined && { whyNoLabels };
   // A node without rows builds the same model as the others.
-  return { head: { ...head, data: input.data ?? {}, ...ofParty }, body };
+  return { head: { ...head, data: input.data ?? {}, ...partyFields }, body };
 }
 
 /** A copy of a reply's result, with the numbers of the body in place of each listed tensor. */

@@ -48,7 +48,9 @@ export function isWeightedTotal(total: Float64Array, samplesUnit?: number): bool
   return sum.samples >= 1 && sum.samples < mergedSamplesMax * (samplesUnit ?? 1) && isReachable(sum);
 }
 
-/** Throws `UpdateRefused`. */
+/**
+ * Decodes an unmasked total into a sum of weighted updates. Throws `UpdateRefused` if no such sum can give that total.
+ */
 export function decodeWeighted(total: Float64Array, samplesUnit?: number): PartialSum {
   if (isWeightedTotal(total, samplesUnit)) return partialSumOf(total, samplesUnit);
   const samplesMax = mergedSamplesMax * (samplesUnit ?? 1) - 1;

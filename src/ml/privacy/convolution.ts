@@ -9,7 +9,7 @@ interface Complexes {
   readonly imaginary: Float64Array;
 }
 
-/** In place. `roots` holds the first half of the roots of unity. */
+/** Computes the fast Fourier transform in place. `roots` holds the first half of the roots of unity. */
 function transform({ real, imaginary }: Complexes, roots: Complexes): void {
   const size = real.length;
   for (let index = 1, reversed = 0; index < size; index += 1) {

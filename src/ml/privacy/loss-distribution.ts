@@ -32,7 +32,7 @@ const gridSizeMin = 1 << 15;
 const gridSizeMax = 1 << 20;
 
 /** Rényi divergences bound both tails of the total loss. */
-function gridFor(curve: RenyiCurve, steps: number, tail: number): Grid {
+function chooseGrid(curve: RenyiCurve, steps: number, tail: number): Grid {
   const uppers = curve.map(({ order, divergence }) => divergence - log(tail) / (order - 1));
   const above = Math.min(...uppers);
   const below = Math.min(
@@ -107,7 +107,7 @@ export function lossDistributionEpsilon(mechanism: Mechanism, curve: RenyiCurve,
   const { steps } = mechanism;
   const tail = delta * tailShare;
   const available = delta - tail - (steps + 100) * roundingPerStep;
-  const grid = gridFor(curve, steps, tail);
+  const grid = chooseGrid(curve, steps, tail);
   const { size, spacing, top, tilt } = grid;
   if (available <= 0 || spacing > 1) return Infinity;
   const sumOf = cyclicSums(size, steps);

@@ -30,15 +30,15 @@ const rootOfTwoPi = 2.5066282746310007;
 export function renyiCurve(mechanism: Mechanism, orders: readonly number[] = defaultOrders): RenyiCurve {
   const { noiseMultiplier: sigma, steps } = mechanism;
   const spacing = Math.min(sigma, sigma * sigma) / 2;
-  const pointsFor = (order: number): number => Math.ceil((order + 2 * marginDeviations * sigma) / spacing) + 1;
-  const outputs = new Float64Array(pointsFor(Math.max(...orders))).map(
+  const countPoints = (order: number): number => Math.ceil((order + 2 * marginDeviations * sigma) / spacing) + 1;
+  const outputs = new Float64Array(countPoints(Math.max(...orders))).map(
     (_, index) => index * spacing - marginDeviations * sigma,
   );
   const losses = outputs.map((x) => lossAt(mechanism, x));
   const weight = spacing / (sigma * rootOfTwoPi);
   return orders.map((order) => {
     const terms = outputs
-      .subarray(0, pointsFor(order))
+      .subarray(0, countPoints(order))
       .map((x, index) => order * losses[index]! - (x * x) / (2 * sigma * sigma));
     const peak = terms.reduce((most, term) => Math.max(most, term));
     const lnMoment = peak + log(weight * terms.reduce((sum, term) => sum + exp(term - peak), 0));

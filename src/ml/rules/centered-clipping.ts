@@ -30,7 +30,10 @@ export function centeredClipping(
   return Float32Array.from(centre);
 }
 
-/** With pulls cᵢ, v + Σ cᵢ (xᵢ − v) / n is v · (1 − Σ cᵢ / n) + Σ (cᵢ / n) xᵢ. */
+/**
+ * Moves the centre v by the mean of the clipped differences to the updates xᵢ. With the clipping factors cᵢ, v + Σ cᵢ
+ * (xᵢ − v) / n is computed as v · (1 − Σ cᵢ / n) + Σ (cᵢ / n) xᵢ.
+ */
 function stepFrom(centre: Float64Array, updates: readonly Float32Array[], radius: number): Float64Array {
   const pulls = squaredDistancesFrom(centre, updates).map((squared) => {
     const distance = Math.sqrt(squared);

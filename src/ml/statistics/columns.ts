@@ -33,9 +33,9 @@ function commonValues({ values, persons }: PersonalValues, groupMin: number): Se
 function withoutLoneValues(rows: PersonalValues, groupMin: number): PersonalValues {
   const common = commonValues(rows, groupMin);
   const [usual] = common;
-  const ofRareValues = rows.persons.filter((_, row) => !common.has(rows.values[row]!));
+  const personsWithRareValues = rows.persons.filter((_, row) => !common.has(rows.values[row]!));
 
-  if (usual === undefined || hasPersons(ofRareValues, groupMin)) return rows;
+  if (usual === undefined || hasPersons(personsWithRareValues, groupMin)) return rows;
   return { ...rows, values: rows.values.map((value) => (common.has(value) ? value : usual)) };
 }
 

@@ -80,14 +80,16 @@ function quotientOf(dividend: bigint, divisor: bigint): { fraction: number; expo
 
 const finite = (value: number): number => Math.max(-Number.MAX_VALUE, Math.min(Number.MAX_VALUE, value));
 
-/** Null without values. */
+/** Computes the mean from exact moments. Returns null if there are no values. */
 export function meanOf({ count, sum }: Moments): number | null {
   if (count < 1n) return null;
   const { fraction, exponent } = quotientOf(sum, count);
   return finite(scaled(fraction, exponent + unitExponent));
 }
 
-/** With the divisor count − 1, as in pandas. Null for fewer than two values. */
+/**
+ * Computes the standard deviation with the divisor count − 1, as pandas does. Returns null for fewer than two values.
+ */
 export function deviationOf({ count, sum, squares }: Moments): number | null {
   if (count < 2n) return null;
   const scatter = count * squares - sum * sum;

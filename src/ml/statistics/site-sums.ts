@@ -62,8 +62,8 @@ export function packHeldOut(
   personOfRow: Uint32Array,
   { personsMin, groupMin }: Minimums,
 ): Uint8Array {
-  const ofRows = { rows: rows && encodeDataset(rows), personOfRow: new Uint8Array(personOfRow.slice().buffer) };
-  return pack({ personsMin, groupMin, kind: 'rows', ...ofRows });
+  const encodedRows = { rows: rows && encodeDataset(rows), personOfRow: new Uint8Array(personOfRow.slice().buffer) };
+  return pack({ personsMin, groupMin, kind: 'rows', ...encodedRows });
 }
 
 interface RoundInput {

@@ -77,22 +77,22 @@ function shapesOf(model: StatisticsModel): TallyShape[] {
 /** The limbs of each sum, in the order of the vector. */
 function widthsOf(model: StatisticsModel): number[] {
   const counts = (length: number): number[] => Array<number>(length).fill(limbsOfCount);
-  const ofTallies = shapesOf(model).flatMap(({ cells, hasExactMoments }) => [
+  const tallyWidths = shapesOf(model).flatMap(({ cells, hasExactMoments }) => [
     ...counts(3),
     ...widthsOfMoments(hasExactMoments),
     ...counts(cells),
   ]);
-  return [...counts(3), ...ofTallies];
+  return [...counts(3), ...tallyWidths];
 }
 
 const totalOf = (numbers: readonly number[]): number => numbers.reduce((sum, one) => sum + one, 0);
 
 /** The length of the vector. The limit of every message asks for it, so it lists no cells. */
 export function limbCount(model: StatisticsModel): number {
-  const ofTallies = shapesOf(model).map(
+  const limbsByTally = shapesOf(model).map(
     ({ cells, hasExactMoments }) => (3 + cells) * limbsOfCount + totalOf(widthsOfMoments(hasExactMoments)),
   );
-  return 3 * limbsOfCount + totalOf(ofTallies);
+  return 3 * limbsOfCount + totalOf(limbsByTally);
 }
 
 function limbsOf(model: StatisticsModel, figures: readonly bigint[]): Float32Array {
@@ -145,7 +145,7 @@ export function addTotal(model: StatisticsModel, vector: Float32Array, total: Fl
   return limbsOf(model, figures);
 }
 
-/** Throws `TaskRefused`. */
+/** Decodes a vector into the sums of a statistics model. Throws `TaskRefused`. */
 export function sumsIn(model: StatisticsModel, vector: Float32Array): Sums {
   const figures = figuresOf(model, vector);
   let at = 0;

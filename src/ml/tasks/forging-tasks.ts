@@ -165,8 +165,8 @@ function forgeModel(given: ForgeInput, origin: BlobRef, context: TaskContext): V
   const read = (vector: BlobRef): Float32Array => readVector(model, vector, 'a model', context);
   const updateTo = (weights: BlobRef): BlobRef =>
     writeVectors([computeUpdate(model, read(origin), read(weights))], context);
-  const ofUpdates = { ...input, own: own && updateTo(own), honest: honest.map(updateTo) };
-  const forged = forge(ofUpdates, context) as { readonly update: BlobRef };
+  const inputWithUpdates = { ...input, own: own && updateTo(own), honest: honest.map(updateTo) };
+  const forged = forge(inputWithUpdates, context) as { readonly update: BlobRef };
   return { ...forged, update: writeVectors([applyUpdate(model, read(origin), read(forged.update))], context) };
 }
 

@@ -59,7 +59,7 @@ function readUpdate(
 }
 
 /** Victims share models and totals, which are read once. */
-function once(known: Map<string, Float64Array>, { blob }: BlobRef, read: () => Float64Array): Float64Array {
+function readOnce(known: Map<string, Float64Array>, { blob }: BlobRef, read: () => Float64Array): Float64Array {
   if (!known.has(blob)) known.set(blob, read());
   return known.get(blob)!;
 }
@@ -77,8 +77,12 @@ export const leakageTask: LearningTaskDefinition = defineLearningTask({
     const read = victims.map(({ shard, views }) => ({
       shard: readDataset(model, shard, 'shard', context),
       views: views.map((view) => ({
-        weights: once(known, view.weights, () => new Float64Array(readVector(model, view.weights, 'weights', context))),
-        update: once(known, view.update, () => readUpdate(input, view, network.parameterCount, context)),
+        weights: readOnce(
+          known,
+          view.weights,
+          () => new Float64Array(readVector(model, view.weights, 'weights', context)),
+        ),
+        update: readOnce(known, view.update, () => readUpdate(input, view, network.parameterCount, context)),
       })),
     }));
     const leakage = measureLeakage(network, read, readDataset(model, test, 'test set', context));

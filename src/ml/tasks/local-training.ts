@@ -340,7 +340,7 @@ function makeResult(
   const begun = { ...given, samples: given.data === null ? (trained.samples ?? given.samples) : given.samples };
   const { strategy, measure } = input;
   const { loss, steps, accuracy, lossRms, carried } = trained;
-  const ofTrainer = trained.attached?.['kept'];
+  const keptByTrainer = trained.attached?.['kept'];
   const sent: Pick<TrainResult, 'update' | 'kept'> =
     strategy === undefined
       ? writeUpdate(input, trained.update ?? changeSince(input, begun.weights, trained.weights), context)
@@ -352,7 +352,7 @@ function makeResult(
     loss,
     ...sent,
     ...(input.addsWeights === true && { weights: writeVectors([trained.weights], context) }),
-    ...(ofTrainer && { kept: { ...sent.kept, trainer: context.write(ofTrainer) } }),
+    ...(keptByTrainer && { kept: { ...sent.kept, trainer: context.write(keptByTrainer) } }),
     ...(input.isReported === true && {
       report: { loss, accuracy, metrics: trained.metrics ?? {}, unmeasured: trained.unmeasured ?? [] },
     }),

@@ -7,7 +7,7 @@
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../kernel/codec.ts';
-import { stockTasks, TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
+import { builtInTasks, TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';
 import { DatasetRefused } from '../data/dataset.ts';
 import { UpdateRefused } from '../merging/merge.ts';
 import { ModelRefused } from '../models/model-refused.ts';
@@ -108,7 +108,7 @@ function definitionOf<Input extends { readonly model: Model }>(
       }
     },
   };
-  stockTasks.add(definition);
+  builtInTasks.add(definition);
   return definition;
 }
 

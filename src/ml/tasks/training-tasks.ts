@@ -84,7 +84,7 @@ export const trainTask = defineLearningTask({
       return { update: context.write(bytesOfFloats(update)), samples: quadraticSamplesPerWorker, loss };
     }
     const begun = beginTraining(input, context);
-    const needsWeights = (input.strategy ?? input.backdoor) !== undefined || input.addsWeights === true;
+    const needsWeights = input.strategy !== undefined || input.backdoor !== undefined || input.addsWeights === true;
     const wantsUpdate = model.name === 'process' && !needsWeights;
     // A copy of the weights is the largest garbage of a training, and most trainings only subtract them.
     const borrowsWeights = !needsWeights && input.measure !== 'models';

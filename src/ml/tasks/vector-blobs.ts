@@ -37,6 +37,7 @@ export function readVectors(
   return Array.from({ length: count }, (_, place) => joined.subarray(place * length, (place + 1) * length));
 }
 
+/** Concatenates vectors and stores them as one blob. */
 export function writeVectors(vectors: readonly Float32Array[], context: TaskContext): BlobRef {
   const joined = new Float32Array(vectors.reduce((sum, { length }) => sum + length, 0));
   let offset = 0;

@@ -20,7 +20,7 @@ const relativeTolerance = 0.02;
 /** The float32 rounding error of a difference quotient, for a loss of 1 and the longest step. */
 const roundingTolerance = 1e-5;
 
-const streamFor = (purpose: string): Stream => streamOf(childKey(childKey(seedKey(0, 0), 'gradient-check'), purpose));
+const makeStream = (purpose: string): Stream => streamOf(childKey(childKey(seedKey(0, 0), 'gradient-check'), purpose));
 const drawBatch = (count: number, random: Stream): Uint32Array =>
   Uint32Array.from({ length: batchSize }, () => random() * count);
 const areEqual = (one: Float32Array, other: Float32Array): boolean => one.every((value, at) => value === other[at]);
@@ -49,7 +49,7 @@ function pointNear(
     for (let at = offset; at < offset + length; at += 1) weights[at]! += drawBetween(random, -0.02, 0.02);
   }
   const lossAt = (moved: Float32Array, into: Float32Array = new Float32Array(start.length)): number =>
-    objective.gradient(moved.slice(), samples, into, streamFor('dropout')).lossSum / batchSize;
+    objective.gradient(moved.slice(), samples, into, makeStream('dropout')).lossSum / batchSize;
   const gradient = new Float32Array(start.length);
   return { weights, loss: lossAt(weights, gradient), gradient, lossAt };
 }
@@ -108,7 +108,7 @@ export function wrongGradient(
   start: Float32Array,
   count: number,
 ): string | undefined {
-  const random = streamFor('points');
+  const random = makeStream('points');
   const trained = tensors.filter(({ trainable }) => trainable !== false);
   const suspects = new Map(trained.map((tensor) => [tensor, '']));
   for (let tried = 0; tried < points; tried += 1) {
@@ -140,7 +140,7 @@ export function checkOwnModel(model: FileModel, data: Dataset, seed: number): vo
   const objective = ownObjective(model, data);
   const tensors = tensorsOf(model);
   if (!areEqual(start, ownFirstWeights(model, seed))) impure('firstWeights');
-  const samples = drawBatch(data.labels.length, streamFor('purity'));
+  const samples = drawBatch(data.labels.length, makeStream('purity'));
   for (const name of ['gradients', 'evaluate']) {
     const answer = (): { readonly loss: string; readonly gradient: Float32Array } => {
       const weights = start.slice();
@@ -148,7 +148,7 @@ export function checkOwnModel(model: FileModel, data: Dataset, seed: number): vo
       const loss =
         name === 'evaluate'
           ? objective.evaluate(weights, samples)
-          : objective.gradient(weights, samples, gradient, streamFor(name));
+          : objective.gradient(weights, samples, gradient, makeStream(name));
       return { loss: JSON.stringify(loss), gradient };
     };
     const one = answer();

@@ -58,7 +58,9 @@ export function scoreHeldOut(
   const outputs = data.classes > summedOutputsMax ? undefined : predict();
   const sums = sumHeldOut(data, stated, () => outputs);
   if (!wantsAllFigures || outputs === undefined) return { sums };
-  if ((sums.recall ?? sums.targets) === undefined) return { sums, whyUnscored: explainUnusedOutputs(outputs) };
+  if (sums.recall === undefined && sums.targets === undefined) {
+    return { sums, whyUnscored: explainUnusedOutputs(outputs) };
+  }
   if (sums.isRegression || data.classes !== 2) return { sums };
 
   const scores = readScores(outputs);
@@ -109,7 +111,7 @@ function readScores(outputs: Float32Array): Float64Array {
 /** The rows of one class that have the same score, by the person of each row. */
 type Tie = { readonly score: number; readonly persons: readonly number[] };
 
-/** In the order of their scores. */
+/** Groups the persons of the rows with one label by equal scores, in ascending order of the score. */
 function listTies({ labels, owners }: Dataset, scores: Float64Array, label: number): Tie[] {
   const rows = [...labels.keys()].filter((row) => labels[row] === label);
   const byScore = Map.groupBy(rows, (row) => scores[row]!);
@@ -121,9 +123,9 @@ const asGroup = ({ score, persons }: Tie): ScoreGroup => [score, persons.length,
 
 function sumSquaredErrors({ negatives, positives }: GroupsByClass): number {
   const square = (error: number): number => error * error;
-  const ofNegatives = negatives.map(([score, rows]) => rows * square(probabilityOf(score)));
-  const ofPositives = positives.map(([score, rows]) => rows * square(probabilityOf(-score)));
-  return addUp(ofNegatives) + addUp(ofPositives);
+  const negativeErrors = negatives.map(([score, rows]) => rows * square(probabilityOf(score)));
+  const positiveErrors = positives.map(([score, rows]) => rows * square(probabilityOf(-score)));
+  return addUp(negativeErrors) + addUp(positiveErrors);
 }
 
 /**

@@ -26,8 +26,10 @@ const batchMebibytesMax = 1_024;
  * Throws `ModelRefused` for data of another kind than the model's, and for a batch that would not fit into the memory.
  */
 export function requireFit(model: LayersModel, data: Dataset, batch: number): void {
-  if ((model.loss === 'cross-entropy') !== (data.targets === undefined)) {
-    const [own, other] = data.targets === undefined ? ['numbers', 'classes'] : ['classes', 'numbers'];
+  const isLossForClasses = model.loss === 'cross-entropy';
+  const hasClasses = data.targets === undefined;
+  if (isLossForClasses !== hasClasses) {
+    const [own, other] = hasClasses ? ['numbers', 'classes'] : ['classes', 'numbers'];
     const advice = `leave it out, or set training.predict: ${own}`;
     throw new ModelRefused(`${model.loss} is a loss for ${own}, and the data have ${other}; ${advice}`, ['loss']);
   }

@@ -9,7 +9,7 @@ type LossName = LayersModel['loss'];
 
 type OfError = (error: number) => number;
 
-const ofNumbers: Readonly<
+const regressionLosses: Readonly<
   Record<Exclude<LossName, 'cross-entropy'>, { readonly value: OfError; readonly slope: OfError }>
 > = {
   mse: { value: (error) => error * error, slope: (error) => 2 * error },
@@ -52,7 +52,7 @@ export function batchLoss(
     );
   }
   const targets = present(data.targets, `the targets of the loss ${name}`);
-  const { value, slope } = ofNumbers[name];
+  const { value, slope } = regressionLosses[name];
   let lossSum = 0;
   let lossSquares = 0;
   let squaredError = 0;

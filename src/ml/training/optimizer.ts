@@ -52,7 +52,7 @@ export function isPlainSgd({
   carried,
   gradientNormMax,
 }: OptimizerOptions): boolean {
-  const hasNoOtherInput = (correction ?? carried ?? gradientNormMax) === undefined;
+  const hasNoOtherInput = correction === undefined && carried === undefined && gradientNormMax === undefined;
   return optimizer === 'sgd' && weightDecay === 0 && proximal === 0 && hasNoOtherInput;
 }
 

@@ -41,8 +41,8 @@ export const nameTrainer = (worker: NodeId, round: number): string => `the train
 
 /** The text that others may be told in place of `reason`. `trainer` is the result of `nameTrainer` for this training. */
 export function describePublicly(reason: string, trainer = 'the trainer'): string {
-  const ofDpSgd = Object.values(dpSgdFailures).find((text) => text === reason);
-  if (ofDpSgd !== undefined) return ofDpSgd;
+  const dpSgdFailure = Object.values(dpSgdFailures).find((text) => text === reason);
+  if (dpSgdFailure !== undefined) return dpSgdFailure;
   if (reason.startsWith(divergedWords)) return `${divergedWords}, so nothing is released`;
   if (!reason.startsWith(trainer)) return 'the training failed, so nothing is released';
   const mistake = publicMistakes.find((text) => reason.startsWith(`${trainer} ${text}`));

@@ -75,9 +75,9 @@ function mergeGroups(groups: readonly ScoreGroup[]): ScoreGroup {
   const [firstScore] = groups[0]!;
   if (groups.every(([score]) => score === firstScore)) return [roundScore(firstScore), rows, deviation];
 
-  const ofSecond = sumOverRows(([score]) => probabilityOf(score));
-  const ofFirst = sumOverRows(([score]) => probabilityOf(-score));
-  return [roundScore(scoreOfLogOdds(log(ofSecond) - log(ofFirst))), rows, deviation];
+  const secondClassProbabilitySum = sumOverRows(([score]) => probabilityOf(score));
+  const firstClassProbabilitySum = sumOverRows(([score]) => probabilityOf(-score));
+  return [roundScore(scoreOfLogOdds(log(secondClassProbabilitySum) - log(firstClassProbabilitySum))), rows, deviation];
 }
 
 /** Adding 0 turns −0 into 0, which is the only zero that a message can hold. */

@@ -29,7 +29,7 @@ export function unconfirmedSetting(
   return Object.entries(wanted).find(([key, value]) => key !== 'secret' && stated[key] !== value)?.[0];
 }
 
-/** Throws `TaskRefused`. */
+/** Throws `TaskRefused` unless the trainer's reply confirms each of the `wanted` privacy settings. */
 export function requireNoise(reply: ProgramReply, wanted: Partial<TrainerPrivacy>, who: string): void {
   const key = unconfirmedSetting(reply, wanted);
   if (key === 'persons') {
@@ -49,7 +49,7 @@ const hasBase = (head: ProgramReply['head'], wanted: Base | undefined): boolean 
 export const canProvideBase = (head: ProgramReply['head'], wanted: Base | undefined): boolean =>
   hasBase(head, wanted) || (wanted !== undefined && statedBase(head)?.sha256WithDrawn === wanted.sha256);
 
-/** Throws `TaskRefused`. */
+/** Throws `TaskRefused` unless the trainer's reply states the base model that the training expects. */
 export function requireBase({ head }: ProgramReply, wanted: Base | undefined, who: string): void {
   if (hasBase(head, wanted)) return;
   const found = `it has ${baseWords(statedBase(head))}, and the training has ${baseWords(wanted)}`;

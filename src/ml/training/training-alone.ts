@@ -90,8 +90,8 @@ function trainStage(
   stage: number,
 ): Float32Array {
   const batch = chooseBatch(rows.labels.length, settings.batch);
-  const ofBiases = isDense(model) && { correction: cancelDecayOfBiases(model, weights, settings.weightDecay ?? 0) };
-  const options = { ...settings, ...ofBiases, batch, epochs: epochsOfStage, seed, worker, round: stage };
+  const biasOptions = isDense(model) && { correction: cancelDecayOfBiases(model, weights, settings.weightDecay ?? 0) };
+  const options = { ...settings, ...biasOptions, batch, epochs: epochsOfStage, seed, worker, round: stage };
   return trainLocally(model, weights, rows, options).weights;
 }
 

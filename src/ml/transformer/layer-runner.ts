@@ -143,7 +143,7 @@ export class LayerRunner {
     const { ownThread } = context;
     if (ownThread !== undefined) {
       if (this.layers.keepOnly(span)) ownThread.dropped();
-      if (cacheTokens !== undefined) this.sequences.limits = limitsFor(span, cacheTokens);
+      if (cacheTokens !== undefined) this.sequences.limits = computeSequenceLimits(span, cacheTokens);
     }
     const loadsBefore = this.layers.loads;
     if (span.layers.length > 0) this.layers.of(span, context);
@@ -195,7 +195,7 @@ const bytesPerToken = (shape: SpanWeights['shape'], blocks: number): number =>
 /** Beyond the promised tokens, because a sequence leaves half of its last page empty on average. */
 const sparePages = 16;
 
-function limitsFor({ shape, layers }: SpanWeights, cacheTokens: number): SequenceLimits {
+function computeSequenceLimits({ shape, layers }: SpanWeights, cacheTokens: number): SequenceLimits {
   const pagesPerBlockMax = Math.ceil(cacheTokens / pageTokens) + sparePages;
   const sequencesMax = Math.max(128, pagesPerBlockMax);
   return { cacheBytesMax: cacheTokens * bytesPerToken(shape, layers.length), sequencesMax, pagesPerBlockMax };

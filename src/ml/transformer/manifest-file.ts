@@ -24,7 +24,7 @@ export interface ModelParts {
 const format = 'orrery-model-manifest';
 
 /** The first version that has all keys of a shape. An earlier reader would overlook some, and compute other numbers. */
-function versionFor(shape: TransformerShape): number {
+function chooseFormatVersion(shape: TransformerShape): number {
   const hasAny = (...keys: readonly (keyof TransformerShape)[]): boolean =>
     keys.some((key) => shape[key] !== undefined);
   if (hasAny('hasSubNorms', 'hasSquaredRelu', 'hasTernaryBlocks')) return 3;
@@ -42,7 +42,7 @@ export function modelFile(parts: ModelParts, sha256: Sha256, attachesWeights = t
       return piece;
     }),
   );
-  const file = encode({ format, version: versionFor(shape), shape, precision, layers, endTokens, tokenizer });
+  const file = encode({ format, version: chooseFormatVersion(shape), shape, precision, layers, endTokens, tokenizer });
   attachBlobs(file, [...blobs.values()]);
   return file;
 }

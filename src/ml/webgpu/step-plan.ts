@@ -122,11 +122,12 @@ export function planStep(given: DeviceModel, loss: LossName, batch: number, opti
 }
 
 /** The value and the slope of each loss of numbers, at `error`. */
-const ofNumbers: Readonly<Record<Exclude<LossName, 'cross-entropy'>, readonly [value: string, slope: string]>> = {
-  mse: ['error * error', '2 * error'],
-  mae: ['abs(error)', 'sign(error)'],
-  huber: ['select(abs(error) - 0.5, error * error / 2, abs(error) < 1)', 'clamp(error, -1.0, 1.0)'],
-};
+const regressionLosses: Readonly<Record<Exclude<LossName, 'cross-entropy'>, readonly [value: string, slope: string]>> =
+  {
+    mse: ['error * error', '2 * error'],
+    mae: ['abs(error)', 'sign(error)'],
+    huber: ['select(abs(error) - 0.5, error * error / 2, abs(error) < 1)', 'clamp(error, -1.0, 1.0)'],
+  };
 
 /** The losses of training/losses.ts, and the gradient of their mean. */
 function lossKernel(name: LossName, outputs: number, output: Values, gradient: Values, targets: Values): Kernel {
@@ -144,7 +145,7 @@ function lossKernel(name: LossName, outputs: number, output: Values, gradient: V
       ${keep(`log(sum) - (${output('label')} - largest)`, 'f32(best == label)')}`,
     );
   }
-  const [value, slope] = ofNumbers[name];
+  const [value, slope] = regressionLosses[name];
   return forEachValue(
     1,
     `var sum = 0.0; var squares = 0.0;

@@ -27,16 +27,16 @@ export const hasStore: boolean = folder !== undefined;
 function openFolder(): string | undefined {
   const { NODE_COMPILE_CACHE: parent, NODE_DISABLE_COMPILE_CACHE: disabled } = process.env;
   if (disabled) return undefined;
-  const ofUser = resolve(parent || tmpdir(), `orrery-code-${process.geteuid?.() ?? 'user'}`);
-  const ofInstallation = join(ofUser, crc32(`${import.meta.dirname} ${process.version}`).toString(16));
+  const userFolder = resolve(parent || tmpdir(), `orrery-code-${process.geteuid?.() ?? 'user'}`);
+  const installationFolder = join(userFolder, crc32(`${import.meta.dirname} ${process.version}`).toString(16));
   try {
-    fs.mkdirSync(ofUser, { recursive: true, mode: 0o700 });
-    if (!isPrivate(fs.lstatSync(ofUser))) return undefined;
-    if (fs.mkdirSync(ofInstallation, { recursive: true }) !== undefined) {
-      fs.writeFileSync(join(ofInstallation, originName), import.meta.dirname);
-      removeOrphans(ofUser);
+    fs.mkdirSync(userFolder, { recursive: true, mode: 0o700 });
+    if (!isPrivate(fs.lstatSync(userFolder))) return undefined;
+    if (fs.mkdirSync(installationFolder, { recursive: true }) !== undefined) {
+      fs.writeFileSync(join(installationFolder, originName), import.meta.dirname);
+      removeOrphans(userFolder);
     }
-    return ofInstallation;
+    return installationFolder;
   } catch {
     return undefined; // A read-only or full disk costs only speed.
   }
@@ -48,13 +48,13 @@ function isPrivate({ uid, mode }: Stats): boolean {
 }
 
 /** Removes the entries of installations that are gone, and old ones, such as those of a former Node. */
-function removeOrphans(ofUser: string): void {
-  for (const name of fs.readdirSync(ofUser)) {
-    const origin = readPrivate(join(ofUser, name, originName))?.toString();
+function removeOrphans(userFolder: string): void {
+  for (const name of fs.readdirSync(userFolder)) {
+    const origin = readPrivate(join(userFolder, name, originName))?.toString();
     if (!origin) continue;
-    const writtenAtMs = fs.statSync(join(ofUser, name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+    const writtenAtMs = fs.statSync(join(userFolder, name), { throwIfNoEntry: false })?.mtimeMs ?? 0;
     if (!fs.existsSync(origin) || Date.now() - writtenAtMs > keptMs) {
-      fs.rmSync(join(ofUser, name), { recursive: true, force: true });
+      fs.rmSync(join(userFolder, name), { recursive: true, force: true });
     }
   }
 }

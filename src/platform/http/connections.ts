@@ -48,7 +48,7 @@ function rankOf({ isOwners, isUpgraded, served }: Connection, isGreedy: boolean)
 export class Connections {
   /** The least recently used comes first. */
   readonly #open = new Map<Socket, Connection>();
-  readonly #ofAddress = new Map<string, number>();
+  readonly #countByAddress = new Map<string, number>();
 
   get size(): number {
     return this.#open.size;
@@ -66,7 +66,7 @@ export class Connections {
       served: undefined,
     };
     this.#open.set(socket, connection);
-    this.#ofAddress.set(address, (this.#ofAddress.get(address) ?? 0) + 1);
+    this.#countByAddress.set(address, (this.#countByAddress.get(address) ?? 0) + 1);
     socket.once('close', () => this.close(connection));
     return connection;
   }
@@ -80,9 +80,9 @@ export class Connections {
 
   close({ socket, address, endings }: Connection): void {
     if (!this.#open.delete(socket)) return;
-    const left = this.#ofAddress.get(address)! - 1;
-    if (left === 0) this.#ofAddress.delete(address);
-    else this.#ofAddress.set(address, left);
+    const left = this.#countByAddress.get(address)! - 1;
+    if (left === 0) this.#countByAddress.delete(address);
+    else this.#countByAddress.set(address, left);
     socket.destroy();
     for (const end of endings) end();
   }
@@ -92,7 +92,7 @@ export class Connections {
     let found = newest;
     let foundRank = Infinity;
     for (const connection of this.#open.values()) {
-      const rank = rankOf(connection, this.#ofAddress.get(connection.address)! > fairShare * this.#open.size);
+      const rank = rankOf(connection, this.#countByAddress.get(connection.address)! > fairShare * this.#open.size);
       if (rank < foundRank && connection !== newest) [found, foundRank] = [connection, rank];
       if (foundRank === 0) break;
     }

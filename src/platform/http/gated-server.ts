@@ -111,7 +111,7 @@ export function callerByToken(shown: string, token: string | undefined): 'owner'
 }
 
 /** The value of WWW-Authenticate for a 401. A request without a token gets no error code (RFC 6750, 3.1). */
-export const challengeFor = (shown: string): string =>
+export const formatBearerChallenge = (shown: string): string =>
   `Bearer realm="orrery"${shown === '' ? '' : ', error="invalid_token"'}`;
 
 function refuseInJson(response: ServerResponse, { status, code, message }: HttpRefusal): void {
@@ -181,7 +181,7 @@ export class GatedServer {
     const caller = callerByToken(shown, token);
     if (caller === 'owner') return (connection.isOwners = connection.isUpgraded = true);
     this.#count(caller === 'impostor' ? 'wrongToken' : 'noToken', connection);
-    socket.end(bareAnswer(401, `WWW-Authenticate: ${challengeFor(shown)}\r\n`), () => socket.destroy());
+    socket.end(bareAnswer(401, `WWW-Authenticate: ${formatBearerChallenge(shown)}\r\n`), () => socket.destroy());
     return false;
   }
 

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import type { IncomingMessage, OutgoingHttpHeaders, Server, ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { GatedServer, bearerOf, challengeFor, type GatingOptions, type HttpService } from './gated-server.ts';
+import { GatedServer, bearerOf, formatBearerChallenge, type GatingOptions, type HttpService } from './gated-server.ts';
 
 /** Port 0 takes any free port. Rejects with the system's error if the server cannot listen. */
 export async function listen(server: Server, host: string, port: number): Promise<AddressInfo> {
@@ -64,7 +64,7 @@ const unreadMsMax = 30_000;
 /** A reply with the status 401 also gets its challenge. */
 export function sendReply(response: ServerResponse, { status, headers, body, sent }: Reply): void {
   if (sent !== undefined) whenSent(response, sent);
-  if (status === 401) response.setHeader('WWW-Authenticate', challengeFor(bearerOf(response.req)));
+  if (status === 401) response.setHeader('WWW-Authenticate', formatBearerChallenge(bearerOf(response.req)));
   response.writeHead(status, headers).end(body);
 }
 

@@ -184,7 +184,8 @@ export class ProgramPool {
   /** Ends all of its processes, and lets them run no further code. */
   killAll(): void {
     for (const child of this.#calling) child.kill();
-    for (const child of idle?.pool === this ? idle.processes.splice(0) : []) {
+    if (idle?.pool !== this) return;
+    for (const child of idle.processes.splice(0)) {
       child.kill();
       retire(child);
     }

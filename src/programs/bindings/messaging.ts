@@ -137,7 +137,8 @@ class Ports implements Movable {
     end.group.delete(end);
     end.inbox.length = 0;
     this.#detach(end);
-    for (const other of end.isBroadcast ? [] : end.group) {
+    if (end.isBroadcast) return;
+    for (const other of end.group) {
       other.inbox.push('close');
       this.#wake(other);
     }

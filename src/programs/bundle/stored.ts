@@ -49,7 +49,9 @@ const Body = Schema.Struct({
 
 export type StoredBundle = FoundBundle & { readonly source: string };
 
-/** Undefined if it would exceed its limit. */
+/**
+ * Encodes a bundle as a line with its head and a line with its body. Returns undefined if that exceeds the size limit.
+ */
 export function storedBytesOf({ bundle, texts, source }: StoredBundle): Uint8Array | undefined {
   const body = JSON.stringify({ bundle, texts });
   const format = chooseFormat(bundle);

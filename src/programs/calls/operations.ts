@@ -82,7 +82,7 @@ function filledJson(part: unknown, input: ValueMap): unknown {
 }
 
 /** An input in a body that is written as a text must not end its field. */
-function escapeFor(type: string): (value: string) => string {
+function chooseEscape(type: string): (value: string) => string {
   if (/\bjson\b/u.test(type)) return (value) => JSON.stringify(value).slice(1, -1);
   return type.includes('x-www-form-urlencoded') ? encodeURIComponent : String;
 }
@@ -96,7 +96,7 @@ export function requestOf(operation: HttpOperation, port: number, input: ValueMa
   for (const [name, value] of Object.entries(written)) headers[name.toLowerCase()] = filled(String(value), input);
   if (!Object.values(headers).every(isHeaderValue)) return undefined;
   const text = isText
-    ? filled(body, input, escapeFor(headers['content-type']!))
+    ? filled(body, input, chooseEscape(headers['content-type']!))
     : JSON.stringify(filledJson(body, input));
   return { method, host: 'localhost', port, path: filled(path, input, encodeURIComponent), headers, body: text };
 }

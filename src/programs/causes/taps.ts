@@ -252,14 +252,14 @@ function tapPromises(taps: Taps, follower: Follower): void {
   const stop = promiseHooks.createHook({ init, before, settled });
   taps.undo.push(() => void stop());
   // V8 has one hook of each kind, and a program may have set its own.
-  const both =
+  const chainHooks =
     (ours: Hook | undefined, theirs: unknown): Hook =>
     (promise, parent) => {
       ours?.(promise, parent);
       (theirs as Hook | undefined)?.(promise, parent);
     };
   const ordered = [init, before, undefined, settled];
-  taps.replace(promiseEvents, 'hooksOf', () => (hooks) => ordered.map((ours, index) => both(ours, hooks[index])));
+  taps.replace(promiseEvents, 'hooksOf', () => (hooks) => ordered.map((ours, index) => chainHooks(ours, hooks[index])));
   taps.before(promiseEvents, 'deliver', (_, ...given) => follower.rejects(given.at(-1)));
 }
 

@@ -6,11 +6,11 @@ import { absentServers, adviseOnAbsentServer } from '../../kernel/user-code/prog
 
 const postgresPort = 5_432;
 
-/** For a host name that belongs to no node. */
+/** Suggests what to do about a host name that belongs to no node. */
 export function adviseOnName(name: string): string {
   const alias = `to let a role answer for ${name}, give this program \`hostAliases: { ${name}: ROLE }\``;
-  const ofServer = adviseOnAbsentServer(name);
-  return ofServer === undefined ? alias : `${ofServer}; ${alias}`;
+  const serverAdvice = adviseOnAbsentServer(name);
+  return serverAdvice === undefined ? alias : `${serverAdvice}; ${alias}`;
 }
 
 /** For a port of the own machine on which nothing listens. Undefined if no well-known server has it. */

@@ -216,9 +216,9 @@ export class Internals {
   }
 
   /** Tells each `XactEvent` and `SubXactEvent`. */
-  watchEnds(ofTransaction: (event: number) => void, ofSavepoint: (event: number) => void): void {
-    this.call('RegisterXactCallback', this.#instance.addFunction(ofTransaction, 'vii'), 0);
-    this.call('RegisterSubXactCallback', this.#instance.addFunction(ofSavepoint, 'viiii'), 0);
+  watchEnds(onTransactionEvent: (event: number) => void, onSavepointEvent: (event: number) => void): void {
+    this.call('RegisterXactCallback', this.#instance.addFunction(onTransactionEvent, 'vii'), 0);
+    this.call('RegisterSubXactCallback', this.#instance.addFunction(onSavepointEvent, 'viiii'), 0);
   }
 
   /** Ends the running statement with an error. `code` is its SQLSTATE. */

@@ -90,7 +90,7 @@ function watchStatements(backend: Backend, sessions: ReadonlySet<Session>, curre
 }
 
 function watchEnds(internals: Internals, current: Current): void {
-  const ofTransaction = (event: number): void => {
+  const onTransactionEvent = (event: number): void => {
     const attempt = current();
     if (attempt === undefined) return;
     attempt.needsMainBackend ||= internals.nextTransactionId !== attempt.nextTransactionId;
@@ -102,7 +102,7 @@ function watchEnds(internals: Internals, current: Current): void {
     attempt.nextTransactionId = internals.nextTransactionId;
     attempt.session.endTransaction(event === events.commit);
   };
-  internals.watchEnds(ofTransaction, (event) => {
+  internals.watchEnds(onTransactionEvent, (event) => {
     if (event !== events.savepointReleased && event !== events.savepointAborted) return;
     current()?.session.transaction.endSavepoint(internals.level, event === events.savepointReleased);
   });

@@ -34,8 +34,8 @@ export class SessionVariables {
     const { values, loaded } = this.#slots.get(session)!;
 
     const names: Variable[] = ['statements', 'sequences', 'portals', ...(this.mayBeSeeded ? ['random' as const] : [])];
-    for (const name of values === this.#present ? [] : names) {
-      this.#present.set(name, this.#internals.swap(name, values.get(name)));
+    if (values !== this.#present) {
+      for (const name of names) this.#present.set(name, this.#internals.swap(name, values.get(name)));
     }
     if (isNew && this.mayBeSeeded) this.#internals.swap('random');
     this.#present = values;

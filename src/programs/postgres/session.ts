@@ -92,10 +92,10 @@ export class Session {
 
   /** A user who is no role of the database acts as the superuser. */
   #readDefaults(backend: Backend): Map<string, string> {
-    const ofUser = `from pg_catalog.pg_roles where rolname = ${quoteText(this.#user)}`;
-    const rows = backend.select(`select 'session_authorization=' || rolname ${ofUser};
+    const fromUserRow = `from pg_catalog.pg_roles where rolname = ${quoteText(this.#user)}`;
+    const rows = backend.select(`select 'session_authorization=' || rolname ${fromUserRow};
       select unnest(setconfig) from pg_catalog.pg_db_role_setting
-      where setrole = 0 or setrole = (select oid ${ofUser}) order by setrole`);
+      where setrole = 0 or setrole = (select oid ${fromUserRow}) order by setrole`);
     const stored = rows
       .map(([row]) => row!.split(/=(.*)/su))
       .map(([name, value]) => [name!.toLowerCase(), value!] as const);
@@ -215,7 +215,8 @@ export class Session {
 
   /** Releases the locks of the transaction. After an error, that happens before the client's ROLLBACK. */
   endTransaction(isCommitted: boolean): void {
-    for (const { text } of isCommitted ? this.transaction.listens : []) {
+    const committedListens = isCommitted ? this.transaction.listens : [];
+    for (const { text } of committedListens) {
       const name = /^discard/i.test(text) ? '' : readName(text);
       if (name === '') this.channels.clear();
       else if (/^listen/i.test(text)) this.channels.add(name);

@@ -314,9 +314,9 @@ export class NodeProcess implements Runtime {
 
     // A program may catch the error of an addon, print it, and exit.
     const { error: cause, code, isRefusal } = this.#crash;
-    const ofLimit = adviseOnLimit([cause, ...linesIn(this.machine.issued)].join('\n'));
-    const error = [cause, ...(ofLimit === undefined ? this.machine.advice : [ofLimit])].join('\n');
-    if (isRefusal === true || ofLimit !== undefined) this.#fatal = error;
+    const limitAdvice = adviseOnLimit([cause, ...linesIn(this.machine.issued)].join('\n'));
+    const error = [cause, ...(limitAdvice === undefined ? this.machine.advice : [limitAdvice])].join('\n');
+    if (isRefusal === true || limitAdvice !== undefined) this.#fatal = error;
     else if (this.#isRestarted) {
       const data = { error: error.slice(0, programLimits.logLineLengthMax).toWellFormed(), code };
       this.machine.issue({ type: 'record', kind: crashKind, data });

@@ -34,16 +34,16 @@ function listVariables(runtime: Runtime): Record<string, string> {
   const { env } = commandOf(runtime.program.options, identity);
   const { folder = programFolder, env: written = {} } = findStart(runtime);
   const usual = { HOME: '/root', HOSTNAME: identity.self, PATH: '/usr/bin:/bin', PWD: folder };
-  const ofScript = Object.entries(written).map(
+  const scriptVariables = Object.entries(written).map(
     ([name, text]) => [name, fillVariables(text, { ...usual, ...env })] as const,
   );
-  return { ...usual, ...Object.fromEntries(ofScript), ...env };
+  return { ...usual, ...Object.fromEntries(scriptVariables), ...env };
 }
 
 function factsOf(runtime: Runtime): object {
   const { program, machine, step } = runtime;
   const args = step === undefined ? commandOf(program.options, machine.identity).args : [];
-  const ofScript = (findStart(runtime).args ?? []).flatMap((text) => {
+  const scriptArguments = (findStart(runtime).args ?? []).flatMap((text) => {
     const filled = fillVariables(text, listVariables(runtime));
     return filled === '' && text !== '' ? [] : [filled];
   });
@@ -52,7 +52,7 @@ function factsOf(runtime: Runtime): object {
     argv0: 'node',
     execPath: '/usr/bin/node',
     execArgv: [],
-    argv: ['/usr/bin/node', (step ?? program.bundle).main, ...ofScript, ...args],
+    argv: ['/usr/bin/node', (step ?? program.bundle).main, ...scriptArguments, ...args],
     pid: 1,
     ppid: 0,
     debugPort: 9_229,
@@ -70,7 +70,7 @@ function factsOf(runtime: Runtime): object {
   };
 }
 
-/** As in Node, all values become text. */
+/** Creates a program's `process.env`. As in Node, every value that is assigned to it becomes text. */
 function environmentOf(runtime: Runtime): object {
   const { realm } = runtime;
   const variables = realm.adopt(listVariables(runtime));

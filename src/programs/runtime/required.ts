@@ -1,11 +1,11 @@
 /** The `require` that a script is given. It has Node's modules, and explains why it has nothing else. */
 import { extname } from 'node:path';
-import { addonFor } from '../bindings/addons/addons.ts';
+import { findAddonStandIn } from '../bindings/addons/addons.ts';
 import { makeUncalledAddon } from '../bindings/addons/uncalled.ts';
 import type { Runtime } from './runtime.ts';
 import { callerIn } from './stacks.ts';
 
-function adviceFor(name: string): string {
+function adviseOnRequiredFile(name: string): string {
   if (/^\.(?:txt|md|html|css|ya?ml|wasm|sql|proto)$/u.test(extname(name))) {
     return 'It is no module: list it under `files`, and read it with node:fs.';
   }
@@ -14,7 +14,7 @@ function adviceFor(name: string): string {
 
 /** A program may catch the errors, as it would under Node: many fall back on JavaScript without their addon. */
 export function required(runtime: Runtime, name: string, isImport = false): unknown {
-  const module = runtime.library.builtIn(name) ?? addonFor(runtime, name);
+  const module = runtime.library.builtIn(name) ?? findAddonStandIn(runtime, name);
   if (module !== undefined) return module;
   const { Error: OwnError } = runtime.realm.global;
   if (String(name).endsWith('.node')) {
@@ -23,7 +23,7 @@ export function required(runtime: Runtime, name: string, isImport = false): unkn
     const what = `Orrery does not simulate native addons, and ${importing}`;
     throw Object.assign(new OwnError(`${what}: use a package in JavaScript instead`), { code: 'ERR_DLOPEN_FAILED' });
   }
-  const error = new OwnError(`Cannot find module '${name}'\n${adviceFor(String(name))}`);
+  const error = new OwnError(`Cannot find module '${name}'\n${adviseOnRequiredFile(String(name))}`);
   throw Object.assign(error, { code: isImport ? 'ERR_MODULE_NOT_FOUND' : 'MODULE_NOT_FOUND' });
 }
 

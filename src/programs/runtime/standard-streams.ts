@@ -14,7 +14,7 @@ export function outputStream(runtime: Runtime, printer: Printer, fd: number): ob
   return Object.assign(stream, { fd, _isStdio: true });
 }
 
-/** Nothing ever comes, not even its end. While it is read, it keeps the process alive. */
+/** Creates a program's standard input, which never has data and never ends. Reading it keeps the process alive. */
 export function inputStream(runtime: Runtime): object {
   const { library, loop, realm } = runtime;
   const state = { isRead: false, isReferenced: true };

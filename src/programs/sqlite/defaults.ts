@@ -28,7 +28,7 @@ const pragmaPattern = /^[\s;]*pragma(?:([^.=(]+)\.)?\s*(\w+)\s*(?:[=(]\s*([\w-]*
 /** Whether a text has only comments, spaces and semicolons. */
 export const isBlank = (sql: string): boolean => /^[\s;]*$/.test(sql.replaceAll(comments, ''));
 
-/** Undefined for any other statement. */
+/** Parses a PRAGMA statement into its schema, name and value. Returns undefined for any other statement. */
 export function parsePragma(sql: string): Pragma | undefined {
   if (!/pragma/i.test(sql)) return undefined;
   const plain = sql.replaceAll(comments, ' ').replaceAll(/["'`[\]]/gu, '');

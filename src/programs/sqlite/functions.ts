@@ -82,6 +82,10 @@ export function defineAggregate(connection: Connection, definition: Definition, 
       if (isFinal) groups.delete(keyOf(context));
     });
 
-  const ofWindow = inverse === undefined ? [0, 0] : [addResult(false), addFold(inverse)];
-  register(connection, 'sqlite3_create_window_function', definition, [addFold(step), addResult(true), ...ofWindow]);
+  const windowCallbacks = inverse === undefined ? [0, 0] : [addResult(false), addFold(inverse)];
+  register(connection, 'sqlite3_create_window_function', definition, [
+    addFold(step),
+    addResult(true),
+    ...windowCallbacks,
+  ]);
 }

@@ -22,7 +22,7 @@ export function writeBranchFile(folder: string, branch: BranchFile): void {
   orRefuse('write', path, () => writeFileSync(path, `${JSON.stringify(branch, null, 2)}\n`));
 }
 
-/** Null for a run that is not a branch, or whose file cannot be read. */
+/** Reads the file that describes a branch. Returns null if the run is not a branch, or if the file cannot be read. */
 export function readBranchFile(folder: string): BranchFile | null {
   const path = join(folder, runFiles.branch);
   if (!existsSync(path)) return null;

@@ -22,15 +22,15 @@ import { runFiles } from './place.ts';
 export function writeCheckpointFiles(run: string, checkpoint: CheckpointFile, stays: boolean): void {
   const { round, pieces, modelFile, bestModelFile } = checkpoint;
   const all = join(run, checkpointsFolder);
-  const ofRound = join(all, String(round));
+  const roundFolder = join(all, String(round));
   const next = join(all, 'next');
   orRefuse('write', all, () => {
-    mkdirSync(stays ? ofRound : all, { recursive: true });
-    for (const folder of stays ? [run, ofRound] : [run]) {
+    mkdirSync(stays ? roundFolder : all, { recursive: true });
+    for (const folder of stays ? [run, roundFolder] : [run]) {
       replaceThrough(next, join(folder, checkpointFile), (draft) => writePieces(draft, pieces));
     }
     if (bestModelFile !== undefined) replaceFile(join(run, runFiles.bestModel), addVersion(bestModelFile));
-    if (stays) replaceFile(join(ofRound, runFiles.model), addVersion(modelFile));
+    if (stays) replaceFile(join(roundFolder, runFiles.model), addVersion(modelFile));
     else if (readdirSync(all).length === 0) rmdirSync(all);
   });
 }

@@ -57,7 +57,7 @@ export function writeProgress(pathOf: (name: string) => string, name: string, pr
   });
 }
 
-/** Throws `FolderRefused` for invalid data. */
+/** Reads a run's progress file. Throws `FolderRefused` if it is damaged or of another version. */
 export function readProgress(path: string): RunProgressFile {
   const value = decode(orRefuse('read', path, () => readFileSync(path)));
   if (value !== undefined && isProgress(value)) return value;

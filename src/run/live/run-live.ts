@@ -347,7 +347,8 @@ function findingOf(
 function finishWithModels(judged: JudgedRun, folders: readonly string[], blobs: RunBlobs, end: JudgedEnd): Judged {
   const models = [judged.model ?? [], judged.namedModels].flat();
   try {
-    for (const folder of models.length === 0 ? [] : folders) {
+    if (models.length === 0) return judged.finish(blobs, end);
+    for (const folder of folders) {
       if (models.every((model) => blobs.named(model) !== undefined) && !judged.lacksCheckpoint) break;
       blobs.openFolder(folder);
     }

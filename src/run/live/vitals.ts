@@ -58,7 +58,7 @@ function descriptors(): number | null {
   return readdirSync(process.platform === 'linux' ? '/proc/self/fd' : '/dev/fd').length;
 }
 
-/** Only a replay needs the other entries, and hours of them would fill the disk. */
+/** Whether judging needs a journal entry. Only a replay needs the others, and hours of them would fill the disk. */
 export function isJudged({ entry }: JournalEntry): boolean {
   return entry !== 'input' && entry !== 'command' && entry !== 'sent' && entry !== 'state';
 }

@@ -94,7 +94,7 @@ function checkFile(file: string): void {
   }
 }
 
-/** Throws `FolderRefused`. */
+/** Reads the plan in a soak's folder. Throws `FolderRefused` if it is missing, damaged or of a later format. */
 export function readPlan(folder: string): SoakPlan {
   const file = join(folder, soakFiles.plan);
   if (!existsSync(file)) {

@@ -119,10 +119,11 @@ export async function readHistory(request: HistoryRequest): Promise<NetworkHisto
   );
   if (calls !== undefined) {
     if (!existsSync(callJournalIn(join(folder, nodesFolder)))) notes.unread.push('the calls have no journal');
-    const ofWorld = { sequence, at: endAt, node: '', role: '', honest: true };
-    evaluation.observe({ ...ofWorld, kind: 'world-operations-counted', data: calls.counts() });
+    const worldOrigin = { sequence, at: endAt, node: '', role: '', honest: true };
+    evaluation.observe({ ...worldOrigin, kind: 'world-operations-counted', data: calls.counts() });
   }
-  const ofCalls = calls === undefined ? [] : [...calls.broken, ...(complete ? calls.missing(endAt, sequence) : [])];
+  const callViolations =
+    calls === undefined ? [] : [...calls.broken, ...(complete ? calls.missing(endAt, sequence) : [])];
   const { findings, faultHits, unexercised } = evaluation.finish({
     sequence,
     at: endAt,
@@ -135,7 +136,10 @@ export async function readHistory(request: HistoryRequest): Promise<NetworkHisto
   return {
     scenario,
     ...notes,
-    findings: [...findings, ...ofCalls].map((finding) => ({ ...finding, at: Math.max(0, finding.at - begunAt) })),
+    findings: [...findings, ...callViolations].map((finding) => ({
+      ...finding,
+      at: Math.max(0, finding.at - begunAt),
+    })),
     work: [...work.values()],
     hitFaults: scenario.faults.filter(({ id, drawn }) => drawn && faultHits[id]! > 0).map(({ id }) => id),
     kills: events.filter(({ kind }) => kind === 'killed').length,

@@ -150,14 +150,14 @@ class CallReader {
   }
 
   /** Undefined unless the scenario has stewards with this operation. */
-  #ofStewards(name: string): OperationDefinitions[] | undefined {
+  #findStewardOperations(name: string): OperationDefinitions[] | undefined {
     const { operations = {} } = this.#context.vocabulary.stewardship ?? {};
     return Object.hasOwn(operations, name) ? [operations] : undefined;
   }
 
   /** The nodes that have one of these operations or, if there are none, any operation. */
   #nodesWith(names: readonly string[], path: KeyPath): readonly NodeId[] {
-    if (names.some((name) => this.#ofStewards(name))) return [...this.#context.nodes.values()].flat();
+    if (names.some((name) => this.#findStewardOperations(name))) return [...this.#context.nodes.values()].flat();
     const having = (isWanted: (name: string, role: string) => boolean): NodeId[] =>
       [...this.#context.nodes].flatMap(([role, nodes]) =>
         Object.keys(this.#operationsOf(role)).some((name) => isWanted(name, role)) ? nodes : [],
@@ -254,7 +254,7 @@ class CallReader {
 
   #line(id: string, words: CallWords, previous: WrittenCall | undefined, path: KeyPath): WrittenCall {
     const { name, node, input = {} } = words;
-    const isOfSteward = this.#ofStewards(name) !== undefined;
+    const isOfSteward = this.#findStewardOperations(name) !== undefined;
     const { timeout = isOfSteward ? stewardTimeoutDefaultUs : writtenTimeoutDefaultUs } = words;
     if (isOfSteward && node === undefined) this.#report(path, `every node has ${name}: name one under "node"`);
     const trigger = this.#trigger(words, previous, [...path, 'at']);
@@ -307,7 +307,8 @@ class CallReader {
 
   #checkCall({ name, expect }: WrittenCall, given: Value, role: string, path: KeyPath): void {
     const versions =
-      this.#ofStewards(name) ?? this.#versionsOf(role).filter((operations) => Object.hasOwn(operations, name));
+      this.#findStewardOperations(name) ??
+      this.#versionsOf(role).filter((operations) => Object.hasOwn(operations, name));
     if (versions.length === 0) {
       const { stewardship } = this.#context.vocabulary;
       if (stewardship === undefined && /^(?:roster|training)\./u.test(name)) {

@@ -107,7 +107,7 @@ const strengthWords: Schema.Codec<Strength, unknown> = Schema.Struct({
 
 /** The key `chaos`, for the roles of a registry. */
 export function chaosWords(roleNames: readonly string[]) {
-  const ofRoles = <S extends Schema.Top>(schema: S, text: string) =>
+  const makeSchemaByRole = <S extends Schema.Top>(schema: S, text: string) =>
     Schema.Struct(Object.fromEntries(roleNames.map((role) => [role, optional(schema)]))).annotate({
       title: 'role',
       description: text,
@@ -116,7 +116,7 @@ export function chaosWords(roleNames: readonly string[]) {
     until: DurationUs.annotateKey(
       about('The end of the safety phase: every drawn fault but a death or a clock jump is over by then.'),
     ),
-    atOnce: ofRoles(
+    atOnce: makeSchemaByRole(
       Schema.Union([Count, Schema.Literal('all')]).annotate({ expected: 'a number of nodes, or all' }),
       'How many nodes of a role are struck at one time, at most. Other roles lose only links to these.',
     ),
@@ -142,10 +142,12 @@ export function chaosWords(roleNames: readonly string[]) {
     recovery: withDefault(DurationUs, '0s').annotateKey(
       about('How long after its restart a node still counts as struck.'),
     ),
-    dead: optional(ofRoles(Count, 'How many nodes of a role may stay dead for good.')),
-    aim: optional(ofRoles(Schema.String, 'A state or label of a role: some seeds strike the nodes that have it.')),
+    dead: optional(makeSchemaByRole(Count, 'How many nodes of a role may stay dead for good.')),
+    aim: optional(
+      makeSchemaByRole(Schema.String, 'A state or label of a role: some seeds strike the nodes that have it.'),
+    ),
     observers: optional(
-      ofRoles(
+      makeSchemaByRole(
         Schema.String,
         "An observation that only this role makes, such as being asked for work. Half of the seeds, and `singles`, strike the role's nodes as they make it.",
       ),

@@ -76,13 +76,13 @@ export async function readDataFiles(
   const said: string[] = [];
   for (const [key, section] of sectionsWithFiles(scenario, registry)) {
     const definition = registry.sections.get(key);
-    const ofNode = node === undefined ? undefined : definition?.filesOfNode?.(section, node, scenario.nodes);
-    const names = ofNode ?? definition?.files?.(section) ?? [];
+    const nodeFiles = node === undefined ? undefined : definition?.filesOfNode?.(section, node, scenario.nodes);
+    const names = nodeFiles ?? definition?.files?.(section) ?? [];
     for (const name of names) {
       const source = dataSourceOf(name);
       if (source.kind !== 'model') continue;
       const bases = named === undefined ? [own] : [named, own];
-      const model = await source.read(ofNode === undefined, {
+      const model = await source.read(nodeFiles === undefined, {
         bases,
         isForeign,
         isOffline,
@@ -103,7 +103,7 @@ export async function readDataFiles(
     if (read.problems.length === 0) {
       const { nodes: indices, siteRules, draws: edition } = scenario;
       const input = { files: read.files, gunzip: gunzipData, indices, siteRules, edition };
-      if (ofNode === undefined) said.push(...(definition?.notesOnMissingFiles?.(section, input) ?? []));
+      if (nodeFiles === undefined) said.push(...(definition?.notesOnMissingFiles?.(section, input) ?? []));
       said.push(...(definition?.notesOnFiles?.(section, input) ?? []));
     }
   }

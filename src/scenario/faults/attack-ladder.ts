@@ -77,10 +77,10 @@ export function listRungs(
   registry: Systems,
   edition: number = firstEdition,
 ): readonly Rung[] {
-  const ofEdition = findLadder(registry).rungs.filter(({ since = firstEdition }) => since <= edition);
-  if (as === anyAttack) return ofEdition;
+  const editionRungs = findLadder(registry).rungs.filter(({ since = firstEdition }) => since <= edition);
+  if (as === anyAttack) return editionRungs;
   // A user who lists attacks has not asked for a lie about rows.
-  const ladder = ofEdition.filter(({ options }) => options?.rowsFactor === undefined);
+  const ladder = editionRungs.filter(({ options }) => options?.rowsFactor === undefined);
   const others = [...new Set(as)].filter((name) => ladder.every((rung) => rung.as !== name));
   return [
     ...ladder.filter((rung) => as.includes(rung.as)),
@@ -111,9 +111,9 @@ export function findAnyAttack(
   registry: Adversaries,
 ): { readonly attack: Wrap; readonly path: KeyPath } | undefined {
   for (const attack of wrap.filter(({ nodes }) => nodes.length > 0)) {
-    const ofRole = ['wrap', attack.role];
+    const rolePath = ['wrap', attack.role];
     const index = wrap.filter(({ role }) => role === attack.role).indexOf(attack);
-    const path = nodeAt(root, ofRole)?.kind === 'map' ? ofRole : [...ofRole, index];
+    const path = nodeAt(root, rolePath)?.kind === 'map' ? rolePath : [...rolePath, index];
     const as = nodeAt(root, [...path, 'as']);
     if (as !== undefined && plainValue(as) === anyAttack && isOnLadder(registry, attack)) return { attack, path };
   }

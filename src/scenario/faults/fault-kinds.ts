@@ -22,8 +22,8 @@ export function faultKindCounts(
 ): Record<string, KindCount> {
   const counts: Record<string, KindCount> = {};
   for (const kind of [...new Set(faults.map(({ effect }) => faultKind(effect)))].sort(compareText)) {
-    const ofKind = faults.filter(({ effect }) => faultKind(effect) === kind);
-    counts[kind] = { there: ofKind.length, hit: ofKind.filter(({ id }) => (hits[id] ?? 0) > 0).length };
+    const faultsOfKind = faults.filter(({ effect }) => faultKind(effect) === kind);
+    counts[kind] = { there: faultsOfKind.length, hit: faultsOfKind.filter(({ id }) => (hits[id] ?? 0) > 0).length };
   }
   return counts;
 }

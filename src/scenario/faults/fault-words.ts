@@ -61,13 +61,13 @@ const OfRole = Schema.Union([
 
 /** A schema of selectors for the roles of a registry; `rest` is for the sides of a partition. */
 export function selectorSchemas(roleNames: readonly string[]): SelectorSchemas {
-  const ofRoles = Object.fromEntries(roleNames.map((role) => [role, optional(OfRole)]));
+  const roleFields = Object.fromEntries(roleNames.map((role) => [role, optional(OfRole)]));
   const byIds = {
     id: optional(Schema.String),
     ids: optional(Schema.Array(Schema.String)),
     region: optional(Schema.String),
   };
-  const byKeys = Schema.Struct({ ...ofRoles, ...byIds }).annotate({
+  const byKeys = Schema.Struct({ ...roleFields, ...byIds }).annotate({
     identifier: 'Selector',
     title: 'role or key',
     description: 'Which nodes: {role: …}, {id: …}, {ids: […]} or {region: …}.',

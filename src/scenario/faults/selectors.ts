@@ -62,7 +62,7 @@ const otherKeys: ReadonlySet<string> = new Set(['id', 'ids', 'region']);
 
 function selectedBy(key: string, value: unknown, place: SelectorPlace, context: ResolveContext): readonly NodeId[] {
   if (key === 'region') return inRegion(value as string, place.path, context);
-  if (!otherKeys.has(key)) return ofRole(key, value as OfRoleWords, place, context);
+  if (!otherKeys.has(key)) return selectFromRole(key, value as OfRoleWords, place, context);
   return named([value as string | readonly string[]].flat(), place.path, context);
 }
 
@@ -142,7 +142,12 @@ function rolesNodes(role: string, path: KeyPath, context: ResolveContext): reado
   return nodes;
 }
 
-function ofRole(role: string, value: OfRoleWords, place: SelectorPlace, context: ResolveContext): readonly NodeId[] {
+function selectFromRole(
+  role: string,
+  value: OfRoleWords,
+  place: SelectorPlace,
+  context: ResolveContext,
+): readonly NodeId[] {
   const nodes = rolesNodes(role, place.path, context);
   if (nodes.length === 0) return [];
   if (value === 'all') return nodes;

@@ -88,12 +88,12 @@ const roleOf = (id: NodeId): string => parseNodeId(id)?.role ?? '';
 
 /** `all` or a range that means exactly these nodes of a role; undefined where there is none. */
 function rowOf(role: string, ids: readonly NodeId[], nodes: readonly NodeId[]): string | undefined {
-  const ofRole = nodes.filter((node) => roleOf(node) === role);
-  if (ids.length === ofRole.length) return 'all';
+  const roleNodes = nodes.filter((node) => roleOf(node) === role);
+  if (ids.length === roleNodes.length) return 'all';
   const indices = ids.map((id) => parseNodeId(id)!.index);
   const first = indices.reduce((a, b) => Math.min(a, b));
   const last = indices.reduce((a, b) => Math.max(a, b));
-  const within = ofRole.filter((node) => parseNodeId(node)!.index >= first && parseNodeId(node)!.index <= last);
+  const within = roleNodes.filter((node) => parseNodeId(node)!.index >= first && parseNodeId(node)!.index <= last);
   const isRow = ids.length >= rowMin && within.length === ids.length && ids.includes(makeNodeId(role, first));
   return isRow ? `${first}..${last}` : undefined;
 }

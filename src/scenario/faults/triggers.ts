@@ -16,7 +16,7 @@ export function resolveTrigger(
   virtualTimeMaxUs: number,
   context: ResolveContext,
 ): Trigger {
-  if (typeof words !== 'string' && (words.observe === undefined) === (words.record === undefined)) {
+  if (typeof words !== 'string' && [words.observe, words.record].filter((kind) => kind !== undefined).length !== 1) {
     context.report(path, 'needs one kind of observation: write { observe: KIND }');
     return { kind: 'time', atUs: 0 };
   }

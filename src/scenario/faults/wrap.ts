@@ -76,8 +76,8 @@ const entryOf = (adversaries: Registry['adversaries']) =>
 export function wrapWords({ roles, adversaries }: Pick<Registry, 'roles' | 'adversaries'>) {
   const entry = entryOf(adversaries);
   const entries = Schema.Union([entry, Schema.Array(entry)]);
-  const ofRoles = Object.fromEntries(Array.from(roles.keys(), (role) => [role, optional(entries)]));
-  return Schema.Struct(ofRoles).annotate({
+  const roleFields = Object.fromEntries(Array.from(roles.keys(), (role) => [role, optional(entries)]));
+  return Schema.Struct(roleFields).annotate({
     title: 'role',
     description: 'Byzantine nodes: for each role, which ones and what they do.',
   });
@@ -389,8 +389,8 @@ class EntryResolver {
       );
       return [];
     }
-    const ofRole = new Set(this.#context.nodes.get(this.#role) ?? []);
-    const foreign = selection.nodes.find((node) => !ofRole.has(node));
+    const roleNodes = new Set(this.#context.nodes.get(this.#role) ?? []);
+    const foreign = selection.nodes.find((node) => !roleNodes.has(node));
     if (foreign !== undefined) this.#report([key], `${foreign} is not a node of role ${this.#role}`);
     return [...selection.nodes].sort(compareNodeIds);
   }

@@ -24,7 +24,7 @@ export function planOf(scenario: ResolvedScenario, registry: Registry): ReturnTy
   return planFirstRoster(withoutStandIns(scenario, registry), registry, scenario.invite ?? []);
 }
 
-/** By the id of each steward, the node beside it. Stand-ins have none. */
+/** Maps the id of each steward to the node beside it. Stand-ins have no steward. */
 export function listStewards(scenario: ResolvedScenario, registry: Registry): Map<NodeId, NodeId> {
   const plan = planOf(scenario, registry);
   if ('refusal' in plan) return new Map();

@@ -35,9 +35,11 @@ export function foundingOf(
 ): Founding | undefined {
   if (present.some((role) => own.has(role))) return undefined;
 
-  const ofCarriers = systems.flatMap((system) => (system.roles.some(({ carrier }) => carrier) ? system.roles : []));
+  const carrierSystemRoles = systems.flatMap((system) =>
+    system.roles.some(({ carrier }) => carrier) ? system.roles : [],
+  );
   const isRelay = (role: string): boolean =>
-    roles.get(role)!.proxies !== undefined || ofCarriers.some(({ name }) => name === role);
+    roles.get(role)!.proxies !== undefined || carrierSystemRoles.some(({ name }) => name === role);
 
   return systems
     .flatMap(({ foundings = [] }) => foundings)

@@ -31,8 +31,8 @@ function listPlainNetworkProblems({ scenario, registry, place }: LoadedScenario,
 
 export function fixedRosterProblems(loaded: LoadedScenario, isRosterSigned: boolean): Problem[] {
   const { scenario, registry, place } = loaded;
-  const ofSections = listPlainNetworkProblems(loaded, isRosterSigned);
-  if (ofSections.length > 0) return ofSections;
+  const plainNetworkProblems = listPlainNetworkProblems(loaded, isRosterSigned);
+  if (plainNetworkProblems.length > 0) return plainNetworkProblems;
   if (scenario.carry !== undefined && openingOf(loaded) !== undefined) {
     const message =
       'cannot be used in a network that is open to strangers, because a carrier knows only the nodes of the scenario: choose one of the two';

@@ -52,7 +52,7 @@ export function resolveMachines(words: MachinesWords, key: string, context: Reso
 /** The first machine gets the first node of each role, and so on. */
 function paired(entry: ByRole, path: KeyPath, context: ResolveContext): NodeId[][] {
   const columns = Object.entries(entry).map(([role, indices]) =>
-    ofRole(role, String(indices), [...path, role], context),
+    selectFromRole(role, String(indices), [...path, role], context),
   );
   if (columns.length === 0) return [[]];
   if (columns.some(({ length }) => length === 0)) return [];
@@ -65,7 +65,7 @@ function paired(entry: ByRole, path: KeyPath, context: ResolveContext): NodeId[]
   return columns[0]!.map((_, place) => columns.map((column) => column[place]!));
 }
 
-function ofRole(role: string, indices: string, path: KeyPath, context: ResolveContext): readonly NodeId[] {
+function selectFromRole(role: string, indices: string, path: KeyPath, context: ResolveContext): readonly NodeId[] {
   const nodes = context.nodes.get(role);
   if (nodes === undefined) reportUnknown(context, path, 'role', role, context.nodes.keys());
   if (nodes === undefined || indices === 'all') return nodes ?? [];

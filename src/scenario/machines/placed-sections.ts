@@ -34,7 +34,7 @@ export function withPlacedSections(
   registry: Registry,
   report: ReportProblem,
 ): ResolvedScenario {
-  if ((scenario.machines ?? scenario.carry) === undefined) return scenario;
+  if (scenario.machines === undefined && scenario.carry === undefined) return scenario;
   const input = inputOf(scenario, registry);
   const sections: Record<string, ValueMap> = { ...scenario.sections };
   for (const [key, section] of Object.entries(scenario.sections)) {

@@ -158,7 +158,7 @@ export function checkRadioUse(
   }
   const hasUsers = all.some(({ radio }) => radio !== undefined);
   const stream = all.find(({ transport }) => transport === 'stream');
-  if ((machines ?? carry) !== undefined) {
+  if (machines !== undefined || carry !== undefined) {
     if (!hasUsers) report('has no effect: beside machines or carry only phones use it, and the scenario has none');
   } else if (stream !== undefined && !isFixed) {
     const remedy = hasUsers ? ': put the phones under machines, and other nodes keep the network' : '';

@@ -66,8 +66,8 @@ function readEnvironmentFile(path: string): NodeJS.Dict<string> {
 
 /** Learns from the variables that a trainer or project inherits, and from the `.env` files in its folders. */
 export function learnFromEnvironment(folders: readonly string[]): void {
-  const ofFiles = folders.map((folder) => readEnvironmentFile(join(folder, '.env')));
-  const secrets = [programEnvironment(process.env), ...ofFiles].flatMap(listSecretVariables);
+  const environmentFiles = folders.map((folder) => readEnvironmentFile(join(folder, '.env')));
+  const secrets = [programEnvironment(process.env), ...environmentFiles].flatMap(listSecretVariables);
   addMasker(makeMasker(secrets));
 }
 
@@ -97,12 +97,14 @@ export function listSecretsOfBundle({ bundle, texts }: Omit<FoundBundle, 'digest
   const sections = bundle.code.split('\n// ').filter((section) => section.slice(0, section.indexOf('\n')) in texts);
   const modules = sections.map((section) => ['script.js', section] as const);
 
-  const ofFiles = new Set([...files, ...modules.filter(isSmall)].flatMap(listSecretsOfFile));
-  const ofStart = isImage(bundle) ? [bundle.start, ...(bundle.steps ?? [])].flatMap((one) => listSecrets(one)) : [];
+  const fileSecrets = new Set([...files, ...modules.filter(isSmall)].flatMap(listSecretsOfFile));
+  const startSecrets = isImage(bundle)
+    ? [bundle.start, ...(bundle.steps ?? [])].flatMap((one) => listSecrets(one))
+    : [];
   // In `${NAME:-default}`, the default is the secret.
   return [
-    ...ofStart.map((secret) => fillVariables(secret, {})).filter(Boolean),
-    ...[...ofFiles].slice(0, fileSecretsMax),
+    ...startSecrets.map((secret) => fillVariables(secret, {})).filter(Boolean),
+    ...[...fileSecrets].slice(0, fileSecretsMax),
   ];
 }
 

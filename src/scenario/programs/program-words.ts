@@ -155,7 +155,7 @@ function wrongWithPostgres(words: ProgramWords): SchemaProblem[] {
 }
 
 /** Gives nodes named `postgres` their role, if they stand beside a program and have none. */
-export function withStockRoles(root: SourceNode, given: ReadonlySet<string>): SourceNode {
+export function withBuiltInServerRoles(root: SourceNode, given: ReadonlySet<string>): SourceNode {
   const nodes = nodeAt(root, ['nodes', 'postgres']);
   const hasRole = given.has('postgres') || nodeAt(root, ['roles', 'postgres']) !== undefined;
   if (nodes === undefined || hasRole || programsIn(root).length === 0) return root;
@@ -166,13 +166,13 @@ export function withStockRoles(root: SourceNode, given: ReadonlySet<string>): So
 }
 
 function wrongWithProgram(program: SourceNode, roles: readonly string[]): readonly SchemaProblem[] {
-  const ofTexts = textsIn(program).flatMap(([path, node]) => wrongWithText(path, node, roles));
-  if (ofTexts.length > 0) return ofTexts;
+  const textProblems = textsIn(program).flatMap(([path, node]) => wrongWithText(path, node, roles));
+  if (textProblems.length > 0) return textProblems;
   const decoded = decodeStrictly(programWords, plainValue(program));
   if (decoded.kind === 'refused') return decoded.problems;
   const { properties, http, hostAliases = {} } = decoded.value as ProgramWords;
-  const ofAliases = Object.entries(hostAliases).flatMap(([alias, target]) => wrongWithAlias(alias, target, roles));
-  if (ofAliases.length > 0) return ofAliases;
+  const aliasProblems = Object.entries(hostAliases).flatMap(([alias, target]) => wrongWithAlias(alias, target, roles));
+  if (aliasProblems.length > 0) return aliasProblems;
   if (isPostgresFile((decoded.value as ProgramWords).program)) return wrongWithPostgres(decoded.value as ProgramWords);
   if (properties !== undefined && !isModulePath(properties)) {
     return [{ path: ['properties'], message: 'expected the path of a module, such as ./checks.ts' }];

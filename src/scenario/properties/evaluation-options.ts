@@ -53,14 +53,16 @@ export function evaluationOptions(
     if (measure.measuredBy !== undefined) invariants.push(measuredProperty(measure, measure.measuredBy));
   }
   const modelled = scenario.linearizable && linearizablePropertyOf(vocabulary, scenario.linearizable);
-  const ofScenario = [modelled, scenario.carry && nothingAroundCarrier(scenario)].filter((one) => one !== undefined);
+  const scenarioProperties = [modelled, scenario.carry && nothingAroundCarrier(scenario)].filter(
+    (one) => one !== undefined,
+  );
   const { laws, setting, isLaw } = findLaws(scenario, registry, sections) ?? {};
-  ofScenario.push(...(laws?.listProperties(setting!).filter(({ name }) => isLaw!(name)) ?? []));
-  invariants.push(...ofScenario);
+  scenarioProperties.push(...(laws?.listProperties(setting!).filter(({ name }) => isLaw!(name)) ?? []));
+  invariants.push(...scenarioProperties);
   const expectations = scenario.expect
     .map((expectation) => judged(expectation, scenario, vocabulary))
     .map(({ property, breaks }) => ({
-      property: ofScenario.find(({ name }) => name === property.name) ?? guarded(property),
+      property: scenarioProperties.find(({ name }) => name === property.name) ?? guarded(property),
       breaks,
     }));
   const thrownWords = (thrown: unknown): string => `${describeThrown(thrown)}${locateThrown(thrown)}`;
@@ -111,7 +113,8 @@ function filesOfProperties(
   for (const [name, path] of Object.entries(files)) {
     const file = (isProgramPath(path) && programAt(path).properties) || fileOfRole(path);
     const role = roles.get(name) ?? versions?.get(name);
-    for (const { invariants = [], phrases = [] } of role === undefined ? [] : [role, ...role.protocols]) {
+    if (role === undefined) continue;
+    for (const { invariants = [], phrases = [] } of [role, ...role.protocols]) {
       for (const property of [...invariants, ...phrases]) found.set(property.name, file);
     }
   }

@@ -64,12 +64,12 @@ export function makeProperty(request: ReadyRequest): Property<State> {
   const options = Schema.decodeUnknownSync(ConvergesOptions)(request.options);
   const roles = checkRoles(options, request);
   const rules = chooseReads(options, request);
-  const ofCalls = rules.compared.size > 0 ? [calledKind, endedKind] : [];
+  const callKinds = rules.compared.size > 0 ? [calledKind, endedKind] : [];
 
   return {
     name: request.name,
     kind: 'eventually',
-    watches: ['world-settled', 'world-verified', 'world-run-ended', ...ofCalls, ...roles.map(stateKindOf)],
+    watches: ['world-settled', 'world-verified', 'world-run-ended', ...callKinds, ...roles.map(stateKindOf)],
     start: () => ({ log: emptyReadLog(), fields: {}, hasFieldChanged: false, living: null, isJudged: false }),
     observe(state, observation) {
       if (state.isJudged) return irrelevant;

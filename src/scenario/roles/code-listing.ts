@@ -58,7 +58,7 @@ export function findRealFile(path: string): string | undefined {
 export function listEntryFiles(root: SourceNode, scenarioFile: string): string[] {
   const roles = nodeAt(root, ['roles']);
   const entries = roles?.kind === 'map' ? roles.entries : new Map<string, never>();
-  const ofRoles = Array.from(entries, ([name, { node }]) => {
+  const roleEntries = Array.from(entries, ([name, { node }]) => {
     if (node.kind !== 'scalar') {
       throw new FolderRefused(`the role ${name} is a program, and only role files can be approved`, scenarioFile);
     }
@@ -71,8 +71,8 @@ export function listEntryFiles(root: SourceNode, scenarioFile: string): string[]
   // Any text of the scenario that is the path of an existing module counts. If that path is also a key of `roles`, the
   // file which that key names is loaded in its place, and is in the list already.
   const modules = listTexts(root).filter((text) => isModulePath(text) && !entries.has(text));
-  const ofModules = modules.flatMap((text) => findRealFile(resolve(dirname(scenarioFile), text)) ?? []);
-  return [...new Set([...ofRoles, ...ofModules])];
+  const moduleFiles = modules.flatMap((text) => findRealFile(resolve(dirname(scenarioFile), text)) ?? []);
+  return [...new Set([...roleEntries, ...moduleFiles])];
 }
 
 const importPattern = /\b(?:from|import|require)\s*\(?\s*(['"`])([^'"`\n]+)\1/gu;

@@ -69,15 +69,15 @@ const missingPattern =
 function missingWords(message: string, path: string): string | undefined {
   const found = missingPattern.exec(message)?.groups;
   if (found === undefined) return undefined;
-  const by = (found['by'] ?? found['required'])!.split('\n')[0]!;
+  const importer = (found['by'] ?? found['required'])!.split('\n')[0]!;
   const wanted = found['wanted']!;
   const isPath = wanted.startsWith('/') || wanted.startsWith('.') || /^[a-z]:/iu.test(wanted);
-  const line = lineNaming(by, basename(wanted));
-  const where = `${seenFrom(path, by)}${line === undefined ? '' : `:${line}`}`;
+  const line = lineNaming(importer, basename(wanted));
+  const where = `${seenFrom(path, importer)}${line === undefined ? '' : `:${line}`}`;
   if (!isPath) return `${where} imports "${wanted}", and no such package is installed: npm install ${wanted}`;
-  const near = fileNear(join(dirname(by), relative(dirname(by), wanted)));
-  const meant = near === undefined ? '' : `; did you mean "${seenFrom(by, near)}"?`;
-  return `${where} imports ${seenFrom(by, wanted)}, which does not exist${meant}`;
+  const near = fileNear(join(dirname(importer), relative(dirname(importer), wanted)));
+  const meant = near === undefined ? '' : `; did you mean "${seenFrom(importer, near)}"?`;
+  return `${where} imports ${seenFrom(importer, wanted)}, which does not exist${meant}`;
 }
 
 function lineNaming(file: string, name: string): number | undefined {

@@ -124,7 +124,7 @@ export function orreryModule(path: string): string | undefined {
   return addressOf(former === undefined ? module : moduleBehind(former));
 }
 
-/** By documented import path, such as `orrery/testing`: the name of its module. */
+/** Maps each documented import path, such as `orrery/testing`, to the name of its module. */
 export function entryPoints(): ReadonlyMap<string, string> {
   const manifest = JSON.parse(readFileSync(join(dirname(sourceRoot), 'package.json'), 'utf8')) as {
     readonly exports: Readonly<Record<string, string | { readonly default: string }>>;

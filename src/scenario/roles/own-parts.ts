@@ -3,7 +3,7 @@
  */
 import type { AdversaryDefinition } from '../../authoring/actors/adversaries/define.ts';
 import { SectionRefused, type Measure, type SectionDefinition } from '../../authoring/protocols/define.ts';
-import { stockTasks, type TaskDefinition } from '../../kernel/node/tasks.ts';
+import { builtInTasks, type TaskDefinition } from '../../kernel/node/tasks.ts';
 import type { Property, Scorer } from '../../kernel/properties.ts';
 import {
   aNumber,
@@ -17,7 +17,7 @@ import { copyOf, unencodableIn } from '../../kernel/values/plain-values.ts';
 import { richAs, toPlain } from '../../kernel/values/rich-values.ts';
 import { isStateKind } from '../../kernel/verdicts/node-states.ts';
 
-function once<Part extends object>(guard: (part: Part) => Part): (part: Part) => Part {
+function memoizeGuard<Part extends object>(guard: (part: Part) => Part): (part: Part) => Part {
   const known = new WeakMap<Part, Part>();
   return (part) => {
     const guarded = known.get(part) ?? guard(part);
@@ -29,8 +29,8 @@ function once<Part extends object>(guard: (part: Part) => Part): (part: Part) =>
 /** A task gets its input as the handler gave it, with Maps and Sets, although its type says `Value`. */
 const richCopyOf = <Given>(plain: Given): Given => richAs(copyOf(plain));
 
-export const ownTask = once((task: TaskDefinition): TaskDefinition => {
-  if (stockTasks.has(task)) return task;
+export const ownTask = memoizeGuard((task: TaskDefinition): TaskDefinition => {
+  if (builtInTasks.has(task)) return task;
   // Tasks of these two kinds signal by exceptions, or read blobs that are too large to copy.
   if (task.asksProgram !== undefined || task.isResident === true) return task;
   const title = `the task ${task.name}`;
@@ -50,13 +50,13 @@ export const ownTask = once((task: TaskDefinition): TaskDefinition => {
   };
 });
 
-export const ownAdversary = once((adversary: AdversaryDefinition): AdversaryDefinition => {
+export const ownAdversary = memoizeGuard((adversary: AdversaryDefinition): AdversaryDefinition => {
   const answers = { refuses: undefined, start: undefined, notice: undefined, hear: undefined, speak: undefined };
   return withCheckedCalls(`the adversary ${adversary.name}`, adversary, answers);
 });
 
 /** Other properties, and the role that made it, share the data of an observation. States are read-only. */
-export const ownProperty = once((property: Property): Property => ({
+export const ownProperty = memoizeGuard((property: Property): Property => ({
   ...property,
   start: () => copyOf(property.start()),
   observe: (state, observation) =>
@@ -66,13 +66,15 @@ export const ownProperty = once((property: Property): Property => ({
     ),
 }));
 
-const ownScorer = once((scorer: Scorer): Scorer => withCheckedCalls('a scorer', scorer, { score: anObject }, copyOf));
+const ownScorer = memoizeGuard((scorer: Scorer): Scorer =>
+  withCheckedCalls('a scorer', scorer, { score: anObject }, copyOf),
+);
 
-export const ownMeasure = once((measure: Measure): Measure =>
+export const ownMeasure = memoizeGuard((measure: Measure): Measure =>
   measure.scorer === undefined ? measure : { ...measure, scorer: ownScorer(measure.scorer) },
 );
 
-export const ownSection = once((section: SectionDefinition): SectionDefinition => {
+export const ownSection = memoizeGuard((section: SectionDefinition): SectionDefinition => {
   const title = `the section "${section.key}"`;
   const lists = {
     files: undefined,

@@ -43,7 +43,8 @@ const programIn = (node: SourceNode | undefined): ProgramWords | undefined =>
 export function versionFilesIn(root: SourceNode): VersionFile[] {
   const files = new Map<string, VersionFile>();
   const faults = nodeAt(root, ['faults']);
-  for (const [index, fault] of faults?.kind === 'list' && isMemberKind('upgrade') ? faults.items.entries() : []) {
+  const possibleUpgrades = faults?.kind === 'list' && isMemberKind('upgrade') ? faults.items : [];
+  for (const [index, fault] of possibleUpgrades.entries()) {
     const path = textOf(nodeAt(fault, ['upgrade', 'to']));
     if (!isModulePath(path)) continue;
     for (const name of rolesSelected(nodeAt(fault, ['upgrade', 'nodes']), root)) {
@@ -186,7 +187,9 @@ export function withOptionsOfVersions(root: SourceNode, { sections, versions }: 
 export function wrongWithVersion(title: string, { roles, versions }: Registry): string | undefined {
   const version = versions?.get(title);
   if (version === undefined) return 'is not loaded: an upgrade needs role files, and a role of the scenario';
-  if ((version.concludes === true) === (roles.get(version.name)?.concludes === true)) return undefined;
+  const concludes = version.concludes === true;
+  const firstVersionConcludes = roles.get(version.name)?.concludes === true;
+  if (concludes === firstVersionConcludes) return undefined;
   return `differs in \`concludes\` from the first version of ${version.name}: give both the same`;
 }
 
@@ -205,14 +208,14 @@ export function codeFiles(
     ([key, section]) => known.sections.get(key)?.modules?.(section) ?? [],
   );
   const listed = Object.fromEntries(Object.entries(written).map(([name, words]) => [name, pathOfRole(words)]));
-  const ofPrograms = Object.values(written).flatMap((words) =>
+  const programProperties = Object.values(written).flatMap((words) =>
     typeof words === 'string' ? [] : (words.properties ?? []),
   );
   const roles = Object.entries(listed).filter(([name]) => !isModulePath(name));
   return Object.fromEntries([
     ...roles,
     ...versions,
-    ...[...modules, ...otherModules, ...ofPrograms]
+    ...[...modules, ...otherModules, ...programProperties]
       .filter(isModulePath)
       .sort()
       .map((path) => [path, listed[path] ?? path] as const),

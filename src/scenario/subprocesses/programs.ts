@@ -294,7 +294,7 @@ async function started(
     throw new StartFailed(`there is no Python "${pool.python}": ${remedy}`, []);
   }
 
-  const ofSites = sites && { sites: digestOfSites(sites) };
+  const siteFields = sites && { sites: digestOfSites(sites) };
   let output = '';
   const answer =
     request === undefined
@@ -332,7 +332,7 @@ async function started(
     [...read, ...(Array.isArray(named) ? named.filter((name) => typeof name === 'string') : [])],
     folder,
   );
-  const head = { ...answer.head, command, files: digests, ...ofSites };
+  const head = { ...answer.head, command, files: digests, ...siteFields };
   return { pool, opening: { reply: { head, body: answer.body }, output } };
 }
 

@@ -10,7 +10,8 @@ export function otherKind(root: SourceNode, wanted: 'scenario' | 'study'): Probl
   const has = (key: string): boolean => root.kind === 'map' && root.entries.has(key);
   const isScenario = has('nodes') && !has('axes');
   const isStudy = has('axes') && has('scenario') && !has('nodes');
-  if (wanted === 'scenario' ? !isStudy : !isScenario) return undefined;
+  const isOtherKind = wanted === 'scenario' ? isStudy : isScenario;
+  if (!isOtherKind) return undefined;
   const { file } = root.at;
   const [kind, verb] = isStudy ? ['study', 'study'] : ['scenario', 'run'];
   return { at: { file }, path: '', message: `is a ${kind}: \`orrery ${verb} ${shellWord(file)}\` runs it` };

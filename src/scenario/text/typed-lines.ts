@@ -42,18 +42,18 @@ const lineLettersMax = 2_000;
 /** What may have been meant, the likeliest first. */
 export function* mendings(lines: readonly string[], fault: LineFault): Generator<Mending, void, undefined> {
   const here = Math.min(fault.line, lines.length) - 1;
-  yield* ofWholeFile(lines, here);
+  yield* proposeWholeFileMendings(lines, here);
   const next = lines.findIndex((line, index) => index > here && !isBlank(line));
   const before = lines.findLastIndex((line, index) => index < here && !isBlank(line));
   if ([here, next, before].some((index) => (lines[index]?.length ?? 0) > lineLettersMax)) return;
-  for (const index of [here, next, before]) if (index >= 0) yield* ofSigns(lines, index);
-  for (const index of [next, here]) if (index >= 0) yield* ofIndentation(lines, index, fault);
-  yield* ofFlow(lines, here, fault);
-  yield* ofBrackets(lines, here);
-  for (const index of [here, before]) if (index >= 0) yield* ofText(lines, index);
+  for (const index of [here, next, before]) if (index >= 0) yield* proposeSignMendings(lines, index);
+  for (const index of [next, here]) if (index >= 0) yield* proposeIndentationMendings(lines, index, fault);
+  yield* proposeFlowMendings(lines, here, fault);
+  yield* proposeBracketMendings(lines, here);
+  for (const index of [here, before]) if (index >= 0) yield* proposeTextMendings(lines, index);
   // A quotation mark that is never closed shows at the end of the file.
   const open = lines.findIndex((line) => /^[^#"']*: +(["'])(?!.*\1)/u.test(line));
-  if (fault.code === 'MISSING_CHAR' && open >= 0) yield* ofText(lines, open);
+  if (fault.code === 'MISSING_CHAR' && open >= 0) yield* proposeTextMendings(lines, open);
 }
 
 const replacing = (lines: readonly string[], index: number, line: string): readonly string[] => lines.with(index, line);
@@ -84,7 +84,7 @@ export function withoutTabs(lines: readonly string[]): readonly string[] {
 }
 
 /** Whole files that were indented by tabs, or copied with a Markdown code fence around them. */
-function* ofWholeFile(lines: readonly string[], shown: number): Generator<Mending> {
+function* proposeWholeFileMendings(lines: readonly string[], shown: number): Generator<Mending> {
   const spaced = withSpaces(lines);
   if (spaced !== lines) yield { lines: spaced, sure: false, why: 'tabs are not allowed as indentation', shown };
   const parted = lines.map((line) => line.replace(closeColon, '$<key>: '));
@@ -103,7 +103,7 @@ function* ofWholeFile(lines: readonly string[], shown: number): Generator<Mendin
 const otherDash = /^(?<indent> *)(?:[\u2010-\u2015\u2212\uFE58\uFE63\uFF0D•] *|-(?=[\p{L}_][\p{L}\p{N}_-]*:(?: |$)))/u;
 
 /** Signs that look like those of YAML, or stand too close to what follows. */
-function* ofSigns(lines: readonly string[], index: number): Generator<Mending> {
+function* proposeSignMendings(lines: readonly string[], index: number): Generator<Mending> {
   const line = lines[index]!;
   const mend = (changed: string, why: string, sure = true): Mending[] =>
     changed === line ? [] : [{ lines: replacing(lines, index, changed), sure, why, shown: index }];
@@ -123,7 +123,7 @@ function* ofSigns(lines: readonly string[], index: number): Generator<Mending> {
 const indented = 'a line is not indented like the rest of its block';
 
 /** A line that is indented unlike its neighbours. */
-function* ofIndentation(lines: readonly string[], index: number, { code }: LineFault): Generator<Mending> {
+function* proposeIndentationMendings(lines: readonly string[], index: number, { code }: LineFault): Generator<Mending> {
   const line = lines[index]!;
   if (!beginsWithKey.test(line) && !/^\s*- /u.test(line)) return;
   const before = lines.findLastIndex((other, place) => place < index && !isBlank(other));
@@ -158,7 +158,7 @@ function* ofIndentation(lines: readonly string[], index: number, { code }: LineF
 const reserved = /^[>|%@`&*!?]/u;
 
 /** A value between braces or brackets: the piece that begins at the fault. */
-function* ofFlow(lines: readonly string[], index: number, { column }: LineFault): Generator<Mending> {
+function* proposeFlowMendings(lines: readonly string[], index: number, { column }: LineFault): Generator<Mending> {
   const line = lines[index]!;
   const before = line.slice(0, column - 1);
   const rest = line.slice(column - 1);
@@ -198,7 +198,7 @@ function* ofFlow(lines: readonly string[], index: number, { column }: LineFault)
 }
 
 /** A text that needs quotes: the value behind a key, with the deeper lines in which it goes on. */
-function* ofText(lines: readonly string[], index: number): Generator<Mending> {
+function* proposeTextMendings(lines: readonly string[], index: number): Generator<Mending> {
   const parts = (keyed.exec(lines[index]!) ?? item.exec(lines[index]!))?.groups;
   // The value of a flag is a text without a key.
   const [only] = lines as [string];
@@ -239,7 +239,7 @@ function* ofText(lines: readonly string[], index: number): Generator<Mending> {
 }
 
 /** Brackets that are not closed, or closed once too often. */
-function* ofBrackets(lines: readonly string[], fault: number): Generator<Mending> {
+function* proposeBracketMendings(lines: readonly string[], fault: number): Generator<Mending> {
   for (const index of [fault, fault - 1]) {
     const line = lines[index];
     if (line === undefined) continue;

@@ -18,16 +18,16 @@ export function readingsOf(node: SourceNode, plain: SourceValue, isWord: boolean
   const { written } = node;
   const readings =
     typeof plain === 'string'
-      ? ofText(plain, isWord)
+      ? listTextReadings(plain, isWord)
       : typeof plain === 'number'
-        ? ofNumber(plain, written ?? String(plain))
+        ? listNumberReadings(plain, written ?? String(plain))
         : typeof plain === 'boolean'
           ? (plain ? ['on', 'yes', 'true'] : ['off', 'no', 'false']).map(sure)
           : plain === null
             ? [sure({}), sure([]), ...(written === undefined ? [] : [doubtful(written)])]
             : Array.isArray(plain)
-              ? ofList(plain as readonly SourceValue[])
-              : ofMap(plain as Readonly<Record<string, SourceValue>>);
+              ? listSequenceReadings(plain as readonly SourceValue[])
+              : listMapReadings(plain as Readonly<Record<string, SourceValue>>);
   // A number, a boolean or a list may be the beginning of a name or a sentence.
   const asText = plain === null || typeof plain === 'string' || written === undefined ? [] : [sure(written)];
   const seen = new Set([JSON.stringify(plain)]);
@@ -42,7 +42,7 @@ const doubtful = (value: SourceValue): Reading => ({ value, sure: false });
 
 const isNumber = /^-?\d+(?:\.\d+)?$/u;
 
-function ofText(text: string, isWord: boolean): Reading[] {
+function listTextReadings(text: string, isWord: boolean): Reading[] {
   const signs = withPlainSigns(text);
   const united = withPlainUnits(signs);
   const numbers = withPlainNumbers(united);
@@ -94,7 +94,7 @@ function flowOf(text: string): Reading[] {
 }
 
 /** A number without a unit; 0 means the same in every unit. */
-function ofNumber(value: number, written: string): Reading[] {
+function listNumberReadings(value: number, written: string): Reading[] {
   if (value === 0) return ['0s', '0%', '0 B', '0 bit/s', '0ppm', '0 FLOP/s'].map(sure);
   const share = value > 0 && value < 1 ? `${Number((value * 100).toPrecision(12))}%` : `${written}%`;
   const quantities = ['s', ' MiB', ' Mbit/s', 'ppm', ' GFLOP/s'].map((unit) => `${written}${unit}`);
@@ -104,7 +104,7 @@ function ofNumber(value: number, written: string): Reading[] {
 const isMap = (value: SourceValue): boolean => typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** A list where keys and values are meant, or one value alone. */
-function ofList(items: readonly SourceValue[]): Reading[] {
+function listSequenceReadings(items: readonly SourceValue[]): Reading[] {
   const entries = items.filter(isMap).flatMap((item) => Object.entries(item as object) as [string, SourceValue][]);
   const isWhole =
     items.length > 0 && items.every(isMap) && new Set(entries.map(([key]) => key)).size === entries.length;
@@ -112,7 +112,7 @@ function ofList(items: readonly SourceValue[]): Reading[] {
 }
 
 /** Keys and values where a list is meant: an item for each key, items by their ids, or one item. */
-function ofMap(map: Readonly<Record<string, SourceValue>>): Reading[] {
+function listMapReadings(map: Readonly<Record<string, SourceValue>>): Reading[] {
   const entries = Object.entries(map);
   const named = entries.map(([id, value]) => (isMap(value) ? { id, ...(value as object) } : null));
   return [

@@ -133,8 +133,10 @@ export class Boarding {
 
   /** Removes and returns what a node has waiting for one peer, or for all. */
   clear(from: NodeId, to?: NodeId): Frame[] {
-    const ofNode = (): string[] => [...this.#waiting.keys()].filter((pair) => pair.startsWith(`${from} `));
-    return (to === undefined ? ofNode() : [pairOf(from, to)]).flatMap((pair) => this.#take(pair, () => true));
+    const listPairsFromNode = (): string[] => [...this.#waiting.keys()].filter((pair) => pair.startsWith(`${from} `));
+    return (to === undefined ? listPairsFromNode() : [pairOf(from, to)]).flatMap((pair) =>
+      this.#take(pair, () => true),
+    );
   }
 
   *values(): Generator<Value> {

@@ -241,7 +241,12 @@ export class SimNetwork implements TransportPort {
   /** Looks again at every pair, after a partition began or ended. */
   cutsChanged(): void {
     const { world, connections } = this.#parts;
-    for (const connection of connections.where(({ a, b, cutSince }) => (world.cutBy(a, b) !== '') !== cutSince >= 0)) {
+    const changedConnections = connections.where(({ a, b, cutSince }) => {
+      const isCut = world.cutBy(a, b) !== '';
+      const wasCut = cutSince >= 0;
+      return isCut !== wasCut;
+    });
+    for (const connection of changedConnections) {
       const cut = connection.cutSince < 0;
       connection.cutSince = cut ? world.now : -1;
       if (!cut) {

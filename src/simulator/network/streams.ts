@@ -187,13 +187,13 @@ export class SimStreams {
   /** The k-th retransmission waits rto · 2^(k − 1), so k losses in a row cost rto · (2^k − 1). */
   #retransmissionWait(frame: Frame, delayUs: Micros): Micros {
     const { world, environment } = this.#parts;
-    const ofLink = world.isLocal(frame) ? 0 : environment.loss;
-    const { loss, fault } = lossOf(world.rules, frame, ofLink);
+    const linkLoss = world.isLocal(frame) ? 0 : environment.loss;
+    const { loss, fault } = lossOf(world.rules, frame, linkLoss);
     if (loss === 0) return 0;
     const u = drawUniform(frame.drawKey, purposes.loss);
     const losses = runLength(u, loss, lossesMax);
     if (losses === 0) return 0;
-    const byFault = fault !== '' && losses > runLength(u, ofLink, lossesMax);
+    const byFault = fault !== '' && losses > runLength(u, linkLoss, lossesMax);
     if (byFault) world.hit(fault, frame, 'loss');
     world.fate(frame, 'retransmitted');
     const wait = environment.retransmitUs * (pow(2, losses) - 1);

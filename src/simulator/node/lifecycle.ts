@@ -4,7 +4,7 @@
  * This covers all that happens on one node between a command and its answer, including what faults do to the node
  * (`faultPorts`). What happens between two nodes belongs to the network.
  */
-import { fromBackup, ruleFor, storedAfter } from '../../faults/backups.ts';
+import { chooseRecoveryRule, computeRestoredStorage, describeRestore } from '../../faults/backups.ts';
 import type { FaultWorld } from '../../faults/fault-engine.ts';
 import type { DiskFault, Fault, RestoreFault } from '../../faults/faults.ts';
 import { Members, type SavedMembers } from '../../faults/members.ts';
@@ -161,8 +161,8 @@ export class Lifecycle {
     if (!node.up) return; // a fault struck while it started
 
     const unused = incarnation > 0 && node.hosted.asksIfDiskIsUnused && node.disk.isUnused && { isDiskUnused: true };
-    const ofProgram = { ...boot, ...diskStateOf(node, timeline.now), ...dnsStateOf(node) };
-    const restored = { type: 'restored', records, damaged, ...unused, ...ofProgram };
+    const programBoot = { ...boot, ...diskStateOf(node, timeline.now), ...dnsStateOf(node) };
+    const restored = { type: 'restored', records, damaged, ...unused, ...programBoot };
     (recordedEvents ?? intake).inform(node, restored, chance.ofNode(id, incarnation, 'restored', 0));
     if (devices !== undefined) devices.tell(node);
     else if (playback?.follows(node) !== true) tellDevice(this.#parts, node);
@@ -465,19 +465,19 @@ export class Lifecycle {
     const { disk, secrets, hosted, clock } = node;
     const { [fault]: backup, ...others } = disk.backups;
     disk.backups = others;
-    const rule = ruleFor(hosted.role.recovery, restore);
+    const rule = chooseRecoveryRule(hosted.role.recovery, restore);
     if (backup === undefined || rule === undefined || node.status === 'left' || node.status === 'waiting') return;
     if (this.isAbsent(node.id)) return;
     this.#parts.recorder.hit(fault, 'restore', node.id);
     if (node.up) this.end(node, 'closed', 'kill');
-    const stored = storedAfter(rule, backup, restore, clock.wall(this.#parts.timeline.now));
+    const stored = computeRestoredStorage(rule, backup, restore, clock.wall(this.#parts.timeline.now));
     // A torn record and the vault's own one are lost too.
     const lost = [
       ...Object.keys(disk.settledRecords()),
       ...disk.damagedKeys,
       ...(secrets === undefined ? [] : [vaultRecord]),
     ];
-    disk.fromBackup = fromBackup([...lost, ...(disk.fromBackup?.lost ?? [])], stored, restore);
+    disk.fromBackup = describeRestore([...lost, ...(disk.fromBackup?.lost ?? [])], stored, restore);
     disk.replace(stored.records);
     secrets?.vault.load(Object.entries(stored.vault).map(([handle, value]) => ({ handle, value, keep: 'disk' })));
     this.restartAfter(node, restore.down ?? 1);

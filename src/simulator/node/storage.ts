@@ -6,7 +6,7 @@
  * acknowledged. The disk reports each loss that a fault caused, so that the built-in invariant can tell it from a bug.
  * A save of several records is kept, lost or torn as a whole.
  */
-import type { FromBackup } from '../../faults/backups.ts';
+import type { RestoreReport } from '../../faults/backups.ts';
 import type { DiskEnvironment } from '../../faults/environment.ts';
 import type { DiskFault } from '../../faults/faults.ts';
 import { assert } from '../../kernel/assert.ts';
@@ -93,7 +93,7 @@ export class Disk {
   /** By fault, the backups that wait for their restore. */
   backups: { readonly [fault: string]: NodeStorage } = {};
   /** Set from a restore until the next start. */
-  fromBackup: FromBackup | null = null;
+  fromBackup: RestoreReport | null = null;
   /** Whether this is the node's first disk, and it has neither kept nor acknowledged a save. */
   isUnused = true;
 
@@ -248,7 +248,9 @@ export class Disk {
     const rotten: string[] = [];
     const named = rotting && new Set(rotting);
     const names = [...this.#records.keys()].sort(compareText);
-    for (const name of named !== undefined || (fault.bitRot ?? 0) > 0 ? names : []) {
+    const mayRot = named !== undefined || (fault.bitRot ?? 0) > 0;
+    const candidates = mayRot ? names : [];
+    for (const name of candidates) {
       if (!this.#isLive(name)) continue; // of a removed record there is nothing left to rot
       const rots = named?.has(name) ?? drawUniform(childKey(key, name), purposes.diskDamage) < (fault.bitRot ?? 0);
       if (rots) {
@@ -355,7 +357,7 @@ export class Disk {
       usedBytes: number;
       liveRecords: number;
       backups: Disk['backups'];
-      fromBackup: FromBackup | null;
+      fromBackup: RestoreReport | null;
       isUnused?: boolean;
     };
     this.#records = new Map(
@@ -433,5 +435,5 @@ export class FileDisk extends Disk {
   }
 }
 
-export const diskFor = (environment: DiskEnvironment, hasVault: boolean, damage: FileDamage | undefined): Disk =>
+export const makeDisk = (environment: DiskEnvironment, hasVault: boolean, damage: FileDamage | undefined): Disk =>
   damage === undefined ? new Disk(environment, hasVault) : new FileDisk(environment, damage);

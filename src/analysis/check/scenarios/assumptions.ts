@@ -37,18 +37,18 @@ const otherKeys = ['network', 'device', 'disk', 'clock', 'start', 'limits', 'bug
 const otherYoungerKeys = ['warm', 'radio', 'devices', 'cryptography', 'finally'] as const;
 
 function leftOutOf({ loaded: { words, scenario, registry }, faults, chaos, properties }: OpenScenario): string[] {
-  const ofChaos = Object.keys(words['chaos'] ?? {}).filter((key) => !['atOnce', 'kinds', 'dead'].includes(key));
-  const ofCalls = scenario.calls?.written ?? [];
+  const chaosKeys = Object.keys(words['chaos'] ?? {}).filter((key) => !['atOnce', 'kinds', 'dead'].includes(key));
+  const writtenCalls = scenario.calls?.written ?? [];
   const keys = [
     ...['faults', 'wrap', ...otherKeys, ...otherYoungerKeys.map((key) => youngerKey(key, registry))].filter(
       (key) => key in words && !(key in scenario.sections),
     ),
-    ...ofChaos.map((key) => `chaos.${key}`),
+    ...chaosKeys.map((key) => `chaos.${key}`),
     ...(chaos !== undefined && faults.otherKinds.length > 0 ? [`chaos.kinds [${faults.otherKinds.join(', ')}]`] : []),
     ...(hasOrdinaryCalls(scenario.calls) ? ['the times of calls'] : []),
     ...(hasRetries(scenario.calls) ? ['retries of calls'] : []),
-    ...(ofCalls.some(({ expect }) => expect !== undefined) ? ['operate.expect'] : []),
-    ...(ofCalls.some(({ who }) => who.kind === 'state' && !isObserver(who)) ? ['labels in operate.node'] : []),
+    ...(writtenCalls.some(({ expect }) => expect !== undefined) ? ['operate.expect'] : []),
+    ...(writtenCalls.some(({ who }) => who.kind === 'state' && !isObserver(who)) ? ['labels in operate.node'] : []),
     ...(scenario.expect.some(({ kind }) => kind === 'breaks') ? ['expect.breaks (a violation fails the check)'] : []),
   ];
   return [

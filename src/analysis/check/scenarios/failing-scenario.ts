@@ -173,7 +173,8 @@ async function tryScenario(path: FailingPath, { words, seeds, ...ports }: Attemp
   for (const seed of seeds) {
     const { verdict, findings } = trialEnd(await runner.execute({ ...scenario, seed }, { registry, ...ports }));
     const isViolated = findings.some((finding) => finding.class === 'fail' && finding.property === property);
-    if (property === stepErrorProperty ? verdict !== 'crash' : !isViolated) continue;
+    const isReproduced = property === stepErrorProperty ? verdict === 'crash' : isViolated;
+    if (!isReproduced) continue;
 
     const { roles, dataFolder } = withRolesSeenFrom(scenario, file, folder, open.files);
     const moved = { ...words, seed, roles, ...(dataFolder !== undefined && { [dataFolderKey(registry)]: dataFolder }) };

@@ -46,7 +46,7 @@ export function recordPath(system: ActorSystem, steps: readonly PathStep[]): { r
 
   const lives = system.nodes.flatMap((_, node) => {
     const own = timed.filter((step) => step.node === node);
-    const ofNode = recordNode(system, own, endUs);
+    const nodeRecording = recordNode(system, own, endUs);
 
     // The frames that are still in flight arrive after the path, in their order. Lost ones outlast every run.
     const unheard = frames
@@ -56,8 +56,8 @@ export function recordPath(system: ActorSystem, steps: readonly PathStep[]): { r
         occurrence: 0,
         until: isLost ? limits.virtualTimeUsMax : endUs + place,
       }));
-    const last = ofNode.at(-1)!;
-    return [...ofNode.slice(0, -1), { ...last, unheard: [...last.unheard, ...unheard] }];
+    const last = nodeRecording.at(-1)!;
+    return [...nodeRecording.slice(0, -1), { ...last, unheard: [...last.unheard, ...unheard] }];
   });
 
   const times = timed.filter(({ index }) => index >= 0).map(({ atUs }) => atUs);
@@ -91,14 +91,14 @@ function recordNode(system: ActorSystem, steps: readonly TimedStep[], endUs: Mic
   const generations = new Map<string, number>();
 
   return starts.map((start, incarnation) => {
-    const ofLife = steps.slice(start, starts[incarnation + 1]);
+    const incarnationSteps = steps.slice(start, starts[incarnation + 1]);
     const requests = new OpenRequests(system, generations);
-    const inputs = ofLife.flatMap((step) => recordInputs(step, requests, ofLife[0]!.clockUs));
+    const inputs = incarnationSteps.flatMap((step) => recordInputs(step, requests, incarnationSteps[0]!.clockUs));
 
-    const crash = ofLife.find(({ move }) => move?.kind === 'crash');
+    const crash = incarnationSteps.find(({ move }) => move?.kind === 'crash');
     const until = crash?.atUs ?? endUs;
     return {
-      node: system.system.nodes[ofLife[0]!.node]!.id,
+      node: system.system.nodes[incarnationSteps[0]!.node]!.id,
       incarnation,
       until,
       damaged: [],

@@ -39,11 +39,11 @@ export function propertiesOfScenario(scenario: ResolvedScenario, registry: Regis
   ];
   const byName = new Map(stated.map((property) => [property.name, property]));
   const phrase = linearizablePhrase(vocabulary);
-  const ofCalls: Property[] = [];
+  const callProperties: Property[] = [];
   if (byName.delete(phrase)) {
-    ofCalls.push(historyProperty(phrase, modelOf(scenario.linearizable ?? {}, vocabulary), 'after each call'));
+    callProperties.push(historyProperty(phrase, modelOf(scenario.linearizable ?? {}, vocabulary), 'after each call'));
   }
-  if (hasOrdinaryCalls(scenario.calls) && !byName.has(someAnswer.name)) ofCalls.push(someAnswer);
+  if (hasOrdinaryCalls(scenario.calls) && !byName.has(someAnswer.name)) callProperties.push(someAnswer);
   const observed: Property[] = [];
   const leftOut: { property: Property; reason: string }[] = [];
   for (const property of byName.values()) {
@@ -62,7 +62,7 @@ export function propertiesOfScenario(scenario: ResolvedScenario, registry: Regis
       leftOut.push({ property, reason: `it watches ${missed}` });
     }
   }
-  return { observed, ofCalls, leftOut };
+  return { observed, ofCalls: callProperties, leftOut };
 }
 
 const dayUs = 86_400_000_000;

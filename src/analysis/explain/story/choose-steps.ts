@@ -162,7 +162,8 @@ function* stepsOfSlice({ cut, steps }: Material): Generator<Choice> {
     detail,
   } of latest) {
     const step = steps.get(sequence);
-    if (step === undefined ? detail === null : !hasEffect(step)) continue;
+    const hasSomethingToTell = step === undefined ? detail !== null : hasEffect(step);
+    if (!hasSomethingToTell) continue;
     if (step?.input.kind === 'restored' && !step.isRestart) continue;
     if (step === undefined && reason === 'life') yield [sequence, 'milestone'];
     yield [sequence, reason === 'chain' || reason === 'led to state' ? 'background' : 'related'];

@@ -104,7 +104,9 @@ export function counterpartOf({ finding, facts, watches, steps }: Evidence): num
   let counterpart: number[] = [];
   let most: number = 1;
   for (const { sequence, node, observed } of steps.values()) {
-    for (const { kind, fields } of sequence < facts[0]! ? observed : []) {
+    const isBeforeFacts = sequence < facts[0]!;
+    if (!isBeforeFacts) continue;
+    for (const { kind, fields } of observed) {
       const named = watches.has(kind) ? leavesOf([fields, node]).filter(isNamed).length : 0;
       if (named >= most) [counterpart, most] = [[sequence], named];
     }

@@ -50,10 +50,12 @@ export function findEarlySends(history: ValueHistory, blamed: ReadonlySet<FullSt
       const previousRestart = earlier.findLastIndex(({ isRestart }) => isRestart);
       const incarnation = earlier.slice(Math.max(0, previousRestart));
 
-      const ofValues = (losses.get(restart) ?? []).flatMap((loss) => remarkOnLostValue(loss, incarnation, history));
-      if (ofValues.length > 0) return ofValues;
-      const ofSaves = remarkOnLostSaves(restart, incarnation);
-      return ofSaves.length > 0 ? ofSaves : remarkOnLostFields(restart, incarnation, savedNames);
+      const lostValueRemarks = (losses.get(restart) ?? []).flatMap((loss) =>
+        remarkOnLostValue(loss, incarnation, history),
+      );
+      if (lostValueRemarks.length > 0) return lostValueRemarks;
+      const lostSaveRemarks = remarkOnLostSaves(restart, incarnation);
+      return lostSaveRemarks.length > 0 ? lostSaveRemarks : remarkOnLostFields(restart, incarnation, savedNames);
     });
 }
 

@@ -85,13 +85,13 @@ function dropsBesideCopies(handlings: readonly Handling[]): Move[] {
 type Shift = { readonly value: DisputedValue; readonly field: string; readonly by: number; readonly change: Change };
 
 function shiftsOf({ changes, saves }: FullStep, disputed: Disputed): Shift[] {
-  const of = (change: Change, field: string): Shift[] => [
+  const listShiftsOfChange = (change: Change, field: string): Shift[] => [
     ...disputed.among(leavesOfChange(change, 'before')).map((value) => ({ value, field, by: -1, change })),
     ...disputed.among(leavesOfChange(change, 'after')).map((value) => ({ value, field, by: 1, change })),
   ];
   return [
-    ...changes.flatMap((change) => of(change, String(change.path[0]))),
-    ...saves.flatMap((save) => of(save, disk)),
+    ...changes.flatMap((change) => listShiftsOfChange(change, String(change.path[0]))),
+    ...saves.flatMap((save) => listShiftsOfChange(save, disk)),
   ];
 }
 

@@ -58,9 +58,9 @@ function factsOf({ programs, finding, facts, watches, log }: ProgramSources, cal
     const earlier = activities.filter(({ node, sequence }) => node === step?.node && sequence <= fact);
     const isLate = step?.event === 'saved' || isUnblockEvent(step?.event ?? '');
     const last = isLate ? earlier.findLast(({ deeds }) => deeds.some(isNamed))?.sequence : undefined;
-    const ofStep = earlier.filter(({ sequence }) => sequence === (last ?? fact));
-    const named = ofStep.filter(({ deeds }) => deeds.some(isNamed));
-    return named.length > 0 ? named : ofStep.slice(-1);
+    const momentsOfStep = earlier.filter(({ sequence }) => sequence === (last ?? fact));
+    const named = momentsOfStep.filter(({ deeds }) => deeds.some(isNamed));
+    return named.length > 0 ? named : momentsOfStep.slice(-1);
   });
 }
 

@@ -43,9 +43,9 @@ function takeLastValue({ name, about, unit, bounds }: Measure): StudyMeasure {
 
 /** Measures by name. A built-in name takes precedence over a role's. */
 export function studyMeasures(registry: Registry): ReadonlyMap<string, StudyMeasure> {
-  const ofRoles = [...registry.measures.values()].map(takeLastValue);
+  const roleMeasures = [...registry.measures.values()].map(takeLastValue);
   const builtIn = builtInMeasures.map((measure): StudyMeasure => ({ bounds: { min: 0 }, ...measure }));
-  return new Map([...ofRoles, ...builtIn].map((measure) => [measure.name, measure]));
+  return new Map([...roleMeasures, ...builtIn].map((measure) => [measure.name, measure]));
 }
 
 /** One of `studyMeasures`, or a measure whose name only a run knows, such as a trainer's `metrics.auc`. */

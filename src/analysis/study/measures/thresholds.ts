@@ -27,13 +27,16 @@ const thresholdWords = {
 const Threshold = Schema.Struct(thresholdWords);
 
 function refuse(parameters: ValueMap, registry: Registry): ReturnType<NonNullable<StudyMeasure['refuse']>> {
-  const of = String(parameters['of']);
+  const measureName = String(parameters['of']);
   const byRound = [...registry.measures.values()]
     .filter(({ roundField }) => roundField !== undefined)
     .map(({ name }) => name);
-  if (findMeasure(registry.measures, of)?.roundField === undefined) {
-    const nearest = nearestWord(of, byRound);
-    return { message: `no measure "${of}" is reported per round`, ...(nearest === undefined ? {} : { nearest }) };
+  if (findMeasure(registry.measures, measureName)?.roundField === undefined) {
+    const nearest = nearestWord(measureName, byRound);
+    return {
+      message: `no measure "${measureName}" is reported per round`,
+      ...(nearest === undefined ? {} : { nearest }),
+    };
   }
   const given = bounds.filter((bound) => parameters[bound] !== undefined);
   return given.length === 1 ? undefined : { message: 'expected exactly one of atLeast and atMost' };
@@ -83,8 +86,12 @@ class FirstRound implements MeasureWatch {
 
 function starting(give: (reached: Reached | null) => number | null): StudyMeasure['start'] {
   return (parameters, registry) => {
-    const of = String(parameters['of']);
-    return new FirstRound(present(findMeasure(registry.measures, of), `the measure "${of}"`), parameters, give);
+    const measureName = String(parameters['of']);
+    return new FirstRound(
+      present(findMeasure(registry.measures, measureName), `the measure "${measureName}"`),
+      parameters,
+      give,
+    );
   };
 }
 

@@ -59,7 +59,7 @@ function namesOfWallets(folder: string, { terminal }: Call): Named[] {
     });
 }
 
-/** By account, the name of its wallet or its name in the genesis. */
+/** Maps each known account to the name of its wallet, or to its name in the genesis. */
 export function localNamesOf(call: Call): ReadonlyMap<string, string> {
   const folder = folderOf(call);
   const named = [...namesInScenario(join(folder, 'chain.yaml')), ...namesOfWallets(join(folder, 'wallets'), call)];

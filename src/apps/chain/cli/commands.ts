@@ -74,7 +74,7 @@ const offline = (): Option[] => [
   new Option('--checkpoint <file>', 'the checkpoint that you trust').makeOptionMandatory(),
 ];
 
-const of =
+const loadCommand =
   <Name extends string>(load: () => Promise<Record<NoInfer<Name>, Implementation>>, name: Name) =>
   async (): Promise<Implementation> =>
     (await load())[name];
@@ -90,53 +90,71 @@ const networkVerbs = (): readonly Verb[] => [
     'make the keys and the genesis of a network',
     '--account alice',
     founding,
-    of(() => import('./init.ts'), 'init'),
+    loadCommand(() => import('./init.ts'), 'init'),
   ],
   [
     'start [nodes...]',
     'run the nodes of this machine until interrupted; deploy them if necessary',
     '',
     running,
-    of(() => import('./start.ts'), 'start'),
+    loadCommand(() => import('./start.ts'), 'start'),
   ],
 ];
 
 const readingVerbs = (): readonly Verb[] => [
-  ['status', 'show where each validator stands', '', asking, of(reads, 'status')],
-  ['block [height]', 'show a final block, by default the newest', '7', reading, of(reads, 'block')],
-  ['account <account>', 'show the balance and stake of an account', 'alice', reading, of(reads, 'account')],
-  ['validators', 'show the validator set and the candidates', '', reading, of(reads, 'validators')],
-  ['parameters', 'show the parameters of the ledger', '', reading, of(reads, 'parameters')],
-  ['model <job>', 'show the current model of a training job, and who earned it', 'JOB', withRound, of(reads, 'model')],
+  ['status', 'show where each validator stands', '', asking, loadCommand(reads, 'status')],
+  ['block [height]', 'show a final block, by default the newest', '7', reading, loadCommand(reads, 'block')],
+  ['account <account>', 'show the balance and stake of an account', 'alice', reading, loadCommand(reads, 'account')],
+  ['validators', 'show the validator set and the candidates', '', reading, loadCommand(reads, 'validators')],
+  ['parameters', 'show the parameters of the ledger', '', reading, loadCommand(reads, 'parameters')],
+  [
+    'model <job>',
+    'show the current model of a training job, and who earned it',
+    'JOB',
+    withRound,
+    loadCommand(reads, 'model'),
+  ],
 ];
 
 const actionVerbs = (): readonly Verb[] => [
-  ['transfer <to> <amount>', 'send tokens to an account', 'bob 100 --from alice', sending, of(actions, 'transfer')],
-  ['stake <amount>', 'bond tokens as stake', '5000 --from alice', sending, of(actions, 'stake')],
-  ['unstake <amount>', 'begin to unbond stake', '5000 --from alice', sending, of(actions, 'unstake')],
+  [
+    'transfer <to> <amount>',
+    'send tokens to an account',
+    'bob 100 --from alice',
+    sending,
+    loadCommand(actions, 'transfer'),
+  ],
+  ['stake <amount>', 'bond tokens as stake', '5000 --from alice', sending, loadCommand(actions, 'stake')],
+  ['unstake <amount>', 'begin to unbond stake', '5000 --from alice', sending, loadCommand(actions, 'unstake')],
   [
     'register <node>',
     "let a node vote with the sender's stake",
     'validator-04 --from alice',
     sending,
-    of(actions, 'register'),
+    loadCommand(actions, 'register'),
   ],
-  ['unjail', 'let a jailed validator stand for election again', '--from validator-02', sending, of(actions, 'unjail')],
+  [
+    'unjail',
+    'let a jailed validator stand for election again',
+    '--from validator-02',
+    sending,
+    loadCommand(actions, 'unjail'),
+  ],
   [
     'propose <title> <changes...>',
     'propose new parameters',
     'Fees minimumFee=2 --from validator-00',
     sending,
-    of(actions, 'propose'),
+    loadCommand(actions, 'propose'),
   ],
   [
     'vote <proposal> <choice>',
     'vote for, against or abstain',
     'PROPOSAL for --from validator-01',
     sending,
-    of(actions, 'vote'),
+    loadCommand(actions, 'vote'),
   ],
-  ['proposal [proposal]', 'show a proposal, by default all open ones', '', reading, of(reads, 'proposal')],
+  ['proposal [proposal]', 'show a proposal, by default all open ones', '', reading, loadCommand(reads, 'proposal')],
 ];
 
 const proofVerbs = (): readonly Verb[] => [
@@ -145,81 +163,81 @@ const proofVerbs = (): readonly Verb[] => [
     'write the newest final block as a checkpoint',
     'today.json',
     reading,
-    of(trusting, 'checkpoint'),
+    loadCommand(trusting, 'checkpoint'),
   ],
   [
     'trust <file>',
     'have validators sync from a checkpoint',
     'today.json --node validator-03',
     asking,
-    of(trusting, 'trust'),
+    loadCommand(trusting, 'trust'),
   ],
   [
     'prove <key> <file>',
     'write an entry of the state with its proof',
     'account/alice proof.json',
     reading,
-    of(trusting, 'prove'),
+    loadCommand(trusting, 'prove'),
   ],
   [
     'verify <file>',
     'verify a proof without a network',
     'proof.json --checkpoint chain/genesis.json',
     offline,
-    of(trusting, 'verify'),
+    loadCommand(trusting, 'verify'),
   ],
 ];
 
 const keyVerbs = (): readonly Verb[] => [
-  ['new <wallet>', 'make a wallet, and print its account', 'carol', local, of(wallets, 'newKey')],
-  ['show <wallet>', 'print the account of a wallet', 'carol', local, of(wallets, 'showKey')],
+  ['new <wallet>', 'make a wallet, and print its account', 'carol', local, loadCommand(wallets, 'newKey')],
+  ['show <wallet>', 'print the account of a wallet', 'carol', local, loadCommand(wallets, 'showKey')],
   [
     'replace <node>',
     "replace the sender's lost or stolen vote key by the key that this node has now",
     'validator-01 --from validator-01',
     sending,
-    of(actions, 'replaceKey'),
+    loadCommand(actions, 'replaceKey'),
   ],
 ];
 
 const councilVerbs = (): readonly Verb[] => [
-  ['show [file]', 'show the council, or the order in a file', '', reading, of(council, 'show')],
+  ['show [file]', 'show the council, or the order in a file', '', reading, loadCommand(council, 'show')],
   [
     'schedule <file> <title> <changes...>',
     'write an order that queues new parameters without a vote',
     'order.json Fees minimumFee=2',
     reading,
-    of(council, 'schedule'),
+    loadCommand(council, 'schedule'),
   ],
   [
     'cancel <file> <proposal>',
     'write an order that cancels a queued proposal',
     'order.json PROPOSAL',
     reading,
-    of(council, 'cancel'),
+    loadCommand(council, 'cancel'),
   ],
   [
     'members <file> <threshold> <accounts...>',
     'write an order that replaces the council',
     'order.json 2 alice bob',
     reading,
-    of(council, 'members'),
+    loadCommand(council, 'members'),
   ],
-  ['pause <file>', 'write an order that pauses the chain', 'order.json', reading, of(council, 'pause')],
-  ['resume <file>', 'write an order that ends the pause', 'order.json', reading, of(council, 'resume')],
+  ['pause <file>', 'write an order that pauses the chain', 'order.json', reading, loadCommand(council, 'pause')],
+  ['resume <file>', 'write an order that ends the pause', 'order.json', reading, loadCommand(council, 'resume')],
   [
     'sign <file>',
     'add a signature to an order, without a network',
     'order.json --from council-a',
     signing,
-    of(council, 'sign'),
+    loadCommand(council, 'sign'),
   ],
   [
     'send <files...>',
     'send an order with the signatures of all its copies',
     'order.json --from alice',
     sending,
-    of(council, 'sendOrder'),
+    loadCommand(council, 'sendOrder'),
   ],
 ];
 

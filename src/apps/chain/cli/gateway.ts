@@ -126,7 +126,7 @@ export function enter(entrance: Entrance, terminal: Terminal): Gateway {
   return gateway;
 }
 
-/** Undefined unless the network's folder is a stranger's. */
+/** Returns the gateway of a stranger's network folder, or undefined if the folder is not a stranger's. */
 export function gatewayOf(call: Call): Gateway | undefined {
   const folder = folderOf(call);
   const known = gateways.get(call.terminal)?.get(resolve(folder));

@@ -97,7 +97,7 @@ async function load(
   throw new CommandRefused(`${file} has no validators: add \`validator: 4\` to its nodes`);
 }
 
-/** Also checks that the genesis adds up. */
+/** Builds the plan of a chain's genesis from a scenario. Throws `CommandRefused` if the genesis does not add up. */
 export function planIn({ scenario, place }: LoadedScenario, keys?: NamedKeys): GenesisPlan {
   const cast = Object.fromEntries(
     Object.entries(scenario.nodes).map(([role, indices]) => [role, nodeIdsOf({ [role]: indices })]),
@@ -230,7 +230,7 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
   const identities = makeKeyFiles(join(folder, 'keys'), nodeIdsOf(asked.loaded.scenario.nodes));
   if (identities.kind === 'refused') throw new CommandRefused(problemText(identities.problems[0]!));
   const keys = keysOf(unkeyed, call, before !== undefined);
-  // Up to 0.4.0 the same command founded a chain with rules 1.
+  // Up to 0.4.0 the same command founded a chain with version 1 of the rules.
   const hasRules1 = given === undefined && before?.chain === chainUnderRules1(planIn(asked.loaded, keys));
   const { loaded, file } = hasRules1 ? await load(call, given, ['ledger.rules=1']) : asked;
   const plan = planIn(loaded, keys);

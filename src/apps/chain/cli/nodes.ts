@@ -174,21 +174,21 @@ export function placesInFolder(call: Call, otherwise: string): ControlledPlace[]
   return placesIn(folder);
 }
 
-/** The validators of the network's folder, or the one that `only` names by its id or address. */
-export function validatorsOf(call: Call, only: string | undefined = call.flags.node): Validator[] {
+/** The validators of the network's folder, or the one that `wantedNode` names by its id or address. */
+export function validatorsOf(call: Call, wantedNode: string | undefined = call.flags.node): Validator[] {
   const {
     flags: { tokenFile },
     terminal,
   } = call;
   const isAsked = ({ node }: ControlledPlace): boolean =>
-    only === undefined ? node === undefined || parseNodeId(node)?.role === 'validator' : node === only;
-  const isAddress = only !== undefined && parseNodeId(only) === undefined;
+    wantedNode === undefined ? node === undefined || parseNodeId(node)?.role === 'validator' : node === wantedNode;
+  const isAddress = wantedNode !== undefined && parseNodeId(wantedNode) === undefined;
   const gateway = isAddress ? undefined : gatewayOf(call);
-  const founders = gateway?.validators.filter((node) => node === (only ?? node)) ?? [];
+  const founders = gateway?.validators.filter((node) => node === (wantedNode ?? node)) ?? [];
   if (founders.length > 0) return founders.map((node) => publicValidator(gateway!, node, terminal.interrupted));
-  const places = isAddress ? placesIn(only) : placesInFolder(call, ', or an address with --node').filter(isAsked);
+  const places = isAddress ? placesIn(wantedNode) : placesInFolder(call, ', or an address with --node').filter(isAsked);
   if (places.length === 0) {
-    throw new CommandRefused(`${folderOf(call)} has no ${only ?? 'validator'} that can be reached from here`);
+    throw new CommandRefused(`${folderOf(call)} has no ${wantedNode ?? 'validator'} that can be reached from here`);
   }
   return places.map(
     (place) => new ControlledValidator(tokenFile === undefined ? place : { ...place, tokenFile }, terminal.interrupted),

@@ -39,7 +39,7 @@ export class ChainFailed extends Error {
 
 const closers = new WeakMap<Terminal, (() => Promise<void>)[]>();
 
-/** For a connection that would keep the process alive. */
+/** Has a connection closed when the command ends or is interrupted, because it would keep the process alive. */
 export function closeAfterVerb(terminal: Terminal, close: () => Promise<void>): void {
   if (!closers.has(terminal)) {
     closers.set(terminal, []);

@@ -256,8 +256,8 @@ async function sendOnce(call: Call, untilMs: number, actionOf: ActionOf): Promis
   const transaction = { ...unsigned, signature: sign(bytesToSign(reader.chain, unsigned)) };
   const open: OpenNext = ({ validator: before }) => {
     const others = validators.filter((validator) => validator !== before);
-    const ofAll = (): Promise<Reader> => openReader(validators, own, reader.chain);
-    return others.length === 0 ? ofAll() : openReader(others, own, reader.chain).catch(ofAll);
+    const openReaderOfAll = (): Promise<Reader> => openReader(validators, own, reader.chain);
+    return others.length === 0 ? openReaderOfAll() : openReader(others, own, reader.chain).catch(openReaderOfAll);
   };
   return deliver(call, untilMs, transaction, reader, open);
 }

@@ -56,7 +56,7 @@ export function stateOf(
   };
 }
 
-/** Undefined for a validator of a version that proves only single entries. */
+/** Reads the chain's state. Returns undefined if the validator is of a version that proves only single entries. */
 export async function readStateIfListed(reader: Reader): Promise<State | undefined> {
   return readState(reader).catch((error: unknown) => {
     if (error instanceof ChainFailed && ['notValidator', 'unknownOperation'].includes(error.reason)) return undefined;

@@ -107,8 +107,8 @@ const entryLines = ({ key, value, header }: Proved): string[] =>
   ]);
 
 export async function prove(call: Call, written: string, file: string): Promise<Shown> {
-  const ofModules = call.views.flatMap(({ accountKeyKinds }) => accountKeyKinds);
-  const kinds = ['account', 'stake', 'validator', 'reputation', 'contributions', ...ofModules];
+  const moduleKeyKinds = call.views.flatMap(({ accountKeyKinds }) => accountKeyKinds);
+  const kinds = ['account', 'stake', 'validator', 'reputation', 'contributions', ...moduleKeyKinds];
   const [, kind, name] = new RegExp(`^(${kinds.join('|')})/(.+)$`, 'u').exec(written) ?? [];
   const key = kind === undefined ? written : `${kind}/${accountToRead(name!, call)}`;
   if (!keyKinds.includes(key.split('/')[0]!)) {

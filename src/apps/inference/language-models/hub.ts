@@ -116,7 +116,7 @@ async function commitOf(hub: Hub, revision: string): Promise<string> {
   }
 }
 
-/** Undefined if the repository has no such file. */
+/** Asks the hub for the digest of a file. Returns undefined if the repository has no such file. */
 async function digestOnHub(hub: Hub, commit: string, name: string): Promise<string | undefined> {
   const isNeeded = !hub.cache.seemsAbsent(commit, name);
   try {

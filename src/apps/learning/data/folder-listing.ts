@@ -35,7 +35,7 @@ export interface Neighbours {
   readonly folders: readonly string[];
 }
 
-/** False too for a file that cannot be read. */
+/** Whether a file begins with Parquet's magic bytes. A file that cannot be read does not. */
 export function beginsAsParquet(path: string): boolean {
   const head = Buffer.alloc(4);
   try {

@@ -45,7 +45,7 @@ export interface TableChoice {
 
 type ReadFile = ListedFile & { readonly entry: FolderEntry };
 
-/** Undefined for a file that is no table. */
+/** Opens a file as a table and applies `find` to it. Returns undefined if the file is not a table. */
 function inspect<Found>({ entry }: ReadFile, find: (table: TableFile) => Found): Found | undefined {
   try {
     return find(openTableFile({ ...entry, isTest: false, keys: partitionKeysOf(entry.name) }, null, gunzipData));

@@ -39,7 +39,7 @@ function describeReview({ scenario, set }: Settings): string {
   return `Read the files that this command lists, and it shows the lines for policy.yaml: orrery privacy review ${words.join(' ')}`;
 }
 
-/** Throws `FolderRefused`. */
+/** Checks that a site's policy approves the scenario's code and trainer. Throws `FolderRefused` for unreadable code. */
 function judgeCode(settings: Settings, root: SourceNode, policy: Partial<SitePolicy>): CodeVerdict {
   const { id, scenario } = settings;
   const entryFiles = listEntryFiles(root, scenario);
@@ -100,7 +100,7 @@ function warnOfRoleFiles(settings: Settings, root: SourceNode): CodeVerdict {
  */
 export async function approveCode(settings: Settings, root: SourceNode): Promise<CodeVerdict> {
   const { id, site, shares, hasBuiltInName } = settings;
-  if ((site ?? settings.policy) === undefined) return judgeWithoutSite(settings, root);
+  if (site === undefined && settings.policy === undefined) return judgeWithoutSite(settings, root);
   try {
     const file = await readSitePolicy({ site: site && resolve(site), policy: settings.policy }, RawSitePolicy);
     const policy: Partial<SitePolicy> = file?.policy ?? {};

@@ -59,12 +59,12 @@ export class DeliveryKeeper {
 
   readonly wrote = (entry: JournalEntry): void => {
     const { namedKind, roundField, modelField } = this.#outcome;
-    const ofModel = this.#modelKind;
-    if (entry.entry !== 'observed' || (entry.kind !== ofModel && entry.kind !== namedKind)) return;
+    const modelKind = this.#modelKind;
+    if (entry.entry !== 'observed' || (entry.kind !== modelKind && entry.kind !== namedKind)) return;
     const { kind, data } = entry;
     // A role may observe any name, which must not lead out of the folder.
     const name =
-      kind === ofModel ? modelFile : join(namedModelsFolder, `${basename(String(data['name']))}.safetensors`);
+      kind === modelKind ? modelFile : join(namedModelsFolder, `${basename(String(data['name']))}.safetensors`);
     const round = Number(data[roundField]);
     const blob = String(data[modelField]);
     const weights = this.#parts.named(blob);

@@ -91,7 +91,7 @@ export class ErasingSite implements Pick<PlayExtension, 'loaded' | 'isStale' | '
     // A user's own role has no enrolled persons, and never hears of an erasure.
     const outcome: OperationOutcome = hasJobs(this.loaded.specification.role) ? { result: [] } : await toActor();
     // A site has neither data products nor signed consents.
-    if ((dataProduct ?? withdrawal) !== undefined) return outcome;
+    if (dataProduct !== undefined || withdrawal !== undefined) return outcome;
     if ('declined' in outcome && outcome.declined !== 'nodeStopped') return outcome;
 
     const enrolled = 'result' in outcome ? (outcome.result as readonly Revocation[]) : [];

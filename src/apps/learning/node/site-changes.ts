@@ -20,7 +20,7 @@ const entriesMax = 20_000;
 
 const isDataName = (name: string): boolean => Object.values(fileEndings).some((ending) => ending.test(name));
 
-/** Undefined for a path that cannot be examined, which the reader of the site reports. */
+/** Returns the status of a path, or undefined if it cannot be examined. The site's reader reports that error. */
 function examine(path: string): Stats | undefined {
   try {
     return statSync(path);

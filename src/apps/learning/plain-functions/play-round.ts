@@ -42,7 +42,7 @@ export function playRound(rule: OwnRule, round: AttackedRound, options: OwnRuleC
   const workers = honest.length + byzantine;
   const shared = { byzantine, round: 1, weights: new Float32Array(honest[0]!.length) };
 
-  const drawFor = (user: string): Stream => streamOf(childKey(seedKey(seed, 0), user));
+  const makeStream = (user: string): Stream => streamOf(childKey(seedKey(seed, 0), user));
   const joinUpdates = (forged: Parameters<Rehearsal>[0]): SentUpdate[] => {
     const asHonest = (update: Float32Array): SentUpdate => ({ update, rowsFactor: 1 });
     const sent = forged instanceof Float32Array ? Array.from({ length: byzantine }, () => asHonest(forged)) : forged;
@@ -50,7 +50,7 @@ export function playRound(rule: OwnRule, round: AttackedRound, options: OwnRuleC
   };
   const aggregate = (all: readonly SentUpdate[], user: string): Float32Array => {
     const senders = all.map(({ rowsFactor }, place) => ({ worker: makeNodeId('worker', place), samples: rowsFactor }));
-    const context = { ...shared, senders, options, lastAggregate: undefined, memory: {}, random: drawFor(user) };
+    const context = { ...shared, senders, options, lastAggregate: undefined, memory: {}, random: makeStream(user) };
     return runOwnRule(
       'playRound',
       { aggregate: rule },
@@ -68,7 +68,7 @@ export function playRound(rule: OwnRule, round: AttackedRound, options: OwnRuleC
       honest,
       workers,
       options: {},
-      random: drawFor('attack'),
+      random: makeStream('attack'),
       rehearse: clampRehearsed((tried) => aggregate(joinUpdates(tried), 'adversary')),
       readRank() {
         hasReadRank = true;

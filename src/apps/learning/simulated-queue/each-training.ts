@@ -60,8 +60,8 @@ export function judgeEachTraining(property: Property, scenario: ResolvedScenario
   const owners = playingRolesOf(scenario, registry)
     .flatMap((name) => versionsOf(registry, name))
     .flatMap((role) => [role, ...role.protocols]);
-  const ofPlayers = owners.flatMap(({ invariants = [], phrases = [] }) => [...invariants, ...phrases]);
-  if (!ofPlayers.some(({ name }) => name === property.name)) return property;
+  const playerProperties = owners.flatMap(({ invariants = [], phrases = [] }) => [...invariants, ...phrases]);
+  if (!playerProperties.some(({ name }) => name === property.name)) return property;
 
   const split: Property<Split> = {
     ...property,

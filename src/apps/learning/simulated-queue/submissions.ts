@@ -96,8 +96,8 @@ function resolveWords({ scenario = '', set = [] }: SubmitInput, nodes: ValueMap,
   const opened = openScenario(scenario, 'the scenario', set);
   if (opened.kind === 'refused') return opened;
 
-  const ofTraining = keysOfTraining(vocabularyOf(registry, Object.keys(nodes)));
-  const ignored = keysOf(scenarioSchema(registry).ast).filter((key) => !ofTraining.includes(key));
+  const trainingKeys = keysOfTraining(vocabularyOf(registry, Object.keys(nodes)));
+  const ignored = keysOf(scenarioSchema(registry).ast).filter((key) => !trainingKeys.includes(key));
   const idle = set.map((change) => change.split(/[.=]/u)[0]!).find((key) => [...ignored, 'network'].includes(key));
   if (idle !== undefined) {
     const message = 'belongs to the network, which no submission changes';

@@ -125,9 +125,9 @@ function refuseOtherCommand(loaded: LoadedScenario, hasSummary: boolean, install
   if (program?.isPacked === true) {
     refuse(`${program.section}.${program.key}`, `only the owner of ${node} installs a ${program.key}: leave it out`);
   }
-  const ofDeployment = deployed === undefined ? [] : codeOfProgram(deployed, false, node).map(({ name }) => name);
+  const deployedCodeNames = deployed === undefined ? [] : codeOfProgram(deployed, false, node).map(({ name }) => name);
   const other = codeOfProgram(loaded, hasSummary, node).find(
-    ({ name }) => !trainer.includes(name) && !ofDeployment.includes(name),
+    ({ name }) => !trainer.includes(name) && !deployedCodeNames.includes(name),
   );
   if (other !== undefined) refuse(other.path, notInstalled(other.name, installation));
 }
@@ -166,8 +166,8 @@ function refuseOnSite(loaded: LoadedScenario, hasSummary: boolean, installation:
 function inDeployedFolders(loaded: LoadedScenario, deployed: LoadedScenario): LoadedScenario {
   const { programFolder = '.', dataFolder = '.' } = deployed.scenario;
   const beside = dirname(fileOf(deployed));
-  const ofProgram = namedProgram(deployed.scenario, deployed.registry) && {
+  const programOptions = namedProgram(deployed.scenario, deployed.registry) && {
     programFolder: resolve(beside, programFolder),
   };
-  return { ...loaded, scenario: { ...loaded.scenario, dataFolder: resolve(beside, dataFolder), ...ofProgram } };
+  return { ...loaded, scenario: { ...loaded.scenario, dataFolder: resolve(beside, dataFolder), ...programOptions } };
 }

@@ -6,7 +6,7 @@ import { dirname } from 'node:path';
 import { publishDraft } from '../../../platform/whole-file.ts';
 import { filePieceBytes, type TrainingFile } from '../../../protocols/learning/training-operations.ts';
 
-/** Undefined if there is no such file. */
+/** Hashes a file piece by piece. Returns undefined if there is no such file. */
 export async function sha256OfFile(path: string): Promise<string | undefined> {
   const stats = await stat(path).catch(() => {});
   if (stats?.isFile() !== true) return undefined;
@@ -21,7 +21,7 @@ export async function sha256OfFile(path: string): Promise<string | undefined> {
   return digest.digest('hex');
 }
 
-/** Undefined if the file cannot be opened. */
+/** Reads up to `filePieceBytes` of a file from `offset` on. Returns undefined if the file cannot be opened. */
 export async function readPiece(path: string, offset: number): Promise<Uint8Array | undefined> {
   const file = await open(path).catch(() => {});
   if (file === undefined) return undefined;

@@ -51,13 +51,13 @@ export function readList(folder: string, ...keys: readonly string[]): SignedList
   throw new NodeRefused(`${path} ${problem}. If you move it away, the node gets the list from its peers`);
 }
 
-/** Throws `FolderRefused`. */
+/** Durably replaces the signed list of trainings in a node's folder. Throws `FolderRefused`. */
 export function saveList(folder: string, list: SignedList): void {
   replaceFile(listPathIn(folder), `${JSON.stringify(list)}\n`, { flush: true, mode: 0o600 });
   syncFolder(folder);
 }
 
-/** Throws `NodeRefused`. */
+/** Reads why nodes declined trainings. Throws `NodeRefused` if the file is damaged or of a later version. */
 export function readDeclines(folder: string): readonly Decline[] {
   const path = declinesPathIn(folder);
   if (!existsSync(path)) return [];
@@ -69,12 +69,12 @@ export function readDeclines(folder: string): readonly Decline[] {
   );
 }
 
-/** Throws `FolderRefused`. */
+/** Replaces the stored reasons why nodes declined trainings. Throws `FolderRefused`. */
 export function saveDeclines(folder: string, declines: readonly Decline[]): void {
   replaceFile(declinesPathIn(folder), `${JSON.stringify({ format: 1, declines })}\n`, { flush: true });
 }
 
-/** Throws `NodeRefused`. */
+/** Reads the result of the training that this peer finished last, if any. Throws `NodeRefused` for a damaged file. */
 export function readOwnResult(folder: string): OwnResult | null {
   const path = resultPathIn(folder);
   if (!existsSync(path)) return null;
@@ -86,7 +86,7 @@ export function readOwnResult(folder: string): OwnResult | null {
   );
 }
 
-/** Throws `FolderRefused`. */
+/** Stores the result of the training that this peer finished last. Throws `FolderRefused`. */
 export function saveOwnResult(folder: string, own: OwnResult): void {
   replaceFile(resultPathIn(folder), `${JSON.stringify({ format: 1, ...own })}\n`, { flush: true });
 }

@@ -27,7 +27,7 @@ function move(from: string, to: string): void {
   });
 }
 
-/** Undefined if there is no such file. */
+/** Returns the name, hash and size of a file, or undefined if there is no such file. */
 export async function describeFile(path: string, name: string): Promise<TrainingFile | undefined> {
   const sha256 = await sha256OfFile(path);
   return sha256 === undefined ? undefined : { name, sha256, bytes: statSync(path).size };

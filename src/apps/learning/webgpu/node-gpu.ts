@@ -5,7 +5,7 @@ import { DeviceFailure } from '../../../ml/backend.ts';
 /** This reference is kept because Node crashes if the object is garbage-collected while one of its devices lives. */
 let gpu: GPU | undefined;
 
-/** Throws `DeviceFailure` if the package is absent, or has no build for this machine. */
+/** Loads WebGPU for Node.js once. Throws `DeviceFailure` if the package is absent, or has no build for this machine. */
 export function gpuOfNode(): GPU {
   try {
     return (gpu ??= (createRequire(import.meta.url)('webgpu') as { create(options: string[]): GPU }).create([]));

@@ -8,8 +8,8 @@
  *
  * In each state, each party may send each call, and each deadline may pass. The cheater leaves out the first or the
  * last step of its lease, and may fall silent or pass the job on. All but the honest worker may send false digests and
- * witnesses. One initial state audits no lease, and the other audits all. Under rules 2 a third also plants an error
- * in every audit.
+ * witnesses. One initial state audits no lease, and the other audits all. Under version 2 of the rules, a third
+ * makes the worker show a deliberate error, a decoy, in every audit.
  *
  * To keep the states few, the consent is revoked and the job expires only between leases. After each step, balances,
  * stakes and the counters that only name a move or a round get their first values again, and a paused or banned member
@@ -35,7 +35,7 @@ import { defenderOf, owesSecret, disputeTurnOf } from '../../../protocols/market
 import type { MarketParameters } from '../../../protocols/market/parameters.ts';
 import { soundRules } from '../../../protocols/market/rules.ts';
 import { beaconCall, callsAbout } from './market/calls.ts';
-import { lifeCyclePlants } from './market/plants.ts';
+import { lifeCycleBugs } from './market/plants.ts';
 import { jobIn, stepProperties } from './market/properties.ts';
 import {
   accounts,
@@ -50,7 +50,7 @@ import {
   type Entries,
   type Sent,
 } from './market/steps.ts';
-import { trialCallsOf, trialPlants, trialProperties, withHiddenRoot } from './market/trials.ts';
+import { trialCallsOf, trialBugs, trialProperties, withHiddenRoot } from './market/trials.ts';
 
 /**
  * `broken` names the property that the last step broke. Equal states are one object, which keeps its actions for the
@@ -64,7 +64,7 @@ type State = {
 };
 type Action = { readonly words: string; readonly after: State };
 
-const rulesByPlant: Readonly<Record<string, MarketRules>> = { none: soundRules, ...lifeCyclePlants, ...trialPlants };
+const rulesByBug: Readonly<Record<string, MarketRules>> = { none: soundRules, ...lifeCycleBugs, ...trialBugs };
 const segments = 1;
 
 export const model = defineModel({
@@ -77,11 +77,11 @@ export const model = defineModel({
     plant: {
       about: 'a known fault in the rules; one that is named in words implies rules 2',
       default: 'none',
-      oneOf: Object.keys(rulesByPlant),
+      oneOf: Object.keys(rulesByBug),
     },
   },
   build: ({ steps, failures, rules, plant }) =>
-    market(steps, failures, rulesByPlant[plant]!, rules === 2 || plant in trialPlants),
+    market(steps, failures, rulesByBug[plant]!, rules === 2 || plant in trialBugs),
 });
 
 function reduced(entries: Entries, first: Entries): Entries {
@@ -111,7 +111,7 @@ function callsIn(entries: Entries): (readonly [Sent, string])[] {
   const revoke = {
     call: { type: 'revoke-consent', consent: grant.manifest.hash },
     words: 'revoke the consent',
-    isFalse: false,
+    isDishonest: false,
   } as const;
   const hides = entryOf(entries, marketKey)!.rules === 2;
   const aboutJob = callsAbout(job, segments).map((plain) =>
@@ -120,8 +120,8 @@ function callsIn(entries: Entries): (readonly [Sent, string])[] {
   const calls = [...aboutJob, ...(job.lease === null ? [revoke] : [])];
   return parties.flatMap((party) => {
     const account = accounts[party];
-    const own = calls.filter(({ call, isFalse }) =>
-      party === 'worker' ? !isFalse : isFalse || call.type !== 'commit',
+    const own = calls.filter(({ call, isDishonest }) =>
+      party === 'worker' ? !isDishonest : isDishonest || call.type !== 'commit',
     );
     const rounds = owesSecret(beacon, account) ? [beacon.round] : [];
     const secrets = rounds.map((round) =>
@@ -178,8 +178,12 @@ const reaches = (status: JobStatus): ModelProperty<State> => ({
   holds: ({ entries }) => jobIn(entries).status === status,
 });
 
-const propertiesOf = (ofSteps: typeof stepProperties): ModelProperty<State>[] => [
-  ...ofSteps.map(([name]) => ({ name, kind: 'always' as const, holds: ({ broken }: State) => broken !== name })),
+const propertiesOf = (checkedStepProperties: typeof stepProperties): ModelProperty<State>[] => [
+  ...checkedStepProperties.map(([name]) => ({
+    name,
+    kind: 'always' as const,
+    holds: ({ broken }: State) => broken !== name,
+  })),
   {
     name: 'the job ends',
     kind: 'eventually',
@@ -204,7 +208,7 @@ function market(
   rules: MarketRules,
   hasTrials: boolean,
 ): Omit<Model<State, Action>, 'name' | 'about'> {
-  const ofSteps = hasTrials ? [...stepProperties, ...trialProperties] : stepProperties;
+  const checkedStepProperties = hasTrials ? [...stepProperties, ...trialProperties] : stepProperties;
   const firsts = (hasTrials ? trialStarts : starts).map((start) =>
     firstEntries(
       {
@@ -237,7 +241,7 @@ function market(
     const stepped = afterBlock(start, sent === undefined ? [] : [sent], rules);
     if (stepped === undefined) return [];
     const step = { ...stepped, before, segments, call: sent?.[1], sender: sent && accounts[sent[0]] };
-    const broken = ofSteps.find(([, holds]) => !holds(step))?.[0] ?? null;
+    const broken = checkedStepProperties.find(([, holds]) => !holds(step))?.[0] ?? null;
     return [{ words, after: stateOf(reduced(stepped.entries, firsts[0]!), broken) }];
   }
 
@@ -254,7 +258,7 @@ function market(
     actions: (state) => (state.actions ??= actionsIn(state)),
     fingerprint: ({ number }, words) => words.word(number),
     next: (_, { after }) => after,
-    properties: propertiesOf(ofSteps),
+    properties: propertiesOf(checkedStepProperties),
     actionText: ({ words }) => words,
     describe,
   };

@@ -6,7 +6,7 @@ export type Seed = { readonly host: string; readonly port: number; readonly key:
 /** The text that `peer start --seed` prints. */
 export const seedText = ({ host, port, key }: Seed): string => `${host}:${port}#${key}`;
 
-/** Undefined unless it is such a text, with a host name or an IPv4 address. */
+/** Parses `HOST:PORT#KEY`, where the host is a name or an IPv4 address. Returns undefined for anything else. */
 export function parseSeed(text: unknown): Seed | undefined {
   if (typeof text !== 'string') return undefined;
   const [, host, digits, key] = /^([\w.-]{1,253}):(\d{1,5})#([\da-f]{64})$/u.exec(text) ?? [];

@@ -23,7 +23,10 @@ function checkedSeed(text: string): string {
   );
 }
 
-/** Undefined if discovery is off. Throws `OperationRefused`. */
+/**
+ * Merges the flags into the stored discovery settings. Returns undefined if discovery is off. Throws
+ * `OperationRefused`.
+ */
 export function chooseDiscovery(
   stored: DiscoverySettings | undefined,
   { discover, seed, announce }: DiscoveryFlags,

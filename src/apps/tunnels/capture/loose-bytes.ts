@@ -52,7 +52,7 @@ export function bytesOfHex(text: string): Buffer {
   return Buffer.from(digits, 'hex');
 }
 
-/** Undefined if the bytes begin like none of the forms. */
+/** Reads the hellos from TLS records, bare handshake messages or a QUIC packet. Returns undefined for other bytes. */
 function hellosIn(bytes: Buffer): Iterable<Hello> | undefined {
   if (beginsHello(bytes)) return new HandshakeReader('records').push(bytes);
   if (bytes[0] === 1 && bytes[4] === 3) return new HandshakeReader('messages').push(bytes);

@@ -67,7 +67,7 @@ const etherTypes = { ipv4: 0x0800, ipv6: 0x86dd, pppoe: 0x8864 };
 const vlanTypes: ReadonlySet<number> = new Set([0x8100, 0x88a8, 0x9100]);
 const malformed = 'cut or malformed headers';
 
-/** Undefined for a frame of another protocol, such as ARP or ICMP. */
+/** Decodes a captured frame down to its transport. Returns undefined for another protocol, such as ARP or ICMP. */
 export function decodePacket(frame: CapturedFrame): Packet | Skipped | undefined {
   const { bytes, linkType } = frame;
   const link = links.get(linkType);

@@ -159,7 +159,7 @@ export class CarrierFailure extends Error {
 
 export const portalAdvice = 'A captive portal may be in the way: sign in to the network with a browser.';
 
-/** Throws a `CarrierFailure` that says what is wrong. */
+/** Parses a carrier's address. Throws a `CarrierFailure` that says what is wrong. */
 export function parseAddress(text: string): CarrierAddress {
   const read = readAddress(text);
   if (read.kind === 'refused') throw new CarrierFailure('bad-options', `${read.message}.`);

@@ -22,14 +22,14 @@ const servedMax = 4_096;
 
 /** Places that are limited in all and for each network. */
 class Places {
-  readonly #ofNetworks = new Map<string | undefined, number>();
+  readonly #countByNetwork = new Map<string | undefined, number>();
   readonly #max: number;
-  readonly #ofNetworkMax: number;
+  readonly #perNetworkMax: number;
   #taken = 0;
 
-  constructor(max: number, ofNetworkMax: number) {
+  constructor(max: number, perNetworkMax: number) {
     this.#max = max;
-    this.#ofNetworkMax = ofNetworkMax;
+    this.#perNetworkMax = perNetworkMax;
   }
 
   get isFull(): boolean {
@@ -37,18 +37,18 @@ class Places {
   }
 
   take(network: string | undefined): boolean {
-    const ofNetwork = this.#ofNetworks.get(network) ?? 0;
-    if (this.isFull || (network !== undefined && ofNetwork >= this.#ofNetworkMax)) return false;
+    const networkCount = this.#countByNetwork.get(network) ?? 0;
+    if (this.isFull || (network !== undefined && networkCount >= this.#perNetworkMax)) return false;
     this.#taken += 1;
-    this.#ofNetworks.set(network, ofNetwork + 1);
+    this.#countByNetwork.set(network, networkCount + 1);
     return true;
   }
 
   release(network: string | undefined): void {
     this.#taken -= 1;
-    const left = this.#ofNetworks.get(network)! - 1;
-    if (left === 0) this.#ofNetworks.delete(network);
-    else this.#ofNetworks.set(network, left);
+    const left = this.#countByNetwork.get(network)! - 1;
+    if (left === 0) this.#countByNetwork.delete(network);
+    else this.#countByNetwork.set(network, left);
   }
 }
 

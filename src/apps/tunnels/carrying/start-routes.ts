@@ -113,7 +113,7 @@ function directGatewaysOf(request: TransportRequest): NodeId[] {
   return all.filter((gateway) => used.has(gateway) && ways.between(request.options.id, gateway).kind === 'direct');
 }
 
-/** Undefined if no route uses TLS. */
+/** Reads the certificate chain and checks that it fits the routes' hosts. Returns undefined if no route uses TLS. */
 async function chainOf({ network }: TransportRequest, routes: readonly RealRoute[]): Promise<Chain | undefined> {
   const hosts = hostsOf(routes);
   const folder = network.sharedFolder ?? '.';
@@ -137,7 +137,7 @@ function certificateOf({ folder, options }: TransportRequest, { pem, first }: Ch
   throw new NodeRefused(`${options.id} does not have the key of ${certificateFile}: ${remedy}`);
 }
 
-/** Only a node with a proxy loads its library. */
+/** Creates the dialer for the node's proxy, if it has one. Only then is the proxy library loaded. */
 async function proxyOf(request: TransportRequest): Promise<DialSettings['proxy']> {
   const { proxy, events } = request.options;
   if (proxy === undefined) return undefined;

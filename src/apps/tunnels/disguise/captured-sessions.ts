@@ -29,7 +29,7 @@ export async function readSessions(
   const durationMs = observed.durationUs / 1_000;
   const all: Gathered[] = [];
   const latestOfPair = new Map<string, Gathered>();
-  const ofFlow = new WeakMap<Flow, Gathered>();
+  const gatheredByFlow = new WeakMap<Flow, Gathered>();
   let isFull = false;
   const begin = (flow: Flow, timeMs: number): Gathered | undefined => {
     const pair = `${flow.protocol} ${flow.client.address} ${endpointText(flow.server)}`;
@@ -41,12 +41,12 @@ export async function readSessions(
       all.push(session);
       latestOfPair.set(pair, session);
     }
-    ofFlow.set(flow, session);
+    gatheredByFlow.set(flow, session);
     return session;
   };
   const { gaps } = await readFlows(chunks, {
     packet(flow, { timeMs, payloadBytes }, isFromClient) {
-      const session = payloadBytes === 0 ? undefined : (ofFlow.get(flow) ?? begin(flow, timeMs));
+      const session = payloadBytes === 0 ? undefined : (gatheredByFlow.get(flow) ?? begin(flow, timeMs));
       if (
         session === undefined ||
         session.packets.length === observed.packetsMax ||

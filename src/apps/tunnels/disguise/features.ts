@@ -47,7 +47,7 @@ function histogram(values: readonly number[], count: number, binOf: (value: numb
 }
 
 /** The features of one direction: 1 for the client's packets, −1 for the server's. */
-function ofDirection(session: SeenSession, direction: number): number[] {
+function measureDirection(session: SeenSession, direction: number): number[] {
   const sizes: number[] = [];
   const bursts: number[] = [];
   const answerGapsUs: number[] = [];
@@ -78,8 +78,8 @@ export function featuresOf(whole: SeenSession): number[] {
   const cumulative = sizes.map((bytes) => (total += bytes));
   const timesUs = session.map(([, gapUs]) => (atUs += gapUs));
   return [
-    ...ofDirection(session, 1),
-    ...ofDirection(session, -1),
+    ...measureDirection(session, 1),
+    ...measureDirection(session, -1),
     ...first(sizes, 16),
     ...first(gapsUs, 12),
     ...summary(gapsUs),

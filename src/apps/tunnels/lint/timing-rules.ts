@@ -73,7 +73,7 @@ function fallbacksIn(connections: readonly Connection[]): Fallback[] {
 }
 
 /** A check for clients that can fall back from QUIC to TCP. */
-function ofFallingBack(check: (subject: Subject, connections: readonly Connection[]) => Finding): Rule['check'] {
+function makeFallbackCheck(check: (subject: Subject, connections: readonly Connection[]) => Finding): Rule['check'] {
   return (subject) => {
     if (subject.configuration.end === 'server') return [forClients];
     if (!subject.routes.some(isQuic) || !subject.routes.some(isOverTcp)) {
@@ -197,7 +197,7 @@ export const timingRules: readonly Rule[] = [
     id: 'fallback-back-off',
     sections: { '1.1': '5.6' },
     demands: 'when QUIC fails, a new session over TCP follows after 200 to 1,200 ms',
-    check: ofFallingBack((subject, connections) => {
+    check: makeFallbackCheck((subject, connections) => {
       const findings = fallbacksIn(connections).map((fallback) =>
         judgeBackOff(fallback, millis(subject.configuration.giveUpAfter)),
       );
@@ -208,7 +208,7 @@ export const timingRules: readonly Rule[] = [
     id: 'cover-connections',
     sections: { '1.1': '5.6' },
     demands: 'connections to two unrelated origins accompany that retry',
-    check: ofFallingBack((_subject, connections) => {
+    check: makeFallbackCheck((_subject, connections) => {
       const others = connections.filter(({ route, client }) => route === undefined && client !== undefined);
       others.sort((a, b) => a.startMs - b.startMs);
       const findings = fallbacksIn(connections).map((fallback) => judgeCover(fallback, others));
@@ -219,6 +219,6 @@ export const timingRules: readonly Rule[] = [
     id: 'retry-rate',
     sections: { '1.1': '5.6' },
     demands: 'there are at most two such retries in a minute',
-    check: ofFallingBack(checkRetryRate),
+    check: makeFallbackCheck(checkRetryRate),
   },
 ];

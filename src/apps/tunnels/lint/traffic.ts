@@ -165,7 +165,9 @@ function openingOf(
   return sequence === firstSequence ? { packet: number, isEncrypted: beginsHello(payload) } : undefined;
 }
 
-/** Throws `Malformed` if the bytes are no capture. */
+/**
+ * Reads the connections on the given routes from a packet capture. Throws `Malformed` if the bytes are not a capture.
+ */
 export async function readTraffic(chunks: AsyncIterable<Uint8Array>, routes: readonly LintedRoute[]): Promise<Traffic> {
   const observer = new Observer(routes);
   const { packets, gaps } = await readFlows(chunks, observer);

@@ -63,12 +63,12 @@ export async function checkModel(named: string, flags: CheckFlags, surroundings:
     if (!(error instanceof CommandRefused)) throw error;
     return endInvalid('-', [error.message]);
   }
-  const of = { file, sets: flags.set, budgets: flags.budget };
-  const loaded = await loadChecked(of, surroundings);
+  const checkedFile = { file, sets: flags.set, budgets: flags.budget };
+  const loaded = await loadChecked(checkedFile, surroundings);
   if (loaded.kind === 'refused') return endInvalid(loaded.name, loaded.messages);
   const summary = await (loaded.kind === 'opened'
     ? exploreScenario(loaded, flags, terminal)
-    : exploreModel(loaded, of, flags, terminal));
+    : exploreModel(loaded, checkedFile, flags, terminal));
   if (flags.out !== undefined && summary.check !== 'invalid') {
     const { files, notes } = await filesOfCheck(summary, flags.out, async (counterexample) => {
       if (loaded.kind === 'loaded') {
@@ -90,7 +90,7 @@ export async function checkModel(named: string, flags: CheckFlags, surroundings:
 
 async function exploreModel(
   loaded: Required<LoadedModel>,
-  of: CheckedFile,
+  checkedFile: CheckedFile,
   flags: CheckFlags,
   terminal: Terminal,
 ): Promise<CheckSummary> {
@@ -98,12 +98,12 @@ async function exploreModel(
   const { order } = flags;
   if (flags.quiet !== true) terminal.words(`Checking ${[model.name, valuesText(values)].join(' ').trim()}.`);
   const ports = portsOf(flags, terminal, isWalk(order));
-  if (isWalk(order)) return conductWalks(loaded, walksOf(order, flags), ports, of);
+  if (isWalk(order)) return conductWalks(loaded, walksOf(order, flags), ports, checkedFile);
   const request = { order, options: optionsOf(flags) };
   const done = await conductCheck(model, request, ports);
   return done.kind === 'refused'
     ? invalidCheck(model.name, request, done.messages)
-    : summarizeCheck(loaded, request, done, of);
+    : summarizeCheck(loaded, request, done, checkedFile);
 }
 
 async function exploreScenario(open: OpenScenario, flags: CheckFlags, terminal: Terminal): Promise<CheckSummary> {
@@ -137,9 +137,11 @@ function walksOf(
 const heapBytesDefault = 700 * 1024 * 1024;
 const heapShareMax = 0.75;
 
-/** With `mustEnd`, the check has limits of time and memory even if no flag sets one. */
+/**
+ * Gives a check its clock, progress output and limits. With `mustEnd`, time and memory are limited even without a flag.
+ */
 function portsOf(flags: CheckFlags, terminal: Terminal, mustEnd: boolean): CheckPorts {
-  const hasDefaults = mustEnd && (flags.minutes ?? flags.states ?? flags.walks) === undefined;
+  const hasDefaults = mustEnd && [flags.minutes, flags.states, flags.walks].every((given) => given === undefined);
   const minutes = flags.minutes ?? (hasDefaults ? 1 : Infinity);
   const untilMs = terminal.nowMs() + minutes * 60_000;
   const heap = getHeapStatistics();

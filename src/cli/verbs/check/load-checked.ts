@@ -5,20 +5,23 @@ import type { OpenScenario } from '../../../analysis/check/scenarios/open-scenar
 import type { Surroundings } from '../../../terminal/surroundings.ts';
 
 export async function loadChecked(
-  of: CheckedFile,
+  checkedFile: CheckedFile,
   { terminal, engine }: Surroundings,
 ): Promise<Required<LoadedModel> | OpenScenario | RefusedModel> {
-  if (/\.(?:ya?ml|json)$/iu.test(of.file)) {
+  if (/\.(?:ya?ml|json)$/iu.test(checkedFile.file)) {
     const { openScenario } = await import('../../../analysis/check/scenarios/open-scenario.ts');
-    return openScenario({ ...of, systems: (await engine()).systems, variables: terminal.environment });
+    return openScenario({ ...checkedFile, systems: (await engine()).systems, variables: terminal.environment });
   }
-  if (of.budgets === undefined) return loadModel(of.file, of.sets);
+  if (checkedFile.budgets === undefined) return loadModel(checkedFile.file, checkedFile.sets);
   const message = '--budget applies only to scenarios: a model file has its own budgets, and parameters for --set';
   return { kind: 'refused', name: '-', messages: [message] };
 }
 
-export async function loadAsModel(of: CheckedFile, surroundings: Surroundings): Promise<LoadedModel | RefusedModel> {
-  const loaded = await loadChecked(of, surroundings);
+export async function loadAsModel(
+  checkedFile: CheckedFile,
+  surroundings: Surroundings,
+): Promise<LoadedModel | RefusedModel> {
+  const loaded = await loadChecked(checkedFile, surroundings);
   if (loaded.kind !== 'opened') return loaded;
   const { loadedModelOf } = await import('../../../analysis/check/scenarios/open-scenario.ts');
   return loadedModelOf(loaded);

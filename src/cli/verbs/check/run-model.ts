@@ -24,13 +24,15 @@ export async function runModel(file: string, flags: RunFlags, surroundings: Surr
   const { terminal } = surroundings;
   refuseFlagsOfScenarios(flags);
   const fromMs = terminal.nowMs();
-  const of = { file, sets: flags.set, budgets: flags.budget };
+  const checkedFile = { file, sets: flags.set, budgets: flags.budget };
   const { seed = 1, path, steps: stepsMax = defaultSteps } = flags;
-  const loaded = await loadAsModel(of, surroundings);
+  const loaded = await loadAsModel(checkedFile, surroundings);
   const request: WalkRequest =
     path === undefined ? { kind: 'seed', seed, stepsMax } : { kind: 'path', seed, numbers: path };
   const summary =
-    loaded.kind === 'refused' ? invalidWalk(loaded.name, seed, of, loaded.messages) : walkModel(loaded, request, of);
+    loaded.kind === 'refused'
+      ? invalidWalk(loaded.name, seed, checkedFile, loaded.messages)
+      : walkModel(loaded, request, checkedFile);
   for (const message of summary.messages) terminal.words(printable(message));
   const wallSeconds = (terminal.nowMs() - fromMs) / 1_000;
   if (flags.json === true) terminal.result(printableJson({ ...summary, wallSeconds }));

@@ -99,10 +99,10 @@ export async function deployNetwork(
   const target = networkTarget(plan, flags, { file: file!, loaded, data, paths: [] });
   const record = readRecord(flags.out);
   const keys: ChosenKeys = chooseKeys(flags.out, record, nodeIdsOf(plan.nodes), target.keyCopies);
-  const ofSystems = await addedBySystems(loaded, keys, flags.out);
-  const route: CarrierRoute | undefined = signed && routeOf(loaded, ofSystems.files);
+  const systemAdditions = await addedBySystems(loaded, keys, flags.out);
+  const route: CarrierRoute | undefined = signed && routeOf(loaded, systemAdditions.files);
   const routeFiles = route === undefined ? [] : [[routeFileOf('roster.json'), routeText(route)] as const];
-  const added = { ...ofSystems, files: new Map([...ofSystems.files, ...routeFiles]) };
+  const added = { ...systemAdditions, files: new Map([...systemAdditions.files, ...routeFiles]) };
   const files = withAddedFiles(new Map([...target.otherFiles, ...target.files(keys.publicKeys, added)]), added);
   const changed = changeFolder(flags.out, { ...record, keys: keys.history }, files, () => {
     keepSecretsOutOfGit(flags.out);

@@ -56,14 +56,14 @@ export async function findData(
   const isDealt = ({ share }: SectionNeed): boolean => share !== undefined && target !== 'kubernetes-job';
   const needs = allNeeds.filter((need) => !isDealt(need));
   const sharing = [...new Set(allNeeds.filter(isDealt).map(({ node }) => node))];
-  const ofShares =
+  const shareData =
     sharing.length === 0 ? {} : await readShares(loaded, file, sharing, dataFolders, terminal.interrupted);
   const sparable = needs.filter(({ summary }) => summary !== undefined);
   const spared = target === 'kubernetes-job' ? [] : sparable.map(({ node }) => node);
   // An image needs the files that the program reports.
   const isRead = spared.length > 0 || (target !== 'systemd' && needs.some(({ hasProgram }) => hasProgram));
-  const ofSummary = isRead ? await readData(loaded, file, spared, dataFolders, terminal.interrupted) : {};
-  const read: Omit<DeploymentData, 'items'> = { ...ofShares, ...ofSummary };
+  const summaryData = isRead ? await readData(loaded, file, spared, dataFolders, terminal.interrupted) : {};
+  const read: Omit<DeploymentData, 'items'> = { ...shareData, ...summaryData };
   if (terminal.interrupted.aborted) throw new CommandRefused('interrupted, and nothing was written');
   for (const warning of warningsOfProgram(read.files ?? new Map())) terminal.words(warning);
 
@@ -162,9 +162,9 @@ function listSiteNodes({ scenario, registry }: LoadedScenario): NodeId[] {
 /** In a training at sites, the user's own roles that have no data. Their nodes load the code without an approval. */
 export function listRolesWithoutSite(loaded: LoadedScenario): string[] {
   const { scenario, registry } = loaded;
-  const ofSites = new Set(listSiteNodes(loaded).map((node) => parseNodeId(node)?.role));
-  if (ofSites.size === 0) return [];
-  return Object.keys(scenario.nodes).filter((role) => registry.own.has(role) && !ofSites.has(role));
+  const siteRoles = new Set(listSiteNodes(loaded).map((node) => parseNodeId(node)?.role));
+  if (siteRoles.size === 0) return [];
+  return Object.keys(scenario.nodes).filter((role) => registry.own.has(role) && !siteRoles.has(role));
 }
 
 function siteWordsOf(loaded: LoadedScenario, { target }: DeployFlags, ownNodes: ReadonlySet<NodeId>): string[] {
@@ -226,8 +226,10 @@ export function dataWordsOf(
     }),
   ]);
 
-  const ofInvited = items.filter(({ nodes }) => nodes.some((node) => !ownNodes.has(node))).map(({ name }) => name);
-  if (ofInvited.length > 0) lines.push(`Invited sites need their own copy of ${ofInvited.join(', ')}.`);
+  const namesForInvited = items
+    .filter(({ nodes }) => nodes.some((node) => !ownNodes.has(node)))
+    .map(({ name }) => name);
+  if (namesForInvited.length > 0) lines.push(`Invited sites need their own copy of ${namesForInvited.join(', ')}.`);
   lines.push(...siteWordsOf(loaded, flags, ownNodes), ...describeShares(shares, flags, ownNodes));
 
   if (whyNoSummary === undefined) return lines;

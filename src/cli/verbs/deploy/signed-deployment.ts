@@ -68,7 +68,9 @@ export interface SignedDeployment extends NonNullable<NetworkPlan['signed']> {
   saveInvitations(): void;
 }
 
-/** Undefined for a deployment whose roster is not signed. */
+/**
+ * Continues the signed roster in the output folder, or begins one. Returns undefined if the roster is not to be signed.
+ */
 export function signedDeployment(request: Request): SignedDeployment | undefined {
   const { out } = request.flags;
   const files = rosterNamesIn(out).map((name) => join(out, name));

@@ -26,7 +26,7 @@ export interface Installation {
  * Orrery is on no registry under its name, so a version number would install another package or none. The specifier
  * comes from the project itself, or from the nearest project around the running Orrery or the working folder.
  */
-export function installationFor(folder: string, root: string = packageRoot): Installation {
+export function chooseInstallation(folder: string, root: string = packageRoot): Installation {
   for (const project of [folder, ...foldersUpFrom(dirname(root)), ...foldersUpFrom(process.cwd())]) {
     const specifier = specifierIn(readManifest(project)?.manifest ?? {}, 'orrery');
     if (specifier === undefined) continue;
@@ -76,7 +76,7 @@ export function readManifest(folder: string): { readonly manifest: Manifest; rea
 }
 
 /** The folder's package.json with the keys that it lacks; `text` is undefined if it lacks none. No value is changed. */
-export function manifestFor(
+export function planManifest(
   folder: string,
   orrery: string,
   scenario: string,

@@ -13,7 +13,7 @@ import { shellWord } from '../../../platform/user-shell.ts';
 import { createFile, replaceFile } from '../../../platform/whole-file.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { Surroundings } from '../../../terminal/surroundings.ts';
-import { installationFor, manifestFor, packageRoot } from './init-manifest.ts';
+import { chooseInstallation, planManifest, packageRoot } from './init-manifest.ts';
 import { isService, readProject, type Project } from './service/project.ts';
 import { draftService } from './service/scenario.ts';
 
@@ -114,8 +114,8 @@ export function init(given: string, flags: InitFlags, { terminal }: Surroundings
   if (readTemplate(flags.template).has('train.py')) return initTrainer(given, flags, terminal);
   const folder = resolve(given);
   const { name, files, isGuided } = filesOf(flags);
-  const installation = installationFor(folder);
-  const manifest = manifestFor(folder, installation.specifier, `scenarios/${name}.yaml`);
+  const installation = chooseInstallation(folder);
+  const manifest = planManifest(folder, installation.specifier, `scenarios/${name}.yaml`);
   if (installation.isCheckout) {
     files.set('.npmrc', '; Build and copy the checkout of Orrery, instead of linking it.\ninstall-links=true\n');
   }

@@ -277,8 +277,10 @@ async function refuseValidMembership(
   { id, mate, secret, changesNetwork }: EarlierMembership,
   applicant: Omit<Applicant, 'secret'>,
 ): Promise<void> {
-  // The registrar hears a key only on the way that it had. A carrier also needs the ids that it had.
-  const canAsk = secret !== undefined && !changesNetwork && (mate === undefined) === (invitation.mates === undefined);
+  // The registrar accepts the earlier key only over the earlier network, and a carrier also needs the earlier ids.
+  const hadMate = mate !== undefined;
+  const getsMates = invitation.mates !== undefined;
+  const canAsk = secret !== undefined && !changesNetwork && hadMate === getsMates;
   const asEarlier = mate === undefined ? invitation : { ...invitation, node: id!, mates: [mate] };
   const standing = canAsk ? await askStanding(asEarlier, { ...applicant, secret }) : 'unknown';
   const owner = `${data} is the folder of ${id ?? 'a node'}`;
@@ -297,7 +299,7 @@ async function refuseValidMembership(
 
 const roleOf = (id: NodeId): string => parseNodeId(id)!.role;
 
-/** Undefined for a user's role, whose code `join` does not load. */
+/** Loads the recovery rule of a node's role. Returns undefined for a user's role, whose code `join` does not load. */
 async function recoveryRuleOf(id: NodeId): Promise<RecoveryRule | undefined> {
   const system = await systemsOnDemand.find(({ roleNames }) => roleNames.includes(roleOf(id)))?.load();
   return system?.roles.find(({ name }) => name === roleOf(id))?.recovery;

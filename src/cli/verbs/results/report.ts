@@ -51,7 +51,7 @@ export async function report(
   if (second !== undefined && flags.compare !== true) {
     throw new CommandRefused('two runs were given; add --compare to compare them');
   }
-  if (flags.compare === true && (flags.svg ?? flags.csv) !== undefined) {
+  if (flags.compare === true && (flags.svg !== undefined || flags.csv !== undefined)) {
     throw new CommandRefused('--svg and --csv require a single run; a comparison is a page');
   }
   const { systems } = await engine();

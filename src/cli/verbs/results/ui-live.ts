@@ -10,7 +10,11 @@ import type { LiveViewOffer } from '../../../terminal/live-views.ts';
 import type { Surroundings, UiFlags } from '../../../terminal/surroundings.ts';
 
 /** The offer that knows the folder, if any. Refuses the flags of the others. */
-export function offerFor(folder: string, flags: UiFlags, offers: readonly LiveViewOffer[]): LiveViewOffer | undefined {
+export function findLiveViewOffer(
+  folder: string,
+  flags: UiFlags,
+  offers: readonly LiveViewOffer[],
+): LiveViewOffer | undefined {
   const found = offers.find(({ marker }) => existsSync(join(folder, marker)));
   for (const { marker, options } of offers.filter((offer) => offer !== found)) {
     const given = options.find((option) => option.attributeName() in flags);

@@ -18,14 +18,14 @@ export async function walkModel(
   surroundings: Surroundings,
 ): Promise<number> {
   const { terminal } = surroundings;
-  const of = { file, sets: set, budgets: budget };
-  const loaded = await loadAsModel(of, surroundings);
+  const checkedFile = { file, sets: set, budgets: budget };
+  const loaded = await loadAsModel(checkedFile, surroundings);
   if (loaded.kind === 'refused') {
     for (const message of loaded.messages) terminal.words(message);
     return exitCodes.invalid;
   }
   try {
-    const server = await serveModel(loaded, of, port);
+    const server = await serveModel(loaded, checkedFile, port);
     terminal.words(`Open this address to explore ${loaded.model.name}; press Ctrl-C to stop.`);
     terminal.result(`ui=${server.address} model=${loaded.model.name}`);
     await interruption(terminal.interrupted);

@@ -26,7 +26,7 @@ export interface EarlierRun {
 /** The folder of the run that a checkpoint of one round belongs to. */
 const runOf = (folder: string): string => folder.replace(/[/\\]checkpoints[/\\]\d+$/u, '');
 
-/** Throws `CommandRefused`. */
+/** Finds the run that `--resume` names. Throws `CommandRefused` if this run cannot continue from it. */
 export function earlierRun(run: string, systems: readonly SystemDefinition[], usesWebGpu: boolean = false): EarlierRun {
   const [key] = systems
     .flatMap(({ roles }) => roles)

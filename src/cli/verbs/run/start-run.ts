@@ -23,7 +23,7 @@ export async function startRun(
     const { watch } = await import('../../watch/watch.ts');
     return watch(file, flags, terminal);
   }
-  if (/\.[cm]?[jt]s$/u.test(file) || (flags.path ?? flags.budget) !== undefined) {
+  if (/\.[cm]?[jt]s$/u.test(file) || flags.path !== undefined || flags.budget !== undefined) {
     const { runModel } = await import('../check/run-model.ts');
     return runModel(file, flags, surroundings);
   }

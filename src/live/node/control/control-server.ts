@@ -64,7 +64,7 @@ function siteOf({ node, work, operations, members }: ServedApi, guarding: Guardi
   return { node, describe, router: nodeRouter(operations, guarding, advice) };
 }
 
-/** By the ids of the members. The usual paths have the empty id. */
+/** Builds the API of each member, keyed by its id. The API at the usual paths has the empty id. */
 function sitesOf(api: ServedApi, guarding: Guarding): ReadonlyMap<string, Site> {
   const sites = new Map([['', siteOf(api, guarding)]]);
   for (const [id, member] of api.members ?? []) sites.set(id, siteOf({ ...member, work: api.work }, guarding));

@@ -70,10 +70,10 @@ const problems = {
 
 type ProblemName = keyof typeof problems;
 
-const ofProbes: readonly ProblemName[] = ['Malformed', 'TooLarge', 'Misdirected', 'RateLimited'];
-const ofReading: readonly ProblemName[] = [...ofProbes, 'Unauthorized', 'Unavailable'];
-const ofChanging: readonly ProblemName[] = [...ofReading, 'Conflict'];
-const ofOperations: readonly ProblemName[] = [...ofChanging, 'NoSuchOperation', 'NotJson', 'TimedOut'];
+const probeProblems: readonly ProblemName[] = ['Malformed', 'TooLarge', 'Misdirected', 'RateLimited'];
+const readProblems: readonly ProblemName[] = [...probeProblems, 'Unauthorized', 'Unavailable'];
+const changeProblems: readonly ProblemName[] = [...readProblems, 'Conflict'];
+const operationProblems: readonly ProblemName[] = [...changeProblems, 'NoSuchOperation', 'NotJson', 'TimedOut'];
 
 const referencesTo = (names: readonly ProblemName[]): JsonObject =>
   Object.fromEntries(names.map((name) => [problems[name].status, { $ref: `#/components/responses/${name}` }]));
@@ -96,9 +96,9 @@ const securityOf = (changes: boolean): JsonObject[] => (changes ? [{ bearer: [] 
 
 function withProblems(request: DescribedRequest): DescribedRequest {
   const [group] = request.tags;
-  if (group === 'probes') return { ...request, responses: { ...request.responses, ...referencesTo(ofProbes) } };
+  if (group === 'probes') return { ...request, responses: { ...request.responses, ...referencesTo(probeProblems) } };
   const changes = group === 'changing';
-  const responses = { ...request.responses, ...referencesTo(changes ? ofChanging : ofReading) };
+  const responses = { ...request.responses, ...referencesTo(changes ? changeProblems : readProblems) };
   return { ...request, security: securityOf(changes), responses };
 }
 
@@ -124,7 +124,7 @@ function describeOperations(
       summary: about,
       security: securityOf(changes),
       requestBody: { required: true, ...inJson(inputs.schemas[name]) },
-      responses: { 200: success, ...referencesTo(ofOperations) },
+      responses: { 200: success, ...referencesTo(operationProblems) },
     };
     return [operationsPath + name, { post }] as const;
   });
@@ -167,12 +167,12 @@ function describe(work: WorkDefinition, operations: OperationDefinitions, isMach
   // `Problem` takes the place of these two.
   const { UnauthorizedEncoded: _, NotPossibleEncoded: __, ...answers } = components.schemas;
   const schemas = { ...answers, Problem: opened(describeValues({ problem: problemSchema }).schemas['problem']) };
-  const ofRole = describeOperations(operations, schemas);
+  const roleOperations = describeOperations(operations, schemas);
   const responses = mapValues<Problem, JsonObject>(problems, responseOf);
   return {
     openapi,
     info,
-    paths: { ...mapValues(paths, (methods) => mapValues(methods, withProblems)), ...ofRole.paths },
-    components: { ...components, schemas: { ...schemas, ...ofRole.schemas }, responses },
+    paths: { ...mapValues(paths, (methods) => mapValues(methods, withProblems)), ...roleOperations.paths },
+    components: { ...components, schemas: { ...schemas, ...roleOperations.schemas }, responses },
   };
 }

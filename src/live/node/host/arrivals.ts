@@ -171,14 +171,14 @@ export class Arrivals {
 
   #mayBatch(peer: NodeId): boolean {
     if (this.#parts.hosted.role.batchesFrames !== true) return false;
-    const ofPeer = this.#batchedOfPeer.get(peer) ?? 0;
-    return ofPeer < limits.batchedFramesOfPeerMax && this.#batched < limits.batchedFramesMax;
+    const batchedOfPeer = this.#batchedOfPeer.get(peer) ?? 0;
+    return batchedOfPeer < limits.batchedFramesOfPeerMax && this.#batched < limits.batchedFramesMax;
   }
 
   #countBatched(peer: NodeId, change: 1 | -1): void {
-    const ofPeer = (this.#batchedOfPeer.get(peer) ?? 0) + change;
-    if (ofPeer === 0) this.#batchedOfPeer.delete(peer);
-    else this.#batchedOfPeer.set(peer, ofPeer);
+    const batchedOfPeer = (this.#batchedOfPeer.get(peer) ?? 0) + change;
+    if (batchedOfPeer === 0) this.#batchedOfPeer.delete(peer);
+    else this.#batchedOfPeer.set(peer, batchedOfPeer);
     this.#batched += change;
   }
 

@@ -4,7 +4,7 @@
  * Each record is stored with its revision, so that a judge can compare restored records with acknowledged
  * ones. A removal leaves a tombstone for the same reason, until the journal has its acknowledgement.
  */
-import type { FromBackup } from '../../../faults/backups.ts';
+import type { RestoreReport } from '../../../faults/backups.ts';
 import type { DiskFault } from '../../../faults/faults.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent, RecordChange, SaveCommand } from '../../../kernel/contract.ts';
@@ -55,7 +55,7 @@ export class NodeRecords {
   }
 
   /** The records from the disk, as the first input after the start. */
-  restore(incarnation: number, fromBackup?: FromBackup, asksIfDiskIsUnused: boolean = false): InputEvent {
+  restore(incarnation: number, fromBackup?: RestoreReport, asksIfDiskIsUnused: boolean = false): InputEvent {
     const { blobs, journal } = this.#parts;
     const lost: string[] = [];
     this.#store.bitRot = (key) => !isHostRecord(key) && this.#rots(key, incarnation) && lost.push(actorKeyOf(key)) > 0;

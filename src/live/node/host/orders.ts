@@ -3,7 +3,7 @@
  * pass between processes of one machine. A node without a fault injector gets no orders, and its reports are
  * dropped.
  */
-import type { FromBackup } from '../../../faults/backups.ts';
+import type { RestoreReport } from '../../../faults/backups.ts';
 import type { ComputeFault, DiskFault } from '../../../faults/faults.ts';
 import type { FrameRule, NamedFrame } from '../../../faults/rules.ts';
 import type { OwnerOperation, OperationOutcome } from '../../../host/operations.ts';
@@ -50,7 +50,7 @@ export interface Standing {
   readonly showsAnswers?: boolean;
   readonly orders: readonly NodeOrder[];
   /** Set if a fault has restored the node's folder since its last life. */
-  readonly fromBackup?: FromBackup;
+  readonly fromBackup?: RestoreReport;
   /** The version of its role that an upgrade has given it. */
   readonly version?: string;
 }

@@ -92,7 +92,7 @@ export class SenderPort {
     return this.#world.isDirect?.(peer) !== false;
   }
 
-  #rulesFor({ to }: Frame): readonly FrameRule[] {
+  #selectRules({ to }: Frame): readonly FrameRule[] {
     return this.#isDirect(to) ? this.#faults.rules : messageRules(this.#faults.rules);
   }
 
@@ -147,7 +147,7 @@ export class SenderPort {
     const cut = this.#cuts.get(frame.to);
     // Without a connection no frame can stall: the transport fails to connect.
     const isCut = cut !== undefined && this.#world.isConnected(frame.to);
-    const judgement = judgeFrame(this.#rulesFor(frame), this.#named, frame);
+    const judgement = judgeFrame(this.#selectRules(frame), this.#named, frame);
     const { verdict, fault } = judgement;
     if (isCut || verdict.kind === 'hold' || channel.held.length > 0) {
       const holder = isCut ? cut : verdict.kind === 'hold' ? fault : '';
@@ -200,12 +200,12 @@ export class SenderPort {
       this.#world.hit(cut, 'cut');
       return this.#world.fate(frame, 'lost');
     }
-    const { verdict, fault, delayUs, delayedBy, named } = judgeFrame(this.#rulesFor(frame), this.#named, frame);
+    const { verdict, fault, delayUs, delayedBy, named } = judgeFrame(this.#selectRules(frame), this.#named, frame);
     if (fault !== '') this.#world.hit(fault, verdict.kind);
     if (verdict.kind === 'drop' || verdict.kind === 'hold' || verdict.kind === 'break') {
       return this.#world.fate(frame, 'dropped');
     }
-    const { loss, fault: losing } = lossOf(this.#rulesFor(frame), frame, 0);
+    const { loss, fault: losing } = lossOf(this.#selectRules(frame), frame, 0);
     if (!named && drawUniform(frame.drawKey, purposes.loss) < loss) {
       this.#world.hit(losing, 'loss');
       return this.#world.fate(frame, 'lost');

@@ -107,9 +107,11 @@ export class Dock implements Conveyor {
   }
 
   /** Resolves when the nodes that have left, or one of them, have nothing more to send, or when that cannot be. */
-  async drained(signal: AbortSignal, only?: NodeId): Promise<void> {
-    const isBusy = (node: NodeId): boolean => (only ?? node) === node && !this.#carriage.isDrained(node);
-    const isSending = (): boolean => [...this.#departed].some(isBusy) || (only === undefined && this.#isHandingOver);
+  async drained(signal: AbortSignal, awaitedNode?: NodeId): Promise<void> {
+    const isBusy = (node: NodeId): boolean =>
+      (awaitedNode === undefined || awaitedNode === node) && !this.#carriage.isDrained(node);
+    const isSending = (): boolean =>
+      [...this.#departed].some(isBusy) || (awaitedNode === undefined && this.#isHandingOver);
     signal.addEventListener('abort', () => this.#wakeWatchers(), { once: true });
     while (!signal.aborted && this.#members.has(this.#id) && isSending()) await this.#change();
   }

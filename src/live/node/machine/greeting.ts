@@ -33,7 +33,7 @@ export function parcelOfBytes(protocol: string, bytes: Uint8Array): FrameParcel 
 const isVersion = (value: Value): value is [string, number] =>
   Array.isArray(value) && typeof value[0] === 'string' && typeof value[1] === 'number';
 
-/** Undefined if the bytes have another form. Later releases may add fields. */
+/** Decodes a greeting, and ignores fields that later releases may add. Returns undefined for bytes of another form. */
 export function readGreeting(bytes: Uint8Array): Greeting | undefined {
   const list = decode(bytes);
   const [versions, settings, wallMs] = (Array.isArray(list) ? list : []) as readonly Value[];

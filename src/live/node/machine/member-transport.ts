@@ -132,10 +132,10 @@ class MemberTransport implements Transport, Member {
   }
 
   #followRoster(): void {
-    const ofMembers = [...this.#links].filter(([peer]) => this.#isMember(peer));
+    const memberLinks = [...this.#links].filter(([peer]) => this.#isMember(peer));
     this.#options.followRoster?.();
     this.#keyOf = indexPeerKeys(this.#options);
-    for (const [peer, link] of ofMembers) if (!this.#isMember(peer)) link.cutOff();
+    for (const [peer, link] of memberLinks) if (!this.#isMember(peer)) link.cutOff();
   }
 
   #admitPiece(peer: NodeId, bytes: Uint8Array, signature: Uint8Array): boolean {

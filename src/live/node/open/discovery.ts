@@ -77,7 +77,8 @@ export class Discovery {
     const { open, limits, directory } = this.#parts;
     const patience = AbortSignal.timeout(limits.questionTimeoutMs);
     const answer = await ask(connection, streamNameIn(open, 'records'), wanted, patience);
-    for (const entry of Array.isArray(answer) ? answer.slice(0, recordsOfAnswerMax) : []) {
+    const entries = Array.isArray(answer) ? answer.slice(0, recordsOfAnswerMax) : [];
+    for (const entry of entries) {
       const [key, record, told]: readonly Value[] = Array.isArray(entry) ? entry : [];
       if (!(key instanceof Uint8Array && key.length === publicKeyBytes && record instanceof Uint8Array)) continue;
       const peerId = peerIdFromPublicKey(publicKeyFromRaw(key));

@@ -63,8 +63,10 @@ export class OpenNetwork {
     if (mayDialAnnounced(text, metIn ?? new Set(), hasProxy)) return true;
 
     const trusted = [...roster.peers()].filter(({ id }) => isTrusted(id));
-    const ofRoster = trusted.flatMap((one) => [...one.addresses, ...directory.addressesOf(one.peerId)]);
-    return this.#chosen.has(socketOf(text)) || ofRoster.some((one) => socketOf(one.toString()) === socketOf(text));
+    const rosterAddresses = trusted.flatMap((one) => [...one.addresses, ...directory.addressesOf(one.peerId)]);
+    return (
+      this.#chosen.has(socketOf(text)) || rosterAddresses.some((one) => socketOf(one.toString()) === socketOf(text))
+    );
   }
 
   /** Call it before the libp2p node starts. */

@@ -26,7 +26,9 @@ export function strangerIdOf(role: string, publicKey: Uint8Array): NodeId {
   return `${role}-x${letters}-${100_000n + (digest % 900_000n)}`;
 }
 
-/** Undefined if the key is of none of these roles. */
+/**
+ * Derives a stranger's id from its key, whose first byte marks its role. Returns undefined if that is none of `roles`.
+ */
 export function strangerWithKey(roles: readonly string[], publicKey: Uint8Array): NodeId | undefined {
   const role = roles.find((one) => markOf(one) === publicKey[0]);
   return role === undefined ? undefined : strangerIdOf(role, publicKey);

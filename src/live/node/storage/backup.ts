@@ -19,7 +19,7 @@ import { forEachBlobRef } from '../../../kernel/storage/blobs.ts';
 import { gitIgnoreName, keepFolderOutOfGit } from '../../../platform/git-ignore.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { draftOf, isDraft, publishDraft, syncFolder } from '../../../platform/whole-file.ts';
-import { decryptFor, passphraseFor, type Passphrase } from './encryption.ts';
+import { decryptWithPassphrase, readPassphrase, type Passphrase } from './encryption.ts';
 import type { NodeCopy } from './node-copy.ts';
 import { BackupRefused, NodeFolderRefused } from './refused.ts';
 
@@ -69,7 +69,7 @@ export type NodeToBackUp = Pick<BackedUpNode, 'node' | 'scenario' | 'publicKey' 
  * `NodeFolderRefused`.
  */
 export function writeBackup(folder: string, nodes: Iterable<NodeToBackUp>): void {
-  const passphrase = passphraseFor('BACKUP');
+  const passphrase = readPassphrase('BACKUP');
   orRefuseAs(BackupRefused, 'write', folder, () => {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     if (isAbandoned(folder)) removeBackup(folder);
@@ -195,7 +195,7 @@ export function nodesOfBackup(folder: string): readonly BackedUpNode[] {
 export function readBackedUp(folder: string, { node, lives, sha256: digest, isEncrypted }: BackedUpNode): NodeCopy {
   const path = join(folder, `${node}.cbor`);
   const bytes = readChecked(path, digest);
-  const plaintext = isEncrypted ? decryptFor('BACKUP', bytes) : bytes;
+  const plaintext = isEncrypted ? decryptWithPassphrase('BACKUP', bytes) : bytes;
   if (typeof plaintext === 'string') throw new BackupRefused(`${folder} ${plaintext}`, folder);
   const content: unknown = decode(plaintext);
   if (!Schema.is(NodeFile)(content)) throw damaged(path, 'it holds no node');
@@ -206,7 +206,7 @@ export function readBackedUp(folder: string, { node, lives, sha256: digest, isEn
     if (notBlobs.has(blob)) return;
     if (!Schema.is(Hex)(blob)) throw damaged(path, 'a record names no blob');
     const file = blobPath(folder, blob, isEncrypted && content.secret);
-    if (!blobs.has(blob)) blobs.set(blob, readChecked(file, blob, isEncrypted && passphraseFor('BACKUP')));
+    if (!blobs.has(blob)) blobs.set(blob, readChecked(file, blob, isEncrypted && readPassphrase('BACKUP')));
   });
   return { secret: content.secret, lives, stored, blobs, ...(content.files && { files: content.files }) };
 }

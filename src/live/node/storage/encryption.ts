@@ -88,12 +88,15 @@ export const variablesOf = (purpose: Purpose): readonly [keyFile: string, passph
 /** A key file is read once, so that a running node does not follow a change of it. */
 const known = new Map<Purpose, { readonly file: string; readonly text: string; readonly passphrase: Passphrase }>();
 
-/** Undefined if both variables are unset or empty. Backups fall back to the vault's. Throws `NodeFolderRefused`. */
-export function passphraseFor(purpose: Purpose): Passphrase | undefined {
+/**
+ * Reads a passphrase from the file or the text that the environment gives. Returns undefined if both variables are
+ * unset or empty. Backups fall back to the vault's passphrase. Throws `NodeFolderRefused`.
+ */
+export function readPassphrase(purpose: Purpose): Passphrase | undefined {
   const [ofFile, ofText] = variablesOf(purpose);
   const file = process.env[ofFile] ?? '';
   const text = process.env[ofText] ?? '';
-  if (file === '' && text === '') return purpose === 'BACKUP' ? passphraseFor('VAULT') : undefined;
+  if (file === '' && text === '') return purpose === 'BACKUP' ? readPassphrase('VAULT') : undefined;
   if (file !== '' && text !== '') throw new NodeFolderRefused(`${ofFile} and ${ofText} are both set: unset one`, file);
   const last = known.get(purpose);
   if (last?.file === file && last.text === text) return last.passphrase;
@@ -106,8 +109,8 @@ export function passphraseFor(purpose: Purpose): Passphrase | undefined {
 }
 
 /** The plaintext, or why there is none, as text to follow the file's name. */
-export function decryptFor(purpose: Purpose, bytes: Uint8Array): Uint8Array | string {
-  const passphrase = passphraseFor(purpose);
+export function decryptWithPassphrase(purpose: Purpose, bytes: Uint8Array): Uint8Array | string {
+  const passphrase = readPassphrase(purpose);
   if (passphrase === undefined) return `is encrypted: set ${variablesOf(purpose).join(' or ')}`;
   return passphrase.decrypt(bytes) ?? `does not open with ${passphrase.source}: give the one that encrypted it`;
 }

@@ -133,8 +133,8 @@ export async function replaceStorage(
   const draft = `${recordsPath(folder)}.new`;
   orRefuseAs(NodeFolderRefused, 'write', path, () => {
     writeFileSync(path, '', { mode: 0o600, flush: true });
-    const ofVault = [vaultMarkName, 'vault', 'vault.new'].map((name) => join(folder, name));
-    for (const old of [`${path}-wal`, `${path}-shm`, ...ofVault]) {
+    const vaultPaths = [vaultMarkName, 'vault', 'vault.new'].map((name) => join(folder, name));
+    for (const old of [`${path}-wal`, `${path}-shm`, ...vaultPaths]) {
       rmSync(old, { force: true });
     }
     syncFolder(folder);

@@ -280,7 +280,7 @@ export function restoreRecords(database: DatabaseSync, putBlob: PutBlob): Restor
   return { records: Object.fromEntries(records), damaged };
 }
 
-/** Undefined if the blob is missing or damaged. */
+/** Reads a blob and verifies its hash. Returns undefined if the blob is missing or damaged. */
 function readWholeBlob(database: DatabaseSync, blob: string): Uint8Array | undefined {
   const row = database.prepare('SELECT bytes FROM blobs WHERE name = ?').get(blob);
   const bytes = (row?.['bytes'] as Uint8Array | undefined) ?? joinChunks(database, blob);

@@ -13,7 +13,7 @@ import { isFilePresent } from '../../../platform/optional-file.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { publishDraft, replaceThrough, syncFolder, writing } from '../../../platform/whole-file.ts';
 import { checksumOf } from './checksum.ts';
-import { decryptFor, passphraseFor, type Passphrase } from './encryption.ts';
+import { decryptWithPassphrase, readPassphrase, type Passphrase } from './encryption.ts';
 import { readRecordsFile } from './records-file.ts';
 import { VaultFileRefused } from './refused.ts';
 import type { SaveFailure } from './save-failed.ts';
@@ -65,7 +65,7 @@ export function settleVaultFile(folder: string): void {
  * it encrypts a plain vault. Throws `NodeFolderRefused`.
  */
 export function readVaultFile(folder: string): readonly VaultEntry[] {
-  const passphrase = passphraseFor('VAULT');
+  const passphrase = readPassphrase('VAULT');
   settleVaultFile(folder);
   refuseLostVault(folder);
   const found = read(join(folder, fileName));
@@ -113,7 +113,7 @@ function read(path: string, opened?: number): { version: number; entries: readon
   }
   const body = new Uint8Array(bytes.subarray(offsets.body));
   if (checksumOf(body) !== bytes.readUInt32LE(offsets.checksum)) throw damaged('its checksum is wrong');
-  const plaintext = version === versions.plain ? body : decryptFor('VAULT', body);
+  const plaintext = version === versions.plain ? body : decryptWithPassphrase('VAULT', body);
   if (typeof plaintext === 'string') throw new VaultFileRefused(`${path} ${plaintext}`, path);
   const pairs = decode(plaintext);
   if (!Array.isArray(pairs) || !pairs.every(isPair)) throw damaged('it holds no list of entries');
@@ -125,14 +125,14 @@ function read(path: string, opened?: number): { version: number; entries: readon
  * sync fails: either file may then survive, so the node must not go on.
  */
 export function writeVaultFile(folder: string, entries: readonly VaultEntry[]): SaveFailure | undefined {
-  const failure = replace(folder, fileName, bytesOf(entries, passphraseFor('VAULT')));
+  const failure = replace(folder, fileName, bytesOf(entries, readPassphrase('VAULT')));
   if (failure === undefined) markVault(folder, entries);
   return failure;
 }
 
 /** Writes entries that take effect when the records get the blob of this name, and otherwise never. */
 export function stageVaultFile(folder: string, entries: readonly VaultEntry[], blob: string): SaveFailure | undefined {
-  return replace(folder, stagedPrefix + blob, bytesOf(entries, passphraseFor('VAULT')));
+  return replace(folder, stagedPrefix + blob, bytesOf(entries, readPassphrase('VAULT')));
 }
 
 /** Writes the vault of a locked folder again, under another passphrase or none. Throws `NodeFolderRefused`. */

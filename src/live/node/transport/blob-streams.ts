@@ -27,7 +27,7 @@ export function sendRequest(stream: Stream, { ref: { blob, bytes }, receivedByte
   stream.send(joinPieces([encode(from === 0 ? { blob, bytes } : { blob, bytes, from })]));
 }
 
-/** Undefined for a malformed request. */
+/** Reads a request for a blob from a stream. Returns undefined if the request is malformed. */
 export async function readRequest(stream: Stream): Promise<BlobRequest | undefined> {
   const { value: piece } = await piecesOf(stream, requestBytesMax).next();
   const request = piece === undefined ? undefined : decode(piece);
@@ -47,7 +47,8 @@ const tooMuch = (): Error => new Error('more bytes arrived than were requested')
 export async function readAnswer(stream: Stream, partial: PartialBlob, progressed: () => void): Promise<void> {
   const isLarge = partial.ref.bytes >= largeTransferBytesMin;
   let awaitsConfirmation = partial.receivedBytes > 0;
-  for await (const { part, restBytes } of partial.missingBytes === 0 ? [] : partsOfPieces(stream, pieceBytesMax)) {
+  const awaitedParts = partial.missingBytes === 0 ? [] : partsOfPieces(stream, pieceBytesMax);
+  for await (const { part, restBytes } of awaitedParts) {
     // Only the piece that confirms an offset is empty. Further ones would cost time, and count against no limit.
     if (part.length === 0 && !awaitsConfirmation) return stream.abort(tooMuch());
     if (awaitsConfirmation && part.length > 0) partial.rewind();

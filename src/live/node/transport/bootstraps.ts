@@ -67,7 +67,7 @@ export class Bootstraps {
       } catch (error) {
         if (signal.aborted || isSelf(error)) return;
         failures += 1;
-        const words = isOvertaken(error) || failures <= limits.bootstrapQuietFailures ? '' : wordsFor(error);
+        const words = isOvertaken(error) || failures <= limits.bootstrapQuietFailures ? '' : describeDialError(error);
         if (words !== '' && words !== complaint) log(`the bootstrap address ${text} ${words}; it is tried again`);
         complaint = words;
         target = address;
@@ -82,7 +82,7 @@ function isSelf(error: unknown): boolean {
   return (error as Error).name === 'InvalidPeerIdError';
 }
 
-function wordsFor(error: unknown): string {
+function describeDialError(error: unknown): string {
   if (error instanceof ProxyFailed) return 'is not reached through the proxy';
   if (error instanceof StrangerAnswered) return 'belongs to a node that is not in the roster';
   if (/identity key|remote peer/iu.test((error as Error).message)) return 'belongs to another node than it says';

@@ -78,7 +78,7 @@ export class Connection {
   #isClosing = false;
   #hasWritten = false;
   /** Why the socket has closed; the connection ends once its last packets are read. */
-  #closedFor: string | undefined;
+  #closeReason: string | undefined;
   /** The blobs that came with the frame that the node is handling. */
   blobs: readonly Uint8Array[] = [];
 
@@ -114,7 +114,7 @@ export class Connection {
       if (code.startsWith('WS_ERR')) this.reject(code.endsWith('LENGTH') ? 'tooLarge' : 'malformed');
     });
     socket.on('close', (code) => {
-      this.#closedFor = reasonOfCode(code);
+      this.#closeReason = reasonOfCode(code);
       void this.#read();
     });
     this.#timers.push(
@@ -215,7 +215,7 @@ export class Connection {
       this.#regulate();
     }
     this.#isReading = false;
-    if (this.#closedFor !== undefined && !this.#isPaused) this.end(this.#closedFor);
+    if (this.#closeReason !== undefined && !this.#isPaused) this.end(this.#closeReason);
   }
 
   async #take(packet: Packet): Promise<void> {

@@ -74,7 +74,8 @@ export class OwnFormat implements WireFormat {
   }
 
   #readPiece(piece: Uint8Array, isLast: boolean): PacketRefusal | undefined {
-    if (isLast ? piece.length > pieceBytes : piece.length !== pieceBytes) return 'malformed';
+    const hasValidLength = isLast ? piece.length <= pieceBytes : piece.length === pieceBytes;
+    if (!hasValidLength) return 'malformed';
     this.#blobBytes += piece.length;
     if (this.#blobBytes > this.#blobBytesMax || this.#blobs.length >= blobsOfFrameMax) return 'tooLarge';
     this.#pieces.push(piece);

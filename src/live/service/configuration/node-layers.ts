@@ -51,7 +51,7 @@ export function flagLayer(flags: NodeFlags): Layer {
   return entries;
 }
 
-/** Empty variables count as not set, as with a line `NAME=` in a file of variables. */
+/** Reads a node's settings from environment variables. An empty variable, as from a line `NAME=`, counts as not set. */
 export function environmentLayer(environment: Environment): Layer {
   const entries = new Map<string, SourceEntry>();
   for (const name of nodeKeyNames) {

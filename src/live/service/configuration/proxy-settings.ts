@@ -22,7 +22,10 @@ function parsed(text: string, report: (message: string) => void): Proxy | undefi
   }
 }
 
-/** Empty without a proxy. With one, the node listens on loopback only, for an onion service. */
+/**
+ * Reads a node's proxy settings, which are empty if it has no proxy. A node with a proxy may listen only on loopback,
+ * for an onion service.
+ */
 export function proxySettingsOf(words: NodeWords, report: (path: KeyPath, message: string) => void): ProxySettings {
   const { proxy: text, proxyFile, listen = ['/ip4/127.0.0.1/tcp/4001'], announce = [], bootstrap = [] } = words;
   if (text === undefined && proxyFile === undefined) {

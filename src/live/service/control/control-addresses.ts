@@ -36,7 +36,7 @@ export function readControlAddresses(place: string): ControlAddressesRead {
     const { origin, pathname } = new URL(place);
     return read([{ address: pathname.startsWith(membersPath) ? origin + pathname.replace(/\/$/u, '') : origin }]);
   }
-  if (statSync(place, { throwIfNoEntry: false })?.isDirectory() === true) return ofFolder(place);
+  if (statSync(place, { throwIfNoEntry: false })?.isDirectory() === true) return readAddressesOfFolder(place);
   if (controlAddressOf(place) !== undefined && URL.canParse(`http://${place}`)) {
     return read([{ address: `http://${place}` }]);
   }
@@ -52,7 +52,7 @@ const read = (nodes: readonly ControlledPlace[], tokenFile?: string): ControlAdd
   tokenFile,
 });
 
-function ofFolder(folder: string): ControlAddressesRead {
+function readAddressesOfFolder(folder: string): ControlAddressesRead {
   // A Kubernetes deployment lists ports inside pods. On this machine another program may use such a port, and must not
   // get the token.
   if (existsSync(join(folder, 'kustomization.yaml'))) {

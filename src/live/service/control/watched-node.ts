@@ -22,7 +22,7 @@ export class WatchedNode implements ControlledNode {
   readonly #leaves: ReadonlySet<string>;
   readonly #progress = new Progress();
   readonly #metrics = new Metrics();
-  readonly #ofProcess = new ProcessMetrics(this.#metrics);
+  readonly #processMetrics = new ProcessMetrics(this.#metrics);
   readonly #gauges: SystemGauges;
 
   constructor(play: Play) {
@@ -43,7 +43,7 @@ export class WatchedNode implements ControlledNode {
   }
 
   close(): void {
-    this.#ofProcess.close();
+    this.#processMetrics.close();
   }
 
   /** Any answer at all proves that the event loop runs. */
@@ -111,7 +111,7 @@ export class WatchedNode implements ControlledNode {
   metrics(): string {
     const { node, view, work, progress, clock } = this.#play;
     const metrics = this.#metrics;
-    this.#ofProcess.refresh();
+    this.#processMetrics.refresh();
     this.#gauges.showIn(metrics);
     metrics.note('orrery_peers_connected', view.peers.length);
     metrics.note('orrery_mailbox_inputs', node?.mailboxSize ?? 0);

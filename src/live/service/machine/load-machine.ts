@@ -29,7 +29,8 @@ export async function loadMachine(
   const problems = settingProblems(scenario, shared, machine);
   const carriers = new Set(scenario.scenario.carry?.flatMap((rule) => rule.carriers));
   const members: LoadedMember[] = [];
-  for (const id of problems.length > 0 ? [] : machine) {
+  const idsToLoad = problems.length > 0 ? [] : machine;
+  for (const id of idsToLoad) {
     // A carrier's journal would hold each piece twice.
     const journal = carriers.has(id) && shared.journal === 'write' ? 'off' : shared.journal;
     const configuration = configurationOf(id, scenario, { ...shared, journal }, machine);

@@ -23,7 +23,7 @@ interface RoutedSite {
   readonly scenario: LoadedScenario | undefined;
 }
 
-/** Throws `NodeFolderRefused`. */
+/** Loads a site and its carrier as the two members of one machine. Throws `NodeFolderRefused`. */
 export async function loadRoutedSite(site: RoutedSite, loadMember: LoadMember): Promise<MachineLoaded> {
   const { configuration, membership, mate, scenario } = site;
   const { id: node, data, roster, journal } = configuration;
@@ -41,9 +41,12 @@ export async function loadRoutedSite(site: RoutedSite, loadMember: LoadMember): 
   if (passenger.kind === 'refused') return passenger;
 
   const { site: _site, policy: _policy, epsilonMax: _limit, masks: _masks, ...common } = configuration;
-  const ofCarrier = { id: mate, data: join(folder, mate), listen: [], announce: [], start: 'now' } as const;
+  const carrierSettings = { id: mate, data: join(folder, mate), listen: [], announce: [], start: 'now' } as const;
   // A carrier's journal would hold each piece twice.
-  const carrier = await loadMember({ ...common, ...ofCarrier, journal: journal === 'write' ? 'off' : journal }, routed);
+  const carrier = await loadMember(
+    { ...common, ...carrierSettings, journal: journal === 'write' ? 'off' : journal },
+    routed,
+  );
   if (carrier.kind === 'refused') return carrier;
 
   const withKey = { ...carrier.member, loaded: { ...carrier.member.loaded, secret, notes: [] } };

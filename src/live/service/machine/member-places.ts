@@ -39,5 +39,5 @@ export function memberFoldersIn(folder: string, roles?: readonly string[]): stri
 export const hasRunIn = (folder: string): boolean => existsSync(join(folder, 'records.sqlite'));
 
 /** The nodes of a machine take consecutive ports, in id order. Port 0 stays any free port. */
-export const movedPort = (address: string, by: number): string =>
-  address.replace(/\/tcp\/([1-9]\d*)/u, (_, port: string) => `/tcp/${Number(port) + by}`);
+export const movedPort = (address: string, portOffset: number): string =>
+  address.replace(/\/tcp\/([1-9]\d*)/u, (_, port: string) => `/tcp/${Number(port) + portOffset}`);

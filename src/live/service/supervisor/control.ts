@@ -29,14 +29,19 @@ export class MachineControl {
   }
 
   /** Answers for this play of a member from now on. Resolves when the server listens. Throws `NodeRefused`. */
-  async register(play: Play, ofSteward: readonly ServedOperations[]): Promise<void> {
+  async register(play: Play, stewardOperations: readonly ServedOperations[]): Promise<void> {
     const { control } = this.#options.configuration;
     if (control === undefined) return;
     const { WatchedNode } = await import('../control/watched-node.ts');
     const { specification } = play.loaded;
-    const operations = joinOperations([...ofSteward, ...operationsOfRole(specification, play.operate)]);
+    const operations = joinOperations([...stewardOperations, ...operationsOfRole(specification, play.operate)]);
     this.#registered.get(specification.id)?.node.close();
-    this.#registered.set(specification.id, { node: new WatchedNode(play), operations, ofSteward, work: play.work });
+    this.#registered.set(specification.id, {
+      node: new WatchedNode(play),
+      operations,
+      ofSteward: stewardOperations,
+      work: play.work,
+    });
 
     if (this.#isComplete) this.#allRegistered.resolve();
     this.#updated = this.#updated.then(() => this.#update(control));

@@ -110,7 +110,7 @@ async function runMembers(options: MachineOptions, control: MachineControl, oute
   return end;
 }
 
-/** Only a member with a signed roster has a steward, and loads its code. */
+/** Runs a member until it ends. A member with a signed roster runs under a steward, whose code is loaded only then. */
 async function runToEnd(
   { loaded, openService }: LoadedMember,
   handle: MemberHandle,
@@ -130,8 +130,8 @@ function handleOf(
   const log = options.log.of(configuration.id);
   const named = configuration.id === options.configuration.id ? options : undefined;
   const isConfidential = options.machine.members.some(({ loaded }) => loaded.specification.role.confidential === true);
-  const ofProcess = { links, isConfidential, traces: options.traces, isEmbedded: options.embedding !== undefined };
-  const parts = { ...ofProcess, configuration, work, log, embedding: named?.embedding };
+  const processOptions = { links, isConfidential, traces: options.traces, isEmbedded: options.embedding !== undefined };
+  const parts = { ...processOptions, configuration, work, log, embedding: named?.embedding };
   const operations: ServedOperations[] = [];
   let playing: Play | undefined;
 

@@ -246,15 +246,17 @@ export class Play {
   /** Starts the network's work, or joins it if it is already running; returns the reason if the node cannot. */
   startWork(): string | undefined {
     const isStopping = this.supervisor.isActive && this.#purpose === 'stopWork';
-    return isStopping ? `it is stopping the ${this.work.name}: ask again when it has` : this.#restartFor('takePart');
+    return isStopping
+      ? `it is stopping the ${this.work.name}: ask again when it has`
+      : this.#restartForPurpose('takePart');
   }
 
   /** Makes the node stop the work; returns the reason if it cannot. */
   stopWork(): string | undefined {
-    return this.#restartFor('stopWork');
+    return this.#restartForPurpose('stopWork');
   }
 
-  #restartFor(purpose: 'takePart' | 'stopWork'): string | undefined {
+  #restartForPurpose(purpose: 'takePart' | 'stopWork'): string | undefined {
     const refusal = this.supervisor.phase === 'ended' ? 'it has ended' : whyCannotStartWork(this.loaded, this.work);
     if (refusal !== undefined) return refusal;
     if (this.supervisor.isActive && this.#purpose === purpose) return undefined;

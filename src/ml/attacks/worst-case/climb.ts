@@ -167,8 +167,11 @@ class PlanDrawer {
     if (kind < 0.3 && this.#space.rounds > 1) return { ...plan, ...this.#drawSchedule() };
 
     const change = this.#drawChange();
-    const only = this.#random() < 0.4 ? undefined : this.#pick(plan.parts);
-    return { ...plan, parts: plan.parts.map((part) => (only === undefined || part === only ? change(part) : part)) };
+    const chosenPart = this.#random() < 0.4 ? undefined : this.#pick(plan.parts);
+    return {
+      ...plan,
+      parts: plan.parts.map((part) => (chosenPart === undefined || part === chosenPart ? change(part) : part)),
+    };
   }
 
   /** Shortens the moves that are longer than the space allows. */

@@ -143,8 +143,8 @@ function searchDrawn(rule: SearchedRule, rounds: number): Findings {
   }
   const tighten = (tightness: number): AttackedRounds =>
     drawAttackedRounds(rule, { shape: 'cloud', rounds, tightness });
-  const ofCloud = sweeps[0]!.found.map(({ plan }) => plan);
-  const tight = searcher.tightenHonest([tighten(0.01), tighten(0.001)], ofCloud, tightTrials);
+  const cloudPlans = sweeps[0]!.found.map(({ plan }) => plan);
+  const tight = searcher.tightenHonest([tighten(0.01), tighten(0.001)], cloudPlans, tightTrials);
   return {
     found: [...sweeps.flatMap(({ found }) => found), ...tight.found],
     unbounded: sweeps.find(({ unbounded }) => unbounded !== undefined)?.unbounded,
@@ -171,8 +171,8 @@ function searchWide(rule: SearchedRule, small: Findings): Findings {
     placement: 'spread',
     parts: [{ attackers: rule.attackers, start: 'mean', along: { signs: -spreads } }],
   }));
-  const ofSmall = listBestPlans([small]).filter(({ honestRounds = 0 }) => honestRounds === 0);
-  const sweep = searcher.enlargeForgeries(rounds, [...inEachCoordinate, ...ofSmall], stepTrials.wide);
+  const smallPlans = listBestPlans([small]).filter(({ honestRounds = 0 }) => honestRounds === 0);
+  const sweep = searcher.enlargeForgeries(rounds, [...inEachCoordinate, ...smallPlans], stepTrials.wide);
   return { ...sweep, growsWithTightness: false, aimedAt: [rounds], searcher, effort };
 }
 
@@ -258,20 +258,21 @@ export function searchRule(rule: SearchedRule): SearchResult | string {
   const boundedBy = unbounded ? 'nothing' : small?.growsWithTightness ? 'length' : 'spread';
   const counted = boundedBy === 'length' && real ? real.found : all.flatMap(({ found }) => found);
   const worst = unbounded ?? findHighest(counted)!;
-  const ofWorst = all.find(({ found }) => found.includes(worst))!;
-  const smallest = shrinkFound(worst, unbounded !== undefined, ofWorst);
+  const sweepWithWorst = all.find(({ found }) => found.includes(worst))!;
+  const smallest = shrinkFound(worst, unbounded !== undefined, sweepWithWorst);
   const kappa = unbounded ? Infinity : Math.max(worst.kappa, smallest.kappa);
 
   const highestOfReal = findHighest(real?.found ?? []);
   const seeds = [worst.plan, smallest.plan, highestOfReal?.plan ?? []].flat();
-  const aimed = kappa > findSoundKappaMax(worst.rounds) ? findMostHarmfulPlan(real ?? ofWorst, seeds) : undefined;
+  const aimed =
+    kappa > findSoundKappaMax(worst.rounds) ? findMostHarmfulPlan(real ?? sweepWithWorst, seeds) : undefined;
   const failed = all.flatMap(({ searcher }) => searcher.failed ?? []).at(-1);
   return {
     boundedBy,
     kappa,
     drawnKappa: findHighest(drawn.flatMap(({ found }) => found))?.kappa,
     realKappa: highestOfReal?.kappa,
-    smallest: { ...smallest, isReal: ofWorst === real },
+    smallest: { ...smallest, isReal: sweepWithWorst === real },
     aimed,
     failure: failed && shrinkFailed(failed),
     whyNotDrawn,

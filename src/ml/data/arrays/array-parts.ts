@@ -67,10 +67,10 @@ export function partsOf(
       `there is no array ${quoted(names[0]!)}; it has ${has}: training.${word} names ${forms}`,
     );
   };
-  const inputsFor = (use: Use): string =>
+  const findInputs = (use: Use): string =>
     find('inputs', options.inputs === undefined ? usualNames.inputs : [options.inputs], use);
   const part = (use: Use): ArrayPart => {
-    const name = inputsFor(use);
+    const name = findInputs(use);
     const inputs = checkedInputs(arrays.get(name)!());
     const taken = new Set(options.ignore?.map((column) => columnIn(inputs, column)));
     const beside = (word: string, asked: string | undefined): StoredArray => {
@@ -109,8 +109,8 @@ export function partsOf(
     };
   };
   if (file.isTest) return [part('test')];
-  const trained = inputsFor('train');
-  const tested = markedName(arrays, inputsFor('train'), 'test');
+  const trained = findInputs('train');
+  const tested = markedName(arrays, findInputs('train'), 'test');
   return options.testData !== undefined || tested === undefined || tested === trained
     ? [part('train')]
     : [part('train'), part('test')];

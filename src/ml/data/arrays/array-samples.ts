@@ -154,7 +154,8 @@ function axesOf({ place, shape }: StoredArray, { channels }: OwnOptions): readon
       `the shape [${shape.join(', ')}] leaves open where channels are: say training.channels: first or last`,
     );
   }
-  return (channels === undefined ? mayBeFirst : channels === 'first') ? [1, 2, 3] : [3, 1, 2];
+  const hasChannelsFirst = channels === undefined ? mayBeFirst : channels === 'first';
+  return hasChannelsFirst ? [1, 2, 3] : [3, 1, 2];
 }
 
 function placed(part: ArrayPart, options: OwnOptions): Part {
@@ -240,12 +241,14 @@ const regressionHint = 'training.predict: numbers learns amounts';
 
 /** The class name of a row: its label, or the index of the 1 in a one-hot row. */
 function classOf({ part: { outputs, labels }, index }: Row): string {
-  const only = outputs[0]!;
+  const firstOutput = outputs[0]!;
   if (outputs.length === 1) {
-    if (only.type === 'text' || Number.isInteger(numberIn(only, index))) return textIn(only, index);
+    if (firstOutput.type === 'text' || Number.isInteger(numberIn(firstOutput, index))) {
+      return textIn(firstOutput, index);
+    }
     throw new DatasetRefused(
-      only.place,
-      `the label of sample ${index} is ${textIn(only, index)}, which is not a class: ${regressionHint}`,
+      firstOutput.place,
+      `the label of sample ${index} is ${textIn(firstOutput, index)}, which is not a class: ${regressionHint}`,
     );
   }
   const values = outputs.map((array) => numberIn(array, index));
@@ -262,10 +265,10 @@ function classOf({ part: { outputs, labels }, index }: Row): string {
  * a few large ones, such as years.
  */
 function classesOf(first: Part, rows: readonly Row[], { mayLackClasses = false }: OwnOptions): Outputs {
-  const ofRows = rows.map(classOf);
-  const found = [...new Set(ofRows)];
-  const isUnfit = found.length < 2 || found.length > classesMax;
-  if (mayLackClasses ? found.length > classesMax : isUnfit) {
+  const rowClasses = rows.map(classOf);
+  const found = [...new Set(rowClasses)];
+  const hasTooFewClasses = found.length < 2 && !mayLackClasses;
+  if (hasTooFewClasses || found.length > classesMax) {
     const hint = found.length < 2 ? '' : `; ${regressionHint}`;
     throw new DatasetRefused(
       first.labels[0]!.place,
@@ -298,7 +301,7 @@ function classesOf(first: Part, rows: readonly Row[], { mayLackClasses = false }
   }
   return {
     outputs,
-    labels: labelsOf(outputs.length, ofRows, (name) => places.get(name)!),
+    labels: labelsOf(outputs.length, rowClasses, (name) => places.get(name)!),
     readTargets: undefined,
     notes,
   };

@@ -95,13 +95,16 @@ export const valuesIn = (shape: readonly number[]): number => shape.reduce((prod
 /** Maximum number of dimensions, the same as in NumPy. */
 export const dimensionsMax = 64;
 
-/** In C order the last index varies fastest, in Fortran order the first. */
+/**
+ * Computes the stride of each axis, in values. In C order the last index varies fastest, in Fortran order the first.
+ */
 export function stridesOf(shape: readonly number[], order: 'C' | 'Fortran'): readonly number[] {
   return shape.map((_, axis) => valuesIn(order === 'C' ? shape.slice(axis + 1) : shape.slice(0, axis)));
 }
 
 export type StoredValues = Pick<StoredArray, 'type' | 'numberAt' | 'textAt'>;
 
+/** Gives access by position to the numbers that are stored in `data`, without copying them. */
 export function storedNumbers(
   data: Uint8Array,
   { name, bytes, read }: NumberType,

@@ -94,10 +94,12 @@ function meaningOfWords(words: readonly string[]): ColumnMeaning | undefined {
 }
 
 function meaningOfHeader(header: string): ColumnMeaning | undefined {
-  const ofWords = meaningOfWords(splitName(header));
-  const question = ofWords?.match === 'unambiguous' ? undefined : readQuestion(header);
-  if (question === undefined) return ofWords;
-  if (question === 'description') return ofWords?.holds === 'answers' ? { ...ofWords, match: 'description' } : ofWords;
+  const wordMeaning = meaningOfWords(splitName(header));
+  const question = wordMeaning?.match === 'unambiguous' ? undefined : readQuestion(header);
+  if (question === undefined) return wordMeaning;
+  if (question === 'description') {
+    return wordMeaning?.holds === 'answers' ? { ...wordMeaning, match: 'description' } : wordMeaning;
+  }
   return question;
 }
 
@@ -106,7 +108,9 @@ const companionColumn = /^(?:points|feedback) - |\[(?:score|feedback)\]$/iu;
 /** REDCap gives each option of a question with checkboxes a column: "Do you consent? (choice=No)". */
 const choiceSuffix = /\(choice=(.*)\)$/u;
 
-/** Undefined for a name that has nothing to do with consent. */
+/**
+ * Infers from a column's name what it says about consent. Returns undefined if the name has nothing to do with consent.
+ */
 export function meaningOfColumn(name: string): ColumnMeaning | undefined {
   if (companionColumn.test(name)) return undefined;
   const { header } = splitLegend(name.replace(choiceSuffix, ''));

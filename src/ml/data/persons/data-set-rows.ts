@@ -76,7 +76,7 @@ function readConsentColumns(
 const judgeQuestions = (columns: readonly TextColumn[], persons: readonly string[]): Finding[] =>
   judgeColumns(columns, persons).filter(({ weight }) => weight === 'certain');
 
-/** As in "no consent of 9 persons (5 with a clear no)". */
+/** Describes who has not consented, as in "no consent of 9 persons (5 with a clear no)". */
 function describeRefusals(
   { answers, persons: unconsenting }: Finding,
   persons: readonly string[],
@@ -130,8 +130,8 @@ export function screenDataSet(files: readonly TableFile[], given: DataSetColumns
   const { learned, features, declarations = {} } = given;
   const rules: ScreeningRules = { advice, unit: findPersonColumn(files) === undefined ? 'row' : 'person' };
   const all = readConsentColumns(files, learned, declarations);
-  const ofDisregarded = describeDisregarded(files, given, rules);
-  if (all.length === 0) return { leftOut: new Set(), questions: [], notes: ofDisregarded };
+  const disregardedNotes = describeDisregarded(files, given, rules);
+  if (all.length === 0) return { leftOut: new Set(), questions: [], notes: disregardedNotes };
 
   const persons = readPersons(files, all[0]!.cells.length);
   const questions = judgeQuestions(all, persons);
@@ -145,12 +145,12 @@ export function screenDataSet(files: readonly TableFile[], given: DataSetColumns
     throw new DatasetRefused(files[0]!.name, `no person consents. ${warnings.join(' ')}`);
   }
 
-  const ofFeatures = unapplied
+  const featureWarnings = unapplied
     .filter((finding) => [...finding.persons].some((person) => !unconsenting.has(person)))
     .map((finding) => warnOfFeature(finding, persons, rules));
   return {
     leftOut,
     questions: questions.map(({ column }) => column.name),
-    notes: [...warnings, ...ofFeatures, ...ofDisregarded],
+    notes: [...warnings, ...featureWarnings, ...disregardedNotes],
   };
 }

@@ -83,7 +83,8 @@ function asksForConsent(sentence: string, words: readonly string[]): boolean {
   const isOfStudy = /\b(?:study|research|survey)\b|participate$/u.test(phrase);
   const isOfRecords = ownRecords.test(sentence);
   const accepts = /\b(?:agree|accept)\b(?! that)/u.test(phrase);
-  if (havingRead.test(phrase) ? accepts || proceeding.test(phrase) : isOfStudy && proceeding.test(phrase)) return true;
+  if (havingRead.test(phrase) && (accepts || proceeding.test(phrase))) return true;
+  if (isOfStudy && proceeding.test(phrase)) return true;
   if (words.includes('optout')) return words.at(-1) === 'optout' || isOfStudy || isOfRecords || using.test(phrase);
 
   // "Do you want to participate in sports?" and "Do you like your data plan?" ask for no consent.

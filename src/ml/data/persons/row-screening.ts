@@ -104,19 +104,19 @@ function applyEnds(
   const unknown = isApplied ? countUnknown(column, answers, persons) : [];
   const unread = `${named} has cells that are no dates: ${listUnknown(unknown, unit)}.`;
   const effect = at === undefined ? 'Wherever the ends of consents are judged, these' : 'These';
-  const ofUnread =
+  const unreadNotes =
     unknown.length === 0
       ? []
       : [`${unread} ${effect} ${unit ?? 'person'}s are left out. Write a day such as 2030-01-31. ${advice}.`];
 
   const renaming = 'To apply it, rename it to consent_until';
   if (at === undefined) {
-    if (ends.size === 0) return warningOnly(...ofUnread);
+    if (ends.size === 0) return warningOnly(...unreadNotes);
     const first = `the first on ${[...ends.values()].sort()[0]!.slice(0, 10)}`;
     if (!isApplied) return warningOnly(`${named} may end consents, ${first}, but it is not applied. ${renaming}.`);
     const unchecked = 'A run reads no clock, so it also trains on those that have lapsed';
     const remedy = 'Write the day of the training as training.consent.date';
-    return warningOnly(`${named} ends consents, ${first}. ${unchecked}. ${remedy}.`, ...ofUnread);
+    return warningOnly(`${named} ends consents, ${first}. ${unchecked}. ${remedy}.`, ...unreadNotes);
   }
 
   const lapsed = findPersons(persons, (row) => answers[row] === 'no');
@@ -126,10 +126,10 @@ function applyEnds(
       ? warningOnly()
       : warningOnly(`${named} may mean that ${what}, but it is not applied. ${renaming}.`);
   }
-  const ofLapsed =
+  const lapsedNotes =
     lapsed.size === 0 ? [] : [`${named} says that ${what}. ${unit === 'row' ? 'Such' : 'Their'} rows are left out.`];
   const unconsenting = findPersons(persons, (row) => answers[row] === 'no' || answers[row] === 'unknown');
-  return { unconsenting, warnings: [...ofLapsed, ...ofUnread] };
+  return { unconsenting, warnings: [...lapsedNotes, ...unreadNotes] };
 }
 
 /** `findings` are those of this column. */
@@ -140,10 +140,10 @@ function screenColumn(
   rules: ScreeningRules,
 ): ScreenedRows[] {
   const meaning = recognizeColumn(column);
-  const ofAnswers = findings.map((finding) => applyFinding(finding, rules));
-  if (meaning?.holds === 'ends') return [applyEnds(column, meaning, persons, rules), ...ofAnswers];
+  const appliedFindings = findings.map((finding) => applyFinding(finding, rules));
+  if (meaning?.holds === 'ends') return [applyEnds(column, meaning, persons, rules), ...appliedFindings];
   const hasStarts = meaning?.holds === 'starts' && (meaning.match === 'unambiguous' || meaning.match === 'mention');
-  if (!hasStarts || findings.length > 0) return ofAnswers;
+  if (!hasStarts || findings.length > 0) return appliedFindings;
   return [warningOnly(`The column ${quoted(column.name)} seems to say when the consents began, which is not judged.`)];
 }
 
@@ -158,9 +158,9 @@ function describeData(
 ): string[] {
   if (screenColumn(column, findings, persons, rules).every(({ unconsenting }) => unconsenting.size === 0)) return [];
   const effect = `The model uses the column ${quoted(column.name)}, so it is data and leaves out nobody.`;
-  const ofUnknown = findings.filter(({ unknown }) => unknown.length > 0).map((one) => describeUnknown(one, rules));
+  const unknownNotes = findings.filter(({ unknown }) => unknown.length > 0).map((one) => describeUnknown(one, rules));
   const remedy = "If it says who consents to this training, take it out of the model's columns.";
-  return [[effect, ...ofUnknown, remedy].join(' ')];
+  return [[effect, ...unknownNotes, remedy].join(' ')];
 }
 
 /** Whether some persons say no in a column that may ask for consent, or may be an item of a questionnaire. */
@@ -203,11 +203,11 @@ export function screenRows(
     ({ column }) => column,
   );
   const screened = judged.flatMap((column) => screenColumn(column, others.get(column) ?? [], persons, rules));
-  const ofData = columns
+  const dataNotes = columns
     .filter(isData)
     .flatMap((column) => describeData(column, others.get(column) ?? [], persons, rules));
   return {
     unconsenting: new Set(screened.flatMap(({ unconsenting }) => [...unconsenting])),
-    warnings: [...screened.flatMap(({ warnings }) => warnings), ...ofData, ...describeOpinions(opinions, rules)],
+    warnings: [...screened.flatMap(({ warnings }) => warnings), ...dataNotes, ...describeOpinions(opinions, rules)],
   };
 }

@@ -27,8 +27,8 @@ export function checkValues(column: DeclaredColumn, { rows, placeOf }: SiteTable
   const { name, categories, values, isLearned, prose } = column;
   const misfits = countMisfits(column);
   if (misfits === 0) return [];
-  const ofValue = categories.length === 0 ? 'a number' : `one of ${fewOf(categories)}`;
-  const wanted = prose === undefined ? ofValue : `a text of up to ${textBytesMax} bytes`;
+  const expectedValue = categories.length === 0 ? 'a number' : `one of ${fewOf(categories)}`;
+  const wanted = prose === undefined ? expectedValue : `a text of up to ${textBytesMax} bytes`;
   const effect =
     isLearned || prose !== undefined ? 'Nothing is learned from these rows.' : 'These values are not used.';
   const first = placeOf(values.indexOf(Infinity));

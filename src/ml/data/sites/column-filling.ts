@@ -63,8 +63,8 @@ function fillFromSite(column: DeclaredColumn, { train, test }: Split, { policy, 
   const usual = usualValue(train, column);
   for (const rows of [train, test]) {
     const gaps = rows.filter((row) => Number.isNaN(values[row]));
-    const ofGaps = countPersons(gaps, persons) >= policy.groupMin ? (fill ?? usual) : usual;
-    for (const row of gaps) values[row] = ofGaps;
+    const gapFill = countPersons(gaps, persons) >= policy.groupMin ? (fill ?? usual) : usual;
+    for (const row of gaps) values[row] = gapFill;
     for (const row of rows) if (values[row] === Infinity) values[row] = usual;
   }
 }
@@ -93,10 +93,10 @@ export function rowsOfSmallGroups(
   groupOf: (row: number) => number,
   rules: FillRules,
 ): number[] {
-  const ofTrain = largeGroups(train, groupOf, rules);
-  const ofTest = largeGroups(test, groupOf, rules);
-  const isSmall = (row: number): boolean => !ofTrain.has(groupOf(row));
-  return [...train.filter(isSmall), ...test.filter((row) => isSmall(row) && !ofTest.has(groupOf(row)))];
+  const largeTrainGroups = largeGroups(train, groupOf, rules);
+  const largeTestGroups = largeGroups(test, groupOf, rules);
+  const isSmall = (row: number): boolean => !largeTrainGroups.has(groupOf(row));
+  return [...train.filter(isSmall), ...test.filter((row) => isSmall(row) && !largeTestGroups.has(groupOf(row)))];
 }
 
 function largeGroups(

@@ -15,8 +15,8 @@ type KeyTest = (key: string) => boolean;
 /** Makes the test of whether a key names a split: each of its values in these paths has a word for one. */
 function splitKeysAmong(paths: readonly string[]): KeyTest {
   const keys = paths.flatMap((path) => [...partitionKeysOf(path)]);
-  const ofData = new Set(keys.filter(([, value]) => !hasWord(value ?? '', splitWords)).map(([key]) => key));
-  return (key) => mayNameSplit(key) && !ofData.has(key);
+  const dataKeys = new Set(keys.filter(([, value]) => !hasWord(value ?? '', splitWords)).map(([key]) => key));
+  return (key) => mayNameSplit(key) && !dataKeys.has(key);
 }
 
 /** The folders and the file of a path, without the file's ending and without partitions by other keys. */

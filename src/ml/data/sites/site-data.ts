@@ -83,17 +83,17 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   if (gaps.isRefused) refuseRows(['The scenario has missing: refuse.', ...gaps.warnings]);
   const withRareValues = fillFeatures(columns, split, rules);
 
-  const ofRareClasses = rowsOfRareClasses(opened, split, rules);
-  const ofCover = (['train', 'test'] as const).flatMap((part) =>
+  const rareClassRows = rowsOfRareClasses(opened, split, rules);
+  const coverRows = (['train', 'test'] as const).flatMap((part) =>
     split[part].length < chosen[part].length ? drawCoverForGaps(split[part], secret, rules) : [],
   );
-  const unusable = new Set([...ofRareClasses, ...ofCover]);
+  const unusable = new Set([...rareClassRows, ...coverRows]);
   const isUsable = (row: number): boolean => opened.isLearnable(row) && !unusable.has(row);
   const trained = countPersons(split.train.filter(isUsable), persons);
   const tested = countPersons(split.test.filter(isUsable), persons);
 
-  const ofSmallGroups = reportSmallGroups(withRareValues, ofRareClasses, samples, reading);
-  const warnings = [...opened.warnings, ...gaps.warnings, ...ofSmallGroups];
+  const smallGroupReport = reportSmallGroups(withRareValues, rareClassRows, samples, reading);
+  const warnings = [...opened.warnings, ...gaps.warnings, ...smallGroupReport];
   if (trained < policy.personsMin) refuseRows([`It can train on ${tooFew(trained)}.`, ...warnings]);
   const isTestReleasable = tested >= policy.personsMin;
   const wantsTest = policy.heldOut !== 0 && reading.wantsAllRows !== true;
@@ -111,7 +111,7 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   const scored = chooseScoredRows(chosen.train, split.test, isUsable, reading, persons);
   const test = treatsRowsSingly === true ? split.test.filter(isUsable) : withCopies(split.test, isUsable);
   const testedClasses = [...Map.groupBy(split.test.filter(isUsable), (row) => samples.labels[row]).values()];
-  const ofPersons =
+  const personNotes =
     persons.ids === undefined ? [] : [`These are of ${counted(trained, 'person')} and ${tested} others.`];
   return {
     train: train.data,
@@ -121,7 +121,7 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
     ...(persons.ids && countRowsMin(train.rows, rules)),
     isTestReleasable,
     areClassesReleasable: testedClasses.every((rows) => countPersons(rows, persons) >= policy.groupMin),
-    notes: [...ofPersons, ...opened.notes],
+    notes: [...personNotes, ...opened.notes],
     warnings,
   };
 }
@@ -150,9 +150,10 @@ function countRowsMin(
   { persons, policy }: FillRules,
 ): Pick<SiteParts, 'rowsMin' | 'batchMin'> {
   const largestFirst = [...countRowsByPerson(rows.map(persons.of)).values()].sort((a, b) => b - a);
-  const rowsFor = (least: number): number => largestFirst.slice(0, least - 1).reduce((sum, count) => sum + count, 1);
-  const batchMin = rowsFor(policy.groupMin);
-  return { rowsMin: rowsFor(policy.personsMin), ...(batchMin > policy.groupMin && { batchMin }) };
+  const countRowsNeeded = (least: number): number =>
+    largestFirst.slice(0, least - 1).reduce((sum, count) => sum + count, 1);
+  const batchMin = countRowsNeeded(policy.groupMin);
+  return { rowsMin: countRowsNeeded(policy.personsMin), ...(batchMin > policy.groupMin && { batchMin }) };
 }
 
 function refuseRows(details: readonly string[]): never {
@@ -186,9 +187,9 @@ function drawCoverForGaps(remaining: readonly number[], secret: DrawKey, rules: 
   const { policy, persons, treatsRowsSingly } = rules;
   if (treatsRowsSingly === true || policy.groupMin === 1) return [];
 
-  const ofRows = remaining.reduce((hash, row) => hash.word(row), new ShortHash().begin());
+  const rowsHash = remaining.reduce((hash, row) => hash.word(row), new ShortHash().begin());
   const candidates = [...new Set(remaining.map(persons.of))];
-  const order = permutation(candidates.length, streamOf(numberedKey(secret, ofRows.end())));
+  const order = permutation(candidates.length, streamOf(numberedKey(secret, rowsHash.end())));
   const drawn = new Set(Array.from(order.subarray(0, policy.groupMin), (place) => candidates[place]));
   return remaining.filter((row) => drawn.has(persons.of(row)));
 }
@@ -202,7 +203,7 @@ function chooseSplit(opened: OpenedSite, { policy, wantsAllRows }: SiteReading, 
   return differing >= policy.personsMin ? { train: [...samples.labels.keys()], test: [] } : split;
 }
 
-/** Only `missing: refuse` refuses a site for its gaps. */
+/** Warns of rows with missing values, and says whether they get the site refused, which only `missing: refuse` does. */
 function reportGaps(
   { samples, columns, persons }: OpenedSite,
   { train, test }: Split,
@@ -225,20 +226,20 @@ function reportGaps(
   return { isRefused, warnings: [`${lost.length} of ${rows} rows are left out for ${where}.${remedy}`] };
 }
 
-const ofHeldOutRows = 'Such held-out rows are replaced too, so its figures can differ from those of its raw file.';
+const heldOutNote = 'Such held-out rows are replaced too, so its figures can differ from those of its raw file.';
 
 function reportSmallGroups(
   merged: readonly string[],
-  ofRareClasses: readonly number[],
+  rareClassRows: readonly number[],
   { labels, outputs }: OwnSamples,
   { policy: { groupMin } }: SiteReading,
 ): string[] {
-  const classes = [...new Set(ofRareClasses.map((row) => outputs[labels[row]!]!))];
+  const classes = [...new Set(rareClassRows.map((row) => outputs[labels[row]!]!))];
   const few = `fewer persons than its groupMin of ${groupMin}`;
   return [
     ...(merged.length === 0 ? [] : [`In ${fewOf(merged)}, the usual value takes the place of those with ${few}.`]),
     ...(classes.length === 0 ? [] : [`Nothing is learned from classes with ${few}: ${fewOf(classes)}.`]),
-    ...(merged.length + classes.length === 0 ? [] : [ofHeldOutRows]),
+    ...(merged.length + classes.length === 0 ? [] : [heldOutNote]),
   ];
 }
 
@@ -258,11 +259,11 @@ function withDrawnLabels({ samples, isLearnable, persons }: OpenedSite, { encodi
   const { classes, labels, readTargets } = samples;
   if (readTargets === undefined) {
     // A row's place depends on how many rows the persons before it have.
-    const drawFor = (row: number): number =>
+    const drawForRow = (row: number): number =>
       persons.ids === undefined
         ? drawUniform(substituteKey, 0, row)
         : drawUniform(childKey(substituteKey, persons.ids[persons.of(row)]!), 0);
-    const labelOf = (row: number): number => (isLearnable(row) ? labels[row]! : Math.floor(drawFor(row) * classes));
+    const labelOf = (row: number): number => (isLearnable(row) ? labels[row]! : Math.floor(drawForRow(row) * classes));
     return { ...samples, labels: labelsOf(classes, [...labels.keys()], labelOf) };
   }
   const means = encoding.targets?.means ?? Array<number>(classes).fill(0);

@@ -101,8 +101,8 @@ function readWantedColumns(
     throw new SiteRefused('the model takes the site as a feature, and sites.asFeature has no name for this one');
   }
   const table = readSiteTable(files, wanted.toSpliced(place, 1), options, gunzip);
-  const ofSite = { categories: [siteName], values: new Float64Array(table.rows) };
-  return { ...table, columns: table.columns.toSpliced(place, 0, ofSite) };
+  const siteColumnValues = { categories: [siteName], values: new Float64Array(table.rows) };
+  return { ...table, columns: table.columns.toSpliced(place, 0, siteColumnValues) };
 }
 
 function noteSiteColumn({ encoding: { siteColumn }, siteName = '' }: SiteReading): string[] {
@@ -121,8 +121,8 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
 
   const allowed = allowedEntries(site, policy);
   const { files, notes } = assignFileRoles(allowed.entries);
-  const ofPersons = policy.person === undefined ? [] : [{ name: policy.person, as: 'category' } as const];
-  const whole = readWantedColumns(files, [...wanted, ...ofPersons], reading);
+  const personColumns = policy.person === undefined ? [] : [{ name: policy.person, as: 'category' } as const];
+  const whole = readWantedColumns(files, [...wanted, ...personColumns], reading);
   const assigned = assignPersons(whole, whole.columns[wanted.length], policy, reading);
   const { table, persons } = assigned;
   if (reading.treatsRowsSingly !== true) {
@@ -188,7 +188,7 @@ function checkPersons(
 
 function openArraysOrImages(site: FolderEntry, reading: SiteReading): OpenedSite {
   const { encoding, policy, vocabulary } = reading;
-  if ((policy.columns ?? policy.person ?? policy.consentColumns) !== undefined) {
+  if ([policy.columns, policy.person, policy.consentColumns].some((given) => given !== undefined)) {
     throw new SiteRefused('its policy names columns, so it allows only tables');
   }
   const { own, notes } = readArraysOrImages(site, reading);
@@ -243,9 +243,9 @@ function readArraysOrImages(
     };
   }
   const labelFiles = new Set([options.label, options.testLabel].flat());
-  const ofSamples = entries.filter(({ name }) => !labelFiles.has(name));
-  if (ofSamples.length === 0) throw new SiteRefused('it has labels and no samples');
-  const { files, notes } = assignFileRoles(ofSamples);
+  const sampleEntries = entries.filter(({ name }) => !labelFiles.has(name));
+  if (sampleEntries.length === 0) throw new SiteRefused('it has labels and no samples');
+  const { files, notes } = assignFileRoles(sampleEntries);
   const byName = new Map(entries.map(({ name, bytes }) => [name, bytes]));
   return {
     own: arraySamples(site.name, format, files, declared, { files: byName, gunzip }),

@@ -129,11 +129,11 @@ export function assignPersons(
 
   const unnamed = rows.filter((row) => idOfRow[row] === '');
   const erasedRows = rows.filter((row) => erasedIds.has(idOfRow[row]!)).length;
-  const ofErased = `It leaves out ${counted(erasedRows, 'row')} of erased persons, which its files still hold.`;
+  const erasedNote = `It leaves out ${counted(erasedRows, 'row')} of erased persons, which its files still hold.`;
   return {
     table: kept.length === whole.rows ? whole : selectRows(whole, kept),
     persons: { ids, of: (row) => numberOfRow[row]! },
-    notes: erasedRows === 0 ? [] : [ofErased],
+    notes: erasedRows === 0 ? [] : [erasedNote],
     warnings: [...describeUnnamed(whole, unnamed), ...warnings, ...checkSpellings(ids)],
   };
 }

@@ -128,17 +128,17 @@ export function readSiteTable(
   const suspects = first.layout.columns.filter((column, at) => !taken.has(at) && isNamedForPersons(column));
 
   const tables = files.map((file, at) => (at === 0 ? first : openTableFile(file, null, gunzip)));
-  const ofConsent = findConsentColumns(tables.map(toSearchedFile), options.consentColumns);
-  const ofIds = ofConsent.length === 0 ? [] : first.layout.columns.filter(isNamedForPersons).slice(0, 1);
-  const ofPersons = [...suspects, ...ofIds];
+  const foundConsentColumns = findConsentColumns(tables.map(toSearchedFile), options.consentColumns);
+  const idColumns = foundConsentColumns.length === 0 ? [] : first.layout.columns.filter(isNamedForPersons).slice(0, 1);
+  const personColumns = [...suspects, ...idColumns];
 
   // With a decimal mark of its choice, the coordinator could turn a single cell into a misfit.
   const unasked = [
-    ...ofPersons.map((name) => ({ name, as: 'category' }) as const),
-    ...ofConsent.map(({ name }) => ({ name, as: 'category', known: doubtfulGaps }) as const),
+    ...personColumns.map((name) => ({ name, as: 'category' }) as const),
+    ...foundConsentColumns.map(({ name }) => ({ name, as: 'category', known: doubtfulGaps }) as const),
   ];
   const read = new NamedColumns([...wanted, ...unasked], { trustsFiles: true });
-  const firstOfConsent = wanted.length + ofPersons.length;
+  const firstOfConsent = wanted.length + personColumns.length;
   const absences: { readonly column: number; readonly start: number; readonly end: number }[] = [];
   let firstTested: number | undefined;
   for (const [at, table] of tables.entries()) {
@@ -146,8 +146,8 @@ export function readSiteTable(
     const order = [
       ...requireColumns(table.name, columns, names),
       ...suspects.map((name) => columns.indexOf(name)),
-      ...ofIds.map((name) => columnNamed(table.name, columns, name)),
-      ...ofConsent.map(({ name }) => columnNamed(table.name, columns, name)),
+      ...idColumns.map((name) => columnNamed(table.name, columns, name)),
+      ...foundConsentColumns.map(({ name }) => columnNamed(table.name, columns, name)),
     ];
     const start = read.rows;
     if (files[at]!.isTest) firstTested ??= start;
@@ -166,12 +166,12 @@ export function readSiteTable(
     firstTested,
     columns: columns.slice(0, wanted.length),
     likelyPersonColumns: suspects.filter((_, at) => hasRepeats(columns[wanted.length + at]!)),
-    consentColumns: ofConsent.map((head, at) => ({
+    consentColumns: foundConsentColumns.map((head, at) => ({
       ...head,
       isLabel: wanted[0]?.as !== 'text' && columnNamed(first.name, first.layout.columns, head.name) === places[0],
       ...columns[firstOfConsent + at]!,
     })),
-    ...(ofIds[0] !== undefined && { likelyIds: { name: ofIds[0], ...columns[firstOfConsent - 1]! } }),
+    ...(idColumns[0] !== undefined && { likelyIds: { name: idColumns[0], ...columns[firstOfConsent - 1]! } }),
     placeOf: (row) => read.placeOf(row),
     hashRows: () => files.flatMap((file) => hashRowsOf(openTableFile(file, null, gunzip))),
   };

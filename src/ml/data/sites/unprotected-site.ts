@@ -33,11 +33,11 @@ export function openUnprotected(site: FolderEntry, reading: SiteReading, chosen:
   }
 
   const all = opened.samples.labels.length;
-  const ofGaps = `${all - rows.length} of ${all} rows are left out, because values are missing.`;
-  return { ...opened, split, notes: rows.length < all ? [...opened.notes, ofGaps] : opened.notes };
+  const gapNote = `${all - rows.length} of ${all} rows are left out, because values are missing.`;
+  return { ...opened, split, notes: rows.length < all ? [...opened.notes, gapNote] : opened.notes };
 }
 
-/** Throws `SiteRefused`. */
+/** Reads and scales the training and test rows of an unprotected site. Throws `SiteRefused`. */
 export function readUnprotected(site: FolderEntry, reading: SiteReading, chosen: ScenarioSplit): SiteParts {
   return refusingUnreadable(site, reading, () => {
     const { samples, split, notes, warnings } = openUnprotected(site, reading, chosen);
@@ -110,12 +110,12 @@ function orderByContent(samples: OwnSamples, rows: readonly number[], key: DrawK
   for (const row of rows) {
     readRow(row, values.subarray(0, inputs));
     readTargets?.(row, values.subarray(inputs));
-    let ofRow = numberedKey(key, labels[row]!);
-    for (let at = 0; at < words.length; at += 2) ofRow = numberedKey(ofRow, words[at]!, words[at + 1]);
-    const content = drawUniform(ofRow, 0);
+    let rowKey = numberedKey(key, labels[row]!);
+    for (let at = 0; at < words.length; at += 2) rowKey = numberedKey(rowKey, words[at]!, words[at + 1]);
+    const content = drawUniform(rowKey, 0);
     const copy = (copies.get(content) ?? 0) + 1;
     copies.set(content, copy);
-    ranks[row] = drawUniform(ofRow, 0, copy);
+    ranks[row] = drawUniform(rowKey, 0, copy);
   }
   return rows.toSorted((a, b) => ranks[a]! - ranks[b]!);
 }

@@ -53,7 +53,8 @@ export function gapsOf(texts: ColumnTexts | undefined, isNumeric: boolean): Read
   const gaps = new Set([missing]);
   if (texts?.isTyped === true) return gaps;
   texts?.texts.forEach((text, index) => {
-    if (isNumeric ? isWeaklyMissing(text) : text === '-' && !texts.texts.includes('+')) gaps.add(index + 1);
+    const meansMissing = isNumeric ? isWeaklyMissing(text) : text === '-' && !texts.texts.includes('+');
+    if (meansMissing) gaps.add(index + 1);
   });
   return gaps;
 }

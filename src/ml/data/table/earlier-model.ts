@@ -46,7 +46,7 @@ export const hasVerbatimCategories = ({ texts }: ModelColumn): boolean =>
   texts.some(isMissing) || alikeAmong(texts).length > 0;
 
 /** Gives a text the spelling that the model knows, or null if it was a gap for the model. */
-export function spellingFor({ texts }: ModelColumn): (text: string) => string | null {
+export function makeSpellingMatcher({ texts }: ModelColumn): (text: string) => string | null {
   const known = new Set(texts);
   return (text) => {
     if (known.has(text)) return text;

@@ -30,7 +30,7 @@ function repairToken(found: string): string {
   return /^-?\d+$/u.test(found) && !Number.isSafeInteger(Number(found)) ? `"${found}"` : found;
 }
 
-/** Undefined for a text that is no JSON. */
+/** Parses JSON, after repairing its tokens where necessary. Returns undefined if the text is not JSON. */
 function parseJson(text: string): Json | undefined {
   try {
     return JSON.parse(mayNeedRepair.test(text) ? text.replaceAll(token, repairToken) : text) as Json;
@@ -96,7 +96,7 @@ function makeColumn(name: string, values: readonly (Json | undefined)[]): TypedC
   return { name, type, cellAt };
 }
 
-/** Throws `DatasetRefused`. */
+/** Reads JSON Lines as a table with one column for each flattened key. Throws `DatasetRefused`. */
 export function readJsonLines(name: string, text: TableText): TypedTable {
   // The list of a column has holes for the rows that lack its key, which `every` skips.
   const columns = new Map<string, Json[]>();

@@ -61,7 +61,11 @@ function placesIn({ name, layout: { columns } }: TableFile, names: readonly stri
 }
 
 /** The number or the category's place in each row. NaN is a gap, and Infinity a value that the model cannot take. */
-function valuesFor({ texts }: FeatureReading, { categories, values }: ColumnValues, factor: number): Float64Array {
+function convertColumnValues(
+  { texts }: FeatureReading,
+  { categories, values }: ColumnValues,
+  factor: number,
+): Float64Array {
   if (texts.length === 0) return factor === 1 ? values : values.map((value) => factor * value);
   const exact = new Map(texts.map((text, place) => [text, place]));
   const alike = new Map(texts.map((text, place) => [categoryKey(text), place]));
@@ -180,8 +184,8 @@ export function readModelInputs(
   gunzip: Gunzip,
 ): ModelInputs {
   const placed = [...placedColumns(encoding.columns!).values()];
-  const ofSite = placed.find(({ column }) => column === encoding.siteColumn && options.site !== undefined);
-  const features = placed.filter((feature) => feature !== ofSite);
+  const siteFeature = placed.find(({ column }) => column === encoding.siteColumn && options.site !== undefined);
+  const features = placed.filter((feature) => feature !== siteFeature);
   const wanted = features.map(({ column, texts }): WantedColumn => ({
     name: column,
     as: texts.length > 0 ? 'category' : 'number',
@@ -210,12 +214,18 @@ export function readModelInputs(
     if (unit !== undefined) notes.push(...notesOnUnit(feature.column, unit));
 
     const factor = unit?.ticksPerSecond ?? 1;
-    return { ...feature, values: valuesFor(feature, columns[at]!, factor), gap: fillOf(encoding, feature.column) };
+    return {
+      ...feature,
+      values: convertColumnValues(feature, columns[at]!, factor),
+      gap: fillOf(encoding, feature.column),
+    };
   });
   notes.push(...inputs.flatMap((input) => notesOnScale(input, encoding)));
   const kept = readKept(opened);
-  const sitePlace = ofSite?.texts.indexOf(options.site!) ?? 0;
-  const filledIn = ofSite ? [{ ...ofSite, values: new Float64Array(read.rows).fill(sitePlace), gap: undefined }] : [];
+  const sitePlace = siteFeature?.texts.indexOf(options.site!) ?? 0;
+  const filledIn = siteFeature
+    ? [{ ...siteFeature, values: new Float64Array(read.rows).fill(sitePlace), gap: undefined }]
+    : [];
   const allInputs = [...inputs, ...filledIn];
   return {
     rows: read.rows,

@@ -21,7 +21,7 @@ export interface OmittedLines {
   readonly onEmptyRow?: (line: number) => void;
 }
 
-/** Throws `DatasetRefused`. */
+/** Yields the data rows of a table, without rows of totals. Throws `DatasetRefused`. */
 export function* recordsOf(name: string, text: TableText, layout: Layout, omitted: OmittedLines = {}): Generator<Row> {
   const totals = new Totals(() => filledRowsOf(name, text, layout, {}));
   for (const row of filledRowsOf(name, text, layout, omitted)) {

@@ -22,7 +22,10 @@ export interface ScaleMismatch {
   readonly isOnlyNarrower: boolean;
 }
 
-/** Undefined if the values fit the scale. Values that are not finite are ignored. */
+/**
+ * Reports values whose mean or spread is far from a column's scale, or undefined if they fit. Values that are not
+ * finite are ignored.
+ */
 export function compareWithScale(values: Float64Array, scale: ColumnScale): ScaleMismatch | undefined {
   const numbers = values.filter((value) => Number.isFinite(value));
   if (numbers.length === 0) return undefined;

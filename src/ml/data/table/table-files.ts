@@ -7,7 +7,7 @@ import type { Gunzip } from '../datasets.ts';
 import type { DataFile } from '../own-samples.ts';
 import { TableCells, type Spelling } from './cells.ts';
 import { columnsNamed } from './columns.ts';
-import { hasVerbatimCategories, spellingFor, type DurationUnit } from './earlier-model.ts';
+import { hasVerbatimCategories, makeSpellingMatcher, type DurationUnit } from './earlier-model.ts';
 import { columnNamed, labelNames, listed, type Layout } from './layout.ts';
 import { isPartFile } from './partition-keys.ts';
 import type { TableOptions } from './reading.ts';
@@ -88,7 +88,7 @@ function columnUsesOf(fileName: string, layout: Layout, options: TableOptions): 
     if (prose.includes(at) && at !== client) return markProse;
     if (verbatim.includes(at)) return (text) => (text === '' ? null : text);
     const model = known.get(column);
-    return model !== undefined && hasVerbatimCategories(model) ? spellingFor(model) : undefined;
+    return model !== undefined && hasVerbatimCategories(model) ? makeSpellingMatcher(model) : undefined;
   });
   const spelled = [...spellings.keys()].filter((at) => spellings[at] !== undefined);
   const texts = [...(options.predict === 'numbers' ? [] : outputs), ...clients, ...named(options.categories)];

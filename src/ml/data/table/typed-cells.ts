@@ -1,5 +1,5 @@
 /** Reads the cells of a typed column as numbers or as categories, whichever its use needs. */
-import { durationUnitFor, spellingFor, type DurationUnit, type ModelColumn } from './earlier-model.ts';
+import { durationUnitFor, makeSpellingMatcher, type DurationUnit, type ModelColumn } from './earlier-model.ts';
 import { textOfCell, type Cell, type TypedColumn } from './typed-table.ts';
 import { isMissing, isWeaklyMissing, visibleText, writtenNumber } from './values.ts';
 
@@ -24,7 +24,7 @@ export function categoryReader(
   model?: ModelColumn,
   known: ReadonlySet<string> = new Set(model?.texts),
 ): CellReader {
-  const spell = model === undefined ? undefined : spellingFor(model);
+  const spell = model === undefined ? undefined : makeSpellingMatcher(model);
   return (row) => {
     const cell = column.cellAt(row);
     if (cell === null) return null;

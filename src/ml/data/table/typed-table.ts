@@ -62,6 +62,10 @@ export interface PackedColumn {
   readonly bytes: Uint8Array;
 }
 
+/**
+ * Encodes a column as its texts in JSON, followed by its values. Values take 4 bytes each if that loses nothing, else
+ * 8.
+ */
 export function packColumn({ values, texts, ...named }: DecodedColumn): PackedColumn {
   const text = texts === undefined ? new Uint8Array() : jsonBytes(texts);
   const floatBytes = values.every((value) => Math.fround(value) === value || Number.isNaN(value)) ? 4 : 8;
@@ -79,6 +83,7 @@ export function packColumn({ values, texts, ...named }: DecodedColumn): PackedCo
   return { stored: { ...named, textBytes: text.length, floatBytes }, bytes };
 }
 
+/** Packs a table into one byte array: a mark, the length of a JSON header, the header, and each column's bytes. */
 export function packTable(rows: number, columns: readonly PackedColumn[]): Uint8Array {
   const header = jsonBytes({ rows, columns: columns.map(({ stored }) => stored) });
   const parts = [header, ...columns.map(({ bytes }) => bytes)];

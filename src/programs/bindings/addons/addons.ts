@@ -12,7 +12,7 @@ const standIns: readonly { pattern: RegExp; make: (runtime: Runtime) => object; 
 ];
 
 /** The stand-in for the addon at a path, which need not exist; undefined for any other addon. */
-export function addonFor(runtime: Runtime, path: string): object | undefined {
+export function findAddonStandIn(runtime: Runtime, path: string): object | undefined {
   const standIn = standIns.find(({ pattern }) => pattern.test(path));
   if (standIn?.note !== undefined) runtime.machine.note(`${standIn.note}, in place of its native addon`);
   return standIn?.make(runtime);

@@ -34,7 +34,9 @@ interface Signing {
 
 const { RSA_NO_PADDING, RSA_PKCS1_PADDING, RSA_PKCS1_PSS_PADDING, RSA_PSS_SALTLEN_MAX_SIGN } = constants;
 
-/** Undefined if OpenSSL's signature draws nothing. */
+/**
+ * Signs with seeded random numbers, for ECDSA and RSA-PSS. Returns undefined for a scheme that is deterministic anyway.
+ */
 function seededSignature(runtime: Runtime, signing: Signing): Uint8Array | undefined {
   needKeyFormats(runtime, 'signatures');
   const [source, format] = signing.key;

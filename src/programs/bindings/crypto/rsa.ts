@@ -5,7 +5,7 @@ import { bytesOf, drawPrime, inverse, type Draw } from './numbers.ts';
 const digestOf = (hash: string, ...parts: Uint8Array[]): Buffer =>
   createHash(hash).update(Buffer.concat(parts)).digest();
 
-/** With MGF1 (§B.2.1). */
+/** XORs `bytes` with the mask that MGF1 (§B.2.1) derives from `seed`. */
 function masked(bytes: Uint8Array, seed: Uint8Array, hash: string): Uint8Array {
   const blocks: Buffer[] = [];
   while (blocks.length * (blocks[0]?.length ?? 0) < bytes.length) {

@@ -15,7 +15,7 @@ const bytesIn = ({ buffer, byteOffset, byteLength }: ArrayBufferView): Buffer =>
   Buffer.from(buffer, byteOffset, byteLength);
 
 /** Gives the errors of `work` the name of a system call. */
-function as<Result>(syscall: string, work: () => Result): Result {
+function runAsSyscall<Result>(syscall: string, work: () => Result): Result {
   const result = attempt(work);
   return result instanceof FileError ? fail(result.code, syscall) : result;
 }
@@ -35,7 +35,7 @@ function withOpen<Result>(
 
 export function descriptorCalls(calls: FileCalls): Record<string, CallMaker> {
   const { descriptors } = calls.runtime.machine;
-  const on = (syscall: string, given: number, run: (descriptor: number) => unknown): FileCall => {
+  const callOnDescriptor = (syscall: string, given: number, run: (descriptor: number) => unknown): FileCall => {
     const descriptor = calls.descriptor(given);
     return { syscall, isInstant: descriptors.isPipe(descriptor), run: () => run(descriptor) };
   };
@@ -50,21 +50,21 @@ export function descriptorCalls(calls: FileCalls): Record<string, CallMaker> {
     return bytes.length;
   };
   const write = (given: number, bytes: () => Uint8Array, position: Position): FileCall =>
-    on('write', given, (descriptor) => descriptors.write(descriptor, bytes(), positionOf(position)));
+    callOnDescriptor('write', given, (descriptor) => descriptors.write(descriptor, bytes(), positionOf(position)));
   return {
     open: (given: PathLike, flags: number, mode: number) =>
       atPath('open', given, (path) => descriptors.open(path, flags, mode)),
-    close: (given: number) => on('close', given, (descriptor) => descriptors.close(descriptor)),
-    fsync: (given: number) => on('fsync', given, (descriptor) => descriptors.sync(descriptor)),
-    fdatasync: (given: number) => on('fdatasync', given, (descriptor) => descriptors.sync(descriptor)),
+    close: (given: number) => callOnDescriptor('close', given, (descriptor) => descriptors.close(descriptor)),
+    fsync: (given: number) => callOnDescriptor('fsync', given, (descriptor) => descriptors.sync(descriptor)),
+    fdatasync: (given: number) => callOnDescriptor('fdatasync', given, (descriptor) => descriptors.sync(descriptor)),
     ftruncate: (given: number, size: number) =>
-      on('ftruncate', given, (descriptor) => descriptors.truncate(descriptor, size)),
+      callOnDescriptor('ftruncate', given, (descriptor) => descriptors.truncate(descriptor, size)),
     read: (given: number, view: ArrayBufferView, offset: number, count: number, position: Position) =>
-      on('read', given, (from) =>
+      callOnDescriptor('read', given, (from) =>
         readInto(from, [bytesIn(view).subarray(offset, offset + count)], Number(position ?? -1)),
       ),
     readBuffers: (given: number, views: ArrayBufferView[], position: Position) =>
-      on('read', given, (from) => readInto(from, Array.from(views, bytesIn), position)),
+      callOnDescriptor('read', given, (from) => readInto(from, Array.from(views, bytesIn), position)),
     writeBuffer: (given: number, view: ArrayBufferView, offset: number | null, count: number, position: Position) =>
       write(
         given,
@@ -85,8 +85,8 @@ export function descriptorCalls(calls: FileCalls): Record<string, CallMaker> {
 export function wholeFileCalls(calls: FileCalls): object {
   const { machine } = calls.runtime;
   const { descriptors } = machine;
-  const read = (from: number): Buffer => bytesIn(as('read', () => descriptors.read(from, Infinity, -1)));
-  const write = (to: number, bytes: Uint8Array): void => as('write', () => descriptors.writeAll(to, bytes));
+  const read = (from: number): Buffer => bytesIn(runAsSyscall('read', () => descriptors.read(from, Infinity, -1)));
+  const write = (to: number, bytes: Uint8Array): void => runAsSyscall('write', () => descriptors.writeAll(to, bytes));
   const using = <Result>(file: PathLike | number, flags: number, mode: number, use: (open: number) => Result) => {
     if (typeof file === 'number') return calls.now({ syscall: '', run: () => use(file) });
     const descriptor = calls.now(atPath('open', file, (path) => descriptors.open(path, flags, mode)));

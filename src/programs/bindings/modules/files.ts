@@ -69,8 +69,10 @@ export function loaderFileBinding(runtime: Runtime): object {
       return inode === undefined ? -2 : Number(inode.kind === kinds.folder);
     },
     legacyMainResolve(folder: string, main: string | undefined, importer = ''): number {
-      const ofMain = mainEndings.map((ending) => (main === undefined ? '' : posix.resolve(folder, main) + ending));
-      const paths = [...ofMain, ...indexFiles.map((name) => folder + name)];
+      const mainCandidates = mainEndings.map((ending) =>
+        main === undefined ? '' : posix.resolve(folder, main) + ending,
+      );
+      const paths = [...mainCandidates, ...indexFiles.map((name) => folder + name)];
       const index = paths.findIndex((path) => isFile(runtime, path));
       if (index >= 0) return index;
       throw makeError(runtime, 'ERR_MODULE_NOT_FOUND', posix.join(folder, main ?? 'index.js'), pathOf(importer), null);

@@ -137,7 +137,8 @@ export async function makeImage(plan: StartPlan, dataFiles: readonly string[], i
   // A tool of migrations may find its TypeScript by itself.
   const runsSources = mains.some(needsCompiler) || mains.slice(0, -1).some(isOfPackage);
   await collector.collect([...outputs.keys(), ...withoutReplaced(modules, plan.builds, runsSources), ...named]);
-  for (const project of isTooLarge ? [] : projects) {
+  const projectsWithAllDependencies = isTooLarge ? [] : projects;
+  for (const project of projectsWithAllDependencies) {
     const names = Object.keys(readManifest(project).dependencies ?? {});
     await collector.collectNames(
       names.filter((name) => !collector.namedPackages.has(name) && !unloaded.has(name)),

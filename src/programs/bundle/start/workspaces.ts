@@ -10,9 +10,9 @@ type Listed = { packages?: string[] };
 
 /** The folders of the workspaces that a folder, or the nearest one above it, declares. */
 function listWorkspaces(folder: string): string[] {
-  const ofPnpm = join(folder, 'pnpm-workspace.yaml');
-  const declared = isFile(ofPnpm)
-    ? (parseDocument(readFileSync(ofPnpm, 'utf8')).toJS() as Listed | null)
+  const pnpmWorkspaceFile = join(folder, 'pnpm-workspace.yaml');
+  const declared = isFile(pnpmWorkspaceFile)
+    ? (parseDocument(readFileSync(pnpmWorkspaceFile, 'utf8')).toJS() as Listed | null)
     : readJson<{ workspaces: string[] | Listed }>(join(folder, 'package.json')).workspaces;
   const patterns = Array.isArray(declared) ? declared : declared?.packages;
   if (!Array.isArray(patterns)) return folder === dirname(folder) ? [] : listWorkspaces(dirname(folder));

@@ -59,8 +59,10 @@ export class TableModule {
     const { connection } = this.#state;
     const method = (signature: Signature, call: (...given: number[]) => number | void): Pointer =>
       wasm.addFunction(signature, (...given: number[]) => connection.guard(codes.error, () => call(...given)));
-    const ofCursor = (signature: Signature, call: (cursor: Cursor, ...given: number[]) => number | void): Pointer =>
-      method(signature, (cursor, ...given) => call(this.#cursors.get(cursor)!, ...given));
+    const makeCursorMethod = (
+      signature: Signature,
+      call: (cursor: Cursor, ...given: number[]) => number | void,
+    ): Pointer => method(signature, (cursor, ...given) => call(this.#cursors.get(cursor)!, ...given));
     const addConnect = (): Pointer =>
       method('iiiiii:i', (_db, _data, count, texts, output) => this.#connect(count, texts, output));
     const free = wasm.addFunction('i:i', (pointer: Pointer) => {
@@ -82,15 +84,15 @@ export class TableModule {
         wasm.writeInts(output, cursor);
       }),
       xClose: free,
-      xFilter: ofCursor('iiiii:i', (cursor, bits, _, count, values) =>
+      xFilter: makeCursorMethod('iiiii:i', (cursor, bits, _, count, values) =>
         beginScan(cursor, bits, readValues(wasm, count, values)),
       ),
-      xNext: ofCursor('i:i', advance),
-      xEof: ofCursor('i:i', ({ row }) => Number(row === undefined)),
-      xColumn: ofCursor('iii:i', ({ row }, context, column) => {
+      xNext: makeCursorMethod('i:i', advance),
+      xEof: makeCursorMethod('i:i', ({ row }) => Number(row === undefined)),
+      xColumn: makeCursorMethod('iii:i', ({ row }, context, column) => {
         writeValue(wasm, 'result', [context], toResult(row![column], `Virtual table module "${this.#name}" yielded`));
       }),
-      xRowid: ofCursor('ii:i', ({ rowId }, output) => void wasm.heap.writeBigInt64LE(rowId, output)),
+      xRowid: makeCursorMethod('ii:i', ({ rowId }, output) => void wasm.heap.writeBigInt64LE(rowId, output)),
       xUpdate: 0,
       xBegin: 0,
       xSync: 0,

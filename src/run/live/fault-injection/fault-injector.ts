@@ -4,7 +4,7 @@
  * Triggers, selections and rules are those of the simulator's fault engine. A fault that waits for an observation
  * strikes while the node that made it is blocked, before any of its later commands take effect.
  */
-import type { FromBackup } from '../../../faults/backups.ts';
+import type { RestoreReport } from '../../../faults/backups.ts';
 import { FaultEngine, type FaultMoment, type FaultWorld } from '../../../faults/fault-engine.ts';
 import type { Fault, RestoreFault } from '../../../faults/faults.ts';
 import { Members } from '../../../faults/members.ts';
@@ -73,7 +73,7 @@ interface Conducted {
    */
   readonly onceUp: (() => void)[];
   /** Set from a restore until the next start. */
-  fromBackup?: FromBackup;
+  fromBackup?: RestoreReport;
 }
 
 const unborn = (): Conducted => ({

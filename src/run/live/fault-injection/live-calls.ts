@@ -80,8 +80,8 @@ export class LiveCalls {
 
   /** Adds what a node must report for the calls. */
   standingOf(forFaults: Standing): Standing {
-    const ofRoles = this.#driver.awaitedKinds.filter((kind) => !kind.startsWith('world-'));
-    return { ...forFaults, awaited: [...forFaults.awaited, ...ofRoles], showsStates: true, showsAnswers: true };
+    const roleKinds = this.#driver.awaitedKinds.filter((kind) => !kind.startsWith('world-'));
+    return { ...forFaults, awaited: [...forFaults.awaited, ...roleKinds], showsStates: true, showsAnswers: true };
   }
 
   begin(): void {

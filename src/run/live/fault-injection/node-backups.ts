@@ -1,6 +1,11 @@
 /** The fault `restore` on the folders of live nodes, with the code of `orrery backup` and `orrery restore`. */
 import { join } from 'node:path';
-import { fromBackup, ruleFor, storedAfter, type FromBackup } from '../../../faults/backups.ts';
+import {
+  chooseRecoveryRule,
+  computeRestoredStorage,
+  describeRestore,
+  type RestoreReport,
+} from '../../../faults/backups.ts';
 import type { RestoreFault } from '../../../faults/faults.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { RecoveryRule } from '../../../kernel/storage/recovery.ts';
@@ -18,7 +23,7 @@ export class NodeBackups {
   }
 
   take(node: NodeId, fault: string, restore: RestoreFault, version?: string): void {
-    const rule = ruleFor(this.#ruleOf(node, version), restore);
+    const rule = chooseRecoveryRule(this.#ruleOf(node, version), restore);
     if (rule !== undefined) this.#taken.set(`${node} ${fault}`, { ...copyStorage(join(this.#folder, node)), rule });
   }
 
@@ -27,13 +32,13 @@ export class NodeBackups {
   }
 
   /** The node must be down. Its journals stay, because the judge needs them. */
-  async restore(node: NodeId, fault: string, restore: RestoreFault, atUs: number): Promise<FromBackup> {
+  async restore(node: NodeId, fault: string, restore: RestoreFault, atUs: number): Promise<RestoreReport> {
     const { rule, blobs, stored: backup } = this.#taken.get(`${node} ${fault}`)!;
     this.#taken.delete(`${node} ${fault}`);
     const folder = join(this.#folder, node);
     const lost = Object.keys(copyStorage(folder).stored.records);
-    const stored = storedAfter(rule, backup, restore, atUs);
+    const stored = computeRestoredStorage(rule, backup, restore, atUs);
     await replaceStorage(folder, { stored, blobs });
-    return fromBackup(lost, stored, restore);
+    return describeRestore(lost, stored, restore);
   }
 }

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readFileSync, readdirSync, symlinkSync, writeFil
 import { join, resolve } from 'node:path';
 import { expect, test } from 'vitest';
 import { templateNames } from '../../../../src/cli/init-command.ts';
-import { installationFor, manifestFor } from '../../../../src/cli/verbs/init/init-manifest.ts';
+import { chooseInstallation, planManifest } from '../../../../src/cli/verbs/init/init-manifest.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';
@@ -86,7 +86,7 @@ test('existing scripts keep their module type, and the checkout stays as it is',
   writeFileSync(join(folder, 'tool.js'), 'module.exports = 1;');
   expect((await init(folder)).stderr).toContain('holds a CommonJS project');
   expect(JSON.parse(read(folder, 'package.json'))).toEqual(installed);
-  expect(() => manifestFor(repositoryRoot, 'file:', 'a.yaml')).toThrow('the folder of Orrery itself');
+  expect(() => planManifest(repositoryRoot, 'file:', 'a.yaml')).toThrow('the folder of Orrery itself');
 });
 
 test('package.json is not created through a dangling link', async () => {
@@ -113,12 +113,12 @@ test('a checkout names itself, a package names its source, and a global install 
   const { orrery } = JSON.parse(read(folder, 'new', 'package.json')).devDependencies;
   expect(resolve(folder, 'new', orrery.slice('file:'.length))).toBe(repositoryRoot);
   expect(read(folder, 'new', '.npmrc')).toContain('install-links=true');
-  expect(installationFor(folder, join(project(), 'node_modules', 'orrery')).specifier).toMatch(
+  expect(chooseInstallation(folder, join(project(), 'node_modules', 'orrery')).specifier).toMatch(
     /^file:\.\.\/[^/]+\/orrery-0\.1\.0\.tgz$/u,
   );
   const global = join(folder, 'lib', 'node_modules', 'orrery');
   mkdirSync(global, { recursive: true });
-  expect(() => installationFor(folder, global)).toThrow('Run "npm install" with its tarball or git URL');
+  expect(() => chooseInstallation(folder, global)).toThrow('Run "npm install" with its tarball or git URL');
 });
 
 test.each([

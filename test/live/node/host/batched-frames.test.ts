@@ -19,7 +19,7 @@ import { inPieces } from '../../../../src/protocols/mixnet/messages.ts';
 import { geometryFor } from '../../../../src/protocols/mixnet/packet-acts.ts';
 import { wrap } from '../../../../src/protocols/mixnet/sphinx/packet.ts';
 import { countTags, restoreLog } from '../../../../src/protocols/mixnet/tag-log.ts';
-import { configurationFor } from '../../../../src/testing/configuration.ts';
+import { makeTestConfiguration } from '../../../../src/testing/configuration.ts';
 import { mix as hastyMix } from '../../../actors/mixnet/planted/leaves-too-soon.ts';
 import { patiently } from '../../../support/patience.ts';
 import { seededRandom } from '../../../support/seeded-random.ts';
@@ -38,7 +38,7 @@ async function startMix(role: RoleDefinition) {
   const blobs = new BlobStore(sha256Node);
   const nodes = { 'mix-directory': 1, mix: 1, 'mix-client': 2 };
   const sections = { mixnet: { format: 'kem', layers: 1, size: '16 B', mixLoopEvery: 'off' } };
-  const config = configurationFor(role, { nodes, sections }, { blobs, publicKeyOf: () => new Uint8Array(32) });
+  const config = makeTestConfiguration(role, { nodes, sections }, { blobs, publicKeyOf: () => new Uint8Array(32) });
 
   const disk = { commits: 0, durableTags: 0, pages: {} };
   const saveAll = folder.records.saveAll.bind(folder.records);

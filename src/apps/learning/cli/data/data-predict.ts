@@ -92,7 +92,7 @@ function requireSite({ path, encoding: { columns, siteColumn } }: TableModel, si
   if (!known.includes(site)) throw new CommandRefused(`${path} knows no site ${quoted(site)}, only ${fewOf(known)}`);
 }
 
-/** Throws `CommandRefused`. */
+/** Prints a model's predictions for the rows of tables, or with `--encode` their inputs. Throws `CommandRefused`. */
 export async function predictTable(
   modelPath: string,
   paths: readonly string[],

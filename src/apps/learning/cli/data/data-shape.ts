@@ -126,16 +126,16 @@ function yamlLines(words: object): string[] {
   return document.toString({ lineWidth: 120 }).trimEnd().split('\n');
 }
 
-/** Throws `CommandRefused`. */
+/** Prints a draft of the section `training` for sites whose data look like these. Throws `CommandRefused`. */
 export function showShape(words: ReadingWords, read: Read, asJson: boolean, terminal: Terminal): number {
   const { encoding, split, notes } = read;
   if (encoding === undefined) throw new CommandRefused('--sites describes data of your own: name a file or folder');
   const { decimal, missing, inputs, channels, ignore, label } = words;
-  const ofTable = { label: encoding.predicts === 'classes' ? encoding.label : undefined, decimal };
+  const tableOptions = { label: encoding.predicts === 'classes' ? encoding.label : undefined, decimal };
   const vocabulary = 'values' in split.train ? split.train.vocabulary : undefined;
   const training = {
     dataset: 'sites',
-    ...(encoding.columns === null ? { label, inputs, channels, ignore } : ofTable),
+    ...(encoding.columns === null ? { label, inputs, channels, ignore } : tableOptions),
     missing,
     sites: { ...outputWords(encoding), ...inputWords(encoding, words, read), vocabulary },
   };

@@ -78,14 +78,14 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
   const { channels, height, width, classes } = train;
   const count = asked ?? Math.min(clients?.length ?? 10, limits.nodesMax);
   const shares = sharesOf(shown, partitionOf(flags, count), seed, count);
-  const ofTraining = countsOf(train.labels, classes);
-  const ofTesting = countsOf(test.labels, classes);
+  const trainingCounts = countsOf(train.labels, classes);
+  const testCounts = countsOf(test.labels, classes);
   const targets = train.targets && classNames;
   const hasClasses = targets === undefined && !predictsText(train);
   const named = Array.from({ length: hasClasses ? classes : 0 }, (_, label) => ({
     name: classNames?.[label] ?? String(label),
-    training: ofTraining[label]!,
-    testing: ofTesting[label]!,
+    training: trainingCounts[label]!,
+    testing: testCounts[label]!,
   }));
   const vocabulary = 'values' in train ? train.vocabulary : undefined;
   if (flags.json === true) {
@@ -105,8 +105,8 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
     return exitCodes.pass;
   }
   const samples = `${train.labels.length} samples for training and ${test.labels.length} for testing`;
-  const ofOthers = targets === undefined ? 'no labels' : `${counted(classes, 'number')} to predict`;
-  const outputs = hasClasses ? `${classes} classes` : ofOthers;
+  const wordsWithoutClasses = targets === undefined ? 'no labels' : `${counted(classes, 'number')} to predict`;
+  const outputs = hasClasses ? `${classes} classes` : wordsWithoutClasses;
   const each = hasText(train) ? counted(width, 'text') : `${channels} × ${height} × ${width}`;
   const counts = named.map((one) => `${one.name} ${one.training} + ${one.testing}`).join(', ');
   const lines = [
@@ -200,18 +200,18 @@ function wordsOf(
   dataset: string,
 ): readonly string[] {
   const header = headerLine === null ? 'columns without names' : `column names in line ${headerLine}`;
-  const ofKind = (kind: FeatureReading['kind']): readonly FeatureReading[] =>
+  const listFeaturesOfKind = (kind: FeatureReading['kind']): readonly FeatureReading[] =>
     features.filter((feature) => feature.kind === kind);
-  const listed = (found: readonly FeatureReading[], wordsFor: (feature: FeatureReading) => string): string =>
-    found.slice(0, namesMax).map(wordsFor).join(', ') +
+  const listed = (found: readonly FeatureReading[], describeFeature: (feature: FeatureReading) => string): string =>
+    found.slice(0, namesMax).map(describeFeature).join(', ') +
     (found.length > namesMax ? ` and ${found.length - namesMax} more` : '');
-  const numbers = ofKind('number');
-  const pairs = ofKind('two texts');
-  const texts = ofKind('texts');
-  const prose = ofKind('text');
-  const ofText = `${encoding} with ${separatorWords[separator]} between fields, a ${decimal} before decimals, ${header}`;
+  const numbers = listFeaturesOfKind('number');
+  const pairs = listFeaturesOfKind('two texts');
+  const texts = listFeaturesOfKind('texts');
+  const prose = listFeaturesOfKind('text');
+  const textFormat = `${encoding} with ${separatorWords[separator]} between fields, a ${decimal} before decimals, ${header}`;
   return [
-    `Read as ${typedFormats[dataset.split(':')[0]!] ?? ofText}`,
+    `Read as ${typedFormats[dataset.split(':')[0]!] ?? textFormat}`,
     ...(label === '' ? [] : [`Label: ${label}`]),
     ...(prose.length === 0 ? [] : [`Text: ${listed(prose, ({ column }) => column)}`]),
     ...(numbers.length === 0 ? [] : [`Numbers: ${listed(numbers, ({ column }) => column)}`]),

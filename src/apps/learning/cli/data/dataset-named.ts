@@ -4,7 +4,7 @@ import type { OwnOptions } from '../../../../ml/data/own-options.ts';
 import { nearestWord } from '../../../../scenario/nearest-word.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 
-/** Throws `CommandRefused`. */
+/** Finds a data set by its name. Throws `CommandRefused` for an unknown name, and suggests a similar one. */
 export function datasetNamed(name: string, options?: OwnOptions): DatasetDefinition {
   const dataset = findDataset(name, options);
   if (dataset !== undefined) return dataset;

@@ -21,7 +21,9 @@ export interface TableModel extends SafetensorsFile {
 export const takesImages = ({ kind, shape: [channels] }: Encoding): boolean =>
   (kind === 'pixels' || kind === 'planes') && (channels === 1 || channels === 3);
 
-/** Throws `CommandRefused`. */
+/**
+ * Reads the file of a model that takes the columns of a table, or images. Throws `CommandRefused` for any other file.
+ */
 export function readTableModel(path: string): TableModel {
   let bytes: Uint8Array;
   let file: SafetensorsFile;

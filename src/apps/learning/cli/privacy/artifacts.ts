@@ -149,15 +149,15 @@ export function verifyArtifact(found: Found, { model, signer }: VerifyFlags): st
     );
   }
   const { job, mechanism, rounds, guarantees } = document;
-  const ofModel = model === undefined ? 'its model was not checked' : 'the model is its own';
+  const modelWords = model === undefined ? 'its model was not checked' : 'the model is its own';
   const orrery = findVersion(document);
-  const ofRecord =
+  const recordComparison =
     document.private && bytes !== undefined ? compareWithRecord(document, model!, readMetadata(bytes) ?? {}) : [];
   const allowedSteps = isOfOwnRoles(document) ? findSteps(document) : undefined;
   const extent =
     allowedSteps === undefined ? counted(rounds, 'round') : `a budget of ${counted(allowedSteps, 'noisy step')}`;
   return [
-    `The artifact of ${printable(job)} (${mechanism}, ${extent}) is intact; ${ofModel}.`,
+    `The artifact of ${printable(job)} (${mechanism}, ${extent}) is intact; ${modelWords}.`,
     ...artifactLines(document),
     ...(isOfOwnRoles(document) && guarantees[0]?.unit === 'row' ? [whyOnlyRows] : []),
     ...recomputedLines(where, document),
@@ -165,7 +165,7 @@ export function verifyArtifact(found: Found, { model, signer }: VerifyFlags): st
       ? unnamedWriter
       : `Orrery ${orrery} wrote it. If an earlier version began the training, its warnings apply.`,
     ...(document.private ? ['This assumes:', ...assumptionLines(guarantees)] : []),
-    ...ofRecord,
+    ...recordComparison,
   ];
 }
 

@@ -55,9 +55,9 @@ function describeDoubt({ column, polarity, unknown }: Finding): string {
   const what = polarity === 'withdrawals' ? 'who has withdrawn or refused' : 'who does not consent';
   // Under --withdrawal-column, any other text is the reason for a withdrawal.
   const isUnread = unknown.length > 0 && polarity !== 'withdrawals';
-  const ofUnread = isUnread ? `. Orrery cannot read these answers: ${listUnknown(unknown)}. ${adviceOnFlags}` : '';
+  const unreadNote = isUnread ? `. Orrery cannot read these answers: ${listUnknown(unknown)}. ${adviceOnFlags}` : '';
   const flag = polarity === undefined ? eitherFlag : flagOf[polarity];
-  const remedy = `name it with ${flag}, or else with --ignore-column${ofUnread}`;
+  const remedy = `name it with ${flag}, or else with --ignore-column${unreadNote}`;
   return `the column ${quoted(column.name)} may say ${what}, and is not used: ${remedy}`;
 }
 
@@ -204,9 +204,9 @@ export function chooseColumns(
   const likely = unapplied.find((one) => concernsManifest(one) && isLikelyNo(one, hasAnswers, flags));
   if (likely !== undefined) throw new DatasetRefused(file, describeDoubt(likely));
 
-  const ofConsenting = ({ cells }: TextColumn): TextColumn['cells'] =>
+  const listConsentingCells = ({ cells }: TextColumn): TextColumn['cells'] =>
     cells.filter((_, row) => !leftOut.has(subjects[row]!));
-  const found = chooseEnds(file, namedEnds === undefined ? unflagged : [], ofConsenting, flags);
+  const found = chooseEnds(file, namedEnds === undefined ? unflagged : [], listConsentingCells, flags);
   const unjudged = unflagged.filter((column) => findings.every((finding) => finding.column !== column));
   const doubts = [
     ...applied.flatMap((finding) => describeUnknown(file, finding)),

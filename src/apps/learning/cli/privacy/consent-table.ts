@@ -112,7 +112,8 @@ function readPeriods(
     const period = periods.get(subject) ?? {};
     for (const key of ['from', 'until'] as const) {
       const cell = (key === 'from' ? starts : ends)?.cells[row] ?? '';
-      if (key === 'until' ? isEndless(ends, cell) : isMissing(cell)) continue;
+      const statesNoTime = key === 'until' ? isEndless(ends, cell) : isMissing(cell);
+      if (statesNoTime) continue;
       const time = readTableTime(places[row]!, cell, { stated, inferred });
       if ((period[key] ?? time) !== time) refuseDisagreement(places[row]!, subject);
       period[key] = time;
@@ -125,8 +126,8 @@ function readPeriods(
 /** Tells of ids that differ only in spelling, among the persons who consent and among those who are left out. */
 function checkIds(consenting: Iterable<string>, leftOut: ReadonlySet<string>): string[] {
   const groups = groupSpellings(leftOut);
-  const ofLeftOut = `These ids differ only in spelling, and a no under one holds for all: ${listSpellings(groups)}.`;
-  return [...checkSpellings(consenting), ...(groups.length === 0 ? [] : [ofLeftOut])];
+  const leftOutNote = `These ids differ only in spelling, and a no under one holds for all: ${listSpellings(groups)}.`;
+  return [...checkSpellings(consenting), ...(groups.length === 0 ? [] : [leftOutNote])];
 }
 
 /** The persons who consent, by subject. `say` is told how that was decided. Throws `DatasetRefused` or `CommandRefused`. */
@@ -152,7 +153,7 @@ export function readConsenting(file: string, flags: TableFlags, say: Say): Map<s
     );
   }
   for (const warning of checkIds(periods.keys(), leftOut)) say(`warning: ${file}: ${warning}`);
-  if (flags.dateOrder !== undefined && (chosen.starts ?? chosen.ends) === undefined) {
+  if (flags.dateOrder !== undefined && chosen.starts === undefined && chosen.ends === undefined) {
     say('warning: --date-order has no effect, because no column of dates is read.');
   }
   return periods;

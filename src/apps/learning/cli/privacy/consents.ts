@@ -48,7 +48,9 @@ function readPersons(
   say: (line: string) => void,
 ): [string, Period][] {
   const { subjects: file } = flags;
-  if ((file === undefined) === (subjects.length === 0)) refuse('name the persons either as arguments or by --subjects');
+  const hasTable = file !== undefined;
+  const hasArguments = subjects.length > 0;
+  if (hasTable === hasArguments) refuse('name the persons either as arguments or by --subjects');
   if (file === undefined) {
     if (tableFlags.some((flag) => flags[flag] !== undefined)) refuse('a column needs a table: give --subjects');
     for (const warning of checkSpellings(subjects)) say(`warning: ${warning}`);
@@ -74,7 +76,8 @@ export function consent(subjects: readonly string[], flags: ConsentFlags, { term
   const { key, site } = flags;
   const at = now();
   const persons = readPersons(subjects, flags, terminal.words);
-  if ((key === undefined) !== (site === undefined)) refuse('a signature is for one site: give both --key and --site');
+  const signingFlags = [key, site].filter((flag) => flag !== undefined);
+  if (signingFlags.length === 1) refuse('a signature is for one site: give both --key and --site');
   if (key !== undefined && persons.length > 1) refuse('a key belongs to one person: name only that one');
   // An old table that began now would undo the withdrawals since then.
   const start = flags.from ?? (flags.subjects === undefined ? at : undefined);

@@ -30,7 +30,7 @@ const mebibyte = 1_048_576;
 
 export const now = (): string => timestampOf(Date.now() * 1_000);
 
-/** Throws `CommandRefused` or `FolderRefused`. */
+/** Reads a regular file of limited size. Throws `CommandRefused` or `FolderRefused`. */
 export function readBytes(file: string, mebibytesMax: number): Uint8Array {
   const found = orRefuse('read', file, () => statSync(file));
   if (!found.isFile()) throw new CommandRefused(`${file} is not a regular file: name one`);

@@ -1,7 +1,7 @@
 /** `orrery privacy encrypt`: encrypts the vault of a stopped node, changes its passphrase, or removes it. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { passphraseFor, variablesOf } from '../../../../live/node/storage/encryption.ts';
+import { readPassphrase, variablesOf } from '../../../../live/node/storage/encryption.ts';
 import { rewriteVaultFile } from '../../../../live/node/storage/vault-file.ts';
 import { memberFoldersIn } from '../../../../live/service/machine/member-places.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
@@ -36,7 +36,7 @@ function rewriteVault(folder: string, remove: boolean, terminal: Terminal): void
   }
   const node = new StoppedWorker(folder);
   try {
-    const passphrase = remove ? undefined : (passphraseFor('NEW_VAULT') ?? passphraseFor('VAULT'));
+    const passphrase = remove ? undefined : (readPassphrase('NEW_VAULT') ?? readPassphrase('VAULT'));
     if (passphrase === undefined && !remove) throw new CommandRefused(`there is no passphrase: set ${variables}`);
     rewriteVaultFile(folder, passphrase);
   } catch (error) {

@@ -269,10 +269,11 @@ const layoutOf = (rows: Uint8Array): Uint8Array =>
 /** A worker refuses to train if the rows of its persons differ in their layout. */
 function requireSameLayout(vault: ActContext, kept: readonly SealedRows[], { rows, use }: Enrolment): void {
   const [fresh] = rows.values();
-  for (const one of fresh === undefined ? [] : kept) {
+  if (fresh === undefined) return;
+  for (const one of kept) {
     const opened = openRows(vault, one, use);
     if (typeof opened === 'string') continue;
-    if (equalBytes(layoutOf(opened), layoutOf(fresh!))) return;
+    if (equalBytes(layoutOf(opened), layoutOf(fresh))) return;
     refuse(`the rows of ${one.subject} were enrolled for another data set: ${otherDataRemedy}`);
   }
 }

@@ -93,7 +93,10 @@ function describePolicy({ digest, jobs, trainer }: Review): string[] {
   ];
 }
 
-/** Throws `CommandRefused`, and `FolderRefused` for code that cannot be read. */
+/**
+ * Prints the code, the jobs and the policy that approving a scenario involves. Throws `CommandRefused` if it needs no
+ * approval, and `FolderRefused` for code that cannot be read.
+ */
 export async function review(file: string, { set, json }: ReviewFlags, { terminal }: Surroundings): Promise<number> {
   const root = await readRoot(file, set);
   const entryFiles = listEntryFiles(root, file);

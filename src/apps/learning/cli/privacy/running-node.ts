@@ -60,9 +60,9 @@ async function clientOf(
   flags: ControlFlags,
   terminal: Terminal,
 ): Promise<ControlClient<typeof revocationOperations>> {
-  const ofProcess = processFolderOf(folder);
-  const isMember = ofProcess !== folder;
-  const node = await configurationBeside(ofProcess, terminal);
+  const processFolder = processFolderOf(folder);
+  const isMember = processFolder !== folder;
+  const node = await configurationBeside(processFolder, terminal);
   const { host, port } = node?.control ?? {};
   const address = flags.control ?? (host && `${host.includes(':') ? `[${host}]` : host}:${port}`);
   if (address === undefined) {
@@ -70,7 +70,7 @@ async function clientOf(
   }
   const read = readControlAddresses(address);
   if (read.kind === 'refused') throw new CommandRefused(read.words);
-  const tokenFile = flags.tokenFile ?? node?.tokenFile ?? [join(ofProcess, ownerTokenName)].find(existsSync);
+  const tokenFile = flags.tokenFile ?? node?.tokenFile ?? [join(processFolder, ownerTokenName)].find(existsSync);
   const token = tokenFile === undefined ? undefined : readToken(tokenFile);
   if (token?.kind === 'refused') throw new CommandRefused(problemText(token.problem));
   const url = read.nodes[0]!.address;
@@ -78,7 +78,7 @@ async function clientOf(
   return new ControlClient(url + path, { operations: revocationOperations, token: token?.text });
 }
 
-/** Throws `CommandRefused`. */
+/** Revokes consent through the control API of a running node. Throws `CommandRefused` unless the node confirms it. */
 export async function revokeAtRunning(
   folder: string,
   input: RevocationInput,

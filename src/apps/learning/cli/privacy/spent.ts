@@ -68,8 +68,8 @@ function rowOf({ subject, dataProduct, consent, until, hasKey, budget, limit, sp
   ];
 }
 
-/** Undefined for a worker that has not trained on data of its own. */
-function ofSite({ limit, charges, hasUnnoised, isByPerson }: SiteAccount): Told | undefined {
+/** Describes the privacy budget that a site has spent. Returns undefined if it has not trained on data of its own. */
+function describeSiteSpending({ limit, charges, hasUnnoised, isByPerson }: SiteAccount): Told | undefined {
   if (charges.length === 0 && !hasUnnoised) return undefined;
   const delta = limit?.delta ?? siteDelta;
   const epsilon = epsilonOf(charges, delta);
@@ -82,7 +82,7 @@ function ofSite({ limit, charges, hasUnnoised, isByPerson }: SiteAccount): Told 
   return { json: { unit, spent: epsilon, delta, limit, charges, hasUnnoised }, lines };
 }
 
-function ofWorker(given: string, id: string | undefined): Told {
+function describeWorkerSpending(given: string, id: string | undefined): Told {
   const folder = findWorkerFolder(given, id);
   const worker = workerOf(folder, id);
   const { observer, words: observerWords } = observerOf(worker);
@@ -100,7 +100,7 @@ function ofWorker(given: string, id: string | undefined): Told {
                 `A training with privacy releases nothing about the ${counted(faulty, 'person')} without an intact budget.`,
               ]),
         ];
-  const site = ofSite(peek(folder, siteAccountIn));
+  const site = describeSiteSpending(peek(folder, siteAccountIn));
   if (site === undefined && persons.length === 0 && isOwnSite(worker)) {
     return {
       json: { worker, observer, persons },
@@ -116,7 +116,7 @@ function ofWorker(given: string, id: string | undefined): Told {
 
 type WorkerAccount = { worker: string; charges: number; spent: number; limit: number | null; refusal: string | null };
 
-function ofRun(folder: string): Told {
+function describeRunSpending(folder: string): Told {
   const run = openRunFolder(folder, { sha256: sha256Node, acceptPartial: true });
   const accounts = new Map<string, WorkerAccount>();
   try {
@@ -167,7 +167,7 @@ export function spent(argument: string, { id, json }: SpentFlags, { terminal }: 
   if (isRun && id !== undefined) {
     throw new CommandRefused(`--id goes with the folder of a worker, and ${argument} is a run: leave it out`);
   }
-  const told = isRun ? ofRun(folder) : ofWorker(folder, id);
+  const told = isRun ? describeRunSpending(folder) : describeWorkerSpending(folder, id);
   for (const line of json === true ? [printableJson(told.json)] : told.lines) terminal.result(line);
   return exitCodes.pass;
 }

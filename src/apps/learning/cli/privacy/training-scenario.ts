@@ -43,7 +43,7 @@ function findWay({ sections }: ResolvedScenario, registry: Registry): TrainingWa
   return trainingWays.find((way) => way.key in sections && registry.sections.get(way.key)?.siteOf !== undefined);
 }
 
-/** For verbs that read an aggregator's records. Throws `CommandRefused`. */
+/** Throws `CommandRefused` unless the training has aggregators, whose records the calling command needs. */
 export function requireAggregators(file: string, { key, role }: TrainingWay): void {
   if (role === federatedRounds.role) return;
   const remedy = 'take model.safetensors, and with privacy artifact.json, from the folder of a node that has finished';

@@ -62,7 +62,7 @@ interface Request {
 /** A request with a data product or a signed withdrawal does not concern a site, which has neither. Throws `CommandRefused`. */
 async function requestAt(folder: string, input: RevocationInput, terminal: Terminal): Promise<Request> {
   const found = await siteOfFolder(folder, terminal);
-  const site = (input.dataProduct ?? input.withdrawal) === undefined ? found : undefined;
+  const site = input.dataProduct === undefined && input.withdrawal === undefined ? found : undefined;
   if (found !== undefined && site === undefined) {
     terminal.words(`warning: with --data-product or --withdrawal, the rows in the site's own files stay in use.`);
   }
@@ -109,7 +109,7 @@ function warnOfSpellings({ input: { subject }, folder, terminal }: Request): voi
   terminal.words(`warning: ${folder} has rows of ${fewOf(alike)}, which differs only in spelling. ${remedy}.`);
 }
 
-/** Undefined if the node is running. */
+/** Revokes consent directly in the folder of a stopped node. Returns undefined if the node is running. */
 async function revokeAtStopped(request: Request): Promise<readonly Revocation[] | undefined> {
   const { input, folder } = request;
   let worker: StoppedWorker | undefined;
@@ -131,8 +131,8 @@ export async function revoke(
   flags: WithdrawalFlags & { readonly dataProduct?: string },
   { terminal }: Surroundings,
 ): Promise<number> {
-  const only = flags.dataProduct === undefined ? null : nameOf('--data-product', flags.dataProduct);
-  const input = { ...readRequest(subject, flags), ...(only !== null && { dataProduct: only }) };
+  const productName = flags.dataProduct === undefined ? null : nameOf('--data-product', flags.dataProduct);
+  const input = { ...readRequest(subject, flags), ...(productName !== null && { dataProduct: productName }) };
   const folder = findWorkerFolder(given);
   const request = await requestAt(folder, input, terminal);
   const revocations = (await revokeAtStopped(request)) ?? (await revokeAtRunning(folder, input, flags, terminal));
@@ -142,7 +142,7 @@ export async function revoke(
   if (revocations.length === 0) {
     const advice = request.site === undefined ? listingWords : checkingWords;
     throw new CommandRefused(
-      printable(`${folder} has no consent of ${subject}${only === null ? '' : ` to ${only}`}: ${advice}`),
+      printable(`${folder} has no consent of ${subject}${productName === null ? '' : ` to ${productName}`}: ${advice}`),
     );
   }
 
@@ -196,7 +196,7 @@ async function deleteEnrolled({ input, folder, site, terminal }: Request, worker
   return hadKey || isEnrolled || hadRows;
 }
 
-/** Undefined if the node is running. */
+/** Deletes a person's data directly in the folder of a stopped node. Returns undefined if the node is running. */
 async function deleteAtStopped(request: Request): Promise<Known | undefined> {
   let worker: StoppedWorker | undefined;
   try {

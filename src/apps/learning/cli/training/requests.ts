@@ -215,11 +215,11 @@ async function show(trainings: readonly ListedTraining[], command: TrainingComma
   const nameWidth = Math.max(...trainings.map(({ name }) => name.length));
   for (const [place, training] of trainings.entries()) {
     const result = trainings.length - place <= shownResultsMax ? await readResult(training, command) : undefined;
-    const ofResult = result === undefined ? [] : listResultLines(result).map((line) => `   ${line}`);
+    const resultLines = result === undefined ? [] : listResultLines(result).map((line) => `   ${line}`);
     const lines =
       flags.json === true
         ? [printableJson({ ...training, ...(result && { result }) })]
-        : [...linesOf(training, nameWidth), ...ofResult];
+        : [...linesOf(training, nameWidth), ...resultLines];
     for (const line of lines) terminal.result(line);
   }
   return exitCodes.pass;

@@ -105,7 +105,9 @@ function findChunks(view: DataView, { metadata }: Footer, fields: readonly Field
     groups.map(({ columns, num_rows: rows }) => {
       const chunk = findPages(view, columns[field.chunk]!);
       const values = chunk.metadata.num_values;
-      if (repeatedAt(field) < 0 ? values !== rows : values < rows) {
+      const isRepeated = repeatedAt(field) >= 0;
+      const contradictsRowCount = isRepeated ? values < rows : values !== rows;
+      if (contradictsRowCount) {
         throw new Error(`its footer states ${rows} rows for a column of ${values} values`);
       }
       unpackedBytes += chunk.unpackedBytes;
@@ -143,7 +145,7 @@ function decodeTable(bytes: Uint8Array, footer: Footer): DecodedTable {
   return { bytes: packTable(rows, columns), leftOut: [...new Set(names)].filter((name) => leftOut.has(name)) };
 }
 
-/** Throws `ParquetRefused`. */
+/** Decodes a Parquet file into a table. Throws `ParquetRefused`. */
 export function decodeParquet(bytes: Uint8Array): DecodedTable {
   const footer = parseFooter(bytes);
   return refuseDamage(() => decodeTable(bytes, footer));

@@ -29,7 +29,7 @@ export interface Extent {
   readonly values: number;
 }
 
-/** Throws `ParquetRefused`. `subject` begins the sentence, as "it has" does. */
+/** Throws `ParquetRefused` for more rows or values than a table may have. The message begins with `subject`. */
 export function requireExtent({ rows, values }: Extent, subject: string = 'it has'): void {
   if (rows > samplesMax) {
     throw new ParquetRefused(`${subject} ${groupDigits(rows)} rows, and a table may have ${groupDigits(samplesMax)}`);

@@ -56,7 +56,7 @@ export function ticksPerSecondOf({
 export const annotationOf = ({ logical_type: logical, converted_type: older }: SchemaElement): string =>
   older ?? logical?.type ?? '';
 
-/** Undefined for values that have no place in a table. */
+/** Maps a Parquet type to the type of a column. Returns undefined for values that a table cannot hold. */
 function typeOf(element: SchemaElement): ColumnMeaning['type'] | undefined {
   const annotation = annotationOf(element);
   if (element.type === 'BOOLEAN') return 'truth';
@@ -98,8 +98,8 @@ function hintsOf({ key_value_metadata: entries = [] }: FileMetaData, count: numb
   );
   const pandas = Schema.is(PandasMetadata)(ofPandas) ? ofPandas : { index_columns: [], columns: [] };
   const spark = Schema.is(SparkMetadata)(ofSpark) ? ofSpark.fields : [];
-  const ofArrow = valueOf('ARROW:schema');
-  const arrow = ofArrow === undefined ? [] : [...readArrowFields(ofArrow, count)];
+  const arrowSchema = valueOf('ARROW:schema');
+  const arrow = arrowSchema === undefined ? [] : [...readArrowFields(arrowSchema, count)];
 
   const categorical = pandas.columns.filter((column) => column.pandas_type === 'categorical');
   const intervals = spark.filter(({ type }) => /^interval (?:day|hour|minute|second)/u.test(String(type)));

@@ -14,7 +14,7 @@ import { addToUi, viewingVerbs } from './viewing-verbs.ts';
 
 type End = (exitCode: number) => void;
 
-const ofScenario = (command: Command): Command =>
+const addScenarioArguments = (command: Command): Command =>
   command
     .argument('<scenario>', 'a scenario with ledger.market')
     .addOption(
@@ -30,14 +30,16 @@ const deterrenceExample = ['whether cheating is a loss', 'orrery market deterren
 /** The flags with which `estimate` describes a post. `--batch` and `--steps` serve the built-in contracts too. */
 function postEstimateFlags(): Option[] {
   const data = new Option('--data <file>', 'the table or folder of images that `orrery market post` would be given');
-  const ofTable = tableFlags().filter((option) => option.name() !== 'batch');
-  return [data, ...ofTable, ...shardFlags()].map((option) =>
+  const tableOptions = tableFlags().filter((option) => option.name() !== 'batch');
+  return [data, ...tableOptions, ...shardFlags()].map((option) =>
     option.conflicts(['kind', 'stepGas', 'features', 'classes', 'hidden']),
   );
 }
 
 function addEstimate(market: Command, surroundings: Surroundings, end: End): void {
-  const estimate = ofScenario(market.command('estimate').description('show the gas, fees, escrow and stake of a job'));
+  const estimate = addScenarioArguments(
+    market.command('estimate').description('show the gas, fees, escrow and stake of a job'),
+  );
   for (const option of postEstimateFlags()) estimate.addOption(option);
   estimate
     .addOption(
@@ -78,7 +80,7 @@ function addEstimate(market: Command, surroundings: Surroundings, end: End): voi
 }
 
 function addDeterrence(market: Command, surroundings: Surroundings, end: End): void {
-  ofScenario(
+  addScenarioArguments(
     market
       .command('deterrence')
       .description('show what the best cheat gains, and which audit rate or stake makes it a loss'),

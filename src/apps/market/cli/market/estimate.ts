@@ -151,11 +151,13 @@ function describeExcess(amount: Unsigned, node: string, { balance, balances }: L
 function warningsOf({ now, lease }: Estimate, ledger: LedgerOptions, parameters: MarketParameters): string[] {
   const payMax = shirkingOf(parameters)?.payMax ?? Infinity;
   const tempts = `Above a pay of ${groupDigits(payMax)}, an auditor with the least stake may gain by not checking`;
-  const ofTotal = describeExcess(now.total, 'requester-00', ledger);
-  const ofStake = describeExcess(lease.stake, 'provider-00', ledger);
+  const totalExcess = describeExcess(now.total, 'requester-00', ledger);
+  const stakeExcess = describeExcess(lease.stake, 'provider-00', ledger);
   return [
-    ...(ofTotal === undefined ? [] : [`The total ${ofTotal}: a sponsor with that balance cannot fund the job.`]),
-    ...(ofStake === undefined ? [] : [`The stake ${ofStake}: such a worker gets shorter leases, or none.`]),
+    ...(totalExcess === undefined
+      ? []
+      : [`The total ${totalExcess}: a sponsor with that balance cannot fund the job.`]),
+    ...(stakeExcess === undefined ? [] : [`The stake ${stakeExcess}: such a worker gets shorter leases, or none.`]),
     ...(tokensOf(lease.pay) > payMax ? [`${tempts}: raise plantRateBps or auditPayBps.`] : []),
   ];
 }
@@ -216,7 +218,7 @@ function describePost({ loaded, parameters }: LoadedMarket, flags: EstimateFlags
   };
 }
 
-/** The limit of a witness and the time for its upload. Before rules 5 neither follows from a parameter. */
+/** The limit of a witness and the time for its upload. Parameters set them only from version 5 of the rules on. */
 function describeWitness(parameters: MarketParameters): { readonly lines: string[]; readonly figures: ValueMap } {
   if (!hasRules5(parameters)) return { lines: [], figures: {} };
   const { witnessBytesMax } = parameters;

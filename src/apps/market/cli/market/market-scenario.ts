@@ -40,7 +40,7 @@ export type LoadedMarket = { readonly loaded: Extract<Loaded, { kind: 'loaded' }
 const refused = (problems: readonly Problem[]): CommandRefused =>
   new CommandRefused(problems.map(problemText).join('\n'));
 
-/** Throws `CommandRefused`. */
+/** Loads a scenario with its market's parameters. Throws `CommandRefused` if it is invalid or has no market. */
 export async function loadMarket(
   argument: string,
   { set }: MarketFlags,
@@ -75,7 +75,9 @@ export async function loadRequesterData<Data>(
   }
 }
 
-/** Undefined if the scenario has no section `market`. Throws `CommandRefused`. */
+/**
+ * Describes the job of a scenario. Returns undefined if the scenario has no section `market`. Throws `CommandRefused`.
+ */
 export async function jobOfScenario(
   market: LoadedMarket,
   surroundings: Surroundings,

@@ -30,7 +30,9 @@ export function partyPlacesOf(call: Call, roles: readonly string[]): PartyPlace[
     .filter(({ node }) => party === undefined || node === party);
 }
 
-/** Throws `CommandRefused` unless exactly one node is meant. */
+/**
+ * Finds the node of one of `roles` that a command is meant for. Throws `CommandRefused` unless there is exactly one.
+ */
 export function partyPlaceOf(call: Call, roles: readonly string[]): PartyPlace {
   const [place, ...others] = partyPlacesOf(call, roles);
   const folder = folderOf(call);

@@ -56,8 +56,8 @@ function shownWork(reader: Reader, job: MarketJob, summaryOf: SummaryOfWork): Sh
 
 function shownOutcome(reader: Reader, id: string, outcome: Outcome): Shown {
   const summary = summaryOfOutcome(id, outcome);
-  const ofWork = { steps: outcome.steps, deadline: outcome.endedAt, reward: decimal(outcome.reward) };
-  return reader.shown({ ...summaryJson(summary), ...ofWork }, tableLines(summaryRows(summary)));
+  const workFields = { steps: outcome.steps, deadline: outcome.endedAt, reward: decimal(outcome.reward) };
+  return reader.shown({ ...summaryJson(summary), ...workFields }, tableLines(summaryRows(summary)));
 }
 
 function shownData(reader: Reader, lease: DataLease): Shown {
@@ -74,7 +74,7 @@ function shownData(reader: Reader, lease: DataLease): Shown {
   return reader.shown({ ...summaryJson(summary), product, owner, manifests, artifact }, tableLines(rows));
 }
 
-/** Undefined if the market has no such job. */
+/** Describes the job, the ended job or the lease of data that has this id. Returns undefined if the market has none. */
 export async function shownMarketJob(reader: Reader, id: string): Promise<Shown | undefined> {
   const job = await reader.entry(marketJobKey(id));
   if (job !== null) return shownWork(reader, job, await readSummariesOfWork(reader));

@@ -43,7 +43,7 @@ function requestersOf(call: Call): PartyPlace[] {
   return existsSync(folder) && !isUndeployed(folder) ? partyPlacesOf(call, ['requester']) : [];
 }
 
-/** A market of rules 1 has none. */
+/** Treats a market that has no leases, as under version 1 of the rules, as an empty list. Rethrows other errors. */
 function noLeases(error: unknown): { readonly leases: readonly LeaseReport[] } {
   if (error instanceof ChainFailed && error.reason === 'notOnThisChain') return { leases: [] };
   throw error;

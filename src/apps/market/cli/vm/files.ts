@@ -74,7 +74,7 @@ export function loadProgram(file: string): Loaded {
 
 const kinds = { bytecode: isBytecode, checkpoint: isCheckpointFile, tensors: isTensorFile };
 
-/** Only a file of the same kind is replaced, so a slip cannot destroy a source. */
+/** Refuses to overwrite a file of another kind, so that a mistyped name cannot destroy a source file. */
 export function checkReplaceable(kind: keyof typeof kinds, file: string): void {
   if (!existsSync(file) || isEmptyOrBeginsAs(file, kinds[kind])) return;
   throw new CommandRefused(`${file} exists, and holds no ${kind}: name another file`);

@@ -73,7 +73,7 @@ export function nestedValues({ shape, values }: Tensor): number | number[] | num
   return Array.from({ length: rows }, (_, row) => [...values.subarray(row * columns, (row + 1) * columns)]);
 }
 
-/** As `--input` takes it, unless it has more than `valuesMax` values. */
+/** Writes a tensor in the form that `--input` takes. A tensor of more than `valuesMax` values is abbreviated. */
 export function tensorText(tensor: Tensor, valuesMax: number, type = typeOf(tensor.values)): string {
   const { shape, values } = tensor;
   const { name } = elementTypes[type]!;

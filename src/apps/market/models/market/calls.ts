@@ -1,6 +1,6 @@
 /**
- * The calls that the model tries all of, and from which the hunt for the known faults draws. The rules decide which of
- * them succeed.
+ * The candidate calls of the market's model. The model checker tries all of them, and the hunt for the seeded bugs draws
+ * from them at random. The market's rules decide which of them succeed.
  */
 import { memoizeByText } from '../../../../authoring/protocols/remembered.ts';
 import { digestOf } from '../../../../protocols/chain/ledger/blocks.ts';
@@ -13,64 +13,71 @@ import { witnessOf } from '../../../../protocols/market/work-proof/referee.ts';
 import { grantConsent } from '../../../../protocols/personal-data/consent.ts';
 import { committedIn, modelOf, terms, trainingsOf, work } from './work.ts';
 
-/** `isFalse` marks contents that an honest worker would not send. */
-export type Plausible = { readonly call: Call; readonly words: string; readonly isFalse: boolean };
+/** A call that a party may try, with its description. It is dishonest if an honest worker would not send its contents. */
+export type CandidateCall = { readonly call: Call; readonly words: string; readonly isDishonest: boolean };
 
-const plausible = (call: Call, detail = '', isFalse = false): Plausible => ({
+const candidate = (call: Call, detail = '', isDishonest = false): CandidateCall => ({
   call,
   words: `${call.type} ${detail}`.trim(),
-  isFalse,
+  isDishonest,
 });
 
 const witnessOfText = memoizeByText(1_024, (text) =>
   witnessOf(work, modelOf(text.slice(0, 64)), Number(text.slice(64))),
 );
 
-function movesIn(entry: MarketJob, lease: Lease, { range, subject }: Dispute, segments: number): Plausible[] {
+function listDisputeMoves(
+  entry: MarketJob,
+  lease: Lease,
+  { range, subject }: Dispute,
+  segments: number,
+): CandidateCall[] {
   const turn = { job: entry.id, move: entry.move };
   const half = range.first + firstHalfOf(range).steps - lease.first;
   const middles = new Set(trainingsOf(lease, segments).map(({ digests }) => digests[half]!));
   const bytes = subject === 'delivery' ? modelOf(range.after) : witnessOfText(`${range.before}${range.first}`);
   return [
     ...Array.from(middles, (middle, place) =>
-      plausible({ type: 'split', ...turn, middle }, place > 0 ? 'falsely' : 'truly', place > 0),
+      candidate({ type: 'split', ...turn, middle }, place > 0 ? 'falsely' : 'truly', place > 0),
     ),
     ...(['first', 'second'] as const).map((chosen) =>
-      plausible({ type: 'choose', ...turn, half: chosen }, `the ${chosen} half`),
+      candidate({ type: 'choose', ...turn, half: chosen }, `the ${chosen} half`),
     ),
-    plausible(nextPartOf(entry, bytes), 'truly'),
-    plausible(nextPartOf(entry, bytes.subarray(1)), 'falsely', true),
+    candidate(nextPartOf(entry, bytes), 'truly'),
+    candidate(nextPartOf(entry, bytes.subarray(1)), 'falsely', true),
   ];
 }
 
-/** Every kind of call that names a job, with true and false contents, for any sender and in any state. */
-export function callsAbout(entry: MarketJob, segments: number): Plausible[] {
+/** Lists every kind of call that names a job, with honest and dishonest contents, whatever the sender and the state. */
+export function callsAbout(entry: MarketJob, segments: number): CandidateCall[] {
   const { id: job, offers: offer, lease, dispute } = entry;
-  const of = { job, lease: entry.leases };
+  const leaseFields = { job, lease: entry.leases };
   const calls = [
-    plausible({ type: 'fund', job, baseFeeMax: 1_000 }),
-    plausible({ type: 'cancel', job }),
-    plausible({ type: 'claim', job }),
-    plausible({ type: 'accept', job, offer }),
-    plausible({ type: 'decline', job, offer }),
-    plausible({ type: 'approve', ...of }),
-    ...(['sound', 'unavailable'] as const).map((finding) => plausible({ type: 'attest', ...of, finding }, finding)),
+    candidate({ type: 'fund', job, baseFeeMax: 1_000 }),
+    candidate({ type: 'cancel', job }),
+    candidate({ type: 'claim', job }),
+    candidate({ type: 'accept', job, offer }),
+    candidate({ type: 'decline', job, offer }),
+    candidate({ type: 'approve', ...leaseFields }),
+    ...(['sound', 'unavailable'] as const).map((finding) =>
+      candidate({ type: 'attest', ...leaseFields, finding }, finding),
+    ),
     ...([0, 'lease', 'delivery'] as const).map((about) =>
-      plausible({ type: 'dispute', ...of, about }, about === 0 ? 'segment' : about),
+      candidate({ type: 'dispute', ...leaseFields, about }, about === 0 ? 'segment' : about),
     ),
   ];
   if (lease === null) return calls;
   for (const { root, skipped } of trainingsOf(lease, segments)) {
     calls.push(
-      plausible(
-        { type: 'commit', ...of, root },
+      candidate(
+        { type: 'commit', ...leaseFields, root },
         skipped === null ? 'truly' : `without step ${skipped}`,
         skipped !== null,
       ),
     );
   }
-  if (lease.challenge !== null) calls.push(plausible(revealOf(job, lease, committedIn(lease, segments)!.checkpoints)));
-  return dispute === null ? calls : [...calls, ...movesIn(entry, lease, dispute, segments)];
+  if (lease.challenge !== null) calls.push(candidate(revealOf(job, lease, committedIn(lease, segments)!.checkpoints)));
+  return dispute === null ? calls : [...calls, ...listDisputeMoves(entry, lease, dispute, segments)];
 }
 
 const secretOfText = memoizeByText(1_024, (text) => {

@@ -1,8 +1,12 @@
-/** The known faults of a job's life cycle (docs/guides/known-faults.md). Each replaces a part of the real rules. */
+/**
+ * Seeded bugs in a job's life cycle, which `--set plant=NAME` selects (docs/guides/known-faults.md). Each replaces a part
+ * of the real rules.
+ */
 import { isLess, least } from '../../../../protocols/chain/ledger/amounts.ts';
 import type { Books, MarketRules } from '../../../../protocols/market/books.ts';
 import { soundRules as sound } from '../../../../protocols/market/rules.ts';
 
+/** The real rules, with the handlers of some calls replaced. */
 export const withCalls = (calls: Partial<MarketRules['calls']>): MarketRules => ({
   ...sound,
   calls: { ...sound.calls, ...calls },
@@ -31,7 +35,7 @@ const stuckAfterDispute = onBooks((books) => ({
   jobIn: (id, ...states) => books.jobIn(id, ...states.filter((status) => status !== 'resolved')),
 }));
 
-export const lifeCyclePlants = {
+export const lifeCycleBugs = {
   // An escrow stays in its job.
   P1: { ...sound, endEscrow: (books, { id, escrow }) => void books.putJob({ ...books.job(id)!, escrow }) },
 

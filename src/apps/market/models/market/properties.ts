@@ -83,7 +83,10 @@ function isRefereeRight(step: MarketTransition): boolean {
     const { digests, skipped } = committedIn(lease!, step.segments)!;
     const { before } = jobIn(step.before).dispute!.range;
     const isCommitted = before === digests[disputed - lease!.first] && claimed === digests[disputed - lease!.first + 1];
-    return !isCommitted || found === null || (found === claimed) === (disputed !== skipped);
+    if (!isCommitted || found === null) return true;
+    const wasStepTaken = disputed !== skipped;
+    const confirmsClaim = found === claimed;
+    return confirmsClaim === wasStepTaken;
   });
 }
 
@@ -104,8 +107,11 @@ export const stepProperties: readonly (readonly [name: string, holds: (step: Mar
   ],
   [
     deadlinesHold.name,
-    ({ before, call }) =>
-      call === undefined || !('job' in call) || jobIn(before).deadline < now === (call.type === 'claim'),
+    ({ before, call }) => {
+      if (call === undefined || !('job' in call)) return true;
+      const isOverdue = jobIn(before).deadline < now;
+      return call.type === 'claim' ? isOverdue : !isOverdue;
+    },
   ],
   [noJobStandsStill.name, claimMoves('draft', 'funded', 'assigned', 'committed')],
   [reviewsEnd.name, claimMoves('revealed')],

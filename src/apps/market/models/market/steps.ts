@@ -53,7 +53,7 @@ export type Sent = readonly [Party, Call];
 /** `gained` is the number of tokens that the block made out of nothing. */
 export type Stepped = { readonly entries: Entries; readonly events: readonly LedgerEvent[]; readonly gained: number };
 
-/** Undefined if the rules refuse a call. */
+/** Applies one block of calls to the market's entries. Returns undefined if the rules refuse one of the calls. */
 export function afterBlock(
   before: Entries,
   calls: readonly Sent[],

@@ -1,4 +1,11 @@
-/** What rules 2 add to the model: the calls of a trial, what must hold of them, and two faults. */
+/**
+ * The model of a trial, which is the form that an audit has from version 2 of the market's rules on. The worker shows
+ * checkpoints, into which it must sometimes put a deliberate error as a decoy. Each auditor seals the root that it
+ * computes, and unseals it later. The worker then reveals its real checkpoints, and only auditors that sealed their root
+ * are paid. The market's rules and the names of its properties call the decoy a "plant".
+ *
+ * This file has the calls of a trial, the properties that they must keep, and two seeded bugs that break them.
+ */
 import { isLess, shareOf } from '../../../../protocols/chain/ledger/amounts.ts';
 import type { Digest } from '../../../../protocols/chain/simplex/votes.ts';
 import { sealOf } from '../../../../protocols/market/audits/seals.ts';
@@ -12,13 +19,13 @@ import {
   plantsAreDrawn,
 } from '../../../../protocols/market/invariants/trials.ts';
 import { soundRules } from '../../../../protocols/market/rules.ts';
-import type { Plausible } from './calls.ts';
+import type { CandidateCall } from './calls.ts';
 import { withCalls, withParameters } from './plants.ts';
 import { eventsOf, jobIn, type MarketTransition } from './properties.ts';
 import { entryOf } from './steps.ts';
 import { committedIn, leaseSecret, trainingsOf } from './work.ts';
 
-/** A call of rules 1 as rules 2 take it. */
+/** Converts a `commit` or `reveal` to version 2 of the rules, in which a commitment hides its root with a secret. */
 export function withHiddenRoot(call: Call, { lease }: MarketJob, segments: number): Call {
   if (call.type === 'commit') {
     return { ...call, root: trainingsOf(lease!, segments).find(({ root }) => root === call.root)!.hidden };
@@ -27,13 +34,16 @@ export function withHiddenRoot(call: Call, { lease }: MarketJob, segments: numbe
   return { ...call, hidden: { root: committedIn(lease!, segments)!.root, secret: leaseSecret } };
 }
 
-/** A worker may show any training, and an auditor may find the true root, the shown one, or no data. */
-export function trialCallsOf({ id: job, lease }: MarketJob, account: string, segments: number): Plausible[] {
+/**
+ * Lists the calls that `account` may try during a trial. A worker may show the checkpoints of any training. An auditor
+ * may seal and unseal the true root, the shown root, or no root, which means that it got no data.
+ */
+export function trialCallsOf({ id: job, lease }: MarketJob, account: string, segments: number): CandidateCall[] {
   if (lease?.trial === undefined) return [];
-  const of = { job, lease: lease.number };
+  const leaseFields = { job, lease: lease.number };
   const trainings = trainingsOf(lease, segments);
   const calls = trainings.map(({ checkpoints, skipped }): [Call, string] => [
-    { type: 'show', ...of, checkpoints },
+    { type: 'show', ...leaseFields, checkpoints },
     skipped === null ? 'the truth' : `an error in step ${skipped}`,
   ]);
   const findings = new Map<Digest | null, string>([
@@ -41,25 +51,34 @@ export function trialCallsOf({ id: job, lease }: MarketJob, account: string, seg
     [trainings[0]!.root, 'the true root'],
     [null, 'no root'],
   ]);
-  for (const [root, words] of lease.result === null ? findings : []) {
-    calls.push([{ type: 'seal', ...of, seal: sealOf(account, { ...of, root }, leaseSecret) }, words]);
-    calls.push([{ type: 'unseal', ...of, root, secret: leaseSecret }, words]);
+  if (lease.result === null) {
+    for (const [root, words] of findings) {
+      calls.push([
+        { type: 'seal', ...leaseFields, seal: sealOf(account, { ...leaseFields, root }, leaseSecret) },
+        words,
+      ]);
+      calls.push([{ type: 'unseal', ...leaseFields, root, secret: leaseSecret }, words]);
+    }
   }
-  return calls.map(([call, words]) => ({ call, words: `${call.type} ${words}`, isFalse: false }));
+  return calls.map(([call, words]) => ({ call, words: `${call.type} ${words}`, isDishonest: false }));
 }
 
+/** An auditor may seal its finding only while no auditor's finding is public. */
 function isSealedBlindly({ before, call }: MarketTransition): boolean {
   if (call?.type !== 'seal') return true;
   return jobIn(before).lease!.seats.every(({ root, finding }) => root === undefined && finding === null);
 }
 
-/** The model plants always or never. */
-function hasDuePlant({ before, call }: MarketTransition): boolean {
+/** A worker shows a decoy exactly if one is due. In this model, either every trial has a decoy or none has. */
+function showsDecoyIfDue({ before, call }: MarketTransition): boolean {
   const trial = jobIn(before).lease?.trial;
   if (call?.type !== 'reveal' || trial === undefined) return true;
-  return (trial.shown === call.hidden!.root) === (entryOf(before, marketKey)!.plantRateBps === 0);
+  const showedDecoy = trial.shown !== call.hidden!.root;
+  const isDecoyDue = entryOf(before, marketKey)!.plantRateBps !== 0;
+  return showedDecoy === isDecoyDue;
 }
 
+/** An auditor is paid only if it sealed the root of the training that the worker committed to. */
 function paysOnlyCheckers(step: MarketTransition): boolean {
   const { lease } = jobIn(step.before);
   const paid = eventsOf(step, 'market-paid').filter((payment) => payment.for === 'audit');
@@ -69,16 +88,20 @@ function paysOnlyCheckers(step: MarketTransition): boolean {
   });
 }
 
-function takesOnlyShares(step: MarketTransition): boolean {
+/** A penalty takes at most the share of an auditor's stake that the parameters set for silence or for a slash. */
+function limitsAuditorPenalties(step: MarketTransition): boolean {
   const { auditorSilenceBps, auditorSlashBps } = entryOf(step.before, marketKey)!;
   return eventsOf(step, 'market-charged').every(({ account, amount, for: charge }) => {
     const member = entryOf(step.before, memberKey(account));
     if (member?.role !== 'auditor' || charge === 'deposit') return true;
-    return !isLess(shareOf(member.stake, charge === 'silence' ? auditorSilenceBps : auditorSlashBps), amount);
+    const shareBps = charge === 'silence' ? auditorSilenceBps : auditorSlashBps;
+    const penaltyMax = shareOf(member.stake, shareBps);
+    return !isLess(penaltyMax, amount);
   });
 }
 
-function keepsPlantsOut({ before, entries, segments }: MarketTransition): boolean {
+/** A job's model changes only to the last checkpoint that the worker committed to, so it never becomes a decoy. */
+function adoptsNoDecoy({ before, entries, segments }: MarketTransition): boolean {
   const { artifact } = jobIn(entries);
   const earlier = jobIn(before);
   return artifact === earlier.artifact || artifact === committedIn(earlier.lease!, segments)!.checkpoints.at(-1);
@@ -86,19 +109,21 @@ function keepsPlantsOut({ before, entries, segments }: MarketTransition): boolea
 
 export const trialProperties: readonly (readonly [name: string, holds: (step: MarketTransition) => boolean])[] = [
   [findingsAreBlind.name, isSealedBlindly],
-  [plantsAreDrawn.name, hasDuePlant],
+  [plantsAreDrawn.name, showsDecoyIfDue],
   [onlyCheckingIsPaid.name, paysOnlyCheckers],
-  [auditorsLoseShares.name, takesOnlyShares],
-  ['a job takes the committed result, and never a plant', keepsPlantsOut],
+  [auditorsLoseShares.name, limitsAuditorPenalties],
+  ['a job takes the committed result, and never a plant', adoptsNoDecoy],
 ];
 
-export const trialPlants = {
-  // A worker may leave its plant out.
+/** Versions of the rules with one seeded bug each, by the name that `--set plant=NAME` selects. */
+export const trialBugs = {
+  // The rules accept a worker that leaves out a decoy which was due.
   'optional-plant': withCalls({
     reveal: (books, from, call) => soundRules.calls.reveal(withParameters(books, { plantRateBps: 0 }), from, call),
   }),
 
-  // An auditor that concedes counts as if it had sealed the right root.
+  // A seat is marked with `dissents` if its auditor sealed another root than the worker revealed. This bug drops the
+  // marks when an auditor attests, so an auditor that concedes is paid as if it had sealed the right root.
   'paid-concession': withCalls({
     attest(books, from, call) {
       const job = books.job(call.job)!;

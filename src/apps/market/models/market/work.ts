@@ -40,7 +40,7 @@ type Training = {
   readonly digests: Digest[];
   readonly checkpoints: Digest[];
   readonly root: Digest;
-  /** The commitment under rules 2. */
+  /** The root hidden with the lease's secret, which a worker commits to from version 2 of the rules on. */
   readonly hidden: Digest;
 };
 
@@ -64,9 +64,10 @@ const trainingsOfText = memoizeByText(1_024, (text): Training[] => {
   });
 });
 
-/** The honest one comes first. */
+/** Lists the ways to train a lease: honestly, which comes first, and without its first or its last step. */
 export const trainingsOf = ({ artifact, first, steps }: Lease, segments: number): Training[] =>
   trainingsOfText(JSON.stringify([artifact, first, steps, segments]));
 
+/** Finds the training whose root the worker of a lease has committed to. */
 export const committedIn = (lease: Lease, segments: number): Training | undefined =>
   trainingsOf(lease, segments).find(({ root, hidden }) => [root, hidden].includes(lease.commitment?.root ?? ''));

@@ -56,7 +56,7 @@ export async function serveStatus(
   };
 }
 
-/** Undefined if the end does not run. */
+/** Asks one end of a tunnel for its status. Returns undefined if that end does not run. */
 export async function askStatus(path: string): Promise<View | undefined> {
   const folder = stateFolderOf(fileAt(path));
   // A killed end leaves its file behind, and another program may have its port by now.

@@ -57,7 +57,9 @@ function listFiles(folder: string): string[] {
   return files;
 }
 
-/** Undefined for a folder without a package.json. */
+/**
+ * Reads the files, scripts, dependencies and code of a project. Returns undefined for a folder without a package.json.
+ */
 export function readProject(folder: string): Project | undefined {
   const manifest = readManifest(folder)?.manifest;
   if (manifest === undefined) return undefined;
@@ -175,9 +177,9 @@ export function findTables(project: Project): Tables {
   const { files, scripts, code } = project;
   const sql = files.filter((path) => path.endsWith('.sql') && !undoingPattern.test(path));
   const schema = sql.find((path) => /^(?:schema|structure|init|database|db|tables)\.sql$/u.test(basename(path)));
-  const ofDrizzle = findDrizzleFolder(project);
-  const folder = sql.some((path) => path.startsWith(`${ofDrizzle}/`))
-    ? ofDrizzle
+  const drizzleFolder = findDrizzleFolder(project);
+  const folder = sql.some((path) => path.startsWith(`${drizzleFolder}/`))
+    ? drizzleFolder
     : sql.map((path) => /^(?:.*\/)?(?:migrations?|drizzle)(?=\/)/u.exec(path)?.[0]).find(Boolean);
   const read = [schema ?? [], folder ?? []].flat();
   const script = Object.keys(scripts).find((name) =>
@@ -187,7 +189,7 @@ export function findTables(project: Project): Tables {
   const isNamedInCode = read.some((path) =>
     [`${basename(path)}'`, `${basename(path)}"`].some((end) => code.includes(end)),
   );
-  const hasTool = script !== undefined || (folder === ofDrizzle && !code.includes('migrationsFolder'));
+  const hasTool = script !== undefined || (folder === drizzleFolder && !code.includes('migrationsFolder'));
   if (`${scripts['prestart']} ${scripts['start']}`.includes('migrat') || (isNamedInCode && !hasTool)) {
     return { loaded: [], read };
   }

@@ -23,7 +23,7 @@ const patienceMs = 30_000;
 /** The next proof shows what is left to do. */
 const passing: ReadonlySet<string> = new Set(['dutiesOpen', 'stillBonded', 'notMember', 'zeroAmount', 'nonceUsed']);
 
-/** False if the node does not run. */
+/** Asks a node to leave the market, and returns whether it is leaving. Returns false if the node does not run. */
 async function tellNode(node: PartyNode<typeof memberOperations>): Promise<boolean> {
   try {
     return (await node.ask('market.leave', {})).isLeaving;

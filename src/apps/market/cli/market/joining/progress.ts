@@ -18,7 +18,7 @@ export function tell({ flags, terminal }: Call, event: string, facts: ValueMap, 
   terminal.result(flags.json === true ? printableJson(jsonOf({ event, ...facts })) : words);
 }
 
-/** An auditor in a trial cannot yet tell a planted error from false work. */
+/** An auditor in a trial cannot yet tell the worker's deliberate decoy from false work. */
 function findingWords(isSound: unknown): string {
   if (isSound === null) return '';
   return isSound === true ? ': sound' : ': false';

@@ -131,7 +131,7 @@ function privacyLines(members: readonly Member[]): string[] {
   return [...bounds, 'The ε of each lease assumes:', ...assumptions];
 }
 
-/** For each member, the given consents that its lease lists. */
+/** Distributes the given consents to the members whose leases list them. Refuses a consent that no lease lists. */
 function sortConsents(members: readonly Member[], given: Given): Found<AnyConsent>[][] {
   const sorted = members.map((): Found<AnyConsent>[] => []);
   for (const consent of readConsents(given)) {

@@ -102,7 +102,10 @@ const fundingAdvice = (escrow: bigint, rounds: number): string =>
   `the escrow for ${counted(rounds, 'round')} is ${escrow}, and each round has a fee. Nothing is locked: fund the ` +
   'requester, or lower --rounds';
 
-function adviceFor({ name, price, roundsMin, epsilonMaxMilli }: Product, rounds: number): Record<string, string> {
+function makeAdviceByReason(
+  { name, price, roundsMin, epsilonMaxMilli }: Product,
+  rounds: number,
+): Record<string, string> {
   return {
     ...reasonWords,
     priceTooHigh: `a round of ${name} costs ${decimal(price)}, or its price has just risen: see --price-max`,
@@ -132,7 +135,11 @@ type Choice = {
 function chooseOne(offered: readonly Product[], written: string, rounds: number): Choice {
   const product = productNamed(offered, written);
   const awaited = `the owner of ${product.name}, for ${product.purpose}`;
-  return { input: { product: product.id, priceMax: product.price }, advice: adviceFor(product, rounds), awaited };
+  return {
+    input: { product: product.id, priceMax: product.price },
+    advice: makeAdviceByReason(product, rounds),
+    awaited,
+  };
 }
 
 /** A product that is not offered is passed on: the node declines it, unless the call repeats an earlier lease. */

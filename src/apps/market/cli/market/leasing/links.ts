@@ -114,8 +114,8 @@ export function checkConsents(
   const found = new Set(consents.map((one) => checkConsent(one, lease, listed, at)));
   const source = files.length === 1 ? `${files[0]} has` : 'the files have';
   const signed = new Set(consents.flatMap(({ value }) => value.signed?.signature ?? [])).size;
-  const ofSigned = signed === 0 ? '' : `, ${signed} with a valid signature`;
-  return `${named}; ${source} ${found.size === listed.size ? 'all' : found.size} of them, valid at ${at}${ofSigned}`;
+  const signedNote = signed === 0 ? '' : `, ${signed} with a valid signature`;
+  return `${named}; ${source} ${found.size === listed.size ? 'all' : found.size} of them, valid at ${at}${signedNote}`;
 }
 
 export const trustLines = (owner: string, checkpoint: string): string[] => [

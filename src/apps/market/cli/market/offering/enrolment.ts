@@ -52,7 +52,7 @@ function readShape(file: string): { readonly shape: string; readonly form: RowFo
     throw new CommandRefused(decoded.problems.map(({ path, message }) => placed(path, message)).join('\n'));
   }
   const shape = decoded.value as ProductShape;
-  if ((shape.columns ?? shape.shape) === undefined) {
+  if (shape.columns === undefined && shape.shape === undefined) {
     throw new CommandRefused(placed([], 'name the features, as in columns: { age: { mean: 55, deviation: 15 } }'));
   }
   try {
@@ -69,7 +69,7 @@ function readTable(
   screening: Screening,
 ): Table | undefined {
   if (flags.rows === undefined) {
-    if ((flags.shape ?? flags.subjectColumn) === undefined) return undefined;
+    if (flags.shape === undefined && flags.subjectColumn === undefined) return undefined;
     throw new CommandRefused('--shape and --subject-column describe rows: give --rows too');
   }
   if (flags.shape === undefined) {

@@ -13,7 +13,7 @@ export interface InstallingFlags {
 /** Values of the node's scenario, by their paths. A trainer runs in the folder where it was named. */
 export function installedBy(call: Call<InstallingFlags>, role: string): [path: string, value: string][] {
   const { model, trainer, foreignWeights = false } = call.flags;
-  if (role !== 'owner' && (model ?? trainer) !== undefined) {
+  if (role !== 'owner' && (model !== undefined || trainer !== undefined)) {
     throw new CommandRefused('only an owner installs models: leave out --model and --trainer');
   }
   if (foreignWeights && trainer === undefined) throw new CommandRefused('--foreign-weights goes with --trainer');

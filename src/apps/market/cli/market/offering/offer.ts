@@ -157,7 +157,7 @@ export async function offer(call: Call<OfferFlags>, name: string): Promise<Shown
     throw new CommandRefused(`${name} was never offered: give the --price of a round`);
   }
   if (enrolment !== undefined) await enrol(node, enrolment, call);
-  // An offer undoes `market leave`. Before rules 4 an owner has no stake, and is no member.
+  // An offer undoes `market leave`. Before version 4 of the rules, an owner has no stake and is not a member.
   if (before !== undefined && !input.withdraw) await node.ask('market.join', {});
   const purpose = enrolment && { purpose: enrolment.purpose };
   const { product } = await node.ask('market.offer', { ...input, ...purpose });

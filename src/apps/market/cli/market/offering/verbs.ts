@@ -4,7 +4,7 @@ import { local, type Verb } from '../../../../chain/cli/commands.ts';
 import { declarationOptions } from '../../../../learning/cli/data/commands.ts';
 
 function offerFlags(): Option[] {
-  const ofOffer = [
+  const offerOptions = [
     new Option('--consent <path>', 'enrol these manifests: a file, or a folder of them'),
     new Option('--rows <file>', "the persons' rows as CSV"),
     new Option('--shape <file>', 'their public columns, classes and scaling, as YAML'),
@@ -21,9 +21,9 @@ function offerFlags(): Option[] {
       'the blocks that a round or its confirmation may take (default: as before, or 600)',
     ),
   ];
-  const names = ofOffer.map((flag) => flag.attributeName());
+  const names = offerOptions.map((flag) => flag.attributeName());
   return [
-    ...ofOffer,
+    ...offerOptions,
     new Option('--withdraw', 'take no further leases').conflicts(names),
     new Option('--approve <lease>', 'allow a lease that waits because the policy requires approval').conflicts([
       ...names,

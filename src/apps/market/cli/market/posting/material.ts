@@ -105,7 +105,9 @@ function listed(tensors: readonly Tensor[], place: string): Uint8Array {
   );
 }
 
-/** In a line of text, semicolons separate the tensors of a batch. */
+/**
+ * Reads batches from a file. A tensor file is one batch. A text has one batch a line, with semicolons between tensors.
+ */
 function batchesIn(file: string): Uint8Array[] {
   const bytes = readBytes(file);
   if (isTensorFile(bytes)) return [listed(inputsIn(`@${file}`), file)];
@@ -123,7 +125,7 @@ function batchesIn(file: string): Uint8Array[] {
   return batches;
 }
 
-/** Throws `CommandRefused`. */
+/** Packs the material of a job: a table, or a contract with its state and batches. Throws `CommandRefused`. */
 export async function readMaterial(call: Call<MaterialFlags>, file: string, seed: number): Promise<Uint8Array> {
   const { state, batches } = call.flags;
   if (state === undefined && batches === undefined && !/\.(?:asm|ovm)$/iu.test(file)) {
