@@ -80,7 +80,9 @@ it('merges settings and addresses, with comments', async () => {
   await project.deploy('systemd');
   project.edit(settings, /announce:\n.*/u, 'announce: [/ip4/192.0.2.1/tcp/9] # our router');
   project.edit(roster, '/ip4/127.0.0.1/tcp/4007', '/ip4/192.0.2.1/tcp/9');
-  for (const count of [3, 4]) await project.deploy('systemd', `--set nodes.worker=${count}`);
+  for (const count of [3, 4]) {
+    expect(await project.deploy('systemd', `--set nodes.worker=${count}`)).not.toContain('deployment moves');
+  }
   expect(parse(project.read(settings))).toMatchObject({ announce: ['/ip4/192.0.2.1/tcp/9'], set: ['nodes.worker=4'] });
   expect(project.read(settings)).toContain('# our router');
   expect(await project.load('worker-00')).toMatchObject({ self: { addresses: ['/ip4/192.0.2.1/tcp/9'] } });
@@ -90,6 +92,7 @@ it('merges settings and addresses, with comments', async () => {
   expect(await project.deploy('systemd', '--port 5001')).toContain('had your own "announce"');
   expect(parse(project.read(settings))).toMatchObject({ announce: ['/ip4/127.0.0.1/tcp/5007'], log: 'text' });
   expect(project.read(`${settings}.before`)).toBe(edited);
+  expect(await project.deploy('systemd')).toMatch(/warning: this deployment moves .*tcp\/5001 to .*tcp\/4001/u);
 });
 
 describe.each([

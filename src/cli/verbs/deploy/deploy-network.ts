@@ -5,10 +5,14 @@
  * It starts nothing and connects to no cluster. src/deploy has the contents of the files; the keys and the
  * user's edits in DIR are kept.
  */
+import { join } from 'node:path';
 import { routeFileOf, routeText, type CarrierRoute } from '../../../authoring/protocols/roster/route.ts';
+import type { RosterEntry } from '../../../authoring/protocols/roster/signed-roster.ts';
+import { rosterEntries } from '../../../deploy/edited-files.ts';
 import { componentLettersMore } from '../../../deploy/kubernetes-sets.ts';
 import { objectName } from '../../../deploy/kubernetes-target.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { unappliedKeyNotes } from '../../../live/service/configuration/unapplied-keys.ts';
 import { hostedOf } from '../../../live/service/control/role-operations.ts';
 import { usesLinks } from '../../../live/service/network/member-links.ts';
@@ -34,7 +38,7 @@ import {
   refuseForeignFolder,
   reportDeployment,
 } from '../../../terminal/deployment-folder.ts';
-import { changeFolder, readRecord } from '../../../terminal/deployment-record.ts';
+import { changeFolder, contentOf, readRecord, rosterNamesIn } from '../../../terminal/deployment-record.ts';
 import type { DeployFlags, Surroundings } from '../../../terminal/surroundings.ts';
 import { codeOverrides } from './deployed-code.ts';
 import { checkCarriedTimeouts } from './deployed-timeouts.ts';
@@ -104,6 +108,7 @@ export async function deployNetwork(
   const routeFiles = route === undefined ? [] : [[routeFileOf('roster.json'), routeText(route)] as const];
   const added = { ...systemAdditions, files: new Map([...systemAdditions.files, ...routeFiles]) };
   const files = withAddedFiles(new Map([...target.otherFiles, ...target.files(keys.publicKeys, added)]), added);
+  const formerEntries = entriesIn(flags.out, rosterNamesIn(flags.out));
   const changed = changeFolder(flags.out, { ...record, keys: keys.history }, files, () => {
     keepSecretsOutOfGit(flags.out);
     keys.save();
@@ -111,12 +116,30 @@ export async function deployNetwork(
     target.prepareSecrets();
   });
   target.handOverShares?.();
+  const written = rosterNamesIn(flags.out).filter((name) => files.has(name));
+  const moves = describeMoves(formerEntries, entriesIn(flags.out, written));
   return reportDeployment(
     files.size,
-    [...keys.words, ...changed, ...(signed?.words ?? []), ...target.words, ...added.words, ...dataWords],
+    [...keys.words, ...changed, ...moves, ...(signed?.words ?? []), ...target.words, ...added.words, ...dataWords],
     flags,
     surroundings,
   );
+}
+
+const entriesIn = (folder: string, rosters: readonly string[]): RosterEntry[] =>
+  rosters.flatMap((name) => rosterEntries(contentOf(join(folder, name)) ?? '') ?? []);
+
+/** Warns of nodes that keep none of their addresses, as when a repeated command lacks the `--port` of the first. */
+function describeMoves(former: readonly RosterEntry[], present: readonly RosterEntry[]): string[] {
+  const formerById = Map.groupBy(former, ({ id }) => id);
+  const moves = present.flatMap(({ id, addresses = [] }) => {
+    const before = formerById.get(id)?.flatMap((entry) => entry.addresses ?? []) ?? [];
+    const hasMoved = before.length > 0 && addresses.length > 0 && !addresses.some((one) => before.includes(one));
+    return hasMoved ? [`${id} from ${before[0]} to ${addresses[0]}`] : [];
+  });
+  if (moves.length === 0) return [];
+  const what = `this deployment moves ${counted(new Set(moves).size, 'node')}, such as ${printable(moves[0]!)}`;
+  return [`warning: ${what}. If you did not mean that, deploy again with --host and --port as before.`];
 }
 
 /** Maximum length of a StatefulSet's name: a label of its pods contains it, with a dash and ten more letters. */
