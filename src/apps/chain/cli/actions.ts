@@ -5,8 +5,8 @@ import { replacingRules } from '../../../protocols/chain/ledger/vote-keys.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { amountOf, idOf, motionOf, type Call } from './flags.ts';
 import { furthestOf, validatorsOf } from './nodes.ts';
-import { ChainFailed, type Shown } from './outcomes.ts';
-import type { Reader } from './reader.ts';
+import { ChainFailed, ignoreChainFailure, type Shown } from './outcomes.ts';
+import { readerOf, type Reader } from './reader.ts';
 import { sendTransaction } from './sending.ts';
 import { accountOf } from './wallets.ts';
 
@@ -46,7 +46,9 @@ export const register = (call: Call, name: string): Promise<Shown> =>
 
 /** `orrery chain key replace`: the sender's stake votes with the key that a node has now. */
 export async function replaceKey(call: Call, name: string): Promise<Shown> {
-  const shown = await sendRegistration(call, name, async (reader, registeredKey) => {
+  let isOwnKey = false;
+  const shown = await sendRegistration(call, name, async (reader, registeredKey, key) => {
+    isOwnKey = registeredKey === key;
     if (registeredKey === undefined) {
       const advice = "name the wallet that owns the validator's stake, or use `orrery chain register`";
       throw new ChainFailed('declined', 'notRegistered', `the account has no vote key to replace: ${advice}`);
@@ -56,10 +58,24 @@ export async function replaceKey(call: Call, name: string): Promise<Shown> {
     const advice = `upgrade every validator, and pass the proposal ledgerRules=${replacingRules}`;
     const problem = `this chain has ledger rules ${rules}, under which a vote key cannot be replaced`;
     throw new ChainFailed('declined', 'alreadyRegistered', `${problem}: ${advice}`);
+  }).catch((error: unknown) => {
+    // The check cannot refuse the account's own key, because a repeated command finds it too, and must succeed.
+    const isTaken = error instanceof ChainFailed && error.kind === 'declined' && error.reason === 'keyTaken';
+    if (!isTaken || !isOwnKey) throw error;
+    const advice = 'To replace it, first give the node a new key, or name another node';
+    throw new ChainFailed(
+      'declined',
+      'keyTaken',
+      `the key of ${name} is this account's vote key already. ${advice}`,
+      error.facts,
+    );
   });
+  const election = await readerOf(call)
+    .then(async (reader) => [`The next election is at block ${await reader.nextElection()}.`])
+    .catch(ignoreChainFailure);
   const next =
     'The old key votes until the next election. `orrery chain validators` shows whether the new key is elected.';
-  return { ...shown, lines: [...shown.lines, next] };
+  return { ...shown, lines: [...shown.lines, next, ...(election ?? [])] };
 }
 
 export const propose = (call: Call, title: string, changes: readonly string[]): Promise<Shown> =>

@@ -37,6 +37,11 @@ export class ChainFailed extends Error {
   }
 }
 
+/** Catches the failure of a reading that only adds detail to a result. */
+export function ignoreChainFailure(error: unknown): undefined {
+  if (!(error instanceof ChainFailed)) throw error;
+}
+
 const closers = new WeakMap<Terminal, (() => Promise<void>)[]>();
 
 /** Has a connection closed when the command ends or is interrupted, because it would keep the process alive. */

@@ -139,6 +139,12 @@ export class Reader {
     return clockOf(this.#newest ?? this.status);
   }
 
+  /** The height of the first election after the newest block, unless the chain is paused before it. */
+  async nextElection(): Promise<number> {
+    const { entry, header } = await this.need(parametersKey);
+    return header.height + entry.epochBlocks - (clockOf(header) % entry.epochBlocks);
+  }
+
   /** `entry` is null if it is proved to be absent. */
   async read<Entry extends Value>(key: Key<Entry>): Promise<{ readonly entry: Entry | null; readonly header: Header }> {
     const { value, header } = await this.proved(key);

@@ -21,19 +21,28 @@ import { roundsKept } from '../../../protocols/chain/ledger/jobs.ts';
 import { governedFields } from '../../../protocols/chain/ledger/parameters.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import { transactionId, type Transaction } from '../../../protocols/chain/ledger/transactions.ts';
+import type { Member } from '../../../protocols/chain/simplex/votes.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
 import { balancesIn } from './accounts.ts';
 import { changeWords, countOf, decimal, idOf, isDigest, type Call } from './flags.ts';
 import { completedId, idPrefixOf, jobsIn, summaryJson, summaryOfRounds, summaryRows } from './job-view.ts';
 import type { AccountPart } from './module-view.ts';
-import { standingOf, validatorsOf, type Standing } from './nodes.ts';
-import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
+import { standingOf, validatorsOf, type Standing, type Validator } from './nodes.ts';
+import { ChainFailed, ignoreChainFailure, tableLines, type Shown } from './outcomes.ts';
 import { describePauses } from './pauses.ts';
-import { readerOf, type Reader } from './reader.ts';
+import { openReader, readerOf, type Reader } from './reader.ts';
 import { readState, readStateIfListed } from './state.ts';
 import { accountToRead } from './wallets.ts';
 
-/** A node whose identity is not the one from which the genesis was made follows the chain without a complaint. */
+/** Undefined unless the validator proves that the member's account has replaced its vote key. */
+async function describeReplacement(validator: Validator, member: Member): Promise<string | undefined> {
+  const reader = await openReader([validator], undefined);
+  const registered = await reader.entry(validatorKey(member.account));
+  if (registered === null || registered.key === member.key) return undefined;
+  return `${registered.node} votes with the new key from the next election, at block ${await reader.nextElection()}`;
+}
+
+/** A node that lacks the vote key of its seat follows the chain without a complaint. */
 async function keyProblems(standing: Standing): Promise<string[]> {
   if (!('status' in standing) || standing.status.standing !== 'following') return [];
   const {
@@ -41,10 +50,13 @@ async function keyProblems(standing: Standing): Promise<string[]> {
     status: { node, epoch },
   } = standing;
   const { set } = await validator.ask('chain.checkpoint');
-  if (set.epoch !== epoch || !set.members.some((member) => member.node === node)) return [];
-  return [
-    `${node} is in the set under another vote key, and cannot vote: deploy it with the identity from which that key was made`,
-  ];
+  const member = set.members.find((one) => one.node === node);
+  if (set.epoch !== epoch || member === undefined) return [];
+
+  const replacement = await describeReplacement(validator, member).catch(ignoreChainFailure);
+  if (replacement !== undefined) return [`${node} is in the set under a vote key that is replaced: ${replacement}`];
+  const advice = `if its former key is lost or stolen, run \`orrery chain key replace ${node}\`. Otherwise, deploy it with that key`;
+  return [`${node} is in the set under another vote key, and cannot vote: ${advice}`];
 }
 
 export async function status(call: Call): Promise<Shown> {

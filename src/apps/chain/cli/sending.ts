@@ -174,7 +174,9 @@ async function deliver(
       polls = (turn % pollsPerSubmission) + 1;
       return waits ? undefined : 'submitted';
     });
-    if (outcome === undefined) throw new ChainFailed('unavailable', 'timeout', 'the time is up');
+    if (outcome === undefined) {
+      throw new ChainFailed('unavailable', 'timeout', 'the time is up, likely because no quorum of validators runs');
+    }
     if (outcome === 'submitted') {
       return { json: { ...facts, status: 'submitted' }, lines: [`${action.type} ${id} is submitted.`] };
     }

@@ -14,6 +14,7 @@ it('after a time-out the printed flags repeat a transfer without doubling it', a
   served.isLive = false;
   const late = await served.chain(...pay, '--timeout', '0');
   expect(late).toMatchObject({ exitCode: 22, json: { error: 'pending', nonce: 0, fee: '1' } });
+  expect(late.words).toContain('no quorum');
   const again = /Repeat the command with (--nonce \d+ --fee \d+)/u.exec(late.words)![1]!.split(' ');
   expect((await served.chain(...pay, ...again, '--no-wait')).json).toMatchObject({
     status: 'submitted',

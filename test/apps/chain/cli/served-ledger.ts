@@ -21,6 +21,7 @@ import { pauseRefusal } from '../../../../src/protocols/chain/ledger/pause.ts';
 import { planOf } from '../../../../src/protocols/chain/ledger/plan.ts';
 import { partAt, prove, valueAt } from '../../../../src/protocols/chain/ledger/state-tree.ts';
 import {
+  possessionBytes,
   signatureChecksOf,
   transactionId,
   type Transaction,
@@ -80,6 +81,8 @@ export class ServedLedger {
   /** Whether a submitted transaction is finalized at once. */
   isLive = true;
   oldestBlock = 1;
+  /** The secret of the key that the node offers for registration. */
+  voteSecret = secretOf('validator-00');
   /** Changes the results of an operation. */
   forgeries: { [Asked in Name]?: (result: OperationResults[Asked]) => unknown } = {};
   #genesis!: Ledger;
@@ -179,7 +182,7 @@ export class ServedLedger {
 
   #answer(
     name: Name,
-    input: { height: number; key: string; start: string; epoch: number; transaction: Transaction },
+    input: { account: string; height: number; key: string; start: string; epoch: number; transaction: Transaction },
   ): Value {
     const [{ header, digest, state, set }, chain, node] = [this.tip, this.id, 'validator-00'];
     const { height, epoch, view } = header;
@@ -228,6 +231,10 @@ export class ServedLedger {
       }
       case 'chain.checkpoint':
         return { chain, height, digest, set };
+      case 'chain.possession': {
+        const key = toHex(scheme.publicKey(this.voteSecret));
+        return { node, key, proof: scheme.sign(this.voteSecret, possessionBytes(chain, input.account, key)) };
+      }
       case 'chain.submit':
         return this.#submit(input.transaction);
       default:

@@ -135,9 +135,15 @@ it('a proof verifies without a node, and a changed one does not', async () => {
   expect((await verify()).exitCode).toBe(0);
 });
 
-it('status names a member that runs with another identity', async () => {
-  const served = await ServedLedger.open();
+it('status names a member that runs with another identity, before and after its key is replaced', async () => {
+  const served = await ServedLedger.open('epochBlocks=50');
   expect((await served.chain('status')).json).toMatchObject({ warnings: [] });
   served.forgeries = { 'chain.status': (real) => ({ ...real, standing: 'following' }) };
-  expect((await served.chain('status')).words).toContain('validator-00 is in the set under another vote key');
+  expect((await served.chain('status')).words).toMatch(/under another vote key.*chain key replace validator-00/u);
+
+  const replace = () => served.inWords('key', 'replace', served.address, '--from', 'validator-00');
+  expect(await replace()).toMatchObject({ exitCode: 20, words: expect.stringContaining("this account's vote key") });
+  served.voteSecret = new Uint8Array(32).fill(7);
+  expect((await replace()).out).toContain('The next election is at block 50.');
+  expect((await served.chain('status')).words).toContain('with the new key from the next election, at block 50');
 });
