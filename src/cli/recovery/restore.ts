@@ -28,7 +28,9 @@ import { folderFilesIn, missingFolderFiles, namesOf, restoreFolderFiles, type Fo
 type Chosen = ConfiguredNode & { readonly backedUp: BackedUpNode };
 
 function whyRefused({ role, rule, scenario, publicKey, backedUp }: Chosen, nowMs: number): string | undefined {
-  if (backedUp.publicKey !== publicKey) return 'the backup is of another network: its key is not the one in the roster';
+  if (backedUp.publicKey !== publicKey) {
+    return "the backup is of another network, or from before the node's key was replaced: its key is not the one in the roster";
+  }
   if (backedUp.scenario !== scenario) {
     return `the backup is of the scenario ${printable(backedUp.scenario)}, not of ${scenario}`;
   }

@@ -221,7 +221,9 @@ describe('restore refuses', () => {
   it('a backup of another network or scenario, and a majority without --rewind', async () => {
     const { folder, backup, run, lose } = await backedUpNetwork();
     const other = await writeLiveNetwork(temporaryFolder());
-    expect(await run('restore', backup, other.folder, '--node', 'worker-00')).toEqual(refusal('of another network'));
+    expect(await run('restore', backup, other.folder, '--node', 'worker-00')).toEqual(
+      refusal("of another network, or from before the node's key was replaced"),
+    );
     lose(...members, 'worker-00');
     expect(await run('restore', 'monday', '.')).toEqual(
       refusal('1 of 3 nodes of the role aggregator can be restored at one time'),

@@ -262,10 +262,13 @@ test('a registrar beside other nodes replaces its lost key, and they and a site 
 
   await stop();
   rmSync(project.path('net/keys/client-00.pem'));
-  expect(await project.output('node key replace recovery.pem --config net')).toContain('from version 1000001');
   expect(await project.output(`node key replace recovery.pem --config ${configOf('aggregator-00')}`)).toContain(
-    'from version 2000001',
+    'from version 1000001',
   );
+  expect(await project.output('node key replace recovery.pem --config net')).toContain('from version 2000001');
+  const port = /tcp\/(\d+)/u.exec(project.read(configOf('aggregator-00')))![1];
+  rmSync(project.path('net/keys/control.token'));
+  await project.output(`deploy net.yaml --target systemd --out net --port ${port}`);
   await start(project, 'aggregator-00');
   expect(await project.output('node roster --config net')).toContain('14 spare keys left');
   expect(await project.output('node training submit net.yaml --config net --wait')).toContain('finished, round 1');

@@ -27,6 +27,7 @@ export function startSteward(
 ) {
   const { registrar } = roster;
   const warnings: string[] = [];
+  const infos: string[] = [];
   const errors: unknown[] = [];
   const orders = new Map<string, Value>();
   const saved: Record<string, Value> = { roster, ...stored };
@@ -40,7 +41,7 @@ export function startSteward(
       return task === 'queue/inspect' ? { round: null, waiting: null, committee: null } : undefined;
     },
     ask: never,
-    log: (level, line) => void (level === 'warn' && warnings.push(line)),
+    log: (level, line) => void (level === 'warn' ? warnings : infos).push(line),
     failed: (error) => void errors.push(error),
     ...parts,
   });
@@ -51,7 +52,7 @@ export function startSteward(
 
   const askedBy = (id: string, topic: string, body: Value): Promise<Value> =>
     steward.answer({ id, publicKey: fromHex(findRosterEntry(roster, id)!.publicKey!) }, topic, body);
-  return { steward, askedBy, warnings, orders, saved };
+  return { steward, askedBy, warnings, infos, orders, saved };
 }
 
 /** Peers that give these answers on a topic in turn, and then none. `isOver` resolves at the question after the last. */

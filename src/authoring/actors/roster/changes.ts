@@ -18,6 +18,7 @@ import {
   type RosterEntry,
   type SignedRoster,
 } from '../../protocols/roster/signed-roster.ts';
+import { expiryOfReplacedKey } from '../../protocols/roster/spare-keys.ts';
 import { rosterRecord } from '../../protocols/roster/supervision.ts';
 import type { Callback, StewardPart, StewardStep } from './step.ts';
 
@@ -133,7 +134,9 @@ function reportNewKey(step: StewardStep, roster: SignedRoster): void {
 
 function describeEntry(entry: RosterEntry): string {
   if (isMember(entry)) return `${entry.id} has joined`;
-  return entry.removed === undefined ? `${entry.id} is invited` : `${entry.id} is removed`;
+  if (entry.removed !== undefined) return `${entry.id} is removed`;
+  const hasExpired = entry.invitation?.expires === expiryOfReplacedKey;
+  return hasExpired ? `the invitation of ${entry.id} has expired` : `${entry.id} is invited`;
 }
 
 /** Makes a roster the steward's own, and tells the supervisor. */

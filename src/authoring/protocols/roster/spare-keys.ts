@@ -95,6 +95,9 @@ function encodeFixedPart(roster: SignedRoster): Uint8Array {
 const findHolder = (entries: readonly RosterEntry[], keys: readonly string[]): RosterEntry | undefined =>
   entries.find(({ publicKey = '', invitation }) => keys.includes(publicKey) || keys.includes(invitation?.key ?? ''));
 
+/** The expiry that a replacement gives to open invitations. It has passed on every clock. */
+export const expiryOfReplacedKey = isoTextOf(0);
+
 /** The result of a replacement. */
 export interface ReplacedKey {
   readonly roster: SignedRoster;
@@ -130,7 +133,7 @@ export function replaceRegistrarKey(
   const nodes = roster.nodes.map((entry): RosterEntry => {
     if (entry.id === roster.registrar) return { ...entry, publicKey };
     return open.includes(entry)
-      ? { ...entry, invitation: { key: entry.invitation!.key, expires: isoTextOf(0) } }
+      ? { ...entry, invitation: { key: entry.invitation!.key, expires: expiryOfReplacedKey } }
       : entry;
   });
   return {

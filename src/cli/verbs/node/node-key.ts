@@ -100,7 +100,9 @@ function report({ roster, expired }: ReplacedKey, source: string, terminal: Term
     terminal.result(['', id.padEnd(14), publicKey, ...addresses].join('  '));
   }
   if (expired.length > 0) {
-    terminal.words(`The open invitations of ${expired.join(', ')} have expired: orrery node invite NODE replaces one.`);
+    terminal.words(
+      `The open invitations of ${expired.join(', ')} have expired: orrery node invite NODE --out NEW-FILE replaces one.`,
+    );
   }
   terminal.words(
     `Start ${registrar}, and the other nodes follow. It has ${counted(spareKeysOf(roster).length, 'spare key')} left.`,

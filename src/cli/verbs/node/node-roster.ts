@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { invitationFileOf } from '../../../authoring/protocols/roster/invitation.ts';
 import { invitationSecondsMax, rosterOperations } from '../../../authoring/protocols/roster/operations.ts';
 import { keyNumberAt } from '../../../authoring/protocols/roster/signed-roster.ts';
+import { expiryOfReplacedKey } from '../../../authoring/protocols/roster/spare-keys.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { counted, printable, printableJson } from '../../../kernel/text/plain-words.ts';
 import { dimensions, readQuantity } from '../../../kernel/text/units.ts';
@@ -81,7 +82,8 @@ export async function showRoster(
     terminal.result(`The registrar has ${counted(left, 'spare key')} left.`);
   }
   for (const { id, standing, publicKey, addresses, expires } of roster.nodes) {
-    const cells = [id.padEnd(14), standing.padEnd(7), publicKey ?? `until ${expires}`, ...addresses];
+    const validity = expires === expiryOfReplacedKey ? "when the registrar's key was replaced" : `until ${expires}`;
+    const cells = [id.padEnd(14), standing.padEnd(7), publicKey ?? validity, ...addresses];
     terminal.result(printable(cells.join('  ')));
   }
   return exitCodes.pass;

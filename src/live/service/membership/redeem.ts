@@ -64,14 +64,19 @@ async function callFollower(
   const { node, registrar } = invitation;
   const failure = new AbortController();
   let roster: SignedRoster | undefined;
+  let isUnreachable = false;
   const follower = new LiveSteward({
     config: { node, registrar: registrar.id, upstream: registrar.id, build: buildName() },
     opening: { secret: applicant.secret, networkKey: registrar.publicKey, roster: null, isNew: true },
     records: { [rosterRecord]: { value: null, save: (saved: SignedRoster) => void (roster = saved) } },
     carryOut: async () => null,
-    // A follower that has joined would go on to compare rosters.
-    ask: async (_peer, _topic, question) =>
-      roster === undefined ? askRegistrar(question, invitation, applicant) : { body: null, failure: 'unreachable' },
+    async ask(_peer, _topic, question) {
+      // A follower that has joined would go on to compare rosters.
+      if (roster !== undefined) return { body: null, failure: 'unreachable' };
+      const answer = await askRegistrar(question, invitation, applicant);
+      isUnreachable = answer.failure === 'unreachable';
+      return answer;
+    },
     log: (level, line) => void (level === 'info' || applicant.warn(line)),
     failed: (error) => failure.abort(error),
   });
@@ -88,7 +93,10 @@ async function callFollower(
   if ('result' in outcome) return { result: outcome.result, roster };
 
   const { declined, message = `${node} has not joined: repeat the command` } = outcome;
-  throw declined === 'invitationSpent' ? new InvitationSpent(message) : new NodeRefused(message);
+  if (declined === 'invitationSpent') throw new InvitationSpent(message);
+  // A registrar with another key than the invitation names fails the handshake, and so counts as unreachable.
+  const advice = 'If the registrar has replaced its key since it wrote the invitation, ask for a new invitation';
+  throw new NodeRefused(isUnreachable ? `${message}. ${advice}` : message);
 }
 
 /** The registrar closes a connection after the handshake if it does not admit the key. */

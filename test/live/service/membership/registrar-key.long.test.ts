@@ -6,9 +6,18 @@ import { commandsOf, sectionOf } from '../../../assets/operator/manual.ts';
 import { patients, tableSites } from '../../../support/learning/site-project.ts';
 import { project } from './network.ts';
 
-const [prepare, replace, ...checks] = commandsOf('runbook', sectionOf('A lost or stolen key of the registrar')).map(
-  (words) => words.slice(1).join(' ').replace('--config net', '--config live'),
-) as [string, string, ...string[]];
+const [prepare, replace, removeToken, deployAgain, listRoster, listTrainings, inviteAgain] = commandsOf(
+  'runbook',
+  sectionOf('A lost or stolen key of the registrar'),
+).map((words) => words.slice(1).join(' ').replace('--config net', '--config live')) as [
+  string,
+  string,
+  string,
+  string,
+  string,
+  string,
+  string,
+];
 
 const replaced = 'the registrar has replaced its key';
 
@@ -51,17 +60,24 @@ test('a lost key and folder are replaced during a training, and sites follow tha
   await net.training('stop study');
   await net.training('submit net.yaml --set name=second --set training.rounds=2 --wait');
   expect(await net.modelAt(2, 'second')).toEqual(await net.modelAt(0, 'second'));
-  expect((await Promise.all(checks.map(done))).join()).toMatch(/15 spare keys left.*second/su);
+  expect((await Promise.all([listRoster, listTrainings].map(done))).join()).toMatch(
+    /15 spare keys left.*worker-03 +expired +when the registrar's key was replaced.*second/su,
+  );
 
-  await done('node invite worker-03 --out again.invitation --config live');
+  expect(await refused('node join worker-03.invitation --config old/node.yaml')).toContain('has replaced its key');
+  await done(inviteAgain);
   const misnamed = { ...JSON.parse(net.read('again.invitation')), firstKey: 'ab'.repeat(32) };
   writeFileSync(at('misnamed.invitation'), JSON.stringify(misnamed), { mode: 0o600 });
   expect(await refused('node join misnamed.invitation --config late/node.yaml')).toContain('of another network');
   expect(await done('node join again.invitation --config late/node.yaml')).toContain('worker-03 has joined');
-  const roster = net.read('live/127.0.0.1/roster.json');
-  await done(`${net.deploy} --invite worker`);
-  expect(net.read('live/127.0.0.1/roster.json')).toBe(roster);
   await done('backup live --out after');
+  const roster = net.read('live/127.0.0.1/roster.json');
+  const token = net.read('live/127.0.0.1/control.token');
+  rmSync(at(removeToken.replace('net/', 'live/')));
+  expect(deployAgain).toMatch(/^deploy /u);
+  await done(`${net.deploy} --invite worker`);
+  expect(net.read('live/127.0.0.1/control.token')).not.toBe(token);
+  expect(net.read('live/127.0.0.1/roster.json')).toBe(roster);
 });
 
 test('a thief that runs the registrar loses the network, and what it has signed can be taken back', async () => {

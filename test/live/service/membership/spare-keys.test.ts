@@ -240,6 +240,14 @@ test('a spare key may bring its roster, and the replaced key then gets no answer
   await expect(ask(keyOf(1), 'roster')).rejects.toThrow('gets no answer');
 });
 
+test('a member logs that an open invitation has expired with the replaced key', async () => {
+  const invitation = { key: keyOf(8), expires: '2999-01-01T00:00:00.000Z' };
+  const { roster } = withKey(1, withEntries(prepared, [{ id: 'worker-02', invitation }], stolen));
+  const { askedBy, infos } = startSteward(['worker-00', 2], prepared);
+  await askedBy('worker-01', 'roster', { roster: signedRosterText(roster) });
+  expect(infos).toContain('has version 1000001 of the roster; the invitation of worker-02 has expired');
+});
+
 test('a member that the new roster lacks leaves', async () => {
   const own = withEntries(prepared, [accomplice], stolen);
   const { ask } = answering('roster', [{ roster: signedRosterText(replaced), signature: replaced.signature }]);
