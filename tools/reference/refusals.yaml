@@ -23,7 +23,8 @@ Messages and disks:
   diskFull: the disk has no room for the save
   evicted: a connection or session had to make room for another
   flood greylisted: the caller exceeds its rate, or is refused for a while after its offences
-  handshake: a connection failed before its handshake ended
+  handshake: a connection failed before its handshake ended, for example because the caller expected another key
+  stranger: the caller's key is not in this node's roster, for example because it was replaced, or a stranger sent a message that only members may send
   mailboxFull: too many inputs wait at the receiver
   malformed: the bytes or fields do not have the required form
   noCarrier: no carrier joins the two machines
@@ -157,7 +158,7 @@ Transactions:
   blockFull: this block takes no more of this action; send it again
   candidatesFull: all places for candidates are taken
   deadlineCrowded deadlinePassed deadlineTooFar: too many jobs end at that height, or it is past, or too far ahead
-  duplicate: the validator has this transaction or proposal already
+  duplicate: the validator has this transaction or proposal already, which is normal when a peer repeats one
   duplicateContributor duplicateMember duplicateParameter duplicateSigner: a list names one of these twice
   evidenceExpired malformedBallot noConflict notInEpoch unknownKey: evidence of a double vote is too old or malformed, shows no conflict, or names no validator of that epoch
   feeTooLow: the fee is below `minimumFee`; raise `--fee`, or leave it out
