@@ -57,10 +57,10 @@ export function routeCallbacks(): void {
 function routeImports(): void {
   type Import = (referrer: unknown, name: string, ...rest: unknown[]) => Promise<unknown>;
   const { initializeESM } = realModule('internal/modules/esm/utils');
-  const hostCallback = capturedBy<Import>(initializeESM, 'importModuleDynamicallyCallback');
+  const orreryCallback = capturedBy<Import>(initializeESM, 'importModuleDynamicallyCallback');
   const loader = realBinding<{ setImportModuleDynamicallyCallback(callback: Import): void }>('module_wrap');
   loader.setImportModuleDynamicallyCallback(
-    (referrer, name, ...rest) => borrower?.imported(name, rest) ?? hostCallback(referrer, name, ...rest),
+    (referrer, name, ...rest) => borrower?.imported(name, rest) ?? orreryCallback(referrer, name, ...rest),
   );
 }
 
@@ -68,19 +68,19 @@ function routeImports(): void {
 function routeImportMeta(): void {
   type Fill = (id: symbol, meta: object, module: ModuleFacts) => unknown;
   const { initializeESM } = realModule('internal/modules/esm/utils');
-  const hostCallback = capturedBy<Fill>(initializeESM, 'initializeImportMetaObject');
+  const orreryCallback = capturedBy<Fill>(initializeESM, 'initializeImportMetaObject');
   const loader = realBinding<{ setInitializeImportMetaObjectCallback(callback: Fill): void }>('module_wrap');
   loader.setInitializeImportMetaObjectCallback((id, meta, module) =>
-    id === programModuleId ? Object.assign(meta, borrower?.describe(module)) : hostCallback(id, meta, module),
+    id === programModuleId ? Object.assign(meta, borrower?.describe(module)) : orreryCallback(id, meta, module),
   );
 }
 
 function routeRejections(): void {
   const { listenForRejections } = realModule('internal/process/promises');
-  const hostCallback = capturedBy<RejectionHandler>(listenForRejections, 'promiseRejectHandler');
+  const orreryCallback = capturedBy<RejectionHandler>(listenForRejections, 'promiseRejectHandler');
   const queue = realBinding<{ setPromiseRejectCallback(handler: RejectionHandler): void }>('task_queue');
   queue.setPromiseRejectCallback((type, promise, reason) => {
-    const handler = promise instanceof Promise ? hostCallback : (borrower?.rejected ?? hostCallback);
+    const handler = promise instanceof Promise ? orreryCallback : (borrower?.rejected ?? orreryCallback);
     promiseEvents.deliver(handler, type, promise, reason);
   });
 }
@@ -101,9 +101,9 @@ function stackMakerOf(global: typeof globalThis, error: object): PrepareStack | 
 export function routeStacks(global: typeof globalThis, prepare: PrepareStack): void {
   if (stackMakers === undefined) {
     type Callback = (global: typeof globalThis, error: object, sites: NodeJS.CallSite[]) => unknown;
-    const hostCallback = realModule('internal/errors')['prepareStackTraceCallback'] as Callback;
+    const orreryCallback = realModule('internal/errors')['prepareStackTraceCallback'] as Callback;
     realBinding<{ setPrepareStackTraceCallback(callback: Callback): void }>('errors').setPrepareStackTraceCallback(
-      (from, error, sites) => (stackMakerOf(from, error) ?? hostCallback.bind(undefined, from))(error, sites),
+      (from, error, sites) => (stackMakerOf(from, error) ?? orreryCallback.bind(undefined, from))(error, sites),
     );
   }
   (stackMakers ??= new WeakMap()).set(global, prepare).set(global.Object.prototype, prepare);
