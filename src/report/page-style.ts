@@ -35,7 +35,7 @@ th, td { text-align: left; vertical-align: top; padding: 5px 16px 5px 0; border-
 th { color: var(--quiet); font-weight: 500; white-space: nowrap; }
 td code { white-space: nowrap; font-size: 12.5px; }
 td.number, th.number { text-align: right; white-space: nowrap; }
-td.wide { width: 100%; }
+td.wide { width: 100%; min-width: 20ch; }
 /* A shadow at the right edge shows that a table goes on. At the table's end, the first gradient covers the shadow. */
 .table { overflow-x: auto; background: linear-gradient(to left, var(--ground) 14px, transparent) right / 32px 100% no-repeat local,
   linear-gradient(to left, var(--edge), transparent) right / 14px 100% no-repeat; }

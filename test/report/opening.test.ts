@@ -184,6 +184,7 @@ describe('sites', () => {
   it.each([
     ['worker-01', '$& east'],
     ['kill worker-01, worker-02.', 'kill $& east (worker-01), worker-02.'],
+    ['the rows of "worker-01"', 'the rows of "$& east" (worker-01)'],
     ['worker-010 and async-worker-01', 'worker-010 and async-worker-01'],
     ['see trained-models/worker-01', 'see trained-models/worker-01'],
   ])('turn the text %j into %j', (text, expected) => {

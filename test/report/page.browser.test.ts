@@ -177,11 +177,19 @@ describe.skipIf(chromiumPath === undefined)('the report of a training at sites (
       await opened.waitForFunction(() => document.querySelector('.hint:not([hidden])') !== null);
       const boxOf = async (selector: string) => (await opened.locator(selector).boundingBox())!;
 
+      expect(await opened.locator('.head .warnings').count()).toBe(1);
       const warnings = await boxOf('.head .warnings');
       expect(warnings.y + warnings.height).toBeLessThan(800);
       const [accuracy, loss] = [await boxOf('#chart-accuracy-by-round'), await boxOf('#chart-loss-by-round')];
       expect(loss.y === accuracy.y).toBe(width === 1_280);
       expect(await opened.evaluate(() => document.documentElement.scrollWidth)).toBe(width);
+
+      const rounds = opened.locator('#chart-timeline .role-mark text', { hasText: /^\d+$/u });
+      const edges = await rounds.evaluateAll((texts) =>
+        texts.map((text) => text.getBoundingClientRect()).flatMap(({ left, right }) => [left, right]),
+      );
+      expect(edges.length).toBeGreaterThan(0);
+      expect(edges, 'the numbers of rounds do not overlap').toEqual(edges.toSorted((a, b) => a - b));
 
       const labels = { 'loss-by-round': 'outage: kill', 'site-shares': 'adversary' };
       for (const [chart, label] of Object.entries(labels)) {
