@@ -90,6 +90,8 @@ const figures = `
 .figures { display: grid; grid-template-columns: repeat(2, minmax(0, 1fr)); gap: 28px 40px; }
 .figures:first-child { margin-top: 16px; }
 figure { margin: 0; min-width: 0; display: flex; flex-direction: column; }
+/* Drawings side by side begin at the same height, however long their captions are. */
+.figures > .chart { display: grid; grid-row: span 3; grid-template: subgrid / minmax(0, 1fr); row-gap: 0; }
 figure.whole { grid-column: 1 / -1; }
 .finding p { white-space: pre-wrap; }
 figcaption p { color: var(--quiet); font-size: 13px; }

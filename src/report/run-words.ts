@@ -40,11 +40,12 @@ const verdictMeanings: Readonly<Record<VerdictClass, string>> = {
   interrupted: 'The run was cut short, so its results are incomplete.',
 };
 
-function meaningOf(verdict: VerdictClass, { expect }: StoredScenario): string {
-  const isDemonstration = verdict === 'pass' && expect.some(({ kind }) => kind === 'breaks');
-  return isDemonstration
-    ? 'The run broke the expectations that its scenario lists under "breaks", and no others.'
-    : verdictMeanings[verdict];
+function meaningOf(verdict: VerdictClass, { expect, faults }: StoredScenario): string {
+  if (verdict !== 'pass') return verdictMeanings[verdict];
+  if (expect.some(({ kind }) => kind === 'breaks')) {
+    return 'The run broke the expectations that its scenario lists under "breaks", and no others.';
+  }
+  return faults.length === 0 ? 'Every expectation was met.' : verdictMeanings.pass;
 }
 
 /** Green for a pass, orange for a failure, ochre for a result that is only incomplete. */

@@ -185,8 +185,8 @@ describe.skipIf(chromiumPath === undefined)('the report of a training at sites (
       expect(await opened.evaluate(() => document.documentElement.scrollWidth)).toBe(width);
 
       const rounds = opened.locator('#chart-timeline .role-mark text', { hasText: /^\d+$/u });
-      const edges = await rounds.evaluateAll((texts) =>
-        texts.map((text) => text.getBoundingClientRect()).flatMap(({ left, right }) => [left, right]),
+      const edges = await rounds.evaluateAll((numbers) =>
+        numbers.map((text) => text.getBoundingClientRect()).flatMap(({ left, right }) => [left, right]),
       );
       expect(edges.length).toBeGreaterThan(0);
       expect(edges, 'the numbers of rounds do not overlap').toEqual(edges.toSorted((a, b) => a - b));

@@ -74,7 +74,7 @@ it.skipIf(!hasModule('numpy'))(
     expect(Object.keys(found).filter((name) => /accuracy|train\.loss/u.test(name))).toEqual([]);
     expect(stdout + stderr).toContain(`metrics.auc ${wanted['metrics.auc']!.toFixed(3)}`);
     expect(JSON.parse(project.read('run/verdict.json'))).toMatchObject({ verdict: 'pass', rounds: 2 });
-    expect(project.read('run/report.html')).toContain('metrics.auc by round');
+    expect(project.read('run/report.html')).toContain('Learning curve: metrics.auc');
     expect(project.read('run/best-model.safetensors')).not.toBe(project.read('run/model.safetensors'));
     expect(await project.orrery('replay', 'run')).toMatchObject({ exitCode: 0 });
     const { verdict } = await project.run('--set', 'expect=[{ eventually: { metrics: { auc: "> 1" } } }]');
