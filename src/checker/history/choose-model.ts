@@ -4,7 +4,7 @@ import type { RoleDefinition } from '../../authoring/actors/role-definition.ts';
 import { isObject, describeValue } from '../../kernel/user-code/user-calls.ts';
 import { ModelRefused, type HistoryModel } from './calls.ts';
 import { ownModel } from './own-model.ts';
-import { storeMapping, type Offered, type StoreMapping, type StoreWords } from './store-mapping.ts';
+import { storeMapping, type OperationsByName, type StoreMapping, type StoreWords } from './store-mapping.ts';
 import { storeModel } from './store-model.ts';
 import { tokenOf } from './tokens.ts';
 
@@ -60,8 +60,8 @@ export function chooseModel(
 /** A built-in model reads all calls of one name alike, whichever role or version of a role serves them. */
 function refuseOtherForms(
   roles: readonly RoleDefinition[],
-  offered: Offered,
-  mappingOf: (forms: Offered) => StoreMapping,
+  offered: OperationsByName,
+  mappingOf: (forms: OperationsByName) => StoreMapping,
 ): void {
   const usual = tokenOf(mappingOf(offered));
   for (const { name, operations = {} } of roles) {

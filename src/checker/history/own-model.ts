@@ -4,7 +4,7 @@ import { limits } from '../../kernel/limits.ts';
 import { aValue, callUser, isObject, UserMistake, describeValue } from '../../kernel/user-code/user-calls.ts';
 import { fromPlain, isRecord } from '../../kernel/values/rich-values.ts';
 import { HistoryRefused, type Behaviour, type Call, type HistoryModel, type Machine } from './calls.ts';
-import type { Offered } from './store-mapping.ts';
+import type { OperationsByName } from './store-mapping.ts';
 import { shortened, textOf, tokenOf, tokenWords } from './tokens.ts';
 
 type Applied = ReturnType<Behaviour['apply']>;
@@ -18,7 +18,7 @@ const repeatedAnswersMax = 64;
 
 const remedy = 'give the model a `partition` or `overwrites`, or use fewer clients, calls or faults';
 
-export function ownModel(model: SequentialModel, offered: Offered): HistoryModel {
+export function ownModel(model: SequentialModel, offered: OperationsByName): HistoryModel {
   const { partition, unchecked = [] } = model;
   return {
     names: Object.keys(model.apply).filter((name) => offered.has(name)),
@@ -66,7 +66,7 @@ function unlessMalformed<Answer>({ end }: Call, ask: () => Answer): Answer | und
 class OwnMachine implements Machine {
   readonly start: string;
   readonly #model: SequentialModel;
-  readonly #offered: Offered;
+  readonly #offered: OperationsByName;
   readonly #states = new Map<string, unknown>();
   /** By the likeness of a call, then by the state before it. */
   readonly #applied = new Map<string, Map<string, Applied>>();
@@ -74,7 +74,7 @@ class OwnMachine implements Machine {
   readonly #latest: { readonly call: Call; readonly before: string; readonly after: Applied }[] = [];
   #stateLetters = 0;
 
-  constructor(model: SequentialModel, offered: Offered) {
+  constructor(model: SequentialModel, offered: OperationsByName) {
     this.#model = model;
     this.#offered = offered;
     this.start = this.#keep(copied(model.state));

@@ -39,7 +39,7 @@ export interface StoreMapping {
   readonly initial: Value;
 }
 
-export type Offered = ReadonlyMap<string, OperationDefinition>;
+export type OperationsByName = ReadonlyMap<string, OperationDefinition>;
 
 const usualNames: Readonly<Record<Verb | Part, readonly string[]>> = {
   read: ['get', 'read'],
@@ -62,7 +62,7 @@ const partsOf: Readonly<Record<Verb, readonly Part[]>> = {
 export function storeMapping(
   model: 'register' | 'key-value' | undefined,
   words: StoreWords,
-  offered: Offered,
+  offered: OperationsByName,
 ): StoreMapping {
   const verbOf = verbsOf(words, offered);
   const withVerb = (verb: Verb): string[] => [...verbOf.keys()].filter((name) => verbOf.get(name) === verb);
@@ -97,7 +97,7 @@ export function storeMapping(
   return { operations, initial };
 }
 
-function verbsOf(words: StoreWords, offered: Offered): Map<string, Verb> {
+function verbsOf(words: StoreWords, offered: OperationsByName): Map<string, Verb> {
   const verbOf = new Map<string, Verb>();
   for (const verb of verbs) {
     for (const name of [words[verb] ?? []].flat()) {

@@ -52,18 +52,22 @@ export function parseNumber(value: unknown): number | undefined {
   return typeof value === 'string' && /^\s*[+-]?\d+(?:\.\d+)?\s*$/u.test(value) ? Number(value) : undefined;
 }
 
+/** The fields in which a result may hold one item, the most likely first. */
+export function listItemFields({ operations }: Mapping): string[] {
+  return [...[...operations.values()].flatMap(({ valueField }) => valueField ?? []), ...usualFields.value];
+}
+
 /** Reads the results of mapped operations. Its methods take rich values, and throw `HistoryRefused`. */
 export class ResultReader {
-  /** The fields in which a result may hold one item, the most likely first. */
-  readonly itemFields: readonly string[];
+  readonly #itemFields: readonly string[];
   readonly #resultField: string | undefined;
   readonly #spell: SpellOption;
   readonly #isText: boolean;
 
   /** `isText` says that values travel as text, so that 5 and "5" are the same item. */
-  constructor({ operations, resultField }: Mapping, spell: SpellOption, isText: boolean) {
-    this.itemFields = [...[...operations.values()].flatMap(({ valueField }) => valueField ?? []), ...usualFields.value];
-    this.#resultField = resultField;
+  constructor(mapping: Mapping, spell: SpellOption, isText: boolean) {
+    this.#itemFields = listItemFields(mapping);
+    this.#resultField = mapping.resultField;
     this.#spell = spell;
     this.#isText = isText;
   }
@@ -106,7 +110,7 @@ export class ResultReader {
     if (this.#resultField === undefined && isWritten(result)) return result;
     const whole = this.#parse(result);
     if (!isRecord(whole)) return whole === null || Array.isArray(whole) ? whole : result;
-    return this.#unwrapItem(this.#unwrap(whole, [...this.itemFields, ...usualFields.list]), isWritten);
+    return this.#unwrapItem(this.#unwrap(whole, [...this.#itemFields, ...usualFields.list]), isWritten);
   }
 
   /** The items that a dequeue took, and whether they came as a list. `empty` is a user's result for no item. */
@@ -141,7 +145,7 @@ export class ResultReader {
   /** An item may come with other data, as in `{ id, item }`. */
   #unwrapItem(item: unknown, isWritten: IsWritten): unknown {
     if (!isRecord(item) || isWritten(item)) return item;
-    const field = chooseField(Object.keys(item), this.itemFields);
+    const field = chooseField(Object.keys(item), this.#itemFields);
     if (field !== undefined) return item[field];
     return Object.values(item).some(isWritten) ? this.#refuse('one value', item) : item;
   }

@@ -10,14 +10,16 @@ import type { Shown } from './outcomes.ts';
 type End = (exitCode: number) => void;
 type Implementation = (call: Call<never>, ...parameters: never[]) => Shown | Promise<Shown>;
 
-/** `example` has the words after the verb's name. */
-export type Verb = readonly [
-  usage: string,
-  about: string,
-  example: string,
-  flags: () => Option[],
-  load: () => Promise<Implementation>,
-];
+/** A subcommand whose result can be printed as text or as JSON. */
+export interface Verb {
+  /** The name and the arguments, as in `block [height]`. */
+  readonly usage: string;
+  readonly about: string;
+  /** The arguments of the example in the help, without the verb's name. */
+  readonly example?: string;
+  readonly flags: () => Option[];
+  readonly load: () => Promise<Implementation>;
+}
 
 export const repeated = (usage: string, about: string): Option =>
   new Option(usage, `${about}; may be repeated`).argParser((value: string, values: readonly string[] = []) => [
@@ -27,50 +29,50 @@ export const repeated = (usage: string, about: string): Option =>
 const from = (): Option =>
   new Option('--from <wallet>', 'the wallet that signs: a name or a file').makeOptionMandatory();
 
-export const local = (): Option[] => [
+export const folderFlags = (): Option[] => [
   new Option('--net <dir>', 'the folder of the network (default: $ORRERY_CHAIN or chain)'),
 ];
-const asking = (): Option[] => [
-  ...local(),
+const nodeFlags = (): Option[] => [
+  ...folderFlags(),
   new Option('--node <node>', 'ask only this validator: its id, or the address of its control server'),
   new Option('--token-file <file>', "the token of the control server (default: that of the network's folder)"),
 ];
-export const reading = (): Option[] => [
-  ...asking(),
+export const readingFlags = (): Option[] => [
+  ...nodeFlags(),
   new Option(
     '--checkpoint <file>',
     "verify against this checkpoint (default: the asked validator's own word for the set)",
   ),
 ];
-export const sending = (): Option[] => [
+export const sendingFlags = (): Option[] => [
   from(),
   new Option('--fee <amount>', 'the fee (default: minimumFee)'),
   new Option('--nonce <n>', "the nonce; with it the command is safe to repeat (default: the account's next)"),
   new Option('--timeout <seconds>', 'how long to try').default('60'),
   new Option('--no-wait', 'end when a validator has taken the transaction, before it is final'),
-  ...reading(),
+  ...readingFlags(),
 ];
-const founding = (): Option[] => [
+const initFlags = (): Option[] => [
   new Option('--market', 'found an open market for training, with auditors, a requester and a provider'),
   new Option('--validators <n>', 'the number of validator nodes (default: that of the scenario, or 4)'),
   repeated('--account <name[=balance]>', 'a wallet with tokens (default balance: 1000000)'),
   repeated('--set <path=value>', 'replace one value of the scenario'),
-  ...local(),
+  ...folderFlags(),
 ];
-const running = (): Option[] => [
+const startFlags = (): Option[] => [
   new Option('--log-level <level>', 'what the nodes log; info shows each vote')
     .choices(['debug', 'info', 'warn', 'error'])
     .default('warn'),
   new Option('--host <name>', 'at the first start: the name by which others reach this machine (default: 127.0.0.1)'),
   new Option('--port <n>', 'at the first start: the lowest port of the nodes (default: 4001)'),
-  ...local(),
+  ...folderFlags(),
 ];
-const withRound = (): Option[] => [
+const roundFlags = (): Option[] => [
   new Option('--round <n>', 'the round to show (default: the last closed one)'),
-  ...reading(),
+  ...readingFlags(),
 ];
-const signing = (): Option[] => [from(), ...local()];
-const offline = (): Option[] => [
+const signingFlags = (): Option[] => [from(), ...folderFlags()];
+const offlineFlags = (): Option[] => [
   new Option('--checkpoint <file>', 'the checkpoint that you trust').makeOptionMandatory(),
 ];
 
@@ -85,160 +87,227 @@ const wallets = () => import('./wallets.ts');
 const council = () => import('./council.ts');
 
 const networkVerbs = (): readonly Verb[] => [
-  [
-    'init [scenario]',
-    'make the keys and the genesis of a network',
-    '--account alice',
-    founding,
-    loadCommand(() => import('./init.ts'), 'init'),
-  ],
-  [
-    'start [nodes...]',
-    'run the nodes of this machine until interrupted; deploy them if necessary',
-    '',
-    running,
-    loadCommand(() => import('./start.ts'), 'start'),
-  ],
+  {
+    usage: 'init [scenario]',
+    about: 'make the keys and the genesis of a network',
+    example: '--account alice',
+    flags: initFlags,
+    load: loadCommand(() => import('./init.ts'), 'init'),
+  },
+  {
+    usage: 'start [nodes...]',
+    about: 'run the nodes of this machine until interrupted; deploy them if necessary',
+    flags: startFlags,
+    load: loadCommand(() => import('./start.ts'), 'start'),
+  },
 ];
 
 const readingVerbs = (): readonly Verb[] => [
-  ['status', 'show where each validator stands', '', asking, loadCommand(reads, 'status')],
-  ['block [height]', 'show a final block, by default the newest', '7', reading, loadCommand(reads, 'block')],
-  ['account <account>', 'show the balance and stake of an account', 'alice', reading, loadCommand(reads, 'account')],
-  ['validators', 'show the validator set and the candidates', '', reading, loadCommand(reads, 'validators')],
-  ['parameters', 'show the parameters of the ledger', '', reading, loadCommand(reads, 'parameters')],
-  [
-    'model <job>',
-    'show the current model of a training job, and who earned it',
-    'JOB',
-    withRound,
-    loadCommand(reads, 'model'),
-  ],
+  { usage: 'status', about: 'show where each validator stands', flags: nodeFlags, load: loadCommand(reads, 'status') },
+  {
+    usage: 'block [height]',
+    about: 'show a final block, by default the newest',
+    example: '7',
+    flags: readingFlags,
+    load: loadCommand(reads, 'block'),
+  },
+  {
+    usage: 'account <account>',
+    about: 'show the balance and stake of an account',
+    example: 'alice',
+    flags: readingFlags,
+    load: loadCommand(reads, 'account'),
+  },
+  {
+    usage: 'validators',
+    about: 'show the validator set and the candidates',
+    flags: readingFlags,
+    load: loadCommand(reads, 'validators'),
+  },
+  {
+    usage: 'parameters',
+    about: 'show the parameters of the ledger',
+    flags: readingFlags,
+    load: loadCommand(reads, 'parameters'),
+  },
+  {
+    usage: 'model <job>',
+    about: 'show the current model of a training job, and who earned it',
+    example: 'JOB',
+    flags: roundFlags,
+    load: loadCommand(reads, 'model'),
+  },
 ];
 
 const actionVerbs = (): readonly Verb[] => [
-  [
-    'transfer <to> <amount>',
-    'send tokens to an account',
-    'bob 100 --from alice',
-    sending,
-    loadCommand(actions, 'transfer'),
-  ],
-  ['stake <amount>', 'bond tokens as stake', '5000 --from alice', sending, loadCommand(actions, 'stake')],
-  ['unstake <amount>', 'begin to unbond stake', '5000 --from alice', sending, loadCommand(actions, 'unstake')],
-  [
-    'register <node>',
-    "let a node vote with the sender's stake",
-    'validator-04 --from alice',
-    sending,
-    loadCommand(actions, 'register'),
-  ],
-  [
-    'unjail',
-    'let a jailed validator stand for election again',
-    '--from validator-02',
-    sending,
-    loadCommand(actions, 'unjail'),
-  ],
-  [
-    'propose <title> <changes...>',
-    'propose new parameters',
-    'Fees minimumFee=2 --from validator-00',
-    sending,
-    loadCommand(actions, 'propose'),
-  ],
-  [
-    'vote <proposal> <choice>',
-    'vote for, against or abstain',
-    'PROPOSAL for --from validator-01',
-    sending,
-    loadCommand(actions, 'vote'),
-  ],
-  ['proposal [proposal]', 'show a proposal, by default all open ones', '', reading, loadCommand(reads, 'proposal')],
+  {
+    usage: 'transfer <to> <amount>',
+    about: 'send tokens to an account',
+    example: 'bob 100 --from alice',
+    flags: sendingFlags,
+    load: loadCommand(actions, 'transfer'),
+  },
+  {
+    usage: 'stake <amount>',
+    about: 'bond tokens as stake',
+    example: '5000 --from alice',
+    flags: sendingFlags,
+    load: loadCommand(actions, 'stake'),
+  },
+  {
+    usage: 'unstake <amount>',
+    about: 'begin to unbond stake',
+    example: '5000 --from alice',
+    flags: sendingFlags,
+    load: loadCommand(actions, 'unstake'),
+  },
+  {
+    usage: 'register <node>',
+    about: "let a node vote with the sender's stake",
+    example: 'validator-04 --from alice',
+    flags: sendingFlags,
+    load: loadCommand(actions, 'register'),
+  },
+  {
+    usage: 'unjail',
+    about: 'let a jailed validator stand for election again',
+    example: '--from validator-02',
+    flags: sendingFlags,
+    load: loadCommand(actions, 'unjail'),
+  },
+  {
+    usage: 'propose <title> <changes...>',
+    about: 'propose new parameters',
+    example: 'Fees minimumFee=2 --from validator-00',
+    flags: sendingFlags,
+    load: loadCommand(actions, 'propose'),
+  },
+  {
+    usage: 'vote <proposal> <choice>',
+    about: 'vote for, against or abstain',
+    example: 'PROPOSAL for --from validator-01',
+    flags: sendingFlags,
+    load: loadCommand(actions, 'vote'),
+  },
+  {
+    usage: 'proposal [proposal]',
+    about: 'show a proposal, by default all open ones',
+    flags: readingFlags,
+    load: loadCommand(reads, 'proposal'),
+  },
 ];
 
 const proofVerbs = (): readonly Verb[] => [
-  [
-    'checkpoint <file>',
-    'write the newest final block as a checkpoint',
-    'today.json',
-    reading,
-    loadCommand(trusting, 'checkpoint'),
-  ],
-  [
-    'trust <file>',
-    'have validators sync from a checkpoint',
-    'today.json --node validator-03',
-    asking,
-    loadCommand(trusting, 'trust'),
-  ],
-  [
-    'prove <key> <file>',
-    'write an entry of the state with its proof',
-    'account/alice proof.json',
-    reading,
-    loadCommand(trusting, 'prove'),
-  ],
-  [
-    'verify <file>',
-    'verify a proof without a network',
-    'proof.json --checkpoint chain/genesis.json',
-    offline,
-    loadCommand(trusting, 'verify'),
-  ],
+  {
+    usage: 'checkpoint <file>',
+    about: 'write the newest final block as a checkpoint',
+    example: 'today.json',
+    flags: readingFlags,
+    load: loadCommand(trusting, 'checkpoint'),
+  },
+  {
+    usage: 'trust <file>',
+    about: 'have validators sync from a checkpoint',
+    example: 'today.json --node validator-03',
+    flags: nodeFlags,
+    load: loadCommand(trusting, 'trust'),
+  },
+  {
+    usage: 'prove <key> <file>',
+    about: 'write an entry of the state with its proof',
+    example: 'account/alice proof.json',
+    flags: readingFlags,
+    load: loadCommand(trusting, 'prove'),
+  },
+  {
+    usage: 'verify <file>',
+    about: 'verify a proof without a network',
+    example: 'proof.json --checkpoint chain/genesis.json',
+    flags: offlineFlags,
+    load: loadCommand(trusting, 'verify'),
+  },
 ];
 
 const keyVerbs = (): readonly Verb[] => [
-  ['new <wallet>', 'make a wallet, and print its account', 'carol', local, loadCommand(wallets, 'newKey')],
-  ['show <wallet>', 'print the account of a wallet', 'carol', local, loadCommand(wallets, 'showKey')],
-  [
-    'replace <node>',
-    "replace the sender's lost or stolen vote key by the key that this node has now",
-    'validator-01 --from validator-01',
-    sending,
-    loadCommand(actions, 'replaceKey'),
-  ],
+  {
+    usage: 'new <wallet>',
+    about: 'make a wallet, and print its account',
+    example: 'carol',
+    flags: folderFlags,
+    load: loadCommand(wallets, 'newKey'),
+  },
+  {
+    usage: 'show <wallet>',
+    about: 'print the account of a wallet',
+    example: 'carol',
+    flags: folderFlags,
+    load: loadCommand(wallets, 'showKey'),
+  },
+  {
+    usage: 'replace <node>',
+    about: "replace the sender's lost or stolen vote key by the key that this node has now",
+    example: 'validator-01 --from validator-01',
+    flags: sendingFlags,
+    load: loadCommand(actions, 'replaceKey'),
+  },
 ];
 
 const councilVerbs = (): readonly Verb[] => [
-  ['show [file]', 'show the council, or the order in a file', '', reading, loadCommand(council, 'show')],
-  [
-    'schedule <file> <title> <changes...>',
-    'write an order that queues new parameters without a vote',
-    'order.json Fees minimumFee=2',
-    reading,
-    loadCommand(council, 'schedule'),
-  ],
-  [
-    'cancel <file> <proposal>',
-    'write an order that cancels a queued proposal',
-    'order.json PROPOSAL',
-    reading,
-    loadCommand(council, 'cancel'),
-  ],
-  [
-    'members <file> <threshold> <accounts...>',
-    'write an order that replaces the council',
-    'order.json 2 alice bob',
-    reading,
-    loadCommand(council, 'members'),
-  ],
-  ['pause <file>', 'write an order that pauses the chain', 'order.json', reading, loadCommand(council, 'pause')],
-  ['resume <file>', 'write an order that ends the pause', 'order.json', reading, loadCommand(council, 'resume')],
-  [
-    'sign <file>',
-    'add a signature to an order, without a network',
-    'order.json --from council-a',
-    signing,
-    loadCommand(council, 'sign'),
-  ],
-  [
-    'send <files...>',
-    'send an order with the signatures of all its copies',
-    'order.json --from alice',
-    sending,
-    loadCommand(council, 'sendOrder'),
-  ],
+  {
+    usage: 'show [file]',
+    about: 'show the council, or the order in a file',
+    flags: readingFlags,
+    load: loadCommand(council, 'show'),
+  },
+  {
+    usage: 'schedule <file> <title> <changes...>',
+    about: 'write an order that queues new parameters without a vote',
+    example: 'order.json Fees minimumFee=2',
+    flags: readingFlags,
+    load: loadCommand(council, 'schedule'),
+  },
+  {
+    usage: 'cancel <file> <proposal>',
+    about: 'write an order that cancels a queued proposal',
+    example: 'order.json PROPOSAL',
+    flags: readingFlags,
+    load: loadCommand(council, 'cancel'),
+  },
+  {
+    usage: 'members <file> <threshold> <accounts...>',
+    about: 'write an order that replaces the council',
+    example: 'order.json 2 alice bob',
+    flags: readingFlags,
+    load: loadCommand(council, 'members'),
+  },
+  {
+    usage: 'pause <file>',
+    about: 'write an order that pauses the chain',
+    example: 'order.json',
+    flags: readingFlags,
+    load: loadCommand(council, 'pause'),
+  },
+  {
+    usage: 'resume <file>',
+    about: 'write an order that ends the pause',
+    example: 'order.json',
+    flags: readingFlags,
+    load: loadCommand(council, 'resume'),
+  },
+  {
+    usage: 'sign <file>',
+    about: 'add a signature to an order, without a network',
+    example: 'order.json --from council-a',
+    flags: signingFlags,
+    load: loadCommand(council, 'sign'),
+  },
+  {
+    usage: 'send <files...>',
+    about: 'send an order with the signatures of all its copies',
+    example: 'order.json --from alice',
+    flags: sendingFlags,
+    load: loadCommand(council, 'sendOrder'),
+  },
 ];
 
 type LoadView = () => Promise<ModuleView>;
@@ -254,10 +323,10 @@ function addVerbs(
   surroundings: Surroundings,
   end: End,
 ): Example[] {
-  return listed.map(([usage, about, words, flagsOf, load]) => {
+  return listed.map(({ usage, about, example = '', flags: makeFlags, load }) => {
     const command = parent.command(usage).description(about);
-    for (const option of flagsOf()) command.addOption(option);
-    const line = `orrery ${`${path} ${command.name()} ${words}`.trim()}` as const;
+    for (const option of makeFlags()) command.addOption(option);
+    const line = `orrery ${`${path} ${command.name()} ${example}`.trim()}` as const;
     command
       .option('--json', 'print the result as JSON')
       .addHelpText('after', examples([about, line], ['the same, with the result as JSON', `${line} --json`]))

@@ -18,7 +18,7 @@ import { ChainFailed } from './outcomes.ts';
 type Name = keyof OperationResults;
 export type Status = OperationResults['chain.status'];
 
-const statusPatience = { timeoutMs: 5_000, waitMsMax: 2_000 };
+const statusTimeouts = { timeoutMs: 5_000, waitMsMax: 2_000 };
 /** How long the choice of a node waits for the others, once one has answered. */
 const stragglersMs = 300;
 
@@ -82,7 +82,7 @@ class ControlledValidator {
     }
     const token = withToken && tokenFile !== undefined ? readToken(tokenFile) : undefined;
     if (token?.kind === 'refused') throw new CommandRefused(problemText(token.problem));
-    const patience = { ...(name === 'chain.status' && statusPatience), ...(!withToken && { waitMsMax: 0 }) };
+    const patience = { ...(name === 'chain.status' && statusTimeouts), ...(!withToken && { waitMsMax: 0 }) };
     const options = { token: token?.text, operations: chainOperations, ...patience };
     return (await new ControlClient(address, options).call<Name>(name, input, { signal })) as OperationResults[Asked];
   }

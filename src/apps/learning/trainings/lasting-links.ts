@@ -4,15 +4,15 @@ import type { NodeLog } from '../../../live/service/monitoring/node-log.ts';
 
 export class LastingLinks implements LinkLog {
   readonly #log: Pick<NodeLog, 'say'>;
-  readonly #patienceMs: number;
+  readonly #logDelayMs: number;
   /** What the log last said of each peer of the roster. */
   readonly #told = new Map<string, 'up' | 'down'>();
   readonly #untoldLosses = new Map<string, NodeJS.Timeout>();
   #hasBegun = false;
 
-  constructor(log: Pick<NodeLog, 'say'>, patienceMs: number = 15_000) {
+  constructor(log: Pick<NodeLog, 'say'>, logDelayMs: number = 15_000) {
     this.#log = log;
-    this.#patienceMs = patienceMs;
+    this.#logDelayMs = logDelayMs;
   }
 
   began(line: string): void {
@@ -33,9 +33,9 @@ export class LastingLinks implements LinkLog {
     const tell = (): void => {
       this.#untoldLosses.delete(peer);
       this.#told.set(peer, 'down');
-      this.#log.say('info', `${line}, ${this.#patienceMs / 1_000} s ago`);
+      this.#log.say('info', `${line}, ${this.#logDelayMs / 1_000} s ago`);
     };
-    this.#untoldLosses.set(peer, setTimeout(tell, this.#patienceMs));
+    this.#untoldLosses.set(peer, setTimeout(tell, this.#logDelayMs));
   }
 
   close(): void {

@@ -3,7 +3,7 @@ import { Option, type Command } from 'commander';
 import { examples } from '../../../../terminal/examples.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import type { Verbs } from '../../../../terminal/verbs.ts';
-import { addModuleVerbs, extendChain, reading, sending, type Verb } from '../../../chain/cli/commands.ts';
+import { addModuleVerbs, extendChain, readingFlags, sendingFlags, type Verb } from '../../../chain/cli/commands.ts';
 import type { EstimateFlags } from './estimate.ts';
 import { joiningVerbs } from './joining/verbs.ts';
 import { extendVerify, leaseVerbs } from './leasing/verbs.ts';
@@ -99,13 +99,13 @@ function addDeterrence(market: Command, surroundings: Surroundings, end: End): v
 
 const loadView = async () => (await import('../chain/market.ts')).marketView;
 
-const creditVerb: Verb = [
-  'credit <validator>',
-  "let a provider's audited work earn turns as proposer for a validator",
-  'validator-01 --from provider',
-  sending,
-  async () => (await import('./credit.ts')).credit,
-];
+const creditVerb: Verb = {
+  usage: 'credit <validator>',
+  about: "let a provider's audited work earn turns as proposer for a validator",
+  example: 'validator-01 --from provider',
+  flags: sendingFlags,
+  load: async () => (await import('./credit.ts')).credit,
+};
 
 /** The commands for a running market. */
 const liveVerbs = (): readonly Verb[] => [
@@ -120,7 +120,14 @@ const liveVerbs = (): readonly Verb[] => [
 function addToChain(program: Command, surroundings: Surroundings, end: End): void {
   const about = 'show the market for training, or one member, sponsor or job of it';
   extendChain(program, surroundings, end, {
-    verbs: [['market [name]', about, '', reading, async () => (await import('../chain/market.ts')).showMarket]],
+    verbs: [
+      {
+        usage: 'market [name]',
+        about,
+        flags: readingFlags,
+        load: async () => (await import('../chain/market.ts')).showMarket,
+      },
+    ],
     loadView,
   });
 }

@@ -15,13 +15,13 @@ import { pollMs, tell } from './progress.ts';
 import type { Settings } from './settings.ts';
 import type { JoinCall } from './verbs.ts';
 
-/** Reads with any validator that answers within `patienceMs`. */
+/** Reads with any validator that answers within `timeoutMs`. */
 export async function readChain<Result extends object>(
   call: Call,
-  patienceMs: number,
+  timeoutMs: number,
   read: (reader: Reader) => Promise<Result>,
 ): Promise<Result> {
-  return (await persisting(call, call.terminal.nowMs() + patienceMs, async () => read(await readerOf(call))))!;
+  return (await persisting(call, call.terminal.nowMs() + timeoutMs, async () => read(await readerOf(call))))!;
 }
 
 export async function sendCall(call: Call, from: string, marketCall: MarketCall): Promise<void> {

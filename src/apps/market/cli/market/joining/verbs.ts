@@ -1,6 +1,6 @@
 /** Declares `orrery market join` and `orrery market leave`. */
 import { Option } from 'commander';
-import { local, repeated, type Verb } from '../../../../chain/cli/commands.ts';
+import { folderFlags, repeated, type Verb } from '../../../../chain/cli/commands.ts';
 import type { Call } from '../../../../chain/cli/flags.ts';
 import { partyFlags } from '../party-flags.ts';
 
@@ -35,7 +35,7 @@ const joining = (): Option[] => [
   new Option('--relay <mode>', '"use" where others cannot dial this machine').choices(['use', 'off']),
   new Option('--trust <validator>', "take this validator's word for a checkpoint once the genesis has expired"),
   new Option('--timeout <seconds>', 'how long to try to reach the chain').default('30'),
-  ...local(),
+  ...folderFlags(),
 ];
 
 const leaving = (): Option[] => [
@@ -44,18 +44,18 @@ const leaving = (): Option[] => [
 ];
 
 export const joiningVerbs = (): Verb[] => [
-  [
-    'join [genesis] [address]',
-    'take part in an open market until interrupted; repeat it to go on',
-    'genesis.json /ip4/192.0.2.1/tcp/4001 --net mine',
-    joining,
-    async () => (await import('./join.ts')).join,
-  ],
-  [
-    'leave',
-    'end the membership of a provider, auditor or owner, and get its stake back',
-    '--net mine',
-    leaving,
-    async () => (await import('./leave.ts')).leave,
-  ],
+  {
+    usage: 'join [genesis] [address]',
+    about: 'take part in an open market until interrupted; repeat it to go on',
+    example: 'genesis.json /ip4/192.0.2.1/tcp/4001 --net mine',
+    flags: joining,
+    load: async () => (await import('./join.ts')).join,
+  },
+  {
+    usage: 'leave',
+    about: 'end the membership of a provider, auditor or owner, and get its stake back',
+    example: '--net mine',
+    flags: leaving,
+    load: async () => (await import('./leave.ts')).leave,
+  },
 ];

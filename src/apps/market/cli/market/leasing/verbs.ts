@@ -35,13 +35,13 @@ const leaseFlags = (): Option[] => [
 ];
 
 export const leaseVerbs = (): Verb[] => [
-  [
-    'lease <products...>',
-    'have one model trained privately on data that stays with its owners',
-    'vitals --rounds 10 --epsilon 2 --price-max 100',
-    leaseFlags,
-    async () => (await import('./lease.ts')).lease,
-  ],
+  {
+    usage: 'lease <products...>',
+    about: 'have one model trained privately on data that stays with its owners',
+    example: 'vitals --rounds 10 --epsilon 2 --price-max 100',
+    flags: leaseFlags,
+    load: async () => (await import('./lease.ts')).lease,
+  },
 ];
 
 const subcommand = (parent: Command | undefined, name: string): Command | undefined =>

@@ -1,6 +1,6 @@
 /** Declares `orrery market offer`. */
 import { Option } from 'commander';
-import { local, type Verb } from '../../../../chain/cli/commands.ts';
+import { folderFlags, type Verb } from '../../../../chain/cli/commands.ts';
 import { declarationOptions } from '../../../../learning/cli/data/commands.ts';
 
 function offerFlags(): Option[] {
@@ -32,16 +32,16 @@ function offerFlags(): Option[] {
     new Option('--timeout <seconds>', 'how long to wait for the chain').default('60'),
     new Option('--party <node>', "the owner's node, where the folder has several"),
     new Option('--token-file <file>', "the token of its control server (default: that of the network's folder)"),
-    ...local(),
+    ...folderFlags(),
   ];
 }
 
 export const offerVerbs = (): Verb[] => [
-  [
-    'offer <product>',
-    'offer rows for private training at your own node, or change or withdraw the offer',
-    'vitals --rows patients.csv --consent consents.jsonl --shape shape.yaml --price 100',
-    offerFlags,
-    async () => (await import('./offer.ts')).offer,
-  ],
+  {
+    usage: 'offer <product>',
+    about: 'offer rows for private training at your own node, or change or withdraw the offer',
+    example: 'vitals --rows patients.csv --consent consents.jsonl --shape shape.yaml --price 100',
+    flags: offerFlags,
+    load: async () => (await import('./offer.ts')).offer,
+  },
 ];

@@ -74,25 +74,25 @@ const modelFlags = (): Option[] => [
 ];
 
 export const postingVerbs = (): Verb[] => [
-  [
-    'post <file>',
-    'pay for the training of layers on a table or a folder of images, or for the steps of your own contract',
-    'fruit.csv --label kind --layers 32',
-    postFlags,
-    async () => (await import('./post.ts')).post,
-  ],
-  [
-    'cancel <job>',
-    'end a data lease, or a job after its running lease, and take back the rest of its escrow',
-    'JOB',
-    () => [waiting(600), ...requesterFlags()],
-    async () => (await import('./cancel.ts')).cancel,
-  ],
-  [
-    'model <job>',
-    'wait for the end of a job or data lease, verify its model, and write that as safetensors',
-    'JOB',
-    modelFlags,
-    async () => (await import('./model.ts')).fetchModel,
-  ],
+  {
+    usage: 'post <file>',
+    about: 'pay for the training of layers on a table or a folder of images, or for the steps of your own contract',
+    example: 'fruit.csv --label kind --layers 32',
+    flags: postFlags,
+    load: async () => (await import('./post.ts')).post,
+  },
+  {
+    usage: 'cancel <job>',
+    about: 'end a data lease, or a job after its running lease, and take back the rest of its escrow',
+    example: 'JOB',
+    flags: () => [waiting(600), ...requesterFlags()],
+    load: async () => (await import('./cancel.ts')).cancel,
+  },
+  {
+    usage: 'model <job>',
+    about: 'wait for the end of a job or data lease, verify its model, and write that as safetensors',
+    example: 'JOB',
+    flags: modelFlags,
+    load: async () => (await import('./model.ts')).fetchModel,
+  },
 ];
