@@ -1,4 +1,7 @@
-/** The words by which a model tells its states apart: its own, or those of the canonical bytes. */
+/**
+ * Serialises a state into the 32-bit words (words.ts) from which its fingerprint is computed. It uses the model's own
+ * `fingerprint` if there is one, and otherwise the state's canonical bytes.
+ */
 import { encode, type Value } from '../kernel/codec.ts';
 import { UserMistake } from '../kernel/user-code/user-calls.ts';
 import { nameFieldInError } from '../kernel/values/plain-values.ts';
@@ -27,6 +30,7 @@ export function contentsOf(state: unknown): string {
   });
 }
 
+/** The error for a model's function, named by `what`, that has mutated a state. */
 export function changedState(what: string): UserMistake {
   return new UserMistake(`${what} changed a state in place: change a copy, such as structuredClone(state)`);
 }

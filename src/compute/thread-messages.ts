@@ -95,6 +95,7 @@ export function copyForThread(bytes: Uint8Array, sharedBytesMin: number): Uint8A
   return copy;
 }
 
+/** The transfer list of `postMessage` for these blobs. Shared buffers are left out. */
 export function buffersToMove(copies: readonly NamedBlob[]): ArrayBuffer[] {
   return copies.map(([, { buffer }]) => buffer).filter((buffer) => buffer instanceof ArrayBuffer);
 }

@@ -156,4 +156,5 @@ const standIn: Bls = {
   },
 };
 
+/** Real BLS signatures, or their stand-in if the primitives are stand-ins too. */
 export const blsOf = (primitives: Primitives): Bls => (primitives.isStandIn === true ? standIn : real);

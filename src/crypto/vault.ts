@@ -53,6 +53,7 @@ export interface VaultPorts {
   readonly pure?: boolean;
 }
 
+/** Whether a node needs a vault: its role has acts or ciphers, and `needsVault` does not rule that out. */
 export const usesVault = ({ role, config }: { readonly role: VaultCode; readonly config: ValueMap }): boolean =>
   (role.acts !== undefined || role.ciphers !== undefined) && (role.needsVault?.(config) ?? true);
 

@@ -176,6 +176,7 @@ export function runWithTripwires<T>(who: StepSubject, step: () => T): T {
   }
 }
 
+/** Names the step that is about to run, and forgets earlier violations. */
 export function armTripwires(who: StepSubject): void {
   subject = who;
   tripped = undefined;

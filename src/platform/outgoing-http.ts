@@ -26,6 +26,7 @@ const ownNames = 'localhost,127.0.0.1,::1';
 /** The connections of the last settings, for the next request. */
 let kept: { readonly settings: string; readonly dispatcher: Dispatcher } | undefined;
 
+/** Like `fetch`, but through the proxy that `https_proxy` or `http_proxy` names, except for the hosts of `no_proxy`. */
 export async function fetchOutside(url: string | URL, request: OutsideRequest): Promise<Response> {
   const http = variable('http_proxy');
   const https = variable('https_proxy') ?? http;

@@ -15,6 +15,7 @@ export function tryToAsk<Answer>(session: Session, method: string, parameters: o
   return reply as Answer | Error;
 }
 
+/** Calls a method of V8's inspector synchronously, and throws its error. */
 export function ask<Answer>(session: Session, method: string, parameters: object = {}): Answer {
   const reply = tryToAsk<Answer>(session, method, parameters);
   if (reply instanceof Error) throw reply;

@@ -19,6 +19,7 @@ export const emptyJournal: Journal = { digest: '', sizeBytes: 0, pages: [], last
 
 export const isWhole = ({ sizeBytes }: Journal): boolean => sizeBytes <= programLimits.journalBytesMax;
 
+/** Appends an entry. A journal that exceeds its limit keeps only its digest and its size. */
 export function withEntry(journal: Journal, entry: Uint8Array): Journal {
   const digest = hash('sha256', journal.digest + hash('sha256', entry, 'base64'), 'base64');
   const sizeBytes = journal.sizeBytes + entry.length;

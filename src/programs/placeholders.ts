@@ -32,6 +32,7 @@ export const markVariable = (name: string, fallback: string): string => `\0${nam
 export const fillVariables = (text: string, env: Readonly<Record<string, string | undefined>>): string =>
   text.replaceAll(/\0(\w+)\0([^\0]*)\0/gu, (_, name: string, fallback: string) => env[name] || fallback);
 
+/** A program's arguments and environment, with the placeholders filled in for one node. */
 export function commandOf(
   { args = [], env = {} }: ProgramOptions,
   identity: MachineIdentity,

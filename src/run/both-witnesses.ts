@@ -1,6 +1,7 @@
 /** Combines two witnesses of one run: every call goes to `first`, then to `second`. */
 import type { Witness } from '../simulator/watching/recorder.ts';
 
+/** A witness that passes each event to `first`, and then to `second`. */
 export function bothWitnesses(first: Witness, second: Witness): Witness {
   return {
     input: (...told) => {

@@ -63,6 +63,7 @@ export interface Outcome extends Pick<
   readonly jobs?: readonly { readonly name: string; readonly words: string; readonly outcome?: Outcome }[];
 }
 
+/** Leaves out the values of the measures that are declared with `isFinal`. */
 export const withoutFinal = (values: Outcome['measures'], measures: Registry['measures']): Outcome['measures'] =>
   Object.fromEntries(Object.entries(values).filter(([name]) => measures.get(name)?.isFinal !== true));
 

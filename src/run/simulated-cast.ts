@@ -12,6 +12,7 @@ export interface CastSupplies extends Pick<Supplies, 'files' | 'gunzip' | 'sha25
   readonly signatures: SignatureScheme;
 }
 
+/** The specifications of a scenario's nodes, with the keys that the simulator gives them. */
 export function simulatedCast(
   scenario: ResolvedScenario,
   registry: Registry,

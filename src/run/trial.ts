@@ -200,6 +200,7 @@ export interface TrialEnd {
   readonly shape: FailureShape | null;
 }
 
+/** The verdict of a run, its masked findings with the most severe first, and the shape of that first one. */
 export function trialEnd({
   findings,
   summary,

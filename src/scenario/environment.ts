@@ -281,6 +281,7 @@ export function environmentWordsOf({ network, device, disk, clock, startStaggerU
   };
 }
 
+/** A latency in the form that a scenario file has. */
 export function latencyWordsOf(latency: Latency): LatencyForm {
   switch (latency.kind) {
     case 'constant':

@@ -1,9 +1,11 @@
 /**
- * The whole scenario file as one schema, for the roles of a registry.
+ * The schema of a whole scenario file, for the roles of a registry.
  *
- * Decoding checks every key and every unit; what the words mean together is resolve.ts. The same
- * schema encodes a resolved scenario back into words, and JSON Schema for editors is generated from
- * it, so that there is one list of keys and no second one to keep in step.
+ * In this folder, the *words* of a scenario or of a key are its values as a file states them, before they are resolved.
+ * A type `XWords` has that form, and a function `xWordsOf` converts resolved values back into it.
+ *
+ * Decoding checks every key and every unit, and resolve.ts decides what the values mean together. The same schema
+ * encodes a resolved scenario, and generates the JSON Schema for editors, so there is only one list of keys.
  */
 import * as Schema from 'effect/Schema';
 import { DurationUs, DurationUsOrOff, Share, described } from '../authoring/protocols/schemas/quantities.ts';

@@ -15,6 +15,7 @@ const offers = new WeakMap<Command, readonly LiveViewOffer[]>();
 
 export const liveViewsOf = (program: Command): readonly LiveViewOffer[] => offers.get(program) ?? [];
 
+/** Registers a kind of folder that `orrery ui` can show live, and adds its flags to that command. */
 export function offerLiveView(program: Command, offer: LiveViewOffer): void {
   offers.set(program, [...liveViewsOf(program), offer]);
   const ui = program.commands.find((command) => command.name() === 'ui');

@@ -1,4 +1,7 @@
-/** The calls of a run, for its explanation. Like faults, they come from outside and between the steps. */
+/**
+ * Records the calls of operations in a run, with their retries and ends, for the explanation of its failure. Like
+ * faults, they come from outside the nodes and happen between steps.
+ */
 import { calledKind, callOfAttempt, endedKind, isFinalCall, retriedKind } from '../../faults/calls/plan.ts';
 import type { Finding } from '../../judge/verdict.ts';
 import type { Input } from '../../kernel/contract.ts';

@@ -35,6 +35,7 @@ const isAbsence = (finding: Finding): boolean =>
 export const isOfRecovery = ({ property }: Finding): boolean =>
   property === recovers.phrase || property === builtInName(recovers.phrase);
 
+/** The steps to keep in detail for a finding. Null if it names no step, as when something failed to happen. */
 export function focusOf(log: StepLog, finding: Finding): Focus {
   const facts = isAbsence(finding) ? [] : factSteps(log, finding);
   if (facts.length === 0) return null;

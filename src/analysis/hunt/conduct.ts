@@ -1,5 +1,5 @@
 /**
- * What hunts of both kinds share: their settings, their clock, and the decision to end.
+ * The settings, the clock and the stopping rule of hunts, both over given seeds and guided by coverage.
  *
  * seed-runs.ts makes the runs of given seeds under a `HuntControl`, and guided/scenario-search.ts those of a search.
  *

@@ -1,6 +1,8 @@
 /**
- * The search with which a hunt of `as: any` begins. A forgery that it finds becomes an override, so every process, queue
- * and printed command has it, and none searches again.
+ * Searches for the forged updates that harm a scenario's aggregation rule most, before a hunt with `as: any` begins.
+ *
+ * A forgery that it finds becomes an override of the scenario. Every process, queue and printed command therefore has
+ * it, and none repeats the search.
  */
 import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { startBackends } from '../../compute/backends.ts';

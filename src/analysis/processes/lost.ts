@@ -1,4 +1,7 @@
-/** The figures of runs without a result: refused before they began, or lost with their process. */
+/**
+ * Makes the ledger's record (`RunFigures` of ../results/entry.ts) for a run without a result: one that was refused
+ * before it began, was aborted, or was lost with its process.
+ */
 import { truncated } from '../../kernel/text/plain-words.ts';
 import type { Abort, AbortCode } from '../../kernel/verdicts/aborts.ts';
 import type { RunFigures } from './process-messages.ts';

@@ -1,5 +1,6 @@
 /**
- * The news of a lane as it travels through a queue's database. A find travels as the text of its scenario.
+ * The format in which a *lane*, one process of a guided search, reports through a queue's database. A failure that it
+ * has found travels as the text of its scenario.
  *
  * Everything that is read back passes the schema: any program with the queue's password may have written it.
  */

@@ -1,4 +1,7 @@
-/** What the model of a finding consists of, beside the model without faults: the table of `why` and of the pages. */
+/**
+ * The table that shows with which factor each learner's update of each round entered the model of a finding, beside the
+ * same factors in the run without faults. `orrery why` and the pages print it.
+ */
 import * as Schema from 'effect/Schema';
 import { counted } from '../../kernel/text/plain-words.ts';
 

@@ -1,5 +1,6 @@
 /**
- * What a ledger knows of one run: its key, how it ended, and its figures.
+ * The record of one run in the ledger of results (ledger.ts). It has the run's key, and its *figures*: how it ended,
+ * its counts and its measures.
  *
  * A run is identified by code, scenario and seed, all of them known before it begins, so that a study or a hunt can ask
  * whether it was already executed. Parameters are part of the scenario's digest. What is read back from a file is

@@ -40,6 +40,7 @@ const groupsMax = 16;
 /** The lines of `operate` and of `finally.verify`. */
 const listLines = ({ written, ending }: CallPlan): WrittenCall[] => [...written, ...(ending?.verify ?? [])];
 
+/** Replaces the written calls of a scenario, and keeps its workloads. */
 export const withWritten = (scenario: ResolvedScenario, written: readonly WrittenCall[]): ResolvedScenario =>
   withCalls(scenario, written, scenario.calls?.workloads ?? []);
 
@@ -156,6 +157,7 @@ export async function writeOutCalls(smallest: Smallest, finding: Finding, made: 
   }
 }
 
+/** The pass that removes calls while the scenario still fails. */
 export const fewerCalls = (smallest: Smallest): Promise<void> =>
   fewerOf(smallest.scenario, (smaller) => smallest.offer(smaller));
 

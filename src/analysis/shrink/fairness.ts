@@ -1,5 +1,5 @@
 /**
- * Keeps a smaller scenario one that correct code can pass.
+ * Keeps shrinking from producing a scenario that correct code would fail too.
  *
  * Any protocol stalls without its server, and many lose data when all nodes are down at once. The fixed code is not at
  * hand, so a smaller scenario is compared with the failing one, and its *calm* run, without any fault, stands in for

@@ -71,6 +71,7 @@ class Traffic implements Witness {
   fate(): void {}
 }
 
+/** The pass that merges pairs of network faults, until no merger keeps the failure or few faults are left. */
 export async function fitLinks(smallest: Smallest): Promise<void> {
   const tried = new Set<string>();
   let hasMerged = true;

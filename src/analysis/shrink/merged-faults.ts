@@ -8,6 +8,7 @@ import { lengthOf, spanning, startOf } from './spans.ts';
 /** A fault is merged with one of this many that follow it and are like it. */
 const neighboursMax = 3;
 
+/** The pass that tries to merge each fault with another one, and keeps the first merger that still fails. */
 export async function mergeFaults(smallest: Smallest): Promise<void> {
   for (const { id } of smallest.scenario.faults) {
     for (const faults of mergersOf(smallest.scenario.faults, id)) {

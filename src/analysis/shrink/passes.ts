@@ -109,6 +109,7 @@ export function sizesOf(
   );
 }
 
+/** The scenario with one numeric option of a section replaced. */
 export function withSize(scenario: ResolvedScenario, section: string, option: string, size: number): ResolvedScenario {
   const changed: ValueMap = { ...scenario.sections[section], [option]: size };
   return { ...scenario, sections: { ...scenario.sections, [section]: changed } };

@@ -12,6 +12,7 @@ import { earliestOf } from './spans.ts';
 /** The names that are tried for one fault. */
 const namesMax = 8;
 
+/** Tries the faults in the order of their times. Does nothing if an observation triggers any of them. */
 export async function sortFaults(smallest: Smallest): Promise<void> {
   const { faults } = smallest.scenario;
   if (faults.some(({ trigger }) => trigger.kind !== 'time')) return;
@@ -34,7 +35,10 @@ export async function renameFaults(smallest: Smallest, drawn: ReadonlySet<string
   }
 }
 
-/** Gives readable names to the faults in `drawn` and to those that target a single frame. */
+/**
+ * Gives readable names to the faults in `drawn`, and to those of the kinds `frame` and `intrude`, which set
+ * `fromStart`.
+ */
 function plainlyNamed(faults: readonly Fault[], drawn: ReadonlySet<string>): Fault[] {
   const renamed = ({ id, effect }: Fault): boolean => drawn.has(id) || faultKindOf(effect).fromStart === true;
   const taken = new Set(faults.filter((fault) => !renamed(fault)).map(({ id }) => id));

@@ -53,6 +53,7 @@ async function oneMessageKind(fault: Fault, smallest: Smallest, kinds: readonly 
   }
 }
 
+/** Shortens the duration of a fault while the scenario still fails. */
 export async function shorterSpan(fault: Fault, smallest: Smallest): Promise<void> {
   const lengthUs = lengthOf(fault) ?? 0;
   const offer = (otherUs: number): Promise<boolean> => smallest.offerFault(lasting(fault, otherUs));

@@ -30,6 +30,7 @@ export function lasting(fault: Fault, lengthUs: Micros): Fault {
   return 'restartAfterUs' in effect ? { ...fault, effect: { ...effect, restartAfterUs: lengthUs } } : fault;
 }
 
+/** The fault moved to begin at `fromUs` and last until `toUs`, but at least 1 µs. */
 export const spanning = (fault: Fault, fromUs: Micros, toUs: Micros): Fault =>
   lasting(startingAt(fault, fromUs), Math.max(1, toUs - fromUs));
 

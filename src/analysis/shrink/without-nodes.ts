@@ -143,6 +143,7 @@ export interface Adversary {
   readonly node: NodeId;
 }
 
+/** Each node under `wrap`, with the index of its entry there. */
 export function adversariesOf({ wrap }: ResolvedScenario): Adversary[] {
   return wrap.flatMap(({ nodes }, wrapping) => nodes.map((node) => ({ wrapping, node })));
 }

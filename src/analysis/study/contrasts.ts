@@ -17,6 +17,7 @@ type Series = readonly (number | null)[];
 
 export const isRatio = ({ over, relative }: ContrastWords): boolean => over !== undefined || relative === true;
 
+/** The measures under a contrast's `of`. Of several, the contrast takes the greatest. */
 export const candidatesOf = ({ of }: ContrastWords): readonly string[] => (typeof of === 'string' ? [of] : of);
 
 /** A contrast as a column of the tables. */

@@ -25,6 +25,7 @@ export function plainChange(path: string, value: SourceScalar, at: SourceNode['a
  */
 export const sectionWord = '$section';
 
+/** Replaces `sectionWord` at the start of a change's path by the name of a section. */
 export const inSection = (change: Change, section: string | undefined): Change =>
   section !== undefined && change.path[0] === sectionWord
     ? { ...change, path: [section, ...change.path.slice(1)] }

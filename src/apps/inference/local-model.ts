@@ -6,6 +6,7 @@ import type { Transformer } from '../../ml/transformer/transformer.ts';
 import { ApiError } from './api-error.ts';
 import type { Generate } from './served-model.ts';
 
+/** Generates with a model in this process, and yields to the event loop between steps. */
 export function generateHere(transformer: Transformer, endTokens: readonly number[]): Generate {
   return async function* tokens(generation, signal) {
     try {

@@ -78,6 +78,7 @@ type Candidate = Pick<DeployedNode, 'file' | 'runsIn' | 'published'> & {
 /** A deployment has folders of machines, and folders of nodes in them. */
 const depthMax = 3;
 
+/** The sorted paths of the files in a folder, down to `depth` levels and without node_modules. */
 export function filesIn(folder: string, depth: number): string[] {
   return orRefuse('read', folder, () => readdirSync(folder, { withFileTypes: true }))
     .flatMap((entry) => {

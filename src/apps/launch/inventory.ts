@@ -57,6 +57,7 @@ export async function readYaml<Shape extends LooseSchema>(file: string, schema: 
 
 export const readInventory = (): Promise<Inventory> => readYaml(operatorFile('inventory.yaml'), InventorySchema);
 
+/** The sorted names of the roles that have at least one node. */
 export const rolesOf = ({ nodes }: ResolvedScenario): string[] =>
   Object.keys(nodes)
     .filter((role) => nodes[role]!.length > 0)

@@ -22,5 +22,6 @@ export const unless = (problems: readonly string[], remedy: string, otherwise: O
 
 const namedMax = 4;
 
+/** Lists the first few names, followed by "and N more". */
 export const someOf = (names: readonly string[]): string =>
   names.slice(0, namedMax).join(', ') + (names.length > namedMax ? ` and ${names.length - namedMax} more` : '');

@@ -22,6 +22,7 @@ export interface DatagramSocket {
 
 const inMemory = new Map<string, (datagram: Uint8Array) => void>();
 
+/** A socket that delivers datagrams to other such sockets of this process. */
 export function memorySocket(address: string, neighbours: readonly Peer[]): DatagramSocket {
   const addresses = new Map(neighbours.map(({ id, addresses: [first] }) => [id, first!]));
   return {

@@ -82,6 +82,7 @@ export function shortName(peer: string): string {
   return /^[\da-f]{32,}$/u.test(peer) ? peer.slice(0, 16) : peer;
 }
 
+/** The short names of a chat's members as one text. Of more than four, it names three. */
 export function membersOf({ members }: Chat): string {
   const names = members.map(({ peer }) => shortName(peer));
   return names.length > 4 ? `${names.slice(0, 3).join(', ')} and ${names.length - 3} others` : names.join(', ');

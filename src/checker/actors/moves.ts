@@ -1,10 +1,11 @@
 /**
- * What one node may do next, and the result.
+ * Computes the *moves* of one node: each event that may happen at it next, with its result.
  *
- * Moves on a frame depend on the node's state and the frame alone, all others on the node's state; so they
- * are computed once for each, and what they leave of an inbox is asked of the inbox. A delivery that
- * changes nothing and says nothing is not a move: the frame stays in flight, as if it had not arrived yet (as
- * in Stateright), unless others wait behind it.
+ * A move that handles a frame depends only on the node's state and that frame, and any other move only on the state. So
+ * each is computed once and cached, and the inbox is updated separately.
+ *
+ * A delivery that changes nothing and has no output is not a move. The frame stays in flight, as in Stateright, unless
+ * other frames wait behind it.
  */
 import type { InputEvent } from '../../kernel/contract.ts';
 import { firingOf } from '../../kernel/node/timer-names.ts';

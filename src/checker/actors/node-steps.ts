@@ -235,6 +235,7 @@ export class NodeSteps {
 
 const none: readonly never[] = [];
 
+/** Replaces a node's open calls. An empty list is left out of the state. */
 export function withCalls(state: NodeState, calls: readonly OpenCall[]): NodeState {
   const { calls: _, ...rest } = state;
   return calls.length === 0 ? rest : { ...rest, calls };

@@ -1,4 +1,7 @@
-/** What may happen in a state of a system of actors. No role is stepped until the actions of an entry are asked for. */
+/**
+ * Lists the events that are possible in a state of a system of actors, as the `Opportunity`s of
+ * ../walks/opportunities.ts. No role is stepped until the actions of an opportunity are asked for.
+ */
 import type { Opportunity } from '../walks/opportunities.ts';
 import type { ActorSystem, CheckedAction } from './actor-model.ts';
 import { ownParts, type MoveKind, type NodeMove } from './moves.ts';
@@ -8,6 +11,7 @@ import type { BudgetName } from './system.ts';
 
 type Entry = Opportunity<CheckedAction>;
 
+/** Whether a partition separates two nodes. `side` is the bit set of the nodes on one of its sides. */
 export const isAcross = (side: number, a: number, b: number): boolean => ((side >> a) & 1) !== ((side >> b) & 1);
 
 export class Opportunities {

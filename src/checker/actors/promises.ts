@@ -1,8 +1,9 @@
 /**
- * Properties over observations as parts of a state: what each has seen, and whether it is settled.
+ * Makes properties over observations part of the checker's states. Here, a *promise* is such a property, and has
+ * nothing to do with JavaScript's `Promise`.
  *
- * A property is settled once an `always` is violated, or a `sometimes` or `eventually` is fulfilled: it
- * then remembers nothing more, which keeps apart only states that differ for what may still come.
+ * A property is *settled* once an `always` is violated, or a `sometimes` or `eventually` is fulfilled. It then drops
+ * its own state, so that states which differ only in that past count as one.
  */
 import { locateThrown, describeThrown } from '../../host/describe-thrown.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';

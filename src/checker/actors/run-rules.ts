@@ -1,4 +1,7 @@
-/** What the model of a scenario adds to a checked system, so that its roles need no declarations for the checker. */
+/**
+ * The settings that the check of a scenario adds to a checked system, such as a clock and its clients. With them, the
+ * scenario's roles need no declarations for the checker.
+ */
 import type { Value } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Property } from '../../kernel/properties.ts';

@@ -1,4 +1,7 @@
-/** What a scenario says so that it makes the calls of a path, and judges them as the checker did. */
+/**
+ * Writes the calls of a checker's path as the scenario keys `operate` and `linearizable`, so that a run makes the same
+ * calls and judges them by the same model.
+ */
 import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { writtenInput } from '../../faults/calls/written-values.ts';
@@ -12,7 +15,10 @@ import { stepGapUs } from './path-times.ts';
 import { CheckRefused } from './refused.ts';
 import type { CheckedSystem, ScenarioFrame } from './system.ts';
 
-/** A section of the user's goes before the scenario's key of that name (see `youngerKey` of scenario/registry). */
+/**
+ * The name of a built-in scenario key: `built-in-KEY` if a user's section has taken the name (as `youngerKey` of
+ * scenario/registry.ts).
+ */
 export function youngerKeyOf({ nodes }: CheckedSystem, key: string): string {
   const isTaken = nodes.some(({ role }) => [role, ...role.protocols].some(({ section }) => section?.key === key));
   return isTaken ? `built-in-${key}` : key;

@@ -1,4 +1,7 @@
-/** The model that a scenario or a checked system asks for, held against the operations of its roles. */
+/**
+ * Chooses the sequential model against which a history is checked for linearizability, and verifies that it fits the
+ * operations of the roles.
+ */
 import type { SequentialModel } from '../../authoring/actors/handlers/sequential-model.ts';
 import type { RoleDefinition } from '../../authoring/actors/role-definition.ts';
 import { isObject, describeValue } from '../../kernel/user-code/user-calls.ts';

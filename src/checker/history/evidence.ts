@@ -1,4 +1,7 @@
-/** Decides whether a linearizable history could have shown that a system loses its changes. */
+/**
+ * Detects a vacuous pass of linearizability: a history that even a system which loses all its changes could have
+ * produced.
+ */
 import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { HistoryRefused, type Call, type HistoryModel } from './calls.ts';
 import { tokenOf } from './tokens.ts';

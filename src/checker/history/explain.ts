@@ -1,4 +1,7 @@
-/** Tells a violation by the few calls that matter, and by what the unexplained call could have returned. */
+/**
+ * Explains a violation of linearizability. It shows the few calls that matter, and what the call that fits no order
+ * could have returned.
+ */
 import type { Fact, PropertyOutcome } from '../../kernel/properties.ts';
 import { abridged } from '../../kernel/text/plain-words.ts';
 import type { CallTimeline, TimelineCall } from '../../kernel/verdicts/call-timeline.ts';

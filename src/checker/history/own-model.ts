@@ -18,6 +18,7 @@ const repeatedAnswersMax = 64;
 
 const remedy = 'give the model a `partition` or `overwrites`, or use fewer clients, calls or faults';
 
+/** Adapts a user's sequential model to the search, for those of its operations that the roles offer. */
 export function ownModel(model: SequentialModel, offered: OperationsByName): HistoryModel {
   const { partition, unchecked = [] } = model;
   return {

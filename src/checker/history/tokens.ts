@@ -9,6 +9,7 @@ const tokenLettersMax = 64;
 const keptLetters = 20;
 const utf8 = new TextEncoder();
 
+/** Replaces the end of a long text by a hash of the whole text. */
 export function shortened(text: string): string {
   if (text.length <= tokenLettersMax) return text;
   // A slice would keep the whole text in memory.

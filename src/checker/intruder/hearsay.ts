@@ -1,6 +1,6 @@
 /**
- * What the intruder has at one moment: the frames that it has heard, what it computes from them, and what it can put
- * into a field.
+ * The intruder's knowledge in one state: the frames that it has overheard, the terms that it can derive from them, and
+ * the values that it can put into a field of a forged message.
  */
 import type { Atom } from '../../authoring/protocols/security.ts';
 import { keyBytes, tagBytes } from '../../crypto/primitives.ts';
@@ -39,6 +39,7 @@ export interface HeardFrame extends CheckedFrame {
 }
 
 export const keyOf = (value: Value): string => toHex(encode(value));
+/** A symbolic term as a value for a field of bytes. */
 export const fillingOf = (term: Term): Filling => ({ key: term.number, value: term.bytes, term });
 
 const fillingOfValue = (terms: Terms, value: Value): Filling =>

@@ -29,7 +29,7 @@ export const usualOperations = {
 
 /** What the calls act on. A store is a register, or one register for each key. */
 export type DataType = keyof typeof usualOperations;
-/** What an operation does to its data type. */
+/** What an operation does to its data type, such as `add` or `dequeue`. These are not the verbs of the command line. */
 export type Verb = { [Type in DataType]: keyof (typeof usualOperations)[Type] }[DataType];
 
 /** A data type needs an operation for one verb of each list. */

@@ -1,4 +1,10 @@
-/** Maps the declared operations of roles and programs to a data type, and checks their schemas before the run. */
+/**
+ * Works out which operations of roles and programs are those of a data type, such as the `add` and `read` of a set, so
+ * that the checkers of this folder can judge their calls.
+ *
+ * mapping.ts matches operations by their names and input fields. This file adds what only their declared schemas show,
+ * and refuses before the run if roles disagree, a needed field is private or a result cannot be read.
+ */
 import type { AST } from 'effect/SchemaAST';
 import type { OperationDefinition, RoleDefinition } from '../../authoring/actors/role-definition.ts';
 import { operationsOf } from '../../faults/calls/plan.ts';

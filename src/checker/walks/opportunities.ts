@@ -1,6 +1,7 @@
 /**
- * The actions of a state as a walk sees them: grouped, classified, and not yet worked out. A walk takes one of dozens,
- * so it saves most of the steps of roles that listing all actions would cost.
+ * An *opportunity* is an event that may happen in a state, such as a delivery or a timer, whose actions are computed
+ * only on demand. A random walk takes one of dozens, so it avoids most of the steps of roles that listing all actions
+ * would cost.
  */
 import type { Model } from '../model.ts';
 

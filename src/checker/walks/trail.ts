@@ -1,6 +1,6 @@
 /**
- * A trail names the steps of a path by what they do. Unlike positions among actions, it still means something when
- * steps are left out, and in another instance of the model.
+ * A *trail* records the steps of a path by what they do, with one *mark* for each step. Unlike a list of positions
+ * among actions, it stays meaningful when steps are removed, and in another instance of the model.
  */
 import { assert } from '../../kernel/assert.ts';
 import { Fingerprints } from '../fingerprint.ts';
@@ -23,9 +23,11 @@ export function markOf({ kind, node, from, label, identity }: AnyOpportunity, ou
   return { kind, node, from, label, identity, outcome };
 }
 
+/** Whether an opportunity has the kind, node, sender and label of a mark, whatever its identity. */
 export const isAlike = (mark: Mark, { kind, node, from, label }: AnyOpportunity): boolean =>
   mark.kind === kind && mark.node === node && mark.from === from && mark.label === label;
 
+/** Whether an opportunity is exactly the one that a mark records. */
 export const isMarked = (mark: Mark, opportunity: AnyOpportunity): boolean =>
   mark.identity === opportunity.identity && isAlike(mark, opportunity);
 

@@ -152,6 +152,7 @@ export const idDepthMax = 8;
 export const writtenTimeoutDefaultUs = 10_000_000;
 export const endsAfterDefaultUs = 5_000_000;
 
+/** The generators that the workloads of a plan name. */
 export const generatorsOf = (plan: CallPlan | undefined): string[] =>
   plan?.workloads.flatMap(({ generator }) => generator ?? []) ?? [];
 

@@ -13,6 +13,7 @@ export const afterDeclineUs = 100_000;
 export const hearsOfLinks = ({ protocols }: RoleDefinition): boolean =>
   protocols.some(({ transport }) => transport === 'stream');
 
+/** The private input fields of a carrier's operation: the content of `carry.send`, if the carrier has a vault. */
 export const privateFieldsOf = (carrier: NodeSpecification, name: string): string[] =>
   name === carrySend && usesVault(carrier) ? ['content'] : [];
 

@@ -97,11 +97,13 @@ export const hasWindowRoom = ({ next, flights, allowed, pacing }: Sending): bool
 
 export const hasRepeats = ({ flights }: Sending): boolean => flights.some(({ isDue }) => isDue);
 
+/** Takes the first piece that is due for retransmission, and marks it as sent now. */
 export function takeRepeat({ flights }: Sending, now: Micros): Flight | undefined {
   const flight = flights.find(({ isDue }) => isDue);
   return flight && Object.assign(flight, { sentAt: now, isRepeated: true, isDue: false });
 }
 
+/** Gives a new piece the next number, and records it as in flight. */
 export function launchPiece(sending: Sending, segments: readonly LaneSegment[], now: Micros): Flight {
   const flight: Flight = { number: sending.next, segments, sentAt: now, isRepeated: false, isDue: false };
   sending.next += 1;
@@ -164,6 +166,7 @@ export function acceptPiece(
   return inOrder;
 }
 
+/** A selective acknowledgement: the next expected number, and a bit set of the later pieces that have arrived. */
 export function receiptForPieces({ expected, early }: Receiving): Receipt {
   const bits = early.map(({ number }) => number - expected - 1);
   const bytes = new Uint8Array(bits.length === 0 ? 0 : (bits.at(-1)! >> 3) + 1);

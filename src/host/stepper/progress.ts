@@ -35,6 +35,7 @@ export function changeContext(progress: StepProgress, context: object): void {
   progress.changed = true;
 }
 
+/** The list of the events that a step has raised. It is created at its first use. */
 export const raisedIn = (progress: StepProgress): RaisedEvent[] => (progress.raised ??= []);
 
 /** The snapshot as it would be if the step ended here. */

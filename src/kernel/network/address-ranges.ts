@@ -6,6 +6,7 @@
 export const addressRanges = ['public', 'private', 'link-local', 'loopback'] as const;
 export type AddressRange = (typeof addressRanges)[number];
 
+/** Whether a peer's address may be dialed: it is public, or in the range in which the peer was met. */
 export const mayDial = (range: AddressRange, metIn: AddressRange): boolean => range === 'public' || range === metIn;
 
 /** The link by which a role tells its transport, which resolves names, that an address was announced. */

@@ -25,13 +25,16 @@ export function toBigInt(value: Unsigned): bigint {
   return typeof value === 'number' ? BigInt(value) : widened(value);
 }
 
+/** Undefined if the value is negative, or too large for an `Unsigned`. */
 export function fromBigInt(value: bigint): Unsigned | undefined {
   if (value < 0n || value > wideMax) return undefined;
   return value <= safeMax ? Number(value) : fromHex(value.toString(16).padStart(wideBytes * 2, '0'));
 }
 
+/** Undefined on overflow. */
 export const checkedAdd = (a: Unsigned, b: Unsigned): Unsigned | undefined => fromBigInt(toBigInt(a) + toBigInt(b));
 
+/** Undefined if the result would be negative. */
 export const checkedSubtract = (a: Unsigned, b: Unsigned): Unsigned | undefined =>
   fromBigInt(toBigInt(a) - toBigInt(b));
 

@@ -44,6 +44,7 @@ export interface RecoveryRule {
   readonly inAnotherNetwork?: (vault: ValueMap) => ValueMap;
 }
 
+/** The entries whose keys begin with none of the prefixes. */
 export const withoutPrefixes = (map: ValueMap, prefixes: readonly string[]): ValueMap =>
   Object.fromEntries(Object.entries(map).filter(([key]) => !prefixes.some((prefix) => key.startsWith(prefix))));
 

@@ -36,6 +36,7 @@ export function holdsOnlyConstants({ key, value, ticket, changes = [] }: SaveCom
   );
 }
 
+/** Applies a save to records in place. The value null deletes a record. */
 export function applySave(records: Map<string, Value>, save: Changing): void {
   for (const [key, value] of listRecordChanges(save)) {
     if (value === null) records.delete(key);

@@ -50,6 +50,7 @@ export function isPromise(answer: unknown): boolean {
   return true;
 }
 
+/** The error for a user's function, named by `what`, that has returned a promise. */
 export const asyncMistake = (what: string): UserMistake =>
   new UserMistake(`${what} returned a promise: leave out \`async\`, because nothing waits for it`);
 

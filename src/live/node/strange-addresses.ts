@@ -1,4 +1,4 @@
-/** Compares the peer ids in addresses with the keys that a network knows. */
+/** Finds configured addresses whose libp2p peer id belongs to no key of the roster. */
 import { publicKeyFromRaw } from '@libp2p/crypto/keys';
 import { peerIdFromPublicKey } from '@libp2p/peer-id';
 import type { Peer } from './transport/transport.ts';

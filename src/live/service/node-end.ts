@@ -1,4 +1,4 @@
-/** A public type, apart from the node's service so that users' compilers do not need the types of libp2p. */
+/** The public type `NodeEnd`. It has its own file so that users' compilers do not need the types of libp2p. */
 
 /** How a live node ended. */
 export interface NodeEnd {

@@ -1,5 +1,6 @@
 /**
- * The lie about rows. A rule that weighs an update by the rows that its sender states lets an attacker choose its weight.
+ * The attack of claiming a false number of rows. If a rule weights each update by the number that its sender states, an
+ * attacker can choose its own weight.
  *
  * A. Portnoy, Y. Tirosh, D. Hendler, "Towards Federated Learning with Byzantine-Robust Client Weighting", 2022.
  */

@@ -59,6 +59,7 @@ export function compressionName(method: Compression | null): string {
   return method?.name ?? 'float32';
 }
 
+/** The size of a vector of `length` coordinates after compression. */
 export function compressedBytes(method: Compression | null, length: number): number {
   return method === null ? 4 * length : codecOf(method).bytesOf(length);
 }

@@ -11,6 +11,7 @@ export interface Piece {
   readonly bytes: number;
 }
 
+/** Describes the ranges of a vector that are compressed together by one method. */
 export function pieceOf(method: Compression | null, ranges: readonly Range[]): Piece {
   const length = ranges.reduce((sum, range) => sum + range.length, 0);
   return { method, ranges, length, bytes: compressedBytes(method, length) };
@@ -29,6 +30,7 @@ export function gather(piece: Piece, vector: Float32Array): Float32Array {
   return values;
 }
 
+/** Copies a piece's consecutive values to its ranges of `into`, and returns `into`. */
 export function scatter({ ranges }: Piece, values: Float32Array, into: Float32Array): Float32Array {
   let at = 0;
   for (const { offset, length } of ranges) into.set(values.subarray(at, (at += length)), offset);

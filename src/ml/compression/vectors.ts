@@ -22,6 +22,7 @@ export const magnitudeMax = 18_446_744_073_709_551_616;
 /** `magnitudeMax` as the bits of a float32. */
 export const magnitudeBitsMax = 0x5f80_0000;
 
+/** The error for a coordinate that is not finite, or too large to compress. */
 export const unfit = (index: number, value: number): CompressionRefused =>
   new CompressionRefused(`coordinate ${index} is ${value}; expected a finite number of a magnitude below 2^64`);
 

@@ -50,6 +50,7 @@ export type Scaling = typeof Scaling.Type;
 
 /** How many inputs a column takes. */
 export const slotsOf = ({ kind, texts }: FeatureReading): number => (kind === 'texts' ? texts.length : 1);
+/** The number of input values of one sample. */
 export const inputsOf = ({ shape: [channels, height, width] }: Encoding): number => channels * height * width;
 export const isSame = (a: unknown, b: unknown): boolean => JSON.stringify(a) === JSON.stringify(b);
 const namesOf = (columns: readonly FeatureReading[]): string[] => columns.map(({ column }) => column);

@@ -11,6 +11,7 @@ export function newLabels(classes: number, samples: number): LabelArray {
   return classes > byteClassesMax ? new Uint16Array(samples) : new Uint8Array(samples);
 }
 
+/** Collects the label of each row, in an array that is wide enough for this many classes. */
 export function labelsOf<Row>(classes: number, rows: ArrayLike<Row>, labelOf: (row: Row) => number): LabelArray {
   const labels = newLabels(classes, rows.length);
   for (let at = 0; at < rows.length; at += 1) labels[at] = labelOf(rows[at]!);

@@ -17,6 +17,7 @@ function scaleOf(scaling: Scaling, length: number): Scale {
   return { means: spread(scaling?.means ?? [0]), deviations: spread(scaling?.deviations ?? [1]) };
 }
 
+/** An encoding's scaling of features and targets, with a mean and a deviation for each value. Pixels share one pair. */
 export function scalesOf(encoding: Encoding): NonNullable<DatasetSplit['scales']> {
   const { kind, features, targets, outputs } = encoding;
   return {

@@ -47,6 +47,7 @@ export function stepWith<Options, Step>(
   };
 }
 
+/** The builder of a step that has no options. */
 export const plainStep = <Step>(step: Step): StepBuilder<Step> => stepWith(Schema.Struct({}), () => step);
 
 /** The step that an entry of the file describes. Throws `LanguageModelRefused`. */
@@ -70,6 +71,7 @@ const byteCharacters = Array.from({ length: 256 }, (_, byte) => {
 const encoder = new TextEncoder();
 
 export const utf8Of = (text: string): Uint8Array => encoder.encode(text);
+/** Replaces each UTF-8 byte of a text by the character that stands for it in byte-level BPE. */
 export const asByteCharacters = (text: string): string =>
   Array.from(utf8Of(text), (byte) => byteCharacters[byte]).join('');
 

@@ -54,6 +54,7 @@ export function normalise(vector: Float64Array): Float64Array {
   return vector;
 }
 
+/** Splits a dense layer's parameters into the weights and the bias of each unit. The weights are views. */
 export function unitsOf({ weight, bias }: LayerTensors, parameters: Float64Array): Unit[] {
   const inputs = weight.length / bias.length;
   return Array.from({ length: bias.length }, (_, unit) => ({

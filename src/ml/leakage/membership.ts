@@ -66,8 +66,8 @@ export type MembershipLeak = {
   /** The probability that a member scores above a stranger; a tie counts half. Guessing gives 0.5. */
   readonly auc: number;
   /**
-   * The share of members that is found while at most `falseRate` of the strangers are accused, which guessing gives too
-   * (N. Carlini et al., "Membership Inference Attacks From First Principles", IEEE S&P 2022).
+   * The share of members that is found while at most `falseRate` of the strangers are accused. Guessing gives
+   * `falseRate` (N. Carlini et al., "Membership Inference Attacks From First Principles", IEEE S&P 2022).
    */
   readonly tpr: number;
   /**

@@ -244,6 +244,7 @@ export function meanOf({ sums, samples, samplesUnit = 1 }: PartialSum): Float64A
 /** The largest float32 that a merge accepts. */
 const largestMergeable = coordinateMax * (1 - 1 / 16_777_216);
 
+/** Clamps a coordinate to the range that a merge accepts. */
 export const nearestMergeable = (coordinate: number): number =>
   Math.max(-largestMergeable, Math.min(largestMergeable, coordinate));
 

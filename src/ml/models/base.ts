@@ -1,4 +1,7 @@
-/** A base: the frozen tensors that every node makes or loads for itself. No update, round or model file has them. */
+/**
+ * Describes the *base* of a model: its frozen tensors, such as a pretrained network, which every node makes or loads
+ * for itself. No update, round or model file contains them.
+ */
 import * as Schema from 'effect/Schema';
 import { printable, printableJson } from '../../kernel/text/plain-words.ts';
 

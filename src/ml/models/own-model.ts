@@ -123,6 +123,7 @@ const dataShapeOf = ({ shape, inputs, classes, vocabulary }: Source): DataShape 
   vocabulary,
 });
 
+/** The fields of a model file's default export, or else its named exports. */
 export function exportOf(model: Source): Fields {
   const exported = moduleOf(model.module);
   return fieldsOf(exported['default'] ?? exported);

@@ -9,6 +9,7 @@ import { squaredDistancesFrom } from '../vector-arithmetic.ts';
 import { coordinateMedian } from './coordinate-median.ts';
 import { lowestScores, meanAt } from './geometry.ts';
 
+/** `trusted` is the index of the trusted update, if there is one. */
 export function monna(updates: readonly Float32Array[], byzantine: number, trusted?: number): Float32Array {
   const nearest = (centre: Float32Array, count: number): number[] =>
     lowestScores(squaredDistancesFrom(new Float64Array(centre), updates), count);

@@ -12,6 +12,7 @@ export interface Filtering {
   readonly dncIterations: number;
 }
 
+/** The number of updates that DnC's filter drops: ⌊dncFilter · byzantine⌋. */
 export function droppedBy({ dncFilter, byzantine }: Filtering): number {
   return Math.floor(dncFilter * byzantine + 1e-9); // 0.58 · 50 is 28.999… in float64.
 }

@@ -16,6 +16,7 @@ export function scalesUpdates({ name, preAggregate = [] }: RobustRule): boolean 
   );
 }
 
+/** A vector with these ranges cleared. It is a copy, unless there are no ranges. */
 export const withoutRanges = (vector: Float32Array, hidden: readonly Range[]): Float32Array =>
   hidden.length === 0 ? vector : clearRanges(vector.slice(), hidden);
 

@@ -15,6 +15,7 @@ export type Availability = {
   readonly periodUs: number;
 };
 
+/** The spans of a worker's trace. Workers take the traces by their indices, in a cycle. */
 export const spansOf = ({ traces }: Availability, worker: NodeId): readonly Span[] =>
   traces[(parseNodeId(worker)?.index ?? 0) % traces.length] ?? [];
 

@@ -1,5 +1,5 @@
 /**
- * A site's part in a round of statistics.
+ * Computes the tallies (tallies.ts) that one site contributes to a round of statistics.
  *
  * When a site reads its files, it packs what its rounds need into one blob, which never leaves it. That blob takes the
  * place of its training set.

@@ -1,8 +1,10 @@
 /**
- * The sums of which statistics across sites are made, and their place in a vector of float32.
+ * Defines the *tallies* from which statistics across sites are computed: counts, sums and histograms. It also lays them
+ * out in a vector of float32.
  *
- * The vector stands where a training has its weights, and a site's own sums where it has an update. Each sum is a whole
- * number, split into limbs of 24 bits. A float32 holds a limb exactly, and so does the secure sum of all sites.
+ * Statistics reuse the rounds of a training: the vector takes the place of the weights, and a site's own tallies that
+ * of its update. Each sum is a whole number, split into limbs of 24 bits. A float32 holds a limb exactly, and so does
+ * the secure sum of all sites.
  */
 import { assert } from '../../kernel/assert.ts';
 import { TaskRefused } from '../../kernel/node/tasks.ts';

@@ -38,6 +38,7 @@ export const takesEachUpdate = (strategy?: Strategy): boolean => (strategy?.proc
 /** The bytes behind the numbers of an update. */
 export const noteBytesOf = (strategy?: Strategy): number => (strategy?.process === 'notes' ? noteBytes : 0);
 
+/** The functions of a built-in or a user's strategy; none if it runs in a trainer's process. Throws `TaskRefused`. */
 export function definitionOf({ name, module, process: given }: Strategy): StrategyDefinition {
   if (given !== undefined) return {};
   const definition = module === undefined ? builtInStrategies.get(name) : definitionIn(name, moduleOf(module));

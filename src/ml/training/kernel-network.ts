@@ -19,6 +19,7 @@ export interface DenseLayer {
 
 /** The kernels take this many columns at once; the last ones of a batch may be padding. */
 export const columnsAtOnce = 8;
+/** Rounds a number of samples up to a multiple of the columns that the kernels compute at once. */
 export const columnsFor = (samples: number): number => Math.ceil(samples / columnsAtOnce) * columnsAtOnce;
 /** The number of samples that `multiplyRows` transposes at once. */
 export const panelColumns = 16;

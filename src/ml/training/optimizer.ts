@@ -41,6 +41,7 @@ const epsilon = 1e-8;
 /** From this step on, both of Adam's bias corrections are exactly 1 in float64. */
 const correctedStepsMax = 40_000;
 
+/** How many numbers of state an optimiser keeps for each parameter: one for SGD, and two for Adam and AdamW. */
 export const momentsOf = ({ optimizer = 'sgd' }: Pick<OptimizerOptions, 'optimizer'>): number =>
   optimizer === 'sgd' ? 1 : 2;
 

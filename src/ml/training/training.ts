@@ -156,6 +156,7 @@ export function samplesOfSteps(samples: number, batch: number, steps: number, ke
   return chosen;
 }
 
+/** The random stream for one worker's dropout in one round. */
 export const dropoutDraws = (key: OrderKey): Stream =>
   streamOf(numberedKey(makeWorkerKey('dropout', key), key.round, 0));
 

@@ -34,6 +34,7 @@ export type SpanWeights = {
 
 export const blobOfPiece = ({ sha256, bytes }: WeightPiece): BlobRef => ({ blob: sha256, bytes });
 
+/** Names the blobs of the layers from `from` up to, but not including, `to`. */
 export function spanWeights({ shape, precision, layers }: Manifest, from: number, to: number): SpanWeights {
   return { shape, precision, from, layers: layers.slice(from, to).map((pieces) => pieces.map(blobOfPiece)) };
 }

@@ -53,8 +53,10 @@ export const layerMemoryBytesMax = 0xffff_0000;
  */
 export const sideMultiple = 64;
 
+/** Rounds the side of a matrix up to a multiple of `sideMultiple`. */
 export const padded = (side: number): number => Math.ceil(side / sideMultiple) * sideMultiple;
 
+/** The number of blocks, plus the embedding and the head. */
 export const layerCount = (shape: TransformerShape): number => shape.blocks + 2;
 
 export type MatrixName =

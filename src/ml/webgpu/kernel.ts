@@ -42,13 +42,16 @@ ${bufferNames.map((name, binding) => `@group(0) @binding(${binding}) var<storage
 fn power(x: f32) -> f32 { return exp(clamp(x, -30.0, 30.0)); }
 fn logistic(x: f32) -> f32 { return 1.0 / (1.0 + power(-x)); }`;
 
+/** A kernel with `count` invocations for each sample of the batch. */
 export const forEachValue = (count: number, body: string): Kernel => ({ count, perSample: true, body });
+/** A kernel with `count` invocations, whatever the size of the batch. */
 export const forEach = (count: number, body: string): Kernel => ({ count, perSample: false, body });
 
 /** Runs `body` for each `name` below `count`. */
 export const loop = (name: string, count: number | string, body: string): string =>
   count === 1 ? `{ let ${name} = 0u; ${body} }` : `for (var ${name} = 0u; ${name} < ${count}; ${name}++) { ${body} }`;
 
+/** WGSL that repeats `body` for each `sample` of the batch. */
 export const overSamples = (body: string): string => loop('sample', 'now.samples', body);
 
 export function shaderOf({ count, perSample, body }: Kernel): string {
@@ -61,6 +64,7 @@ export function shaderOf({ count, perSample, body }: Kernel): string {
 }`;
 }
 
+/** The grid of workgroups to dispatch for a batch of this size. */
 export function workgroupsOf({ count, perSample }: Kernel, samples: number): readonly [x: number, y: number] {
   const groups = Math.ceil((count * (perSample ? samples : 1)) / invocationsPerGroup);
   return [Math.min(groups, groupsPerRow), Math.ceil(groups / groupsPerRow)];

@@ -12,6 +12,7 @@ const headWords = stepCounts.length + stepFactors.length;
 /** Every device accepts bindings at multiples of 256 bytes. */
 const alignmentWords = 64;
 
+/** The length of one step's record in words, with its padding. */
 export const recordWordsOf = ({ drawsAt, draws }: StepPlan): number =>
   Math.ceil((headWords + drawsAt + draws) / alignmentWords) * alignmentWords;
 

@@ -57,6 +57,7 @@ export class CompiledBundle {
 
 const made = new WeakMap<Bundle, CompiledBundle>();
 
+/** The compiled form of a bundle, which is made only once. */
 export function compiled(bundle: Bundle): CompiledBundle {
   if (!made.has(bundle)) made.set(bundle, new CompiledBundle(bundle));
   return made.get(bundle)!;

@@ -47,5 +47,6 @@ export function protocolsIn(list: Uint8Array): string[] {
   return names;
 }
 
+/** Encodes names as ALPN does: each is preceded by a byte with its length. */
 export const listOfProtocols = (names: readonly string[]): Buffer =>
   Buffer.from(names.map((name) => String.fromCharCode(name.length) + name).join(''), 'latin1');

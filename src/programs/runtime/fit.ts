@@ -48,6 +48,7 @@ export interface Fit {
   readonly warning?: string;
 }
 
+/** Whether programs can be simulated on this Node: a refusal, a warning for an untested version, or neither. */
 export function fitOf(node: Internals): Fit {
   const lack = lackOf(node);
   if (lack !== undefined) {

@@ -39,6 +39,7 @@ function isRepeatable({ world, verdict, findings }: VerdictFile): boolean {
  */
 export type Fate = 'replaced' | 'before' | 'kept' | 'stays';
 
+/** Decides from the two verdicts what becomes of the earlier run in a folder when a new run ends. */
 export function fateOf(earlier: StoredVerdict, now: StoredVerdict): Fate {
   if (earlier === 'none') return 'replaced';
   const isCutShort = typeof now === 'object' && !isWhole(now);

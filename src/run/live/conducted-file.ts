@@ -10,6 +10,7 @@ import type { InjectorEvent } from './fault-injection/fault-injector.ts';
 /** The name of the file, which lies beside the folders of the nodes. */
 export const conductedFile = 'conducted.jsonl';
 
+/** Appends an event of the fault injector as a line of JSON, and ignores errors. */
 export function noteConducted(path: string, event: InjectorEvent): void {
   try {
     appendFileSync(path, `${JSON.stringify(event)}\n`, { mode: 0o600 });

@@ -147,6 +147,7 @@ export async function seriesOf(lines: AsyncIterable<SoakLine> | Iterable<SoakLin
   return { begunAt, durationUs, end: undefined, endedNetworks, processes: [...processes.values()], reference };
 }
 
+/** The time series of one measure for one process. No difference is taken across a restart. */
 export function pointsOf({ samples }: SampledProcess, measure: SoakMeasure): Point[] {
   return samples.flatMap((sample, index): Point[] => {
     const before = samples[index - 1];

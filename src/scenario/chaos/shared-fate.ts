@@ -1,7 +1,8 @@
 /**
- * What the limits of `chaos` mean where nodes share machines. A strike counts against the limit of every role on its
- * machine. A role that `atOnce` does not name gets no fault, so its machines are spared. Only a carrier goes along
- * without being named.
+ * Applies the limits of `chaos` to nodes that share machines, where a fault (a *strike*) hits all nodes of a machine.
+ *
+ * A strike counts against the limit of every role on its machine. A role that `atOnce` does not name gets no fault, so
+ * its machines are spared. The exception is a carrier, which may be struck with its machine without being named.
  */
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { MachineNodes, MachineRoutes } from '../../kernel/network/machines.ts';

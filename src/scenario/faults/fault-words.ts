@@ -1,8 +1,8 @@
 /**
- * The words of faults: what may be under `faults`, `reseed` and `at`.
+ * The schemas of the scenario keys `faults`, `reseed` and `at`.
  *
- * The words of each kind of fault are in its definition (faults/kinds). Which keys go together, and
- * what they mean for the nodes of a scenario, is decided in faults.ts. `at` and `id` go with exactly one effect.
+ * The schema of each kind of fault is in its definition (faults/kinds). faults.ts beside this file decides which keys
+ * go together, and what they mean for the nodes of a scenario. `at` and `id` go with exactly one effect.
  */
 import * as Schema from 'effect/Schema';
 import { DurationUs, described } from '../../authoring/protocols/schemas/quantities.ts';

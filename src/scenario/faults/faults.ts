@@ -1,8 +1,8 @@
 /**
- * Faults in words, resolved: one effect each, a moment, and nodes that exist.
+ * Resolves the faults that a scenario file lists. Each gets one effect, a trigger, and nodes that exist.
  *
- * A fault that could not do anything (a selector that matches nothing, a moment that never comes, a
- * stream fault where no role uses a stream protocol) is a problem here, not a silent no-op there.
+ * A fault that could never act is reported as a problem: for example, a selector that matches nothing, a moment that
+ * never comes, or a stream fault where no role uses a stream protocol.
  */
 import type { ProtocolDefinition } from '../../authoring/protocols/define.ts';
 import { checkSpan } from '../../faults/bounds.ts';

@@ -1,4 +1,7 @@
-/** The key `carry` of a scenario: its schema, the rules that it means, and why they could not work. */
+/**
+ * The scenario key `carry`, which sends the messages of some nodes (*passengers*) over a *carrier*: tunnels, the mixnet
+ * or the mesh. This file has its schema, resolves its rules, and reports those that cannot work.
+ */
 import * as Schema from 'effect/Schema';
 import type { CarrierFigures } from '../../authoring/actors/carrier.ts';
 import { radioUseOf, type RoleDefinition } from '../../authoring/actors/define.ts';
@@ -19,6 +22,7 @@ import { resolveMachines, type MachinesWords } from './machines.ts';
 const rulesMax = 64;
 const keptTimeoutsMax = 256;
 
+/** The schema of the key `carry`, for a scenario's schema of selectors. */
 export const carryWords = (who: SelectorSchemas['who']) =>
   listOf(
     Schema.Struct({

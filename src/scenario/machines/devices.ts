@@ -1,4 +1,7 @@
-/** The key `devices` of a scenario: its schema, its profiles, the models that it means, and the words of given ones. */
+/**
+ * The scenario key `devices`: its schema, its named profiles, and the conversions between the key and models of
+ * devices.
+ */
 import * as Schema from 'effect/Schema';
 import { listOf, numberBetween } from '../../authoring/protocols/define.ts';
 import {

@@ -1,4 +1,8 @@
-/** Strangers come over connections, which passengers lack. So do changes of a roster, which phones never hear of. */
+/**
+ * Refuses deployments in which nodes could not join. For example, a network with `carry` cannot be open to strangers,
+ * because a carrier knows only the scenario's nodes. A network with phones cannot have invitations, because a node with
+ * only a radio would not learn of changes to the roster.
+ */
 import { radioUseOf } from '../../authoring/actors/define.ts';
 import type { NetworkOpening } from '../../authoring/protocols/define.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -29,6 +33,7 @@ function listPlainNetworkProblems({ scenario, registry, place }: LoadedScenario,
   });
 }
 
+/** The problems of a deployment that admits strangers or invited nodes, but whose scenario needs a fixed roster. */
 export function fixedRosterProblems(loaded: LoadedScenario, isRosterSigned: boolean): Problem[] {
   const { scenario, registry, place } = loaded;
   const plainNetworkProblems = listPlainNetworkProblems(loaded, isRosterSigned);

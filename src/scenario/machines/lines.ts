@@ -1,4 +1,7 @@
-/** What a scenario says, or leaves open, about the lines between its machines. Default time-outs follow from that. */
+/**
+ * Reads what a scenario assumes about the speed of the network links (*lines*) between its machines:
+ * `network.assumeSlow` and `network.keepTimeouts`. Default time-outs depend on these assumptions.
+ */
 import type { DefaultsInput } from '../../authoring/protocols/sections/section-defaults.ts';
 import type { Latency } from '../../faults/environment.ts';
 import { isEnabled } from '../../kernel/editions.ts';

@@ -1,4 +1,7 @@
-/** Lets sections adapt to the keys `machines` and `carry`, and add stand-ins to a run. */
+/**
+ * Lets a scenario's sections choose defaults that depend on the keys `machines` and `carry`, and add *stand-ins*: nodes
+ * that only a simulation has, for what lies outside Orrery (authoring/protocols/sections/placed-sections.ts).
+ */
 import { radioUseOf } from '../../authoring/actors/define.ts';
 import { SectionRefused } from '../../authoring/protocols/define.ts';
 import type { PlacedInput, StandIns } from '../../authoring/protocols/sections/placed-sections.ts';
@@ -29,6 +32,7 @@ function inputOf(scenario: ResolvedScenario, registry: Registry): PlacedInput {
   };
 }
 
+/** Calls `place` of each section, if the scenario has `machines` or `carry`. */
 export function withPlacedSections(
   scenario: ResolvedScenario,
   registry: Registry,

@@ -1,4 +1,4 @@
-/** The key `radio` of a scenario: its schema, the environment that it means, and the words of a given one. */
+/** The scenario key `radio`: its schema, and the conversions between the key and a `RadioEnvironment`. */
 import * as Schema from 'effect/Schema';
 import { radioUseOf } from '../../authoring/actors/define.ts';
 import { between, listOf, numberBetween, type ProtocolDefinition } from '../../authoring/protocols/define.ts';
@@ -166,6 +166,7 @@ export function checkRadioUse(
   }
 }
 
+/** A radio environment in the form that a scenario file has. */
 export function radioWordsOf({ walk, battery, link = {}, ...radio }: RadioEnvironment): RadioWords {
   return {
     width: radio.widthMeters,

@@ -1,4 +1,8 @@
-/** Makes a route (authoring/protocols/roster/route.ts) of a deployed scenario, and the scenario of a site's carrier of that. */
+/**
+ * Converts between scenarios and *routes*. A route is what an invited machine needs to start its carrier
+ * (authoring/protocols/roster/route.ts). It is extracted from the deployed scenario, and the invited site makes its
+ * carrier's scenario from it.
+ */
 import { join } from 'node:path';
 import { addSitesToPlacing } from '../../authoring/protocols/roster/placing.ts';
 import { parseRoute, routeFileOf, type CarrierRoute } from '../../authoring/protocols/roster/route.ts';

@@ -1,4 +1,7 @@
-/** Names, before a run, the passengers that their carrier can never join to a node that they may talk to. */
+/**
+ * Finds, before a run, the nodes under `carry` (*passengers*) whose carrier can never reach a node that they may talk
+ * to.
+ */
 import type { CarrierLayout } from '../../authoring/actors/carrier.ts';
 import { childKey, seedKey } from '../../kernel/draws.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';

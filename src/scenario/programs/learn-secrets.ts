@@ -1,4 +1,7 @@
-/** Tells platform/masking.ts the credentials in all that a run is given. */
+/**
+ * Finds the credentials in a run's inputs, such as its scenario, `--set` and environment variables, and registers them
+ * with platform/masking.ts, which hides them in output.
+ */
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseEnv } from 'node:util';

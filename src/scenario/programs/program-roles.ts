@@ -21,12 +21,14 @@ function inKeyOrder(_: string, value: unknown): unknown {
   return Object.fromEntries(Object.entries(value).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
+/** The path that identifies a role: its file, or its program with the options appended. */
 export function pathOfRole(words: string | ProgramWords): string {
   if (typeof words === 'string') return words;
   const { program, ...options } = words;
   return program + mark + encodeURIComponent(JSON.stringify(options, inKeyOrder));
 }
 
+/** Splits a path from `pathOfRole` into the program and its options. */
 export function programAt(path: string): ProgramWords {
   const index = path.lastIndexOf(mark);
   const options = JSON.parse(decodeURIComponent(path.slice(index + mark.length))) as ProgramOptions;

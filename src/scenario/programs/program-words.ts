@@ -1,4 +1,4 @@
-/** The words of a role that is an ordinary Node program, and what may be wrong with them. */
+/** The schema and the checks of an entry under `roles` that names an ordinary Node program. */
 import * as Schema from 'effect/Schema';
 import { httpWords, mistakesOfHttp } from '../../authoring/protocols/http-calls.ts';
 import { described } from '../../authoring/protocols/schemas/quantities.ts';

@@ -1,15 +1,18 @@
 /**
- * Whether observations that properties watch can come, and whether those that nodes record are meant by one.
+ * Detects misspelt kinds of observations, which would let a violated property pass unnoticed.
  *
- * A misspelt kind would let a broken property pass in silence. But a role need not declare what it records, and a
- * property may well watch an undeclared kind: such programs are right and go on working. So a watched kind that no role
- * declares is refused where it is a declared one with a typo in it, and where the code of the scenario's roles has it
- * nowhere else and works out no kind, since nothing can record it then. Invariants come with every role that speaks
- * their protocol, though, and another role may record what they watch: where that one is not in the scenario, that is
- * said, and no more. A recorded kind that no role declares is refused where it is one with a typo in it that a property
- * or a measure waits for; any other is a note of the role's own, and harmless.
+ * A role need not declare what it records, and a property may watch an undeclared kind. So an undeclared kind is
+ * refused only in these cases.
  *
- * A property written with `on` and no protocol is held to more: a role must declare each kind, or a program print it.
+ * A *watched* kind is refused if it looks like a typo of a declared one. It is also refused if the code of the
+ * scenario's roles neither mentions it elsewhere nor computes any kind, because nothing can record it then. Invariants
+ * are an exception: they come with every role of their protocol, and a role outside the scenario may record what they
+ * watch. That is only reported.
+ *
+ * A *recorded* kind is refused if it looks like a typo of one that a property or a measure waits for.
+ *
+ * A property written with `on` and no protocol has a stricter rule: a role must declare each kind, or a program print
+ * it.
  */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import type { PrintedKinds } from '../../authoring/actors/role-definition.ts';

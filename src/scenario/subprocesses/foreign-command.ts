@@ -1,6 +1,6 @@
 /**
- * A scenario's text or changes may come over a network, from a queue or a page. They must not bring a command with
- * them.
+ * Prevents a scenario that came over a network, from a queue or a page, from starting a command of its own choice. Its
+ * program is started only if the scenario's file on this machine names the same one.
  */
 import { printable } from '../../kernel/text/plain-words.ts';
 import { loadScenario, type Loaded, type LoadRequest } from '../load.ts';

@@ -128,6 +128,7 @@ function unexpectedKey(path: KeyPath, ast: AST.AST): SchemaProblem {
   return withNearest({ path, message: `unknown ${nounOf(ast) ?? 'key'} "${key}"` }, nearest);
 }
 
+/** The keys of a struct's schema; none for any other schema. */
 export const keysOf = (ast: AST.AST): string[] =>
   AST.isObjects(ast) ? ast.propertySignatures.map(({ name }) => String(name)) : [];
 

@@ -47,6 +47,7 @@ export function firstLeg(radio: RadioEnvironment, key: DrawKey): Leg {
   return { number: 0, from: point, to: point, leaveAt: end, arriveAt: end };
 }
 
+/** Draws a device's next pause, goal and speed. */
 export function nextLeg(radio: RadioEnvironment, { number, to: from, arriveAt }: Leg, key: DrawKey): Leg {
   const { pauseUs, slowestMetersPerSecond: slowest, fastestMetersPerSecond: fastest } = radio.walk!;
   const to = drawPoint(radio, key);

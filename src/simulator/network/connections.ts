@@ -104,6 +104,7 @@ export function seemsOpenTo(connection: SimConnection, node: NodeId): boolean {
   return node === connection.a ? connection.viewA : connection.viewB;
 }
 
+/** Sets whether one end believes that the connection is open. */
 export function setView(connection: SimConnection, node: NodeId, up: boolean): void {
   if (node === connection.a) connection.viewA = up;
   else connection.viewB = up;

@@ -29,6 +29,7 @@ const fileOf = ({ request: { file, sets } }: OpenScenario, budgets: ScenarioBudg
   budgets: [budgetsText(budgets)],
 });
 
+/** Checks a scenario by random walks, and adds the check's assumptions to the summary. */
 export async function walkScenario(
   open: OpenScenario,
   request: WalksRequest,
@@ -39,6 +40,7 @@ export async function walkScenario(
   return summary.check === 'invalid' ? summary : { ...summary, assumptions: assumptionsOf(open, budgets) };
 }
 
+/** Checks a scenario exhaustively, within its budgets. */
 export async function searchScenario(
   open: OpenScenario,
   request: CheckRequest,

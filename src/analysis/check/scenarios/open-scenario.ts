@@ -140,6 +140,7 @@ function castOf(
   };
 }
 
+/** The default budgets of a walk or of an exhaustive search, with the user's own in their place where given. */
 export const budgetsOf = ({ faults, loaded, given }: OpenScenario, isWalk: boolean): ScenarioBudgets => ({
   ...defaultBudgets(faults, loaded.scenario, isWalk),
   ...given,

@@ -1,4 +1,7 @@
-/** Tells what the model of a broken law consists of, and runs the scenario without faults to compare it. */
+/**
+ * For a violated law of training, finds the factor of each update in the model that the finding is about. It then runs
+ * the scenario without faults, to compare these factors with that run's.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import type { ContentsWatch, CounterpartWatch } from '../../../authoring/protocols/model-contents.ts';

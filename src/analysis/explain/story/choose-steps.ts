@@ -38,6 +38,7 @@ const alikeStepsMax = 3;
 
 type Choice = readonly [sequence: number, reason: Reason];
 
+/** Returns the strongest reason for each chosen step, by the step's sequence number. */
 export function chooseSteps(material: Material): Map<number, Reason> {
   const chosen = new Map<number, Reason>();
   const take = (choices: Iterable<Choice>): void => {

@@ -1,4 +1,7 @@
-/** The parts of a story, and the order in which they get room on the screen. */
+/**
+ * The entries of a failure's story (story.ts), called *moments*, and the reasons that decide which are shown first when
+ * space is short.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 
@@ -23,6 +26,7 @@ export const reasons = [
 
 export type Reason = (typeof reasons)[number];
 
+/** A stronger reason has a lower rank. */
 export const rankOf = (reason: Reason): number => reasons.indexOf(reason);
 
 /** A likely mistake of a step, such as `IGNORES "x"`. It is a reason to tell that step. */

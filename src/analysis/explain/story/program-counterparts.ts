@@ -1,6 +1,6 @@
 /**
- * The other side of a violation by programs. A property that only returns false names one observation, though it has
- * usually compared that with an earlier one.
+ * Finds the earlier observations with which a program's violating observation conflicts, its *counterparts*. A property
+ * that only returns false names one observation, although it has usually compared that one with an earlier one.
  */
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { applyProperty, PropertyFailed, type Observation, type Property } from '../../../kernel/properties.ts';

@@ -1,4 +1,7 @@
-/** Tells what nodes do all the time, such as heartbeats and their counters, from what they seldom do. */
+/**
+ * Counts what each node does, to distinguish routine steps, such as heartbeats, from rare ones that a story should
+ * show.
+ */
 import type { Micros } from '../../../kernel/time.ts';
 import type { Change } from './changes.ts';
 import { isFieldName } from './sketches.ts';

@@ -13,6 +13,7 @@ export const bytesWords = { without: Schema.optionalKey(Schema.Array(Schema.Stri
 
 const leftOut = ({ without = [] }: ValueMap): readonly string[] => without as readonly string[];
 
+/** The bytes of all messages, except the kinds that the measure's `without` names. */
 export const bytesSent = ({ bytesByKind }: Readonly<Counters>, parameters: ValueMap): number =>
   [...bytesByKind].reduce((sum, [kind, bytes]) => (leftOut(parameters).includes(kind) ? sum : sum + bytes), 0);
 

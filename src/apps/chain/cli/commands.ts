@@ -21,6 +21,7 @@ export interface Verb {
   readonly load: () => Promise<Implementation>;
 }
 
+/** An option that may be given several times, and collects its values in a list. */
 export const repeated = (usage: string, about: string): Option =>
   new Option(usage, `${about}; may be repeated`).argParser((value: string, values: readonly string[] = []) => [
     ...values,
@@ -29,6 +30,7 @@ export const repeated = (usage: string, about: string): Option =>
 const from = (): Option =>
   new Option('--from <wallet>', 'the wallet that signs: a name or a file').makeOptionMandatory();
 
+/** The flags of a verb that needs only the network's folder. */
 export const folderFlags = (): Option[] => [
   new Option('--net <dir>', 'the folder of the network (default: $ORRERY_CHAIN or chain)'),
 ];
@@ -37,6 +39,7 @@ const nodeFlags = (): Option[] => [
   new Option('--node <node>', 'ask only this validator: its id, or the address of its control server'),
   new Option('--token-file <file>', "the token of the control server (default: that of the network's folder)"),
 ];
+/** The flags of a verb that reads from a validator and verifies the answer. */
 export const readingFlags = (): Option[] => [
   ...nodeFlags(),
   new Option(
@@ -44,6 +47,7 @@ export const readingFlags = (): Option[] => [
     "verify against this checkpoint (default: the asked validator's own word for the set)",
   ),
 ];
+/** The flags of a verb that signs and sends a transaction. */
 export const sendingFlags = (): Option[] => [
   from(),
   new Option('--fee <amount>', 'the fee (default: minimumFee)'),

@@ -79,6 +79,7 @@ const entrySchemas: Readonly<Record<string, Schema.Codec<unknown>>> = {
   proposals: Digests,
 };
 
+/** The schema of the state's entry under a key. A module's schema takes precedence over the ledger's own. */
 export function entrySchemaOf(key: string, views: readonly ModuleView[]): Schema.Codec<unknown> {
   const parts = key.split('/', 2);
   const [ofModule] = views.flatMap((view) => view.entrySchemas[parts.join('/')] ?? []);

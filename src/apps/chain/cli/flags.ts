@@ -35,6 +35,7 @@ export interface Call<OwnFlags = unknown> extends Surroundings {
   readonly views: readonly ModuleView[];
 }
 
+/** The network's folder: `--net`, or else `$ORRERY_CHAIN`, or else `chain`. */
 export const folderOf = ({ flags, terminal }: Call): string =>
   flags.net ?? (terminal.environment['ORRERY_CHAIN'] || 'chain');
 
@@ -55,6 +56,7 @@ export function amountOf(text: string, what: string): Unsigned {
   throw new CommandRefused(`${what} is ${quoted(text)}: write a whole number below 2^256, such as 1000 or 1_000`);
 }
 
+/** Parses a whole number from `least` to `most`. `what` names it in the `CommandRefused` that this throws. */
 export function countOf(text: string, what: string, least: number = 0, most: number = Number.MAX_SAFE_INTEGER): number {
   const count = amountOf(text, what);
   if (typeof count === 'number' && count >= least && count <= most) return count;
@@ -63,6 +65,7 @@ export function countOf(text: string, what: string, least: number = 0, most: num
 
 export const isDigest = (text: string): boolean => /^[0-9a-f]{64}$/iu.test(text);
 
+/** Checks an id of 64 hex digits, and returns it in lower case. Throws `CommandRefused`. */
 export function idOf(text: string, what: string): string {
   if (isDigest(text)) return text.toLowerCase();
   throw new CommandRefused(
@@ -91,6 +94,7 @@ function changeOf(text: string): ParameterChange {
   throw new CommandRefused(`${text} is out of range: write ${max === null ? `at least ${min}` : range}`);
 }
 
+/** Parses the title and the changes of parameters of a proposal. Throws `CommandRefused`. */
 export function motionOf(title: string, changes: readonly string[]): { title: string; changes: ParameterChange[] } {
   if (!/^[ -~]{0,200}$/u.test(title)) {
     throw new CommandRefused('a title has at most 200 characters, all of them printable ASCII');

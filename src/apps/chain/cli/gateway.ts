@@ -19,6 +19,7 @@ import { ChainFailed, closeAfterVerb } from './outcomes.ts';
 
 export type OpenGenesis = Files['checkpoint'] & { readonly network: OpenNetwork };
 
+/** Throws `CommandRefused` unless a checkpoint is the genesis of a chain that admits strangers. */
 export function asOpenGenesis(genesis: Files['checkpoint'], file: string): OpenGenesis {
   const { network } = genesis;
   if (network !== undefined && openingOfLedger(network.ledger) !== undefined) return { ...genesis, network };
@@ -37,6 +38,7 @@ export function nodeWordsIn(file: string): ValueMap {
   throw new CommandRefused(`${file} is no configuration of a node: restore it`);
 }
 
+/** The strings under a key that holds one value or a list. */
 export const textsAt = (words: ValueMap, key: string): string[] =>
   [words[key]].flat().filter((one) => typeof one === 'string');
 

@@ -203,6 +203,7 @@ function scenarioText(loaded: LoadedScenario, file: string, folder: string, plan
   return heading + yamlText({ ...words, ...own, ...steady, ledger });
 }
 
+/** The checkpoint of the genesis block. */
 export function firstCheckpointOf(plan: GenesisPlan): Omit<Files['checkpoint'], 'written'> {
   const { keys, signatures, parameters } = plan;
   const { digest, set } = genesisOf(plan, {

@@ -1,4 +1,7 @@
-/** How every command names and shows a job, of the ledger itself or of a module. */
+/**
+ * Summarises and formats jobs for all commands: the ledger's own training jobs, and those of modules such as the
+ * market.
+ */
 import { deadlineWords, roundAwaited, type JobSummary } from '../../../actors/chain/explorer/job-summary.ts';
 import type { ViewCell, ViewTable } from '../../../authoring/actors/system-view.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -10,6 +13,7 @@ import type { ModuleView } from './module-view.ts';
 import { ChainFailed, tableLines } from './outcomes.ts';
 import type { State } from './state.ts';
 
+/** Summarises a training job of the ledger itself, whose progress is counted in rounds. */
 export function summaryOfRounds(job: string, entry: JobEntry): JobSummary {
   const { sponsor, status, model, round, rounds, deadline } = entry;
   const reward = toBigInt(entry.reward);
@@ -37,6 +41,7 @@ export const jobsIn = (state: State, views: readonly ModuleView[]): JobSummary[]
   ...views.flatMap((view) => view.jobs(state)),
 ];
 
+/** A summary with its amounts as decimal strings, because JSON has no BigInt. */
 export const summaryJson = (job: JobSummary): ValueMap => ({
   ...job,
   totalReward: String(job.totalReward),

@@ -1,4 +1,6 @@
-/** The validators that a verb asks: where their control servers are, and their answers after a check of their form. */
+/**
+ * Finds the control servers of the validators that a command asks, calls them, and checks the form of their answers.
+ */
 import { existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as Schema from 'effect/Schema';
@@ -153,6 +155,7 @@ function publicValidator(gateway: Gateway, node: NodeId, interrupted: AbortSigna
   return { name: node, ask, status: (cancel) => ask('chain.status', {}, cancel) };
 }
 
+/** The control servers that `place` names, each with its token file if it has one. Throws `CommandRefused`. */
 export function placesIn(place: string): ControlledPlace[] {
   const read = readControlAddresses(place);
   if (read.kind === 'refused') throw new CommandRefused(read.words);
@@ -200,6 +203,7 @@ export type Standing = { readonly validator: Validator } & (
   | { readonly failure: ChainFailed }
 );
 
+/** Asks a validator for its status. A `ChainFailed` is returned as part of the result, and not thrown. */
 export async function standingOf(validator: Validator, cancel?: AbortSignal): Promise<Standing> {
   try {
     return { validator, status: await validator.status(cancel) };

@@ -1,6 +1,8 @@
 /**
- * What the genesis file of an open chain tells a stranger. It is data alone: the stranger's scenario is made from a few
- * named values, none of which can be a path.
+ * The part of an open chain's genesis file that a *stranger* needs: a node outside the founders' roster that joins by
+ * itself.
+ *
+ * It is only data. The stranger's scenario is made from a few named values, none of which can be a path.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema, DigestSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';

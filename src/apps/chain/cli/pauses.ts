@@ -1,4 +1,4 @@
-/** What commands say of a chain that is paused, or has been. */
+/** The sentences that commands print about a chain that its council has paused, now or in the past. */
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { clockOf, type Pauses } from '../../../protocols/chain/ledger/clock.ts';
 

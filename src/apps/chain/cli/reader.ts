@@ -49,6 +49,7 @@ export async function openReader(
   }
 }
 
+/** Opens a `Reader` at one of the validators that the command's flags select. */
 export async function readerOf(call: Call): Promise<Reader> {
   const { validator, status, verifier } = await openReader(validatorsOf(call), await ownVerifier(call));
   return new Reader(validator, status, verifier, call.views);

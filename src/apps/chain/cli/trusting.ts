@@ -15,6 +15,7 @@ import { ownVerifier, readerOf, type Reader } from './reader.ts';
 import { notVerified, trustOf, type Proved, type Verifier } from './verifier.ts';
 import { accountToRead } from './wallets.ts';
 
+/** The current time in ISO 8601, in whole seconds. */
 export const timeNow = (): string => new Date().toISOString().replace(/\.\d+/u, '');
 
 export async function checkpoint(call: Call, file: string): Promise<Shown> {

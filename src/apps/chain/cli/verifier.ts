@@ -1,4 +1,9 @@
-/** Decides which headers are final, from one trusted checkpoint and the handovers after it. */
+/**
+ * Verifies that block headers are final, as a light client does.
+ *
+ * It trusts one checkpoint, the *anchor*. A *handover* is the head that ends an epoch, and leads from that epoch's
+ * validator set to the next one.
+ */
 import { primitivesNode } from '../../../platform/primitives.ts';
 import {
   followHead,
@@ -23,6 +28,7 @@ export type Anchor =
   | (Files['checkpoint'] & { readonly file: string })
   | (Checkpoint & { readonly signatures: SchemeName; readonly node: string });
 
+/** Says what a result was verified against, as JSON and as a sentence. */
 export function trustOf(anchor: Anchor): {
   readonly json: { readonly [key: string]: string | number };
   readonly words: string;

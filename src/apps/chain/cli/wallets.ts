@@ -25,6 +25,7 @@ export interface Wallet {
   readonly sign: (bytes: Uint8Array) => Uint8Array;
 }
 
+/** The wallet of an Ed25519 secret key. Its account is the public key in hex. */
 export function walletWith(secret: Uint8Array): Wallet {
   const signer = ed25519Node.signerOf(secret);
   return { account: toHex(signer.publicKey), secret, sign: (bytes) => signer.sign(bytes) };

@@ -11,6 +11,7 @@ const timeoutSecondsMax = 1_800;
 const isTrue = (value = ''): boolean => /^(?:1|true|yes|on)$/iu.test(value);
 const homeOf = (environment: Environment): string | undefined => environment['HOME'] || environment['USERPROFILE'];
 
+/** Joins a name to a folder; undefined if the folder is unset or empty. */
 export const below = (folder: string | undefined, name: string): string | undefined =>
   folder ? join(folder, name) : undefined;
 
@@ -34,6 +35,7 @@ export function offlineVariable(environment: Environment): string | undefined {
   return isTrue(environment[variable]) ? variable : undefined;
 }
 
+/** The base URL of the hub, without a trailing slash. `HF_ENDPOINT` replaces the default. */
 export function endpointOf(environment: Environment): string {
   const url = URL.parse(environment['HF_ENDPOINT'] || 'https://huggingface.co');
   if (url?.protocol !== 'http:' && url?.protocol !== 'https:') refuse('HF_ENDPOINT is not an HTTP or HTTPS URL');
@@ -41,6 +43,7 @@ export function endpointOf(environment: Environment): string {
   return `${url.origin}${url.pathname.replace(/\/+$/u, '')}`;
 }
 
+/** Reads a variable that holds seconds; undefined unless it is a positive number. */
 export function timeoutMsIn(environment: Environment, variable: string): number | undefined {
   const seconds = Number(environment[variable]);
   return seconds > 0 ? Math.ceil(Math.min(seconds, timeoutSecondsMax) * 1_000) : undefined;

@@ -1,4 +1,7 @@
-/** Collects what a watch has found in the merges of a run, and keeps one merge for each round. */
+/**
+ * Collects the measurements that training-watch.ts makes of a run's merges. For each round, it keeps the merge whose
+ * result lay furthest from the honest mean, relative to the spread of the honest updates.
+ */
 import { compareText, type NodeId } from '../../../kernel/ids.ts';
 import type { MeasuredMerge, RunMerges } from '../../../scenario/merge-watch.ts';
 

@@ -1,4 +1,7 @@
-/** Runs a task again to see what its rule was given and what it gave, where the task's answer does not show that. */
+/**
+ * Runs a merging task again to capture the inputs and the result of its aggregation rule, if the task's answer does not
+ * show them.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { TaskContext } from '../../../kernel/node/tasks.ts';
 import { BlobStore } from '../../../kernel/storage/blobs.ts';

@@ -1,5 +1,5 @@
 /**
- * Takes `privacy.revoke` at a running site.
+ * Handles the operation `privacy.revoke` at a running site, which erases a person from its training data.
  *
  * The actor has the site's rows as encoded blobs in its configuration, and knows no ids. So the node ends the actor's
  * incarnation and its tasks, reads the site again without the erased persons, and begins the next incarnation.

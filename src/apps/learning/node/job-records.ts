@@ -1,4 +1,7 @@
-/** Checks before a deployed node starts whether its jobs can go on from its records. */
+/**
+ * Refuses to start a deployed node whose role uses the jobs of `orrery/ml`, if its stored records belong to another
+ * training.
+ */
 import { findJobs, splitRecords } from '../../../authoring/actors/jobs.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { openNodeFolder } from '../../../live/node/storage/open-node-folder.ts';

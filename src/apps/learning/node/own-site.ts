@@ -1,4 +1,7 @@
-/** What a live site needs beside the built-in handling (site.ts) if it plays a user's own role. */
+/**
+ * The extra safeguards of a live site that runs a user's own role, such as the owner's approval of its code and a
+ * secret salt for its rows. site.ts handles what all sites need.
+ */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

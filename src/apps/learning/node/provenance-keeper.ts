@@ -1,4 +1,10 @@
-/** Keeps the provenance of a deployed node on its disk: before the node starts, and before it listens to a peer. */
+/**
+ * Stores the *provenance* of a deployed node: the settings that made its results
+ * (authoring/protocols/results/provenance.ts).
+ *
+ * It is compared with the node's records before the node starts, and with a peer's settings before that peer's frames
+ * are read. Changes are saved at both points.
+ */
 import type { Hearing, NodeProvenance } from '../../../authoring/protocols/results/provenance.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';

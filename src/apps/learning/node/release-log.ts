@@ -1,5 +1,6 @@
 /**
- * The log that tells a site's owner what has left the site: one line of JSON for each release, of all trainings.
+ * Writes releases.jsonl, which tells a site's owner what has left the site. Each *release*, such as an update that is
+ * sent to another node, gets one line of JSON. All trainings share the file.
  *
  * A line is on the disk before its release is sent. A node that cannot write it stops.
  */

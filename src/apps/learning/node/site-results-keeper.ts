@@ -1,4 +1,7 @@
-/** Leaves the results that belong to a live site alone in its folder: its personal model, and its comparison. */
+/**
+ * Writes the results that only one live site has into its folder: the model with its personal layers, and the
+ * comparison of the finished model with one trained on the site's rows alone.
+ */
 import { join } from 'node:path';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

@@ -1,4 +1,7 @@
-/** Sorts the observations of a run by training, since each counts its rounds and terms from the start. */
+/**
+ * Judges properties separately for each training of a run, because each training counts its rounds and Raft terms from
+ * the start.
+ */
 import { registrarSteward } from '../../../authoring/protocols/roster/messages.ts';
 import type { RosterData } from '../../../authoring/protocols/roster/observations.ts';
 import { roleOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';

@@ -1,7 +1,8 @@
 /**
- * Prepares the trainings of a simulated run when their turn comes, because only then are their nodes known.
+ * Prepares each training of a simulated run when it is about to begin, because only then are its nodes known.
  *
- * All of it follows from an `Assignment`, which the start of a node records. So a replay needs no world.
+ * A training is prepared from an `Assignment` alone, which is recorded at each start of a node. A replay therefore
+ * needs no simulated world.
  */
 import { trainingWork } from '../../../actors/learning/training-work.ts';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';

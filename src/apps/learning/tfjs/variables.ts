@@ -54,6 +54,7 @@ export function variablesOf(model: Layer): NamedVariable[] {
   return [...found.values()];
 }
 
+/** Copies weights into the variables of the same names. */
 export function assign(variables: readonly NamedVariable[], weights: Weights): void {
   tf.tidy(() => {
     for (const { name, variable } of variables) variable.assign(tf.tensor(weights[name]!.slice(), variable.shape));

@@ -1,4 +1,7 @@
-/** Tells from a learner's observations whether it has the last model of its training. Both supervisors ask here. */
+/**
+ * Tells from a learner's observations whether it has the final model of its training. The simulated and the live queue
+ * of trainings both use it.
+ */
 import type { NodeSpecification } from '../../../host/node.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { learnerOptionsOf, type LearnerOptions } from '../../../protocols/learning/learner/options.ts';
@@ -7,7 +10,7 @@ import type { PlayResult } from '../../../protocols/learning/queue/supervision.t
 
 type Learner = Pick<NodeSpecification, 'role' | 'config'>;
 
-/** The section of the way in which a node trains. */
+/** The options of the scenario's section that configures this node's training, such as `training` or `swarm`. */
 export function optionsOfLearner({ role, config }: Learner): LearnerOptions {
   return learnerOptionsOf(config, role.protocols.find(({ outcome }) => outcome !== undefined)!.section!.key);
 }

@@ -1,4 +1,7 @@
-/** Logs only lasting changes of connections. Every node closes its own when a training begins or ends. */
+/**
+ * Keeps short losses of connections out of a node's log, except at the level `debug`. They are normal, because every
+ * node closes its connections when a training begins or ends.
+ */
 import type { LinkLog } from '../../../live/service/monitoring/log-watcher.ts';
 import type { NodeLog } from '../../../live/service/monitoring/node-log.ts';
 

@@ -1,4 +1,7 @@
-/** A submitted training takes the `machines` and `carry` of its network, so that its time-outs follow from them. */
+/**
+ * Gives a submitted training the keys `machines` and `carry` of the network that runs it, because the training's
+ * default time-outs depend on them.
+ */
 import { placingUnder } from '../../../authoring/protocols/roster/placing.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -7,8 +10,8 @@ import type { Participant } from './participant.ts';
 import { indicesByRole } from './submission.ts';
 
 /**
- * The words for a training of these nodes: none if none of them is carried, and undefined if the network has no
- * carrier. `nodes` has only the carrier's.
+ * The scenario keys to add to a training of these nodes. The result is empty if none of the nodes sends over a carrier,
+ * and undefined if the network has no carrier. Its `nodes` lists only the nodes of the carrier's roles.
  */
 export function placingWordsFor(ids: readonly NodeId[], { deployed, membership }: Participant): ValueMap | undefined {
   const route = deployed && routeOf(deployed, new Map());

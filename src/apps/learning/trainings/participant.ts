@@ -1,4 +1,7 @@
-/** What a node needs to take part in one training after another, and the idle role that it plays in between. */
+/**
+ * Loads a live node that takes part in one training after another. Such a node begins with an idle role, which it also
+ * runs between trainings.
+ */
 import { dirname, resolve } from 'node:path';
 import { withRevocations } from '../../../actors/learning/idle-learner.ts';
 import { followsTrainings } from '../../../actors/learning/queue/step.ts';
@@ -41,7 +44,9 @@ export interface Participant {
   readonly installation: () => Promise<Installation & { readonly configuration: NodeConfiguration }>;
 }
 
-/** Undefined for a network that runs no trainings, and for a node that plays in none. The member begins as the idle node. */
+/**
+ * Loads a node with the idle role. Returns undefined if its network runs no trainings, or the node takes part in none.
+ */
 export async function loadParticipant(
   configuration: NodeConfiguration,
   request: NodeConfigurationRequest,

@@ -1,4 +1,10 @@
-/** The live side of the queue of trainings: gives a node's steward its records, and an `OrderExecutor` its ports. */
+/**
+ * Connects the queue of trainings to a live node.
+ *
+ * The node's *steward* is the actor beside it that follows the queue and gives orders
+ * (authoring/protocols/roster/supervision.ts). This service stores the steward's records, and supplies the ports
+ * through which an `OrderExecutor` carries out those orders.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import * as Schema from 'effect/Schema';
 import { trainingQueue } from '../../../actors/learning/queue/queue.ts';

@@ -1,4 +1,7 @@
-/** Checks a scenario at the registrar, and stores the files from which nodes will load it. */
+/**
+ * Checks a submitted scenario, and stores the files from which nodes will load it. This runs at the *registrar*, the
+ * node that signs the roster and the list of trainings.
+ */
 import { hash } from 'node:crypto';
 import { dirname, isAbsolute, join } from 'node:path';
 import type { RosterOrderInput, RosterOrderResult } from '../../../authoring/protocols/roster/supervision.ts';

@@ -1,4 +1,7 @@
-/** Makes what travels to the nodes from a scenario file: its words as JSON, and a summary with the first weights. */
+/**
+ * Turns a scenario file into the files that the nodes of a training receive: the scenario as JSON, and a summary with
+ * the initial weights.
+ */
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { allNewcomersOf } from '../../../faults/members.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';

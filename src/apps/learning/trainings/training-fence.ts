@@ -1,4 +1,7 @@
-/** Keeps the frames and signatures of one training from counting in another. */
+/**
+ * Makes the *fence* of a training, which binds connections and signatures to the training's id. A frame or signature
+ * from one training is therefore not accepted in another training of the same network.
+ */
 import type { SignerPort } from '../../../host/ports.ts';
 import { encode } from '../../../kernel/codec.ts';
 import type { SettingsExchange } from '../../../live/node/transport/settings.ts';

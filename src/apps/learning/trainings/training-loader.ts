@@ -1,4 +1,7 @@
-/** The live `ScenarioPort` and `OwnerPort`: loads a training with a node's own data and code, and asks its owner. */
+/**
+ * Loads a training with a live node's own data and code, and asks the node's owner for approval. It is the
+ * `ScenarioPort` and the `OwnerPort` of queue-ports.ts.
+ */
 import { readFileSync } from 'node:fs';
 import { workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';

@@ -1,4 +1,9 @@
-/** The live `ActorPort`: starts and stops a node's actor. Between trainings an idle role keeps the node connected. */
+/**
+ * Starts and stops the actor of a live node for each training, as the `ActorPort` of queue-ports.ts.
+ *
+ * The node's run in one training is a *play* (live/service/supervisor/play.ts). Between trainings, an idle role keeps
+ * the node connected.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { NodeWatcher } from '../../../live/node/host/watcher.ts';

@@ -1,4 +1,7 @@
-/** The live `FilePort`. No peer is trusted, because the list names each file by its digest. */
+/**
+ * Stores the files of trainings at a live node and fetches them from peers, as the `FilePort` of queue-ports.ts. No
+ * peer has to be trusted, because the signed list of trainings has the digest of each file.
+ */
 import type { MemberHandle } from '../../../live/service/supervisor/member.ts';
 import { receiveFile, sha256OfFile } from './pieces.ts';
 import type { FileKind, FilePort } from './queue-ports.ts';

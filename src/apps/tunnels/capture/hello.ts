@@ -48,6 +48,7 @@ export type Hello = ClientHello | ServerHello;
 /** RFC 8701 §2. */
 export const isGrease = (value: number): boolean => (value & 0x0f0f) === 0x0a0a && value >> 8 === (value & 0xff);
 
+/** Removes the reserved values that clients add at random (GREASE, RFC 8701). */
 export const withoutGrease = (values: readonly number[]): number[] => values.filter((value) => !isGrease(value));
 
 /** The highest version that a client offers. */

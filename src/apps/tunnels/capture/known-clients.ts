@@ -57,6 +57,7 @@ export function ja4WithName(hello: ClientHello): string {
   return fingerprintsOf({ ...hello, extensions: [extensionTypes.serverName, ...others] }).ja4;
 }
 
+/** The known browser that has this hello's JA4, if any. */
 export function knownClientOf(hello: ClientHello): KnownClient | undefined {
   const ja4 = ja4WithName(hello);
   return knownClients.find((known) => known.ja4 === ja4);

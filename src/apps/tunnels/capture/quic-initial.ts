@@ -28,6 +28,7 @@ function expandLabel(secret: Uint8Array, label: string, length: number): Buffer 
     .subarray(0, length);
 }
 
+/** Derives the key, the IV and the key of header protection for one side's Initial packets. */
 export function initialKeys(
   version: number,
   connectionId: Uint8Array,

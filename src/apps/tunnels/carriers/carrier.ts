@@ -166,6 +166,7 @@ export function parseAddress(text: string): CarrierAddress {
   return read.address;
 }
 
+/** `host:port`, with an IPv6 address in brackets. */
 export const authorityOf = ({ host, port }: CarrierAddress): string =>
   `${host.includes(':') ? `[${host}]` : host}:${port}`;
 

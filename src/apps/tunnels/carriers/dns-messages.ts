@@ -77,6 +77,7 @@ export function questionDataBytes(zone: string): number {
   return Math.floor(((room - Math.ceil(room / (labelLengthMax + 1))) * 5) / 8) - questionHeaderBytes;
 }
 
+/** Encodes a question as a domain name below `zone`. It begins with a random nonce. */
 export function nameOf({ kind, session, number, data }: Question, zone: string): string {
   const bytes = Buffer.concat([
     randomBytes(nonceBytes),
@@ -126,6 +127,7 @@ export function encodeWithReply(response: Packet, reply: Reply): Buffer {
   return Buffer.concat([bytes.subarray(0, nameAt), Buffer.of(0xc0, 12), bytes.subarray(nameAt + 1)]);
 }
 
+/** Decodes the strings of a TXT record; undefined if they are no valid reply. */
 export function replyOf(strings: TxtData): Reply | undefined {
   const text = [strings].flat().join('');
   const bytes = Buffer.from(text, 'base64');

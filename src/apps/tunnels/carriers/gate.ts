@@ -1,4 +1,7 @@
-/** What every listener admits: connections and sessions, within limits in all and for each network. */
+/**
+ * Admission control for the listeners of all carriers. It limits connections and sessions, in total and for each source
+ * network.
+ */
 import { mostCrowded } from '../../../kernel/network/crowding.ts';
 import { TokenBuckets } from '../../../kernel/network/token-bucket.ts';
 import { isLoopback } from '../../../live/node/control/loopback.ts';

@@ -38,6 +38,7 @@ export interface HttpRequest {
   readonly body?: Buffer;
 }
 
+/** The HTTP request that opens a pipe, with the ticket where `ticketPlace` says. */
 export function openingRequest({ path }: CarrierAddress, { ticket, ticketPlace = 'cookie' }: DialOptions): HttpRequest {
   const text = Buffer.from(ticket).toString('base64url');
   if (ticketPlace === 'cookie') return { method: 'GET', target: path, headers: { cookie: `${ticketCookie}=${text}` } };

@@ -1,4 +1,7 @@
-/** Asks the registrar through a tunnel before a site has joined: its tunnel-client runs for this one question. */
+/**
+ * Lets a site that has not yet joined ask the registrar one question through a tunnel. It starts a temporary
+ * tunnel-client for that question.
+ */
 import { join } from 'node:path';
 import { secretOfMate } from '../../../authoring/protocols/roster/invitation.ts';
 import type { QuestionFailure } from '../../../authoring/protocols/roster/messages.ts';

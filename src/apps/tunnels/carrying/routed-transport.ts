@@ -1,4 +1,7 @@
-/** The transport of a deployed end: its real routes, and libp2p for those that lead through a gateway. */
+/**
+ * The transport of a deployed tunnel-client or tunnel-server. Frames for a gateway go over libp2p, and all others over
+ * the tunnel's own sockets (real-routes.ts).
+ */
 import type { Frame } from '../../../host/frames.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

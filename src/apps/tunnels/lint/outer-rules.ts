@@ -36,6 +36,7 @@ interface Sent {
 const isDns = (route: LintedRoute): boolean => route.address.carrier === 'dns';
 const lastResort = 'remove the route, or keep it as a last resort with --except';
 
+/** Whether a hello offers a pre-shared key, to resume an earlier TLS session. */
 export const resumes = (hello: ClientHello): boolean => hello.extensions.includes(extensionTypes.preSharedKey);
 
 /** A check of the client hellos of each route. */

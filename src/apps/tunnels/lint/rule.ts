@@ -42,6 +42,7 @@ export interface Finding {
 
 /** The published texts. The profile with eight frame types is an implementation of 1.1, and is held to that text. */
 export type Text = '1.1' | '1.2';
+/** The version of the specification that a profile is checked against. */
 export const textOf = (profile: ProfileName): Text => (profile === '1.2' ? '1.2' : '1.1');
 
 export interface Rule {
@@ -62,12 +63,14 @@ export const fail = (evidence: string, advice: string, place?: Place): Finding =
 export const unobserved = (evidence: string): Finding => ({ outcome: 'not observable', evidence });
 export const inapplicable = (evidence: string): Finding => ({ outcome: 'not applicable', evidence });
 
+/** The finding whose outcome comes first in `outcomes`. */
 export const strongest = (findings: readonly Finding[]): Finding | undefined =>
   findings.toSorted((a, b) => outcomes.indexOf(a.outcome) - outcomes.indexOf(b.outcome))[0];
 
 /** The advice for a rule that no configuration meets. */
 export const noRemedy = 'no setting changes this; accept it with --except';
 
+/** The path of one of a route's keys in the configuration file. */
 export const keyOf = ({ index }: LintedRoute, key: string): KeyPath => ['routes', index, key];
 
 /** A check that judges each route. */

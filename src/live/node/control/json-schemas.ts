@@ -6,6 +6,7 @@ import { jsonFormSchemaOf } from '../../../authoring/protocols/schemas/json-form
 
 export type JsonObject = Readonly<Record<string, unknown>>;
 
+/** The schema of an object whose properties are all required. */
 export const objectOf = (properties: JsonObject): JsonObject => ({
   type: 'object',
   properties,

@@ -13,6 +13,7 @@ export interface MachineDuties {
   readonly workName: string;
 }
 
+/** Presents the nodes of a machine to the control server as one node. */
 export function machineOf(members: Members, { main, askers, workName }: MachineDuties): ControlledNode {
   const nodes = [...members].map(([id, { node }]) => ({ id, node }));
   const first = members.get(main)!.node;

@@ -82,6 +82,7 @@ export class ShownObservations {
 
 // The keys and tags of the active states of a node's charts, and its labels; faults select nodes by these.
 
+/** The sorted names of the active states, tags and labels of these charts. */
 export function statesOf(charts: readonly ChartSnapshot[]): string[] {
   const names = new Set<string>();
   for (const chart of charts) {

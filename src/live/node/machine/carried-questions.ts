@@ -1,7 +1,9 @@
 /**
- * Questions and answers on a carried link, with the limits that they have on a connection of libp2p.
+ * Requests and responses (*questions*) on a link over a carrier, with the limits that they have on a connection of
+ * libp2p.
  *
- * Each is a parcel of no role's protocol. They need no greeting, so they also pass between nodes whose settings differ.
+ * Each travels as a parcel (host/carriage/parcels.ts) of a protocol that no role speaks. Questions need no greeting
+ * (greeting.ts), so they also pass between nodes whose settings differ.
  */
 import * as Schema from 'effect/Schema';
 import type { FrameParcel } from '../../../host/carriage/parcels.ts';
@@ -9,7 +11,10 @@ import { decode, encode, type Value } from '../../../kernel/codec.ts';
 import { longQuestions } from '../transport/questions.ts';
 import { parcelOfBytes } from './greeting.ts';
 
-/** The protocol of a question is this and its name. So each name has a lane, and a file holds up no roster. */
+/**
+ * A question's protocol is this prefix and the question's name. Each name therefore has its own lane, and the transfer
+ * of a file does not delay a roster.
+ */
 const prefix = '?';
 
 /** The most questions of one peer that are being answered. */

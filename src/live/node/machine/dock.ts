@@ -1,6 +1,9 @@
 /**
- * Drives the carriage of one carrier in real time: it calls the carrier's two operations, keeps the carriage's timers,
- * and passes its events to the passengers. It outlasts the incarnations of all of them.
+ * Runs the *carriage* of one carrier in real time. The carriage is the reliable transport that
+ * host/carriage/carriage.ts builds on an unreliable carrier; that file also defines *passenger*, *parcel* and *piece*.
+ *
+ * A `Dock` calls the carrier's operations `carry.send` and `carry.receive`, sets the carriage's timers, and passes its
+ * events to the passengers. It outlasts the incarnations of the carrier and of the passengers.
  */
 import { randomInt } from 'node:crypto';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
@@ -60,7 +63,7 @@ export class Dock implements Conveyor {
     });
   }
 
-  /** A dial and a parcel may each take all the patience. */
+  /** The dial and the parcel may each take the carrier's whole time-out. */
   get travelMsMax(): number {
     return (2 * this.figures.patienceUs) / 1_000;
   }

@@ -1,6 +1,9 @@
 /**
- * A node's end of its local or carried links to one peer. It greets the peer, and hands to the node what arrives, one
- * at a time and in order: `linkUp`, frames, `linkDown`. A guest's link carries only questions.
+ * A node's end of a link that uses no socket of its own: a *local* link to a node of the same process, or a *carried*
+ * link over a carrier (host/carriage/carriage.ts).
+ *
+ * It greets the peer (greeting.ts), and hands the node what arrives, one at a time and in order: `linkUp`, frames,
+ * `linkDown`. The link of a guest (../transport/changing-roster.ts) carries only questions.
  */
 import { sizeOfParcel, type FrameParcel } from '../../../host/carriage/parcels.ts';
 import type { Value } from '../../../kernel/codec.ts';

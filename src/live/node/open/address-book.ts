@@ -31,6 +31,7 @@ export function withRememberedAddresses(peers: readonly Peer[], folder: string |
   });
 }
 
+/** The text of the file for these peers. */
 export const addressBookOf = (peers: readonly Peer[]): string =>
   peers.flatMap(({ id, addresses }) => addresses.slice(0, addressesOfNodeMax).map((one) => `${id} ${one}\n`)).join('');
 

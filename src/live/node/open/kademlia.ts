@@ -18,6 +18,7 @@ import type { Roster } from '../transport/roster.ts';
 /** Kademlia's k: this many nodes of the roster hold the addresses of a stranger. */
 export const holdersCount = 8;
 
+/** A libp2p protocol name that belongs to one open network, by a digest of that network's identity. */
 export function streamNameIn({ identity }: NetworkOpening, purpose: 'kad' | 'records'): string {
   return `/orrery/${toHex(sha256Node(encode(['orrery/open/1', identity]))).slice(0, 32)}/${purpose}/1`;
 }

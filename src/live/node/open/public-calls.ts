@@ -1,4 +1,7 @@
-/** Answers the calls of public operations. A call is a pair of name and input, and its answer an outcome. */
+/**
+ * Answers calls of the operations that a role offers to anyone in an open network (`publicOperations`). A call is
+ * `[name, input]`, and its answer is an `OperationOutcome`.
+ */
 import { judgeInput } from '../../../host/operation-input.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import { encode, type Value } from '../../../kernel/codec.ts';
@@ -10,6 +13,7 @@ export const callQuestion = 'public-operation';
 export const callBytesMax = limits.frameBytesMax;
 export const callTimeoutMs = 20_000;
 
+/** Validates and performs a call. A change, and the bytes of the answer, are charged to the caller's budget. */
 export async function answerCall(
   call: Value | undefined,
   operations: PublicOperations | undefined,

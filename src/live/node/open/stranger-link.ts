@@ -1,4 +1,6 @@
-/** The link to a stranger. Its work counts against all strangers. */
+/**
+ * The link to one stranger (strangers.ts). Each frame that it brings is charged to a budget that all strangers share.
+ */
 import type { Connection, PeerId, Stream } from '@libp2p/interface';
 import type { Frame } from '../../../host/frames.ts';
 import { AbuseGuard } from '../../../host/guard.ts';

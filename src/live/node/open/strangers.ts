@@ -1,4 +1,7 @@
-/** The strangers that a node knows at present. They have places, dials and a rate apart from those of the roster. */
+/**
+ * Tracks the *strangers* that a node of an open network knows: the peers outside its roster. Their number, their dials
+ * and the work that they cause are limited separately from those of the roster's nodes.
+ */
 import { lookup } from 'node:dns/promises';
 import { networkInterfaces } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';

@@ -25,6 +25,7 @@ export class InvalidProxy extends Error {
 /** SOCKS5 gives a name, a user or a password one byte for its length. */
 const fieldBytesMax = 255;
 
+/** The host of a URL, without the brackets of an IPv6 address. */
 export const hostOf = (url: URL): string => url.hostname.replaceAll(/[[\]]/gu, '');
 
 export const endpointText = ({ host, port }: Endpoint): string => `${host.includes(':') ? `[${host}]` : host}:${port}`;

@@ -80,6 +80,7 @@ function readKeyFile(path: string): Uint8Array {
 
 export type Purpose = 'VAULT' | 'NEW_VAULT' | 'BACKUP';
 
+/** The names of the two environment variables that can give the secret for a purpose. */
 export const variablesOf = (purpose: Purpose): readonly [keyFile: string, passphrase: string] => [
   `ORRERY_${purpose}_KEY_FILE`,
   `ORRERY_${purpose}_PASSPHRASE`,

@@ -1,4 +1,4 @@
-/** The journals of a node's lives: one file each, named by the number of the life, in one folder. */
+/** Manages a node's journal files. Each incarnation, here called a *life*, has one file, named by its number. */
 import { existsSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { assert } from '../../../kernel/assert.ts';

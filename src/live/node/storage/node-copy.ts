@@ -183,6 +183,7 @@ export function beginRestore(folder: string, fileNames: FileNames): void {
   });
 }
 
+/** Durably removes the mark of an unfinished restore from a node's folder. */
 export function endRestore(folder: string): void {
   orRefuseAs(NodeFolderRefused, 'write', folder, () => {
     rmSync(join(folder, restoreMarkName));

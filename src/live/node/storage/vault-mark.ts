@@ -1,7 +1,8 @@
 /**
- * Marks a folder whose vault has privacy budgets or consents.
+ * Marks a folder whose vault has privacy budgets or consents, so that the loss of that vault is noticed.
  *
- * Other nodes may begin again without their vault. This one would get back what it has spent, and forget revocations.
+ * Other nodes may start again with an empty vault. A node with this mark must not, because it would regain the budget
+ * that it has spent, and forget revocations.
  */
 import { lstatSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

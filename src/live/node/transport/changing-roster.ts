@@ -1,9 +1,10 @@
 /**
- * The transport's part in a roster that changes: it admits the members, keeps the connections that news needs,
- * and lets guests in for a moment.
+ * Adapts a transport to a roster that changes. It admits the current members, keeps the connections over which new
+ * versions of the roster arrive, and admits guests briefly.
  *
- * A guest has the key of an open invitation or of a removed node, or a spare key of the registrar. It gets no link, so no
- * frame, blob or address. A registrar with a spare key offers its roster on each new connection, and so becomes a member.
+ * A *guest* has the key of an open invitation or of a removed node, or a spare key of the registrar. It gets no link,
+ * and therefore no frame, blob or address. A registrar with a spare key offers its roster on each new connection, and
+ * so becomes a member.
  */
 import type { Connection, Libp2p, PeerId } from '@libp2p/interface';
 import { multiaddr } from '@multiformats/multiaddr';

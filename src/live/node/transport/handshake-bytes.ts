@@ -1,4 +1,7 @@
-/** Bounds a connection until its multiplexer begins, and with it `Buffers`. libp2p would collect 4 MiB for each. */
+/**
+ * Limits the bytes that a connection may receive during its handshake, where libp2p would buffer up to 4 MiB. Once the
+ * multiplexer has started, buffers.ts limits the connection instead.
+ */
 import type { ConnectionGater, MultiaddrConnection, Stream } from '@libp2p/interface';
 import { reportHeld } from './framing.ts';
 

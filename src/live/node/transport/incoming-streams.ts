@@ -38,6 +38,7 @@ export interface IncomingStreamsParts {
   linkOf(connection: Connection): Link | undefined;
 }
 
+/** Registers the node's handlers of incoming streams with libp2p. */
 export async function takeStreams(parts: IncomingStreamsParts): Promise<void> {
   const { node, protocols, settings, limits, blobs, directory, reach, punching, wallClock, linkOf } = parts;
   type Handler = (stream: Stream, link: Link, connection: Connection) => void | Promise<void>;

@@ -16,6 +16,7 @@ const announcementBytes = 6;
 export const pieceCountOf = ({ bulkBytes }: Frame): number =>
   bulkBytes === undefined ? 1 : Math.ceil(bulkBytes / pieceBytes) + 2;
 
+/** One of the pieces in which a frame is written. A small frame is a single piece, its envelope. */
 export function pieceOf(frame: Frame, index: number): Uint8Array {
   if (frame.bulkBytes === undefined) return encodeEnvelope(frame);
   if (index === pieceCountOf(frame) - 1) return encodeEnvelope({ ...frame, bytes: new Uint8Array(0) });

@@ -1,4 +1,7 @@
-/** Before a deployed node reads the frames of a connection, it asks for the peer's settings (authoring/protocols/results/provenance). */
+/**
+ * Asks a peer for its settings before a deployed node reads the frames of a connection, so that the node can ignore a
+ * peer with incompatible ones (authoring/protocols/results/provenance.ts).
+ */
 import type { Connection } from '@libp2p/interface';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

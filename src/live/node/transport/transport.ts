@@ -121,6 +121,7 @@ export interface HushedEvents extends TransportEvents {
   hush(): void;
 }
 
+/** Wraps a transport's events so that they can be switched off. */
 export function hushable(events: TransportEvents): HushedEvents {
   let isHushed = false;
   return {

@@ -39,6 +39,7 @@ export function fileLayer(root: Extract<SourceNode, { kind: 'map' }>, file: stri
   return entries;
 }
 
+/** The settings that flags give. If a flag for a single value is repeated, the last one counts. */
 export function flagLayer(flags: NodeFlags): Layer {
   const entries = new Map<string, SourceEntry>();
   for (const name of nodeKeyNames) {

@@ -1,4 +1,4 @@
-/** The work that a node's network does on request: that of the first system that defines any. */
+/** Finds the `WorkDefinition` of a live network. *Work* is what a network does on request, such as a training. */
 import type { SystemDefinition, WorkDefinition } from '../../../authoring/actors/system.ts';
 import { workingRoleOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { parseNodeId, type KeyedNode } from '../../../kernel/ids.ts';
@@ -19,6 +19,7 @@ const none: WorkDefinition = {
   }),
 };
 
+/** The work of the first system that defines any, or else a definition that does nothing. */
 export const workOf = (systems: readonly SystemDefinition[]): WorkDefinition =>
   systems.find((system) => system.work !== undefined)?.work ?? none;
 

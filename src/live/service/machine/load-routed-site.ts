@@ -1,6 +1,9 @@
 /**
- * Loads a site that has joined with a carrier. Its folder is that of a lone node, so it can join again with or without
- * one. All that the carrier keeps follows from the site's key, roster and route, and needs no backup.
+ * Loads a site that has joined by an invitation with a route, and so sends its frames over a carrier
+ * (host/carriage/carriage.ts). The carrier's node on the site's machine is its *mate*.
+ *
+ * The site's folder has the layout of a node without a carrier, so the site can join again with or without one. The
+ * carrier's files follow from the site's key, roster and route, and need no backup.
  */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,5 +1,6 @@
 /**
- * Hosts a steward (authoring/protocols/roster/supervision.ts) in real time.
+ * Hosts a *steward* in real time: the actor beside a node that follows the signed roster, and gives orders to the
+ * node's supervisor (authoring/protocols/roster/supervision.ts).
  *
  * It outlasts the incarnations of its node, and has no transport or folder of its own: its questions use the node's
  * request streams, and its records are files that the node's owner can read.

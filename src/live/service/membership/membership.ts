@@ -1,4 +1,7 @@
-/** The roster that a node's steward has told its supervisor to admit, as the node's transport and actor see it. */
+/**
+ * Holds the signed roster that is in force at a live node, for its transport and its actor. The node's steward
+ * (authoring/protocols/roster/supervision.ts) decides when a newer version replaces it.
+ */
 import { placingUnder } from '../../../authoring/protocols/roster/placing.ts';
 import {
   entriesMax,

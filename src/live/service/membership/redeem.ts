@@ -1,4 +1,8 @@
-/** Runs the follower of a site that has yet to join (authoring/actors/roster/joining.ts), with a connection for each question. */
+/**
+ * Redeems an invitation: asks the registrar to add a site's key to the roster.
+ *
+ * It runs a temporary steward (authoring/actors/roster/joining.ts), which opens a new connection for each question.
+ */
 import {
   formatRosterInvitation,
   derivePublicKey,

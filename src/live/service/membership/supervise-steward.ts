@@ -1,4 +1,7 @@
-/** Runs the steward of a deployed node beside it, and carries out its orders about the roster. */
+/**
+ * Runs a deployed node together with its steward (live-steward.ts), and carries out the steward's orders about the
+ * roster.
+ */
 import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';

@@ -80,6 +80,7 @@ function shortened(json: string): string {
   return JSON.stringify(`${kept}… and ${json.length - kept.length} characters more`);
 }
 
+/** Logs each note at the level `info`, or at `warn` if it begins with "warning: ". */
 export function logNotes(log: Pick<NodeLog, 'say'>, notes: readonly string[]): void {
   for (const note of notes) {
     const text = note.replace(/^warning: /u, '');

@@ -1,4 +1,7 @@
-/** What a deployed node needs in an open network, as a node of the roster or as a stranger. */
+/**
+ * Helpers for starting a deployed node in an *open network*. Besides the nodes of its roster, such a network admits
+ * *strangers*, whose ids follow from their keys (live/node/open/stranger-keys.ts).
+ */
 import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { ed25519Node } from '../../../platform/ed25519.ts';

@@ -1,4 +1,7 @@
-/** The one control server of a machine. It opens when all members play, and outlasts their scenarios. */
+/**
+ * The control server that all nodes of a machine share. It opens once each node has begun its first scenario, and
+ * outlasts their changes of scenario.
+ */
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { ControlledMember, ControlServer, ServedApi } from '../../node/control/control-server.ts';
 import type { ServedOperations } from '../../node/control/operation-requests.ts';

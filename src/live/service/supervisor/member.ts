@@ -1,4 +1,10 @@
-/** The members of a supervised machine, and what the orders of a steward can do with one. */
+/**
+ * The types of a supervised *machine*, which is the set of nodes that one process runs, and of those nodes, its
+ * *members*.
+ *
+ * A `MemberHandle` lets the code that carries out a steward's orders (authoring/protocols/roster/supervision.ts) run a
+ * member in one scenario after another.
+ */
 import type { WorkDefinition } from '../../../authoring/actors/system.ts';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

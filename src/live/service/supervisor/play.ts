@@ -1,5 +1,6 @@
 /**
- * A play is the run of one deployed node in one scenario: how its incarnations begin, and what watches them.
+ * Runs one deployed node in one scenario. Such a run is called a *play*, and may have several incarnations. `Play`
+ * starts each of them, and attaches the watchers that follow it, such as the log.
  *
  * A node may be asked to start or stop its network's work. Actors get no operation for that: each request begins a new
  * incarnation with that purpose.

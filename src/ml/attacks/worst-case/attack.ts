@@ -1,4 +1,7 @@
-/** The attack `worst-case`: plays a plan, or searches one in each round, against the rule that the committee runs. */
+/**
+ * The attack `worst-case`. It forges updates by a given plan (plan.ts), or searches in each round for the plan that
+ * harms the committee's aggregation rule most.
+ */
 import { seedKey, numberedKey } from '../../../kernel/draws.ts';
 import { TaskRefused } from '../../../kernel/node/tasks.ts';
 import { streamOf } from '../../streams.ts';

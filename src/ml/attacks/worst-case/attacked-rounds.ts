@@ -1,4 +1,7 @@
-/** Plays a plan against a rule, in one round or in several that follow each other. */
+/**
+ * Applies a plan of forgeries (plan.ts) to one round or to consecutive rounds, and measures the harm to a rule's
+ * results.
+ */
 import { TaskRefused } from '../../../kernel/node/tasks.ts';
 import type { WeightedUpdate } from '../../merging/merge.ts';
 import { copyMemory } from '../../rules/rule-memory.ts';

@@ -1,4 +1,7 @@
-/** Makes a plan as simple and as small as it can be while it still shows what it has shown. */
+/**
+ * Shrinks a plan of forgeries (plan.ts) to fewer attackers and rounder numbers, as long as it still shows the same
+ * flaw.
+ */
 import {
   findReach,
   isHonestPart,

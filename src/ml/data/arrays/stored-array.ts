@@ -91,6 +91,7 @@ export const numberTypes: readonly NumberType[] = [
 ];
 
 export const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+/** The number of values in an array of this shape. */
 export const valuesIn = (shape: readonly number[]): number => shape.reduce((product, side) => product * side, 1);
 /** Maximum number of dimensions, the same as in NumPy. */
 export const dimensionsMax = 64;

@@ -9,6 +9,7 @@ export interface ImageFolder {
   readonly entries: readonly FolderEntry[];
 }
 
+/** The names of the folders in an entry's path, the outermost first. */
 export const foldersOf = ({ name }: FolderEntry): readonly string[] => name.split('/').slice(0, -1);
 const topsOf = ({ entries }: ImageFolder): string[] => [
   ...new Set(entries.flatMap((entry) => foldersOf(entry).slice(0, 1))),

@@ -1,4 +1,4 @@
-/** Applies the columns about consent in a table whose purpose is data: at a site, in an enrolment, or in a data set. */
+/** Finds the persons whom the consent columns of a data table exclude. It serves sites, enrolments and data sets. */
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { fewOf } from '../own-samples.ts';
 import { quoted, visibleText } from '../table/values.ts';

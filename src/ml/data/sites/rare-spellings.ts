@@ -1,6 +1,9 @@
 /**
- * A scenario can tell NA from other gaps, and 1.0 from 1, by declaring them. If one person had that spelling, the
- * results with and without the declaration would differ by that person. So a rare one is read as if undeclared.
+ * Merges spellings of a category that too few persons at a site have.
+ *
+ * By declaring them, a scenario can distinguish NA from other missing values, and 1.0 from 1. If only one person had
+ * such a spelling, the results with and without the declaration would differ by that person. So a rare spelling is read
+ * as if it were not declared.
  */
 import { alikeAmong, categoryKey } from '../table/category-names.ts';
 import { isMissing } from '../table/values.ts';

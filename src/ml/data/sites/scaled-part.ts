@@ -1,4 +1,4 @@
-/** Scales some of a site's samples as the scenario declares. */
+/** Builds a data set from chosen rows of a site, scaled as the scenario declares. */
 import type { Dataset, NumberDataset, PixelDataset, Scale } from '../dataset.ts';
 import { inputsOf, type Encoding } from '../encoding.ts';
 import { labelsOf } from '../labels.ts';

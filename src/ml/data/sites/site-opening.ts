@@ -1,4 +1,7 @@
-/** Reads what a site's policy allows of its files, and splits the rows. No value of a row makes it refuse them. */
+/**
+ * Reads the files that a site's policy allows, and splits their rows for training and evaluation. The values of a
+ * single row never cause a refusal.
+ */
 import { ShortHash } from '../../../kernel/hashing/short-hash.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { arraySamples } from '../arrays/array-samples.ts';

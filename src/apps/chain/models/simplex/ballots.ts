@@ -15,6 +15,7 @@ function ballotsOf(view: number): Ballot[] {
 /** Block b of a view and parent comes right after block a. */
 export const ballots: readonly Ballot[] = Array.from({ length: viewsMax }, (_, index) => ballotsOf(index + 1)).flat();
 
+/** The position of a ballot's bit in a set of ballots. */
 export const indexOf = (ballot: Ballot): number => ballots.findIndex((one) => isSameBallot(one, ballot));
 export const has = (set: number, index: number): boolean => ((set >> index) & 1) === 1;
 export const ballotsIn = (set: number): Ballot[] => ballots.filter((_, index) => has(set, index));

@@ -9,6 +9,7 @@ export type Range = readonly [min: number, max: number];
 const refused = (flag: string, form: string, text: string): CommandRefused =>
   new CommandRefused(`${flag} must be ${form}, and is ${printableJson(text.slice(0, 40))}.`);
 
+/** Parses a flag's value as a number in an inclusive range. */
 export function numberOf(
   flag: string,
   text: string,

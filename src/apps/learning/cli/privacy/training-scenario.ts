@@ -97,6 +97,7 @@ export const rowFormIn = ({ words, files, scenario }: LoadedTraining): RowForm =
     edition: scenario.draws,
   });
 
+/** The error for a scenario whose training has no key `privacy`. */
 export const withoutPrivacy = (file: string, { key }: TrainingWay): CommandRefused =>
   new CommandRefused(
     `${file} has no ${key}.privacy, so its training adds no noise and has no ε: add one, such as { mechanism: dp-sgd, epsilon: 4 }`,

@@ -1,4 +1,6 @@
-/** What may happen to a committee, and how much of it. */
+/**
+ * The actions of the model of a committee, such as deliveries and crashes, and the bounds on how often each may happen.
+ */
 
 /**
  * - `streams` keep the order of messages, and lose those on their way when a connection breaks;

@@ -1,11 +1,11 @@
 /**
- * What a network of echoes leaves out, and a check that this is sound.
+ * Selects the messages that the network `echoes` (echoes.ts) omits to save states, and checks that omitting them is
+ * sound.
  *
- * A refusal can teach no more than a later term, which lives have lost their memory, or that something
- * has to be sent again, and all that may be heard at any time there. What can only be refused, now and
- * for ever, leads to nothing but a refusal. That follows from how the protocol is meant, and a mistake
- * in the protocol could make it untrue; so every message that is left out is tried on every seat that
- * its receiver ever has.
+ * It omits refusals, and requests that can only ever be refused. A refusal reveals only a later term, which
+ * incarnations have lost their memory, or that something must be sent again. In that network, a member can learn all of
+ * this at any time anyway. A bug in the protocol could break this argument, so each omitted message is tried on every
+ * state that its receiver reaches.
  */
 import { assert } from '../../../../kernel/assert.ts';
 import type { NodeId } from '../../../../kernel/ids.ts';

@@ -1,9 +1,9 @@
 /**
- * What the properties of protocols/learning/round-commit remember of a path, as numbers.
+ * Interns the states of the properties of protocols/learning/round-commit as numbers. A *memory* is the state of all
+ * those properties after one path.
  *
- * Properties are judged at every observation, as in a run. What they remember is part of a state, so that
- * a property that breaks by what happened long ago is found, too. Once one is broken, nothing more is
- * judged: the exploration ends there.
+ * Properties are evaluated at every observation, as in a run. Their memory is part of the model's state, so a violation
+ * that depends on much earlier events is found too. The exploration of a path ends at its first violation.
  */
 import { encode, type Value, type ValueMap } from '../../../../kernel/codec.ts';
 import { toHex } from '../../../../kernel/encoding/bytes.ts';

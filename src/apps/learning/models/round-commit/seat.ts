@@ -1,10 +1,9 @@
 /**
- * One member of a committee with its disk, as a plain value: the seat that it takes.
+ * A *seat* is the state of one member of a committee together with its disk, as a plain value.
  *
- * A seat is given an input and becomes the next seat; what it sends and records comes back beside it.
- * Everything that is decided here is decided by protocols/learning/round-commit; this file only plays disk and
- * application around it. The application is as simple as may be: models are recomputed at once and
- * always found right.
+ * Each function here applies one input to a seat, and returns the next seat with what it has sent and observed.
+ * protocols/learning/round-commit makes all decisions, and this file only simulates the disk and the application. That
+ * application is minimal: it recomputes a model at once, and always finds it correct.
  */
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import type { RejectCommand, SaveCommand } from '../../../../kernel/contract.ts';
@@ -114,6 +113,7 @@ export function decide(
   };
 }
 
+/** Delivers a message to a member. */
 export function hear(seat: Seat, from: NodeId, message: RoundCommitMessage, options: SeatOptions, nowUs = 0): Reaction {
   return decide(seat, (state) => receive(state, from, message, options, nowUs), options);
 }
@@ -148,10 +148,12 @@ export function stand(seat: Seat, options: SeatOptions): Reaction {
   return decide(seat, (state) => turnOf(state, standForElection), options);
 }
 
+/** Fires a member's heartbeat timer. */
 export function beat(seat: Seat, options: SeatOptions, nowUs = 0): Reaction {
   return decide(seat, (state) => heartbeatDue(state, options, nowUs), options);
 }
 
+/** Lets a member propose a command for the log. */
 export function proposeTo(seat: Seat, decree: LogCommand, options: SeatOptions): Reaction {
   const model = 'model' in decree ? blobOf(decree.model) : null;
   return decide(seat, (state) => proposeLogCommand(state, decree, null, model), options);

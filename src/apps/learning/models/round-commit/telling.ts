@@ -1,4 +1,7 @@
-/** What the models of a committee tell the checker: their properties, and their actions and states in words. */
+/**
+ * The properties of the models of a committee, and the texts that describe their actions and states in a
+ * counterexample.
+ */
 import type { ModelProperty } from '../../../../checker/model.ts';
 import type { RoundCommitMessage } from '../../../../protocols/learning/round-commit/messages.ts';
 import { roundCommitProtocol } from '../../../../protocols/learning/round-commit/protocol.ts';

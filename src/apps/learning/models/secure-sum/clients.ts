@@ -31,6 +31,7 @@ import {
 /** Seats, as the bits of a number. */
 export type Seats = number;
 
+/** The positions of the clients in a bit set. */
 export const seatsIn = (seats: Seats): number[] => [0, 1, 2, 3, 4, 5].filter((seat) => (seats >> seat) & 1);
 export const seatsText = (seats: Seats): string => `{${seatsIn(seats).join(', ')}}`;
 

@@ -46,6 +46,7 @@ export function partyPlaceOf(call: Call, roles: readonly string[]): PartyPlace {
   throw new CommandRefused(`${folder} has ${nodes}: choose one with --party`);
 }
 
+/** A client of the user's running node of this role. */
 export function partyOf<Operations extends OperationDefinitions>(
   call: Call,
   role: string,

@@ -14,6 +14,7 @@ export const viewingVerbs = (): Verb[] => [
   },
 ];
 
+/** Lets `orrery ui FOLDER` show a live chain, whose folder it recognises by genesis.json. */
 export function addToUi(program: Command, surroundings: Surroundings): void {
   offerLiveView(program, {
     marker: 'genesis.json',

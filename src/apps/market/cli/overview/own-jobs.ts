@@ -65,6 +65,7 @@ async function recordsAt(call: Call, place: PartyPlace): Promise<OwnJob[]> {
   }
 }
 
+/** Asks all requesters of the user's folder for the jobs that they have recorded. */
 export async function ownJobsOf(call: Call): Promise<OwnJob[]> {
   return (await Promise.all(requestersOf(call).map((place) => recordsAt(call, place)))).flat();
 }

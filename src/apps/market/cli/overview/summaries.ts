@@ -26,6 +26,7 @@ function workOf(job: string, entry: MarketJob | Outcome): Omit<JobSummary, 'ende
   };
 }
 
+/** Summarises a job of which the ledger has kept only the outcome. */
 export const summaryOfOutcome = (job: string, outcome: Outcome): JobSummary => ({
   ...workOf(job, outcome),
   endedAt: outcome.endedAt,
@@ -46,6 +47,7 @@ export function summariesOfWork(height: number, state: State | undefined): Summa
   };
 }
 
+/** Summarises a data lease as a job. */
 export function summaryOfData(lease: DataLease): JobSummary {
   const { status, done, deadline, reason } = lease;
   return {

@@ -17,6 +17,7 @@ export interface Supply {
   readonly members: readonly Listed[];
 }
 
+/** The market's parameters with its listed workers and auditors; undefined if the chain has no market. */
 export function supplyIn(state: State): Supply | undefined {
   const parameters = state.entry(marketKey);
   if (parameters === null) return undefined;

@@ -16,6 +16,7 @@ function parsed(json: string, refuse: (why: string) => never): unknown {
   }
 }
 
+/** Parses a tensor such as `i8:[1,2]`; the default type is `i32`. `name` names it in a `CommandRefused`. */
 export function tensorIn(text: string, name: string): Tensor {
   const refuse = (why: string): never => {
     throw new CommandRefused(`${name} ${why}`);
@@ -66,6 +67,7 @@ export function inputsIn(word: string): Tensor[] {
   return tensors;
 }
 
+/** A tensor as JSON shows it: a number, a list, or a list of rows. */
 export function nestedValues({ shape, values }: Tensor): number | number[] | number[][] {
   const [rows, columns] = shape;
   if (rows === undefined) return values[0]!;

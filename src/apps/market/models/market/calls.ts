@@ -92,6 +92,7 @@ const secretOfText = memoizeByText(1_024, (text) => {
 export const secretOf = (account: string, number: number): { secret: Digest; commitment: Digest } =>
   secretOfText(`${account}${number}`);
 
+/** The call that reveals an account's secret for a round of the beacon, and commits to its next secret. */
 export const beaconCall = (account: string, commitments: number, round: number): CallOf<'beacon'> => ({
   type: 'beacon',
   round,

@@ -105,6 +105,7 @@ function stepped(world: World, index: number, input: MatchmakingInput, due: Part
   return next;
 }
 
+/** The state that follows an action. */
 export function after({ namesCandidates }: Bounds, world: World, action: Action): World {
   const { peer: index } = action;
   const peer = world.peers[index]!;

@@ -1,4 +1,8 @@
-/** A stranger's folder. Its node.yaml is written last, so a repetition completes what a kill has left. */
+/**
+ * Creates and inspects the folder of a node that joins an open market with `orrery market join`.
+ *
+ * node.yaml is written last, so repeating the command completes a folder that an interrupted one has left.
+ */
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';

@@ -39,6 +39,7 @@ const sentences = new Map<string, (data: ValueMap) => string>([
   ['checkpoint-trusted', ({ height }) => `It has taken that validator's word for block ${height}.`],
 ]);
 
+/** A watcher that prints a node's notable observations as sentences. */
 export function progressWatcher(call: Call): NodeWatcher {
   let isFollowing = false;
   return {

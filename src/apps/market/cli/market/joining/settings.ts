@@ -1,4 +1,6 @@
-/** The settings of a stranger's node: those of its node.yaml, with the changes that the flags ask for. */
+/**
+ * Computes the settings of a node that joins an open market: those of its node.yaml, changed by the command's flags.
+ */
 import { resolve } from 'node:path';
 import type { ValueMap } from '../../../../../kernel/codec.ts';
 import { isTcpAddress, tcpAddressForm } from '../../../../../live/node/address-form.ts';

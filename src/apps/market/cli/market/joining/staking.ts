@@ -1,4 +1,7 @@
-/** What `market join` settles with the ledger before the node of a provider or an auditor starts. */
+/**
+ * The steps of `orrery market join` on the ledger before a provider or an auditor starts: it checks the account's
+ * membership, waits for tokens, and adjusts the stake.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { NodeId } from '../../../../../kernel/ids.ts';
 import { toBigInt } from '../../../../../kernel/numbers/integers.ts';
@@ -24,6 +27,7 @@ export async function readChain<Result extends object>(
   return (await persisting(call, call.terminal.nowMs() + timeoutMs, async () => read(await readerOf(call))))!;
 }
 
+/** Sends a call of the market as a transaction of the wallet `from`, and waits up to 60 s until it is final. */
 export async function sendCall(call: Call, from: string, marketCall: MarketCall): Promise<void> {
   const flags = { ...call.flags, from, timeout: '60', wait: true };
   await sendTransaction({ ...call, flags }, () => ({ type: 'market', call: marketCall }));
@@ -31,9 +35,11 @@ export async function sendCall(call: Call, from: string, marketCall: MarketCall)
 
 export const takesOffers = ({ standing }: Member): boolean => standing === 'active' || standing === 'paused';
 
+/** Whether a member is active or paused, or still has stake. */
 export const isBonded = (member: Member | null): member is Member & { readonly node: NodeId } =>
   member !== null && (takesOffers(member) || member.stake !== 0);
 
+/** Throws `ChainFailed` if the account is banned, or is staked for another node. */
 export function checkMember(member: Member | null, node: NodeId, account: string): void {
   if (member?.standing === 'banned') {
     const advice = '`orrery market leave` withdraws what is left of its stake';
@@ -44,6 +50,7 @@ export function checkMember(member: Member | null, node: NodeId, account: string
   throw new ChainFailed('declined', 'alreadyMember', `the account is staked for ${member.node}: ${advice}`);
 }
 
+/** Polls until the account's balance covers the stake and the fees, or the user interrupts. */
 export async function waitForTokens(call: Call, account: string, stake: number, fees: number): Promise<void> {
   let told: bigint | undefined;
   while (!call.terminal.interrupted.aborted) {

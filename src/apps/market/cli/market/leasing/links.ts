@@ -1,4 +1,7 @@
-/** Follows a model to its artifact, its data lease and that lease's consents. It needs only files. */
+/**
+ * Verifies the chain of evidence from a model to its privacy artifact, its data lease and that lease's consents. It
+ * reads only files, and asks no node.
+ */
 import { dirname, join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { toHex } from '../../../../../kernel/encoding/bytes.ts';

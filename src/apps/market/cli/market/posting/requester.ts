@@ -104,6 +104,7 @@ export class Requester {
   }
 }
 
+/** A job's name, or the start of its id if it has none. */
 export const titleOf = ({ name, job }: JobSummary): string => printable(name ?? job.slice(0, 12));
 
 export function standingWords(job: JobSummary): string {
