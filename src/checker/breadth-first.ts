@@ -1,9 +1,9 @@
 /**
- * Explores a model level by level, so that what it finds is found by the fewest steps.
+ * Explores a model breadth-first, so that each counterexample has the fewest steps.
  *
- * States are numbered in the order in which they are met and expanded in the same order: the states that
- * wait are those numbered from the one whose turn it is, and no queue of numbers is needed. With a
- * reduction the fewest steps are those of the reduced graph.
+ * States are numbered in the order of their discovery, and expanded in that order. The waiting states are therefore
+ * those numbered after the current one, and no queue of numbers is needed. With a reduction, paths are the shortest of
+ * the reduced graph.
  */
 import { assert } from '../kernel/assert.ts';
 import { Discoveries, type Discovery } from './discoveries.ts';
@@ -28,7 +28,7 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
   readonly #waiting: Frontier<State>;
   readonly #stubborn: StubbornSets<State, Action> | null;
   /** The state being expanded. */
-  #turn = 0;
+  #expanding = 0;
   /** Steps from an initial state to that state, and the number at which the next level begins. */
   #level = 0;
   #levelEnd = 0;
@@ -51,7 +51,7 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
   }
 
   get leaving(): number | null {
-    return this.#turn === 0 ? null : this.#turn - 1;
+    return this.#expanding === 0 ? null : this.#expanding - 1;
   }
 
   stateOf(number: number): State {
@@ -59,9 +59,9 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
   }
 
   advance(statesMax: number): boolean {
-    const until = Math.min(this.#turn + statesMax, Number.MAX_SAFE_INTEGER);
-    while (this.end === null && this.#turn < until) {
-      if (this.#turn === this.visited.count) {
+    const until = Math.min(this.#expanding + statesMax, Number.MAX_SAFE_INTEGER);
+    while (this.end === null && this.#expanding < until) {
+      if (this.#expanding === this.visited.count) {
         this.end = this.#wasCut ? 'depth-bound' : 'complete';
       } else {
         this.#leave();
@@ -72,13 +72,13 @@ export class BreadthFirst<State, Action> implements Exploration<State> {
 
   /** Takes every action of the next state to expand, or those of a stubborn set. */
   #leave(): void {
-    const number = this.#turn;
+    const number = this.#expanding;
     if (number === this.#levelEnd) {
       this.#level += 1;
       this.#levelEnd = this.visited.count;
     }
     const state = this.#waiting.take(number);
-    this.#turn += 1;
+    this.#expanding += 1;
     this.#expand(state, number);
     this.#fingerprints.confirm(state, this.visited, number);
   }

@@ -1,10 +1,11 @@
 /**
- * The search for one object's sequential order: Wing & Gong (1993) with Lowe's memoization (2017).
+ * Searches for a sequential order of one object's operations, for linearizability.ts: Wing & Gong (1993) with Lowe's
+ * memoization (2017).
  *
- * From the operations whose predecessors are all placed, one that gives its returned result is placed
- * next, and taken back when nothing can follow. What is placed is closed downwards, so the operations that
- * may come next name it exactly: a memory of (those, state) takes the place of Lowe's bit set, and
- * stays short in long histories. Iterative and bounded by steps; linearizability.ts says what for.
+ * It places next an operation whose predecessors are all placed, and which gives its recorded result there. It
+ * backtracks when no operation can follow. The placed set is closed under predecessors, so the operations that may come
+ * next identify it. The memo is keyed by those and the state in place of Lowe's bit set, so its keys stay short in long
+ * histories. The search is iterative, and bounded by a number of steps.
  */
 import { isObject } from '../kernel/user-code/user-calls.ts';
 import type { HistoricOperation, LinearizationRequest, SequentialSpecification } from './linearizability.ts';

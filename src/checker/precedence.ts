@@ -1,9 +1,8 @@
 /**
- * Arithmetic of "had returned before": partial orders over the indices of a history.
+ * Operations on partial orders over the indices of a history, such as "returned before the other began".
  *
- * An order is given as lists of direct predecessors, `after[i]`; what follows through others need not
- * be in the lists. Here orders are sorted topologically, cut to some of their members without
- * losing what follows through the others, and joined. What is ordered, and why, does not matter here.
+ * An order is given as lists of direct predecessors, `after[i]`, which may omit what follows by transitivity. This file
+ * sorts an order topologically, restricts it to some members while keeping its transitive relations, and joins orders.
  */
 import { assert } from '../kernel/assert.ts';
 

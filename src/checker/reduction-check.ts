@@ -1,10 +1,11 @@
 /**
- * Tries what a model declares for its reduction on sampled states.
+ * Tests the declarations of a model's partial-order reduction on sampled states.
  *
- * For two actions of groups that are not in conflict: neither may forbid the other, and both orders
- * have to lead to the same state. An action that changes nothing that a group awaits may not give that
- * group more to do, and one that changes nothing that a property awaits may not change what it says.
- * A mistake that is found is returned as text; none found proves nothing.
+ * Two actions of groups that are not in conflict must not disable each other, and both of their orders must lead to the
+ * same state. An action that changes nothing that a group awaits must not enable more actions of that group. Likewise,
+ * an action that changes nothing that a property awaits must not change that property's value.
+ *
+ * A mistake is returned as text. Finding none proves nothing.
  */
 import { present } from '../kernel/assert.ts';
 import { Fingerprints } from './fingerprint.ts';

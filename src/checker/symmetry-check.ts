@@ -1,10 +1,8 @@
 /**
- * Tries a model's symmetry on sampled states, since whether it is one cannot be seen in the code.
+ * Tests a model's declared symmetry on the states of random walks, because the code cannot show whether it holds.
  *
- * On states of random walks, a few renamings each: the properties must say the same for the renamed
- * state, its looks must be the renamed looks, both must have the same canonical words, and the states
- * that follow must be the same up to renaming. A mistake that is found is returned as text; none found
- * proves nothing.
+ * A state and its renamed copy must agree in their properties, their canonical words (symmetry.ts) and, up to renaming,
+ * their successors and the `look` of each node. A mistake is returned as text. Finding none proves nothing.
  */
 import { present } from '../kernel/assert.ts';
 import { drawWord, numberedKey, seedKey, type DrawKey } from '../kernel/draws.ts';

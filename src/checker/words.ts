@@ -1,5 +1,5 @@
 /**
- * Growing lists of 32-bit words: what a state is told apart by.
+ * A growing list of 32-bit words, into which a state is serialised so that it can be compared and hashed.
  *
  * A model writes the words of a state into a `WordWriter`; equal words mean equal states, so every
  * field has to be there, and lists of varying length say their length first. Words are compared and

@@ -70,8 +70,8 @@ function slicesJob(hunt: KubernetesHunt): Readonly<Record<string, Value>> {
 
 /** Every index is one worker, which ends when the queue has had no work for a while. */
 function workersJob(hunt: KubernetesHunt): Readonly<Record<string, Value>> {
-  const patience = ['--idle', idle, '--connect-within', connectWithin];
-  const words = ['hunt-worker', ...patience, '--jobs', String(hunt.processors), '--ledger', ledger];
+  const timeoutFlags = ['--idle', idle, '--connect-within', connectWithin];
+  const words = ['hunt-worker', ...timeoutFlags, '--jobs', String(hunt.processors), '--ledger', ledger];
   const spec = { ...indexed(hunt), podFailurePolicy: failurePolicy('FailIndex') };
   return job(hunt, 'workers', spec, pod(hunt, words, [queueAddress(hunt)], hunt.processors));
 }

@@ -1,6 +1,6 @@
 /**
- * A fault that attacks secrets. It exists only in the simulator, from the start of the run, and switches real
- * cryptography on.
+ * The interface between the simulator and a fault that attacks secrets, such as `steal` or `intrude`. Such a fault
+ * exists only in the simulator, is active from the start of the run, and switches real cryptography on.
  */
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import type { Primitives } from '../crypto/primitives.ts';

@@ -1,9 +1,9 @@
 /**
- * Which nodes count as struck, for faults that begin only where not too many nodes of a role would
- * be struck (faults/faults, AtOnce).
+ * Enforces a trigger's `atOnce`: a fault is skipped if it would affect (*strike*) too many nodes of one role at the
+ * same time (`AtOnce` in faults.ts).
  *
- * Such a fault waits for an observation and may strike the nodes that are in a state, so that neither its moment nor
- * its victims are known before the run.
+ * Such a fault waits for an observation, and may select nodes by their state. Neither its time nor its nodes are known
+ * before the run, so they are counted during it.
  */
 import { parseNodeId, type NodeId } from '../kernel/ids.ts';
 import type { Micros } from '../kernel/time.ts';

@@ -1,5 +1,6 @@
 /**
- * Measures the coverage of charts: which states, transitions and guards of each role a run has exercised.
+ * Measures the coverage of charts, which the names here call *intent*: the states, transitions and guards of each role
+ * that a run has exercised.
  *
  * A run gives one small plain value, an `IntentSeen`. An `IntentTally` adds up the values of many runs, in any order.
  * It counts in how many runs something was taken, and not how often within a run. Only honest nodes count, because only

@@ -1,4 +1,4 @@
-/** Judges the input of an operation before an actor sees it, in the same way for every way in. */
+/** Validates the input of an operation before an actor sees it. The same checks apply wherever the call comes from. */
 import * as Result from 'effect/Result';
 import * as Schema from 'effect/Schema';
 import type { OperationDefinition, OperationDefinitions } from '../authoring/actors/define.ts';

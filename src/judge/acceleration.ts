@@ -1,4 +1,7 @@
-/** What the verdict of a run through WebGPU says: its numerics tag, and where each node trained. */
+/**
+ * Records for the verdict of a run with WebGPU which numerics it used, and how often each node trained on a device or
+ * fell back to WebAssembly.
+ */
 import type { TaskPlacement } from '../kernel/node/tasks.ts';
 import { counted, printable } from '../kernel/text/plain-words.ts';
 

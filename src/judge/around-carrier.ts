@@ -1,4 +1,4 @@
-/** The invariant of a scenario with `carry`. It watches which nodes use a link, whichever way their frames came there. */
+/** The invariant of a scenario with `carry`: no node that has a carrier uses a direct link to another machine. */
 import { MachineRoutes, type Placing } from '../kernel/network/machines.ts';
 import { factOf, observing, satisfied, violated, type Property } from '../kernel/properties.ts';
 

@@ -1,4 +1,4 @@
-/** What an evaluation counts during a run, and the input for its judgement at the end. */
+/** The types of what the judge (evaluate.ts) counts during a run, and of what it is told at the run's end. */
 import type { Fact, Observation, Property } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Finding } from './verdict.ts';

@@ -1,4 +1,4 @@
-/** The way into this folder: from the file of a program to its role. */
+/** The entry point of this folder: loads an ordinary Node program from its file, and makes a role of it. */
 import { hash } from 'node:crypto';
 import { join } from 'node:path';
 import type { RoleDefinition } from '../authoring/actors/define.ts';

@@ -1,4 +1,7 @@
-/** What can be said of a process from outside. People and guided searches read this in place of the journal. */
+/**
+ * A small summary of a simulated process, such as its open handles and its last line of output. People and guided
+ * searches read it in place of the journal of inputs.
+ */
 import type { ValueMap } from '../kernel/codec.ts';
 import type { RecordCommand } from '../kernel/contract.ts';
 import type { StepCommand } from '../kernel/step.ts';

@@ -77,7 +77,7 @@ export interface ExecutePorts extends Omit<Supplies, 'sha256' | 'publicKeyOf'> {
   readonly signal: AbortSignal;
   readonly onProgress: (progress: RunProgress) => void;
   readonly recorder?: RunRecorder;
-  /** Collects figures during the run. */
+  /** Takes measurements during the run. */
   readonly watch?: RunWatch;
   /** Is shown the tasks of the run, to measure its merges. */
   readonly mergeWatch?: MergeWatch | undefined;

@@ -1,4 +1,7 @@
-/** Tells the reader of a failure what its own message cannot show: earlier damage, or why a trigger never fired. */
+/**
+ * Adds remarks to findings about causes that their own messages cannot show, such as a datagram that a fault corrupted
+ * earlier, or why a trigger never fired.
+ */
 import type { Finding } from '../judge/verdict.ts';
 import { isEnabled } from '../kernel/editions.ts';
 import type { Observation } from '../kernel/properties.ts';

@@ -57,7 +57,7 @@ export interface RunRecorder {
   abandon(): void;
 }
 
-/** Collects figures during a run; with each observation it gets the counters up to that moment. */
+/** Takes measurements during a run. With each observation, it gets the counters up to that moment. */
 export interface RunWatch {
   observe(observation: Observation, counters: Readonly<Counters>): void;
 }

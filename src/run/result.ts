@@ -139,7 +139,7 @@ export interface RunResult {
   readonly calls?: CallCounts;
   /** Why written calls without `expect` were declined, and why operations never worked, in words. */
   readonly refusals?: readonly string[] | undefined;
-  /** The figures of the delivered model, and what it has learned from. */
+  /** Lines with the metrics of the delivered model, and the data that it has learned from. */
   readonly resultLines?: readonly string[];
   /** What the artifact of the model states, a line each. */
   readonly artifactLines?: readonly string[];

@@ -1,4 +1,7 @@
-/** The nodes of a stored run, each with its role and configuration: what folding its inputs needs. */
+/**
+ * Rebuilds the *cast* of a stored run: its nodes, each with its role and configuration. Replaying their inputs needs
+ * it.
+ */
 import type { NodeSpecification } from '../host/node.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { ed25519Node } from '../platform/ed25519.ts';

@@ -1,4 +1,7 @@
-/** Keeps waits that only the simulation has caused apart from the failures of the system under test. */
+/**
+ * Distinguishes failures of the system under test from stalls and crashes that a limit of the simulated database may
+ * have caused, by making a query wait for another connection's transaction.
+ */
 import type { Finding } from '../judge/verdict.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';

@@ -1,4 +1,7 @@
-/** Lets the scenario of a training run as its statistics, which measure no model and have fewer rounds. */
+/**
+ * Adapts the scenario of a training when it runs as statistics. Statistics train no model and have fewer rounds, so
+ * expectations about a model and faults of later rounds are left out, each with a note.
+ */
 import type { StatisticsDefinition } from '../authoring/protocols/results/statistics.ts';
 import { resolveFaults } from './faults/faults.ts';
 import type { ResolveContext } from './resolve-context.ts';

@@ -1,8 +1,8 @@
 /**
- * The environment keys of a scenario: `network`, `device`, `disk`, `clock`, `start`.
+ * The environment keys of a scenario: `network`, `device`, `disk`, `clock` and `start`.
  *
- * One topic from both sides: the schemas of the words, the environment that they mean, and the words of
- * a given environment. A key that is left out has the value of its profile or default below.
+ * This file has their schemas, and converts between their written form and a resolved environment, in both directions.
+ * A key that is left out has the value of its profile or default below.
  */
 import * as Schema from 'effect/Schema';
 import {

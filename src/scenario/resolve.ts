@@ -1,9 +1,9 @@
 /**
- * From the text of a scenario file to a ResolvedScenario, or to everything that is wrong with it.
+ * Turns the text of a scenario file into a `ResolvedScenario`, or into a list of all its problems.
  *
- * The steps: parse (source.ts), apply `--set` (overrides.ts), decode keys and units by the schema of
- * the registry (words.ts), and decide what the words mean for the nodes of this scenario. Nothing is
- * read or written here; role files are loaded beforehand by run/load.
+ * It parses the text (text/source.ts), applies `--set` (text/overrides.ts), decodes keys and units by the registry's
+ * schema (words.ts), and decides what the values mean for the nodes of this scenario. It reads and writes no file:
+ * load.ts imports role files beforehand.
  */
 import { SectionRefused } from '../authoring/protocols/define.ts';
 import type { DefaultsInput } from '../authoring/protocols/sections/section-defaults.ts';

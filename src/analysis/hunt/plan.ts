@@ -89,7 +89,9 @@ export interface Planned {
 export interface HuntedWorstCase {
   /** A text says why the rule was not searched. */
   readonly found: WorstCase | string;
-  /** Whether the hunt plays the flaw that was found, or why not. It is `none` if the search has found no flaw. */
+  /**
+   * Whether the hunt's attackers exploit the flaw that the search found, or why not. It is `none` if it found no flaw.
+   */
   readonly played: 'found' | 'notInEdition' | 'notUsable' | 'none';
 }
 

@@ -44,7 +44,7 @@ export type RunOrder =
 
 export type ToProcess = ProcessSetup | { readonly kind: 'run'; readonly order: RunOrder };
 
-/** The figures of a run; the parent process knows its key. */
+/** The result of a run as the ledger stores it, without its key, which the parent process knows. */
 export type RunFigures = Omit<LedgerEntry, 'code' | 'scenario' | 'seed' | 'id' | 'attempts'>;
 
 export type FromProcess =

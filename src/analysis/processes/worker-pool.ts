@@ -21,7 +21,7 @@ export interface MadeRun {
 
 export type { LostRun };
 
-/** A run to execute, and the callback that gets its figures. */
+/** A run to execute, and the callback that gets its result. */
 export interface OrderedRun {
   readonly order: RunOrder;
   readonly ended: (outcome: MadeRun | LostRun) => void | Promise<void>;

@@ -1,4 +1,7 @@
-/** What a shrunk scenario expects: the property that fails, and nothing that a fix of the bug could make vacuous. */
+/**
+ * Shrinks the expectations of a scenario to the failing property, and drops any demand that would make the scenario
+ * vacuous once the bug is fixed.
+ */
 import { hasOrdinaryCalls } from '../../faults/calls/plan.ts';
 import { faultKindOf } from '../../faults/registry.ts';
 import { evaluationOptions } from '../../scenario/properties/evaluation-options.ts';

@@ -14,7 +14,7 @@ import type { Smallest } from './smallest.ts';
 /** A schedule of at most this many faults and reseeds is short enough. */
 const entriesMin = 2;
 /** The walk ends after this many steps for each further entry, or this many events, without a removal. */
-const patience = { stepsPerEntry: 100, events: 1_000_000 };
+const giveUpAfter = { stepsPerEntry: 100, events: 1_000_000 };
 
 const entriesOf = ({ faults, reseed }: ResolvedScenario): number => faults.length + reseed.length;
 
@@ -22,8 +22,12 @@ export async function tryOtherSchedules(smallest: Smallest): Promise<void> {
   const { trials } = smallest;
   const random = new Random(0, 0, 0);
   let best = { scenario: smallest.scenario, step: 0, events: trials.events };
-  for (let step = 0; step - best.step < patience.stepsPerEntry * (entriesOf(best.scenario) - entriesMin); step += 1) {
-    if (trials.events - best.events > patience.events) break;
+  for (
+    let step = 0;
+    step - best.step < giveUpAfter.stepsPerEntry * (entriesOf(best.scenario) - entriesMin);
+    step += 1
+  ) {
+    if (trials.events - best.events > giveUpAfter.events) break;
     const run = await smallest.observed();
     const moves = random.pick([[neutralMoves], [removingMoves], [removingMoves, neutralMoves]]);
     const { scenario } = moves.reduce((changed, list) => moved(changed, list, random), run);

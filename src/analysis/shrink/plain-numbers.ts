@@ -1,9 +1,9 @@
 /**
- * Numbers that a person would write: 1, 2 and 5 times powers of ten, and others cut to few digits.
+ * Shrinks numbers towards *plain* ones: 1, 2 and 5 times a power of ten, or else numbers with few digits.
  *
- * A span or factor is made smaller by bisecting over the plain numbers below it; a moment is made
- * rounder. Both ask a caller which numbers still fail, and both leave a
- * number as it is that cannot be made simpler, so that asking again changes nothing.
+ * A duration or factor is lowered by bisection over the plain numbers below it, and a point in time is rounded. A
+ * callback says which numbers still fail. A number that cannot be simplified stays, so a second attempt changes
+ * nothing.
  */
 
 /** Whether the run with this number substituted still fails in the same way. */

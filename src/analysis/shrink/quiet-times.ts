@@ -1,8 +1,8 @@
 /**
- * Keeps the time that a scenario gives its system before a call.
+ * Keeps shrinking from shortening the *quiet time* before a call: the time since earlier calls and faults.
  *
- * A read at 9 s, after writes until 3 s, lets the copies agree for six seconds. Directly after a write or a fault,
- * correct code would fail that read too. No run tells how much of the time it needs, so all of it stays.
+ * For example, a read at 9 s after writes until 3 s gives replicas six seconds to agree. Directly after a write or a
+ * fault, correct code would fail that read too. No run shows how much of the time is needed, so all of it is kept.
  */
 import { clientOf, clientsOf, type MadeCall } from '../../faults/calls/plan.ts';
 import type { Fault } from '../../faults/faults.ts';

@@ -1,6 +1,6 @@
 /**
- * The comment above a shrunk scenario: what fails, where it was found, how much smaller it became, and how
- * sure one may be that nothing of it could go.
+ * Writes the name, the description and the opening comment of a shrunk scenario. The comment says what fails, where it
+ * was found, how much smaller it became, and whether it was shown to be minimal.
  */
 import { messageLine } from '../../kernel/node/timer-names.ts';
 import { counted, printable } from '../../kernel/text/plain-words.ts';

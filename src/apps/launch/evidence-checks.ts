@@ -1,4 +1,7 @@
-/** The checks of what other commands have shown: the simulator, a backup, a soak and a release. */
+/**
+ * The checks of `orrery ready` that need evidence besides the deployment: simulated runs, a backup, a soak and a
+ * release.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';

@@ -1,4 +1,7 @@
-/** Whether a network outlasts the number of faults that its operator claims: of nodes, and of machines. */
+/**
+ * The checks of `orrery ready` that a network keeps its quorums when as many nodes or machines fail as its operator
+ * claims to tolerate.
+ */
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { toBigInt } from '../../kernel/numbers/integers.ts';
 import { counted } from '../../kernel/text/plain-words.ts';

@@ -1,4 +1,7 @@
-/** How an incarnation of `orrery peer start` begins: without a roster, on WebSockets, and always on the same port. */
+/**
+ * Starts each incarnation of the peer of `orrery peer start`. This peer has no roster, uses WebSockets, and keeps its
+ * port across incarnations.
+ */
 import { peers } from '../../actors/peers/system.ts';
 import { ProgramRunner } from '../../compute/program-runner.ts';
 import { cachedRunners, computeThreads } from '../../compute/task-runners.ts';

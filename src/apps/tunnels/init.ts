@@ -100,12 +100,12 @@ certificateKeyFile: certificate.key
 profile: "1.2"
 routes:
 ${routes.map((route) => `  - ${flowMap(route)}`).join('\n')}
-${patience}# Only these keys get a session. "orrery tunnel add-client" adds one.
+${timeoutSettings}# Only these keys get a session. "orrery tunnel add-client" adds one.
 clients: []
 `;
 }
 
-const patience = `# On a slow or far line, a link needs this long to open, and probes wait this long behind data.
+const timeoutSettings = `# On a slow or far line, a link needs this long to open, and probes wait this long behind data.
 giveUpAfter: 30s
 `;
 
@@ -163,7 +163,7 @@ ${first.verify(first.publicKey) ? '  certificateFile: certificate.pem\n' : ''}pr
 policy: adaptive
 routes:
 ${routes.map((route) => `  - ${flowMap(route)}`).join('\n')}
-${patience}${mimics(server) ? '' : frequentProbes}`;
+${timeoutSettings}${mimics(server) ? '' : frequentProbes}`;
   writeDraft(folder, { [configurationFile]: text, 'client.key': `${toHex(secret)}\n`, 'certificate.pem': pem });
   try {
     orRefuse('write', file, () => listClient(file, name, publicKeyOf(secret)));

@@ -1,11 +1,10 @@
 /**
- * Dice with scripted outcomes, and the enumeration of all their outcomes.
+ * Enumerates all outcomes of the random draws of one step.
  *
- * A step is taken once for each sequence of outcomes: it is given a script, and where it asks for one
- * choice more than the script has, the first outcome is taken and the others are noted to be tried. So
- * every outcome of `choose` is met, also where an earlier outcome changes which later choices there
- * are. Draws of one input are keyed by their purpose alone, so that asking again for the same purpose
- * gives the same, as in a run.
+ * The step is repeated with different *scripts*, each a list of outcomes. If it draws once more than its script covers,
+ * it gets the first outcome, and the others are queued as new scripts. So every outcome of `choose` is tried, even if
+ * an earlier outcome changes which draws follow. As in a run, the draws of one input are keyed by their purpose, so the
+ * same purpose gives the same outcome.
  */
 import {
   childKey,

@@ -1,10 +1,9 @@
 /**
- * Things that are found again by a pair of words, such as what came of one part of a state meeting another.
+ * A cache whose keys are pairs of 32-bit words, such as the numbers of a node's state and of a frame.
  *
- * A checked system looks up pairs at every step, and holds thousands of them for a few thousand states.
- * A Map would need one key for both words, which is beyond what V8 keeps without an object of its own:
- * some 80 bytes per pair, where three words per slot take 17 to 34. Open addressing with linear probes, at
- * most 70 % full; nothing is ever taken out again.
+ * The checker looks up pairs at every step. A Map would need one key for both words, which V8 would store as an object:
+ * about 80 bytes for each pair, against 17 to 34 here. The table uses open addressing with linear probing, is at most
+ * 70 % full, and never removes an entry.
  */
 
 const wordsInSlot = 3;

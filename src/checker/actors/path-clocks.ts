@@ -1,10 +1,9 @@
 /**
- * What timers and disks demand of the times of a path, taken from its steps.
+ * Derives the constraints that timers and disks put on the times of a path's steps, and solves them by path-times.ts.
  *
- * A timer that fires does so exactly its delay after it was armed; one that does not fire was
- * cancelled, armed again or lost in a crash before, or the path ends before. (Where its delay is drawn,
- * the declared value of `uniform` is taken for the shortest.) Saves are answered one after another,
- * each exactly a disk's time after the disk was free for it.
+ * A timer that fires does so exactly its delay after it was armed. Any other timer must be cancelled, armed again or
+ * lost in a crash before it is due, unless the path ends first. For a drawn delay, the declared value of `uniform`
+ * counts as the shortest. A disk answers saves one after another, each a fixed time after it became free for that save.
  */
 import { microsPerMs, type Micros } from '../../kernel/time.ts';
 import { timerWords } from './action-text.ts';

@@ -1,9 +1,9 @@
 /**
- * Plain values with nodes renamed wherever they are mentioned: as texts, inside of texts, and as keys.
+ * Renames nodes throughout a plain value: in whole strings, inside strings, and in keys.
  *
- * Lists keep their order, because it may be one of arrival. Only where a field is declared to hold a
- * set of nodes, which roles write in id order, the renamed list is put into id order again. A field that
- * is not declared costs savings; one that is declared wrongly makes states one that are not.
+ * Lists keep their order, because it may be an order of arrival. Only a field that is declared to hold a set of nodes
+ * is sorted by id again. Omitting such a declaration only makes the symmetry save fewer states, whereas a wrong one
+ * merges states that differ.
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';

@@ -17,7 +17,7 @@ export interface Conflict {
 export type Violation = Conflict & { readonly last: Call };
 
 /** The steps for one answer after which a conflict is first looked for among the latest calls alone. */
-export const firstPatience = 20_000;
+export const firstAnswerSteps = 20_000;
 
 /** Turns calls into the operations that the search puts in order. Declined calls are left out. */
 export function operationsOf(machine: Machine, calls: readonly Call[]): Operation[] {
@@ -39,11 +39,16 @@ export function relaxed(operations: readonly Operation[], isWaived: (operation: 
 }
 
 /** The total number of steps that a search may take for a given number of calls. */
-export const stepsFor = (calls: number, patience: number): number => 2 * patience + limits.orderStepsPerCall * calls;
+export const stepsFor = (calls: number, answerSteps: number): number =>
+  2 * answerSteps + limits.orderStepsPerCall * calls;
 
-/** The earliest violation; undefined if the calls are linearizable. One answer may take `patienceMax` steps. */
-export function firstViolation(machine: Machine, calls: readonly Call[], patienceMax: number): Violation | undefined {
-  const conflict = conflictIn(machine.start, operationsOf(machine, calls), patienceMax);
+/** The earliest violation; undefined if the calls are linearizable. One answer may take `answerStepsMax` steps. */
+export function firstViolation(
+  machine: Machine,
+  calls: readonly Call[],
+  answerStepsMax: number,
+): Violation | undefined {
+  const conflict = conflictIn(machine.start, operationsOf(machine, calls), answerStepsMax);
   if (conflict === undefined) return undefined;
   const { call, ended } = conflict.unexplained;
   if (!conflict.isProven) return { ...conflict, last: call };
@@ -62,24 +67,28 @@ export function firstViolation(machine: Machine, calls: readonly Call[], patienc
   // A bisection that begins with the likeliest candidate.
   for (let [low, high, next] = [0, candidates.length, 0]; low < high; next = (low + high) >> 1) {
     const last = candidates[next]!;
-    const earlier = conflictIn(machine.start, operationsOf(machine, callsUpTo(calls, last.end!.rank)), patienceMax);
+    const earlier = conflictIn(machine.start, operationsOf(machine, callsUpTo(calls, last.end!.rank)), answerStepsMax);
     if (earlier?.isProven === true) [violation, high] = [{ ...earlier, last }, next];
     else low = next + 1;
   }
   return violation;
 }
 
-function conflictIn(start: string, operations: readonly Operation[], patienceMax: number): Conflict | undefined {
+function conflictIn(start: string, operations: readonly Operation[], answerStepsMax: number): Conflict | undefined {
   const search = new OrderSearch(start, operations);
-  const stepsMax = stepsFor(operations.length, patienceMax);
-  for (let patience = Math.min(firstPatience, patienceMax); ; patience = Math.min(10 * patience, patienceMax)) {
-    const end = search.run(patience, stepsMax);
+  const stepsMax = stepsFor(operations.length, answerStepsMax);
+  for (
+    let answerSteps = Math.min(firstAnswerSteps, answerStepsMax);
+    ;
+    answerSteps = Math.min(10 * answerSteps, answerStepsMax)
+  ) {
+    const end = search.run(answerSteps, stepsMax);
     if (end === 'ordered') return undefined;
     const { unexplained, otherResults } = search;
     const begun = operations.filter((operation) => operation.begun <= unexplained.ended);
-    const recent = recentConflict(start, begun, unexplained, patience);
+    const recent = recentConflict(start, begun, unexplained, answerSteps);
     const isProven = end === 'impossible' || recent !== undefined;
-    if (isProven || patience === patienceMax) {
+    if (isProven || answerSteps === answerStepsMax) {
       return { isProven, unexplained, otherResults, operations: recent ?? begun };
     }
   }

@@ -6,7 +6,7 @@ import type { Fact, PropertyOutcome } from '../../kernel/properties.ts';
 import { abridged } from '../../kernel/text/plain-words.ts';
 import type { CallTimeline, TimelineCall } from '../../kernel/verdicts/call-timeline.ts';
 import type { Call, HistoryModel, Machine } from './calls.ts';
-import { firstPatience, operationsOf, relaxed, stepsFor, type Violation } from './decide.ts';
+import { firstAnswerSteps, operationsOf, relaxed, stepsFor, type Violation } from './decide.ts';
 import { OrderSearch, type Operation } from './search.ts';
 import { tokenWords } from './tokens.ts';
 
@@ -70,7 +70,7 @@ function possibleResults({ machine, calls, violation: { unexplained, otherResult
     if (possible.length === shownResultsMax || (possible.length > 0 && steps > explainingSteps)) break;
     const operations = operationsOf(machine, [...others, { ...call, end: { ...call.end!, result } }]);
     const search = new OrderSearch(machine.start, operations, ended);
-    if (search.run(explainingSteps, stepsFor(others.length, firstPatience)) === 'ordered') possible.push(result);
+    if (search.run(explainingSteps, stepsFor(others.length, firstAnswerSteps)) === 'ordered') possible.push(result);
     steps += search.steps;
   }
   return possible;
@@ -103,7 +103,7 @@ function neededCalls({ machine, violation: { unexplained, operations, isProven }
     const more = new Set([...waived, ...some]);
     const rest = relaxed(operations, (operation) => more.has(operation));
     const search = new OrderSearch(machine.start, rest, unexplained.ended);
-    const end = search.run(firstPatience, firstPatience);
+    const end = search.run(firstAnswerSteps, firstAnswerSteps);
     stepsLeft -= search.steps + operations.length;
     if (end === 'impossible') waived = more;
     else if (some.length > 1) {

@@ -10,7 +10,7 @@
 import { present } from '../../kernel/assert.ts';
 import { fromPlain } from '../../kernel/values/rich-values.ts';
 import type { Call, HistoryModel } from './calls.ts';
-import { firstPatience, firstViolation, operationsOf } from './decide.ts';
+import { firstAnswerSteps, firstViolation, operationsOf } from './decide.ts';
 import type { JudgedPart } from './explain.ts';
 import { absent, type Item, type Items } from './items.ts';
 import { tokenOf } from './tokens.ts';
@@ -52,7 +52,7 @@ function checkProjection({ model, calls, items }: History, kept: readonly Item[]
   const projection = calls.flatMap((call) => projectCall(call, items, keptSet) ?? []);
 
   const machine = model.newMachine();
-  const violation = firstViolation(machine, projection, firstPatience);
+  const violation = firstViolation(machine, projection, firstAnswerSteps);
   return violation?.isProven === true ? { machine, calls: projection, violation, isNarrowed: true } : undefined;
 }
 

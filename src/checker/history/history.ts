@@ -13,7 +13,7 @@ import {
 import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { isPrivateRef } from '../../kernel/vault.ts';
 import { callsUpTo, HistoryRefused, type Call, type HistoryModel } from './calls.ts';
-import { firstPatience } from './decide.ts';
+import { firstAnswerSteps } from './decide.ts';
 import { describeMissingEvidence } from './evidence.ts';
 import { endWords, outcomeOfViolation, type JudgedPart } from './explain.ts';
 import { judgePart } from './judge-part.ts';
@@ -152,7 +152,7 @@ function worstPart(model: HistoryModel, all: readonly Call[]): JudgedPart | unde
     let judged: JudgedPart | undefined;
     try {
       // Once the history cannot pass, the other parts get a short look.
-      judged = judgePart(model, calls, hasGivenUp ? firstPatience : limits.orderStepsMax);
+      judged = judgePart(model, calls, hasGivenUp ? firstAnswerSteps : limits.orderStepsMax);
     } catch (error) {
       if (!(error instanceof HistoryRefused)) throw error;
       [refusal, hasGivenUp] = [error, true];

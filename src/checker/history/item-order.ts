@@ -7,7 +7,7 @@
  */
 import { limits } from '../../kernel/limits.ts';
 import type { Call, Machine } from './calls.ts';
-import { firstPatience, operationsOf, stepsFor } from './decide.ts';
+import { firstAnswerSteps, operationsOf, stepsFor } from './decide.ts';
 import type { Item, Items } from './items.ts';
 import { OrderSearch, type Operation, type Turn } from './search.ts';
 
@@ -35,7 +35,7 @@ const asInQueue: Guess = ({ begun, ended }) => ({ earliest: justBefore(begun), l
 const inAnyOrder: Guess = () => ({ earliest: -Infinity, latest: Infinity });
 
 /** A collection grows with its history, and each use of the model then costs more steps. */
-const patiencePerCall = 50;
+const answerStepsPerCall = 50;
 const stepsPerPairOfCalls = 4;
 
 /** Tries a few likely orders of the items, and returns whether one of them explains the calls. False proves nothing. */
@@ -51,12 +51,12 @@ export function hasGuessedOrder(machine: Machine, calls: readonly Call[], items:
     }
   }
   const hasLists = calls.some((call) => items.shownBy(call).length > 1);
-  const patience = firstPatience + patiencePerCall * calls.length;
-  const stepsMax = stepsFor(calls.length, patience) + stepsPerPairOfCalls * calls.length ** 2;
+  const answerSteps = firstAnswerSteps + answerStepsPerCall * calls.length;
+  const stepsMax = stepsFor(calls.length, answerSteps) + stepsPerPairOfCalls * calls.length ** 2;
   return [...(hasLists ? [asInList, asInSet] : []), asInQueue, inAnyOrder].some((guess) => {
     const guessed = delayedToTurns(withTurns(operations, items, sightings, guess));
     if (guessed.some(({ begun, ended }) => begun > ended)) return false;
-    return new OrderSearch(machine.start, guessed).run(patience, stepsMax) === 'ordered';
+    return new OrderSearch(machine.start, guessed).run(answerSteps, stepsMax) === 'ordered';
   });
 }
 

@@ -2,25 +2,25 @@
 import { partitionPoint } from '../../kernel/collections/binary-search.ts';
 import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { callsUpTo, type Call, type HistoryModel, type Machine } from './calls.ts';
-import { firstPatience, firstViolation, operationsOf } from './decide.ts';
+import { firstAnswerSteps, firstViolation, operationsOf } from './decide.ts';
 import type { JudgedPart } from './explain.ts';
 import { findProjectedViolation } from './few-items.ts';
 import { hasGuessedOrder } from './item-order.ts';
 import { Items } from './items.ts';
 
-/** Undefined if the calls are linearizable. The plain search may take `patience` steps for one answer. */
-export function judgePart(model: HistoryModel, calls: readonly Call[], patience: number): JudgedPart | undefined {
+/** Undefined if the calls are linearizable. The plain search may take `answerSteps` steps for one answer. */
+export function judgePart(model: HistoryModel, calls: readonly Call[], answerSteps: number): JudgedPart | undefined {
   const items = itemsIn(model, calls);
-  if (items === undefined) return searched(model, calls, patience);
+  if (items === undefined) return searched(model, calls, answerSteps);
   const machine = model.newMachine();
   if (hasGuessedOrder(machine, calls, items)) return undefined;
-  const brief = searched(model, calls, firstPatience);
+  const brief = searched(model, calls, firstAnswerSteps);
   if (brief?.violation.isProven !== false) return brief;
   const last = firstUnguessed(machine, calls, items);
   const known = callsUpTo(calls, last.end!.rank);
   const judged =
     unlessModelThrows(() => findProjectedViolation({ model, calls: known, items }, last)) ??
-    searched(model, calls, patience);
+    searched(model, calls, answerSteps);
   if (judged?.violation.isProven !== false || judged.violation.unexplained.ended >= last.end!.rank) return judged;
   // The guesses came further than the plain search, so theirs is the answer to look at.
   const operations = operationsOf(judged.machine, known);
@@ -28,9 +28,9 @@ export function judgePart(model: HistoryModel, calls: readonly Call[], patience:
   return unexplained ? { ...judged, violation: { ...judged.violation, unexplained, operations, last } } : judged;
 }
 
-function searched(model: HistoryModel, calls: readonly Call[], patience: number): JudgedPart | undefined {
+function searched(model: HistoryModel, calls: readonly Call[], answerSteps: number): JudgedPart | undefined {
   const machine = model.newMachine();
-  const violation = firstViolation(machine, calls, patience);
+  const violation = firstViolation(machine, calls, answerSteps);
   return violation && { machine, calls, violation };
 }
 

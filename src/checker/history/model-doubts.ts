@@ -1,7 +1,7 @@
 /** Looks for the cause of a violation in a user's model, before the role is blamed. */
 import { UserMistake } from '../../kernel/user-code/user-calls.ts';
 import { callsUpTo, HistoryRefused, type Call, type HistoryModel } from './calls.ts';
-import { firstPatience, operationsOf } from './decide.ts';
+import { firstAnswerSteps, operationsOf } from './decide.ts';
 import type { JudgedPart } from './explain.ts';
 import { OrderSearch } from './search.ts';
 import { tokenWords } from './tokens.ts';
@@ -25,7 +25,9 @@ export function doubtsAbout(model: HistoryModel, all: readonly Call[], { machine
 function hasOrder(newMachine: HistoryModel['newMachine'], calls: readonly Call[]): boolean {
   try {
     const machine = newMachine();
-    return new OrderSearch(machine.start, operationsOf(machine, calls)).run(firstPatience, firstPatience) === 'ordered';
+    return (
+      new OrderSearch(machine.start, operationsOf(machine, calls)).run(firstAnswerSteps, firstAnswerSteps) === 'ordered'
+    );
   } catch (error) {
     if (error instanceof UserMistake || error instanceof HistoryRefused) return false;
     throw error;

@@ -126,10 +126,10 @@ export class OrderSearch {
     return [...(this.#otherResults.get(this.unexplained) ?? [])];
   }
 
-  /** Searches until one answer has taken `patience` steps, or all have taken `stepsMax`. It can be called again. */
-  run(patience: number, stepsMax: number): SearchEnd {
+  /** Searches until one answer has taken `answerSteps` steps, or all have taken `stepsMax`. It can be called again. */
+  run(answerSteps: number, stepsMax: number): SearchEnd {
     while (this.#front < this.#byEnd.length) {
-      const end = this.#explainFront(Math.min(this.#stepsAtFront + patience, stepsMax));
+      const end = this.#explainFront(Math.min(this.#stepsAtFront + answerSteps, stepsMax));
       if (end !== 'ordered') return end;
       this.#forgetOldLayers();
     }

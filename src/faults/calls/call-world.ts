@@ -1,4 +1,4 @@
-/** What the driver of calls is given. */
+/** The interfaces through which the driver of a scenario's calls (driver.ts) uses a simulated or a live world. */
 import type { OperationDefinitions, RoleDefinition } from '../../authoring/actors/define.ts';
 import type { OwnerOperation } from '../../host/operations.ts';
 import type { ValueMap } from '../../kernel/codec.ts';

@@ -1,4 +1,7 @@
-/** The callers of services as users: each has a session with each role, and the ids that earlier answers gave it. */
+/**
+ * Keeps the state of the simulated users who call a program's HTTP service: each one's session with each role, and the
+ * ids that earlier answers gave it.
+ */
 import {
   keptIdsMax,
   sessionField,

@@ -1,4 +1,7 @@
-/** Makes a value of a schema that stands for a number: different numbers give different values, where bounds allow. */
+/**
+ * Generates a value that fits a schema from a number, such as a call's serial number. Different numbers give different
+ * values, as far as the schema's bounds allow.
+ */
 import type * as SchemaAST from 'effect/SchemaAST';
 import { findCollectionSchema, type CollectionSchema } from '../../authoring/protocols/schemas/rich-schemas.ts';
 import { constraintsOf, integerRange } from '../../authoring/protocols/schemas/value-constraints.ts';

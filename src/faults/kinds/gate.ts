@@ -1,4 +1,7 @@
-/** Frames one way that wait until the gate opens, while the connection stays up. */
+/**
+ * The fault `gate`, which holds back the frames of one direction until it ends. The connection stays up, and datagrams
+ * are dropped.
+ */
 import * as Schema from 'effect/Schema';
 import { described } from '../../authoring/protocols/schemas/quantities.ts';
 import type { Micros } from '../../kernel/time.ts';

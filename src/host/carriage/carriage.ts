@@ -83,8 +83,8 @@ export type OutgoingPiece = { readonly to: NodeId; readonly content: Uint8Array 
 /** This many pieces are acknowledged at once; fewer wait a quarter of a round trip for a piece that goes back. */
 const piecesOfReceipt = 8;
 
-/** An idle link is tested this many times within the carrier's patience. */
-const probesOfPatience = 4;
+/** An idle link is tested this many times within the carrier's time-out, `patienceUs`. */
+const probesPerTimeout = 4;
 
 const probe: CarriedPiece['segments'] = [[0, new Uint8Array(0)]];
 const noReceipt = { expected: 0, early: new Uint8Array(0) };
@@ -183,7 +183,7 @@ export class Carriage {
 
   #handlePieceOfLink(pair: Pair, link: CarriedLink, piece: CarriedPiece, now: Micros): void {
     const { node, peer } = pair;
-    if (this.#ports.hearsOfLinks(node)) link.probeAt = now + Math.ceil(this.#figures.patienceUs / probesOfPatience);
+    if (this.#ports.hearsOfLinks(node)) link.probeAt = now + Math.ceil(this.#figures.patienceUs / probesPerTimeout);
     if (window.acknowledgePieces(link.sending, piece, now)) link.heardAt = now;
     if (piece.segments.length === 0) return;
     const accepted = window.acceptPiece(link.receiving, piece);

@@ -1,4 +1,7 @@
-/** The words that stand in braces in the `args` and `env` of a program. */
+/**
+ * The placeholders, such as `{node}`, that the `args` and `env` of a program may contain, and the names that make a
+ * program a PostgreSQL server.
+ */
 import { looksLike } from '../text/misspelt.ts';
 
 export const placeholdersOf = (roles: readonly string[]): string[] => [

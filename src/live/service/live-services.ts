@@ -34,7 +34,10 @@ export interface LiveServices extends SystemServices {
   readonly deployed?: (request: DeploymentRequest) => Promise<SystemDeployment> | undefined;
   /** Undefined for the carrier of another system. Rejects with `NodeRefused`. */
   readonly askOverCarrier?: (contact: FirstContact) => Promise<AnswerOfPeer> | undefined;
-  /** Loads a node whose steward decides what it plays. Undefined if the network or the node is not this system's. */
+  /**
+   * Loads a node whose steward decides which scenarios it runs. Undefined if the network or the node is not this
+   * system's.
+   */
   readonly loadStewarded?: (
     configuration: NodeConfiguration,
     request: NodeConfigurationRequest,
@@ -78,7 +81,7 @@ export interface NodeFiles {
   readonly ownPathsUnder: (name: string, list: (path: string) => readonly string[]) => string[] | undefined;
 }
 
-/** What a system changes in the play of a node. */
+/** What a system changes in a node's run in one scenario (supervisor/play.ts). */
 export interface PlayExtension {
   /** The node as it must run. */
   readonly loaded: LoadedNode;

@@ -144,7 +144,7 @@ async function loadConfiguredMachine(
   return lone.kind === 'refused' ? lone : { kind: 'loaded', machine: { members: [lone.member] } };
 }
 
-/** Under a signed roster, a system may decide what a member plays. Any other plays its own scenario. */
+/** Under a signed roster, a system may decide which scenarios a node runs. Any other node runs its own scenario. */
 function memberLoaderOf(request: NodeConfigurationRequest, options: LoadNodeOptions): LoadMember {
   return async (configuration, scenario, layout = scenario) => {
     const opened = await openMembership(configuration, layout);

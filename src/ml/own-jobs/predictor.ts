@@ -44,7 +44,7 @@ function toLogits(outputs: Float32Array, classes: number): Float32Array {
   return outputs.map((probability) => log(Math.max(probability, probabilityMin)));
 }
 
-/** The figures of what a predictor has returned for these rows. Throws `ResultRefused`. */
+/** Computes the metrics of a predictor's outputs for these rows. Throws `ResultRefused`. */
 export function scorePredictions(result: unknown, data: Dataset): Evaluation & HeldOutScores {
   const { classes } = data;
   const given = readOutputs(result, data);

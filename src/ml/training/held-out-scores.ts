@@ -37,11 +37,11 @@ export type WantedScores = {
   readonly groupMin?: number;
 };
 
-/** The figures that follow from a model's outputs. */
+/** The metrics that follow from a model's outputs. */
 export type HeldOutScores = {
   readonly sums: HeldOutSums;
   readonly probabilities?: ProbabilityScores;
-  /** Why the outputs gave no figures. It may quote a trainer's error, so it must stay at the site. */
+  /** Why the outputs gave no metrics. It may quote a trainer's error, so it must stay at the site. */
   readonly whyUnscored?: string;
 };
 

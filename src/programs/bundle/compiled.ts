@@ -1,4 +1,4 @@
-/** A bundle as V8 runs it, and the way from V8's places back to the source files. */
+/** Maps positions in the code that V8 runs back to a bundle's source files. */
 import { SourceMap, type SourceMapPayload } from 'node:module';
 import { posix } from 'node:path';
 import { pathToFileURL } from 'node:url';

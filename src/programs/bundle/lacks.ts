@@ -1,4 +1,7 @@
-/** Finds what a project has and its simulation lacks. These are warnings, so they change no trace. */
+/**
+ * Warns of a project's dependencies that cannot work in a simulation, such as native addons or clients of absent
+ * servers. Warnings change no trace.
+ */
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, posix } from 'node:path';
 import { runOutsideStep } from '../../host/tripwires.ts';

@@ -1,4 +1,7 @@
-/** Takes the way to packages outside of the project out of a bundle, because it is another one on each machine. */
+/**
+ * Removes from a bundle and its source map the path prefixes that lead to packages outside the project, because they
+ * differ between machines.
+ */
 import { outsidePattern, withoutOutside } from './project.ts';
 
 /** The bundler names each file in a comment, and in the name of its wrapper. */

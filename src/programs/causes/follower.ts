@@ -78,7 +78,7 @@ export class Follower {
   #step: StepPlace | undefined;
   #bundle: CompiledBundle | undefined;
   readonly #senders = new Map<string, Activity>();
-  /** By the way of a connection, what has received its latest bytes. */
+  /** For each direction of a connection, the activity that has received its latest bytes. */
   readonly #receivers = new Map<string, Activity>();
   /** The activities that begin with the end of a connection. One step may have several. */
   readonly #losses = new WeakSet<Activity>();

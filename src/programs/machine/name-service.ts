@@ -1,4 +1,4 @@
-/** The way from a machine to its name server, which the fault `dns` makes slow or broken. */
+/** Simulates a machine's queries to its name server, which the fault `dns` makes slow or fail. */
 import { microsPerMs, type Micros } from '../../kernel/time.ts';
 import { lookUpKind, type DnsFault } from '../../kernel/user-code/program-chart.ts';
 import type { Alarm } from './clock.ts';

@@ -1,4 +1,7 @@
-/** How reads differ from writes. The seed decides whether a machine splits and joins them, and where. */
+/**
+ * Draws how a machine's reads split and join the bytes that were written to a stream, as real TCP may. The seed decides
+ * whether a machine does so, and where.
+ */
 import type { Micros } from '../../kernel/time.ts';
 import type { RandomStream } from './random.ts';
 

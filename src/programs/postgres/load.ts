@@ -1,5 +1,5 @@
 /**
- * The way into this folder: from the SQL of a bundle to a server.
+ * The entry point of this folder: makes a simulated PostgreSQL server from the SQL of a bundle.
  *
  * A query passes client.ts, scheduler.ts, database.ts, runner.ts, session.ts and backend.ts. What it writes goes
  * through memory-files.ts and change-file.ts to the simulated disk.

@@ -1,6 +1,6 @@
 /**
- * Bindings are Node's way to native code. The bindings of a simulated process have nothing that was not simulated or
- * lent.
+ * Helpers for writing simulated *bindings*, through which Node's library calls native code. A binding of a simulated
+ * process has only members that are simulated, or are explicitly *lent* from the real binding.
  */
 import { realBinding } from './internals.ts';
 import type { Call } from './realm.ts';

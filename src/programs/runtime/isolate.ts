@@ -1,4 +1,7 @@
-/** What V8 has once for all realms, and a process therefore borrows for the time of a step. */
+/**
+ * Routes the hooks that V8 has only once for all realms, such as those for rejected promises and `import()`, to the
+ * simulated process whose step is running.
+ */
 import { types } from 'node:util';
 import { markStep } from './heap-guard.ts';
 import { capturedBy, realBinding, realModule } from './internals.ts';

@@ -1,4 +1,7 @@
-/** What the bindings and the replaced modules of one process work with. */
+/**
+ * The interface through which simulated bindings and replaced modules reach their process, its machine and its event
+ * loop.
+ */
 import type { AddonImports } from '../bindings/addons/uncalled.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Program, StartStep } from '../program.ts';

@@ -56,7 +56,7 @@ export const runFiles = Object.freeze({
   bestModel: 'best-model.safetensors',
   /** What the protocol states about the model, such as its privacy. */
   artifact: 'artifact.json',
-  /** The figures of the model, and what it has learned from. */
+  /** The metrics of the model, and the data that it has learned from. */
   metrics: 'metrics.json',
   /** For a user's own learning roles: which node has which rows of the data. */
   dealtRows: 'dealt-rows.csv',

@@ -1,6 +1,6 @@
 /**
- * What the fault injector of a live run does to nodes, one line each while it happens, for programs that follow the
- * run.
+ * Writes and reads conducted.jsonl. The fault injector of a live run appends a line for each thing that it does to a
+ * node, so that other programs can follow the run.
  *
  * The nodes cannot record it themselves, because it kills them. When the run is over all of it is in the trace.
  */

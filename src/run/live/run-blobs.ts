@@ -1,4 +1,7 @@
-/** The blobs of a live run's own process, among which are the results that its nodes left on their disks. */
+/**
+ * The blob store of the process that conducts a live run. It also finds the blobs, such as models, that ended nodes
+ * have left on their disks.
+ */
 import { BlobStore } from '../../kernel/storage/blobs.ts';
 import type { NodeFolder } from '../../live/node/storage/node-folder.ts';
 import { openNodeFolder } from '../../live/node/storage/open-node-folder.ts';

@@ -1,7 +1,7 @@
 /**
- * Reports a live run to the judge in the simulator's own terms.
+ * Feeds the journals of a live run to the judge, through the simulator's own `Recorder`.
  *
- * What comes out is what a simulated run leaves behind: one trace, one chain of observations, one journal, and
+ * The result has the same form as that of a simulated run: one trace, one chain of observations, one journal, and
  * findings of the same properties.
  */
 import { envelopeBytes, type Frame } from '../../host/frames.ts';

@@ -1,4 +1,7 @@
-/** What a process of a soak measures of itself, and what its node leaves out of its journal. */
+/**
+ * The measurements that a process of a soak takes of itself, such as its memory and the duration of its steps. They are
+ * not in its node's journal.
+ */
 import { readdirSync, readFileSync } from 'node:fs';
 import { createHistogram } from 'node:perf_hooks';
 import * as Schema from 'effect/Schema';

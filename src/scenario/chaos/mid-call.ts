@@ -1,6 +1,8 @@
 /**
- * Draws the kills of `chaos.midCall`. One falls between the statements of a request, and ends the workloads, because
- * later calls may cover what it left behind, as new rows push a broken one off the first page of a list.
+ * Draws the kill of `chaos.midCall`, which falls between two statements of one request.
+ *
+ * The kill also ends the workloads, because later calls could hide the damage. For example, new rows may push a broken
+ * one off the first page of a list.
  */
 import { calledKind, operationsOf } from '../../faults/calls/plan.ts';
 import type { Fault } from '../../faults/faults.ts';

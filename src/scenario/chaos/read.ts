@@ -1,6 +1,6 @@
 /**
- * Reads `chaos` for the nodes of a scenario: defaults filled in, and everything that could not be
- * drawn told at its place. Draws nothing.
+ * Resolves the key `chaos` into a `ChaosPlan` for the nodes of a scenario. It fills in defaults, and reports each
+ * setting from which no fault could be drawn. draw.ts draws the faults.
  */
 import { checkDrift, checkSpan, networkSpanUsMax } from '../../faults/bounds.ts';
 import type { Strength } from '../../faults/drawn-kind.ts';

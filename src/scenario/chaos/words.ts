@@ -1,8 +1,8 @@
 /**
- * The words under `chaos`: which faults a seed may draw, on whom, how many at one time, how strong.
+ * The schemas of the keys under `chaos`: which faults a seed may draw, on which nodes, how many at once, and how
+ * strong.
  *
- * Schemas of single keys. What they mean for the nodes of a scenario is decided in read.ts, and the
- * faults are drawn in draw.ts.
+ * read.ts decides what they mean for the nodes of a scenario, and draw.ts draws the faults.
  */
 import * as Exit from 'effect/Exit';
 import * as Schema from 'effect/Schema';

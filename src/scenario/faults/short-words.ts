@@ -1,10 +1,9 @@
 /**
- * The words of faults as people write them: `{ id: worker-03 }` for a list of one, `{ worker: all
- * }` for all nodes of a role, `{ worker: 0..4 }` for a row, `rest` for the last side of a
- * partition.
+ * Rewrites a fault in the short forms that people write: `{ id: worker-03 }` for a list of one, `{ worker: all }` for
+ * all nodes of a role, `{ worker: 0..4 }` for a range, and `rest` for the last side of a partition.
  *
- * Works on the plain values of a file and changes no meaning; numbers of nodes never come back, because
- * they would be drawn again.
+ * It works on the plain values of a file, and changes no meaning. It never writes a count such as `{ worker: 5 }`,
+ * because those nodes would be drawn again.
  */
 import { faultKindNamed } from '../../faults/registry.ts';
 import type { SelectorWords } from '../../faults/selector-words.ts';

@@ -143,7 +143,7 @@ function lineOf({ weather: { network } }: ResolvedScenario): Line {
 const isSlow = ({ bandwidthBitsPerSecond, latencyUs }: Line): boolean =>
   bandwidthBitsPerSecond < plainBitsPerSecondMin || 2 * latencyUs > plainExchangeUsMax;
 
-/** The figures of a carrier whose pieces cross such lines. */
+/** The estimated performance of a carrier whose pieces cross such a network link. */
 function overLine(figures: CarrierFigures, { bandwidthBitsPerSecond, latencyUs }: Line): CarrierFigures {
   const { bytesPerSecond, roundTripUs, hops = 1 } = figures;
   return {
@@ -165,7 +165,7 @@ function valueUsOf(sections: Sections, preparedPath: string, { defaultSeconds }:
   return defaultSeconds === undefined ? value : value * microsPerSecond;
 }
 
-/** Raises each wait to what it needs with these figures. */
+/** Raises each default time-out to what a carrier of this performance needs. */
 function raiseDefaults(
   prepared: Sections,
   waits: readonly Wait[],
@@ -230,7 +230,7 @@ function checkFigures(over: string, figures: CarrierFigures): void {
   }
 }
 
-/** A carrier is slower than its figures if all nodes of a role that it needs, such as gateways, are passengers. */
+/** A carrier is slower than estimated if all nodes of a role that it needs, such as gateways, are passengers too. */
 function slowByLowerCarrier(
   own: CarrierFigures,
   rule: CarryRule,

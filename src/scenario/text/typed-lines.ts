@@ -1,10 +1,9 @@
 /**
- * Lines of YAML as people type and save them: what was meant by one that YAML reads otherwise, or not at all.
+ * Proposes corrections (*mendings*) for common typing mistakes in the lines of a YAML file.
  *
- * A correction is a guess about the lines at an error. The caller keeps the first with which the parser gets
- * further: one that has a single meaning is simply read, any other is shown as what to write. No line is ever
- * added or taken away, so that places in messages stay those of the file. Nothing here parses YAML or knows
- * what a key means.
+ * The caller keeps the first correction with which the parser gets further. If that is the only possible meaning, it is
+ * applied, and otherwise it is shown as advice. No correction adds or removes a line, so messages keep the file's line
+ * numbers. Nothing here parses YAML or knows what a key means.
  */
 
 /** Where the parser stopped. */

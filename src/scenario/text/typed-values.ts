@@ -1,9 +1,8 @@
 /**
- * Values as people type them: guesses at what was meant by a value that the schema refuses.
+ * Guesses what was meant by a value that the schema refuses. Each guess is a *reading*.
  *
- * Readings are guesses; the caller tries them against the schema, which keeps its one form of everything. A sure one is
- * simply read, since nothing else can be meant; any other one is what a message says to write. Nothing here knows a
- * key.
+ * The caller tries the readings against the schema. A *sure* reading is applied, because nothing else can be meant, and
+ * any other is shown as advice. Nothing here knows what a key means.
  */
 import { parseNodeId } from '../../kernel/ids.ts';
 import type { SourceNode, SourceValue } from './source.ts';

@@ -1,6 +1,8 @@
 /**
- * The requests, statements and publications that a failure of programs is about. No promise leads from a wrong read to
- * the write behind it, since the data rest in a database or a broker. So they are found by the values that they carry.
+ * Finds the requests, SQL statements and publications that wrote the data which a failure of programs is about.
+ *
+ * No chain of promises leads from a wrong read to the write behind it, because the data rest in a database or a broker.
+ * So writes are found by the values that they carry.
  */
 import type { Activity, Statement, Write } from '../../../programs/causes/activity.ts';
 import type { Writes } from '../../../programs/causes/writes.ts';

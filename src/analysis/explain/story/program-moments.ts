@@ -1,6 +1,8 @@
 /**
- * The steps of programs in a story. From the facts it goes back along messages, timers, callbacks and promises, so that
- * requests which only ran at the same time are left out. What passes through a plain variable is not seen.
+ * Chooses the steps of programs for a failure's story (story.ts).
+ *
+ * It goes back from the steps that the finding names, along messages, timers, callbacks and promises. Requests that
+ * merely ran at the same time are thereby left out. It cannot see data that pass through a plain variable.
  */
 import { callOfAttempt } from '../../../faults/calls/plan.ts';
 import type { Finding } from '../../../judge/verdict.ts';

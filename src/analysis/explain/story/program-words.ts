@@ -13,7 +13,7 @@ import { belongsTo, contentOf, type DataChange } from './program-changes.ts';
 import type { FollowedPrograms } from './program-watch.ts';
 import { fewOf } from './step-moments.ts';
 
-/** What is known of the ways that writes took. */
+/** What is known of how the writes of programs were delivered. */
 export interface DeliverySources {
   readonly programs: FollowedPrograms;
   /** The messages that a fault or the network disrupted. */

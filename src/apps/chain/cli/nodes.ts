@@ -84,8 +84,8 @@ class ControlledValidator {
     }
     const token = withToken && tokenFile !== undefined ? readToken(tokenFile) : undefined;
     if (token?.kind === 'refused') throw new CommandRefused(problemText(token.problem));
-    const patience = { ...(name === 'chain.status' && statusTimeouts), ...(!withToken && { waitMsMax: 0 }) };
-    const options = { token: token?.text, operations: chainOperations, ...patience };
+    const timeouts = { ...(name === 'chain.status' && statusTimeouts), ...(!withToken && { waitMsMax: 0 }) };
+    const options = { token: token?.text, operations: chainOperations, ...timeouts };
     return (await new ControlClient(address, options).call<Name>(name, input, { signal })) as OperationResults[Asked];
   }
 

@@ -1,4 +1,6 @@
-/** Leaves the models that a user's own role has delivered in the folder of its live node, with metrics.json and artifact.json. */
+/**
+ * Writes the models that a user's own role delivers into its live node's folder, with metrics.json and artifact.json.
+ */
 import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Leaves the last and the best model that a live node reported in its folder, as a run does in its own. */
+/**
+ * Writes the latest and the best model that a live node has reported into the node's folder, as model.safetensors and
+ * best-model.safetensors.
+ */
 import { hash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

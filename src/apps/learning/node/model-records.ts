@@ -1,4 +1,7 @@
-/** What a live node keeps beside its actor's records: its provenance, its best model, and the number of its training. */
+/**
+ * Reads and writes the records that a live node stores beside its actor's: its provenance (provenance-keeper.ts), its
+ * best model, and the number of its training.
+ */
 import type { RunOutcome } from '../../../authoring/protocols/define.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
 import { BlobStore, isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';

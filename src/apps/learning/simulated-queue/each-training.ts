@@ -38,7 +38,7 @@ function noteListed(listed: Record<number, Listed>, observation: Observation): v
 }
 
 type Split = {
-  /** The id of the training that each node played last. */
+  /** The id of the training that each node took part in last. */
   playing: Record<NodeId, string>;
   /** By that id. `because` says why an `eventually` does not hold yet. */
   parts: Record<string, { state: Value; hasHeld: boolean; because: string }>;

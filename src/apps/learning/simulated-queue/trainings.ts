@@ -31,7 +31,7 @@ export type Assignment = Submitted & {
   readonly decliners: readonly NodeId[];
   readonly firstIncarnation?: number;
   readonly isStopping?: true;
-  /** For the judge: the site may play only with its owner's approval. */
+  /** For the judge: the site may take part only with its owner's approval. */
   readonly needsApproval?: true;
 };
 
@@ -68,7 +68,7 @@ export class Trainings {
   /** The role of the nodes that have data. */
   readonly siteRole: string;
   readonly deployed: Submitted;
-  /** The nodes that play in trainings. */
+  /** The nodes that take part in trainings. */
   readonly players: readonly NodeId[];
   /** Without a client, the nodes of a training are fixed when it is submitted. */
   readonly hasClient: boolean;

@@ -2,7 +2,7 @@
 import type { TaskDefinition } from '../../../kernel/node/tasks.ts';
 import type { WatchedMerge, WatchingContext } from '../../../ml/tasks/rule-merging.ts';
 
-/** A rule with memory is played for at most this many rounds in a row. */
+/** A rule with memory is attacked for at most this many rounds in a row. */
 export const roundsInRowMax: number = 12;
 
 /** Later rounds are not kept once the updates take this much memory. */

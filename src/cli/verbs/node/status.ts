@@ -19,7 +19,7 @@ import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
 import type { StatusFlags, Surroundings } from '../../../terminal/surroundings.ts';
 
-const patience = { timeoutMs: 5_000, waitMsMax: 2_000 };
+const timeouts = { timeoutMs: 5_000, waitMsMax: 2_000 };
 
 /** The status of a node that has ended, in the same form as that of the others. */
 type EndedNode = {
@@ -86,7 +86,7 @@ async function answerOf(place: ControlledPlace, token: string | undefined): Prom
   const none = (words: string): Answer => ({ kind: 'none', words: `${who} ${words}` });
   if (!URL.canParse(address)) return none('has a malformed address');
   try {
-    return { kind: 'status', status: await new StatusClient(address, { token, ...patience }).status() };
+    return { kind: 'status', status: await new StatusClient(address, { token, ...timeouts }).status() };
   } catch (error) {
     if (!(error instanceof NodeApiError)) throw error;
     // The folder of one machine has no `keys`, but its nodes name their token.

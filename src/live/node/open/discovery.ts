@@ -75,8 +75,8 @@ export class Discovery {
 
   async #ask(connection: Connection, wanted: NodeId | null): Promise<void> {
     const { open, limits, directory } = this.#parts;
-    const patience = AbortSignal.timeout(limits.questionTimeoutMs);
-    const answer = await ask(connection, streamNameIn(open, 'records'), wanted, patience);
+    const deadline = AbortSignal.timeout(limits.questionTimeoutMs);
+    const answer = await ask(connection, streamNameIn(open, 'records'), wanted, deadline);
     const entries = Array.isArray(answer) ? answer.slice(0, recordsOfAnswerMax) : [];
     for (const entry of entries) {
       const [key, record, told]: readonly Value[] = Array.isArray(entry) ? entry : [];

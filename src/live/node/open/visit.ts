@@ -88,10 +88,10 @@ export async function openVisit(options: VisitOptions): Promise<Visit> {
     blobs: new BlobStore(sha256Node),
     events: { arrived: async () => {}, linkUp: ignore, linkDown: ignore, refused: ignore, turnedAway: ignore },
   });
-  const patience = (own: AbortSignal = signal): AbortSignal =>
+  const withTimeout = (own: AbortSignal = signal): AbortSignal =>
     AbortSignal.any([signal, own, AbortSignal.timeout(callTimeoutMs)]);
   try {
-    await unlessAborted(transport.open!.enter(addresses, patience()), signal);
+    await unlessAborted(transport.open!.enter(addresses, withTimeout()), signal);
   } catch (error) {
     await transport.abort();
     throw failureAt(addresses, error);
@@ -101,7 +101,7 @@ export async function openVisit(options: VisitOptions): Promise<Visit> {
     async call(node, name, input, own) {
       await turns.get(node)?.begin(0);
       try {
-        const limit = patience(own);
+        const limit = withTimeout(own);
         return outcomeIn(await unlessAborted(transport.ask(node, callQuestion, [name, input], limit), limit));
       } catch (error) {
         throw new VisitFailed('unreachable', `${node} does not answer`, error);

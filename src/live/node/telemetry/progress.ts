@@ -1,7 +1,7 @@
 /** Detects a stuck node: inputs wait although no step ends. */
 
 /** The time after which such a node counts as stuck. */
-const patienceMs = 30_000;
+const stuckAfterMs = 30_000;
 
 export class Progress {
   /** The number of steps, and the time in ms, when inputs were first seen to wait without progress. */
@@ -15,6 +15,6 @@ export class Progress {
   }
 
   static isStuck(stuckMs: number): boolean {
-    return stuckMs >= patienceMs;
+    return stuckMs >= stuckAfterMs;
   }
 }

@@ -53,8 +53,8 @@ export class Bootstraps {
     let target = address;
     while (!signal.aborted) {
       try {
-        const patience = AbortSignal.any([signal, AbortSignal.timeout(limits.dialTimeoutMs)]);
-        const connection = await node.dial(target, { signal: patience });
+        const deadline = AbortSignal.any([signal, AbortSignal.timeout(limits.dialTimeoutMs)]);
+        const connection = await node.dial(target, { signal: deadline });
         complaint = '';
         failures = 0;
         void directory.tell(connection);

@@ -58,8 +58,8 @@ export async function askLong(
   question: Value,
   signal: AbortSignal,
 ): Promise<Value> {
-  const patience = AbortSignal.any([signal, AbortSignal.timeout(longQuestions.timeoutMs)]);
-  const said = await ask(connection, streamNameOfQuestion(name), question, patience, longQuestions.bytesMax);
+  const deadline = AbortSignal.any([signal, AbortSignal.timeout(longQuestions.timeoutMs)]);
+  const said = await ask(connection, streamNameOfQuestion(name), question, deadline, longQuestions.bytesMax);
   if (said === undefined) throw new Error('the peer did not answer');
   return said;
 }

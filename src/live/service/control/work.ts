@@ -23,7 +23,7 @@ const none: WorkDefinition = {
 export const workOf = (systems: readonly SystemDefinition[]): WorkDefinition =>
   systems.find((system) => system.work !== undefined)?.work ?? none;
 
-/** The system whose work the registrar of a roster requests. Its network plays one scenario after another. */
+/** The system whose work the registrar of a roster requests. Such a network runs one scenario after another. */
 export function systemAskedBy(
   roster: SignedRoster,
   { systems, own }: Pick<Registry, 'systems' | 'own'>,

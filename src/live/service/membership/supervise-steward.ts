@@ -33,15 +33,15 @@ import type { LoadedMember, MemberHandle } from '../supervisor/member.ts';
 import { LiveSteward, type StewardParts } from './live-steward.ts';
 import { removalWords, type Membership } from './membership.ts';
 
-/** The live side of a `StewardExtension`. Its orders decide which scenarios the node plays. */
+/** The live side of a `StewardExtension`. Its orders decide which scenarios the node runs. */
 export interface StewardService extends Pick<StewardParts, 'extension' | 'records' | 'carryOut'> {
   /** Resolves when the node has stopped after the signal. Rejects with what ends the node earlier. */
   run(steward: LiveSteward, signal: AbortSignal): Promise<NodeEnd>;
 }
 
 /**
- * Without a service, the node plays its own scenario once. One that learns of its removal shuts down gracefully, and
- * then this throws `NodeRefused`.
+ * Runs a node and its steward. Without a service, the node runs its own scenario once. A node that learns of its
+ * removal shuts down gracefully, and then this throws `NodeRefused`.
  */
 export async function superviseSteward(
   member: MemberHandle,

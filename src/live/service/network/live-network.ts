@@ -15,7 +15,10 @@ import type { SettingsExchange } from '../../node/transport/settings.ts';
 import type { Peer } from '../../node/transport/transport.ts';
 import type { Membership } from '../membership/membership.ts';
 
-/** Where one network plays several scenarios, it keeps the frames and signatures of one from counting in another. */
+/**
+ * In a network that runs several scenarios, a fence keeps the frames and signatures of one from being accepted in
+ * another.
+ */
 export interface Fence {
   readonly id: string;
   readonly settings: (inner: SettingsExchange | undefined) => SettingsExchange;

@@ -23,7 +23,7 @@ import type { Play } from './play.ts';
 export interface LoadedMember {
   readonly configuration: NodeConfiguration;
   readonly loaded: LoadedNode;
-  /** Set where its steward decides which scenarios it plays. Its first play must not wait for other members. */
+  /** Set if the node's steward decides which scenarios it runs. The first of them must not wait for other members. */
   readonly openService?: (member: MemberHandle) => Promise<StewardService>;
   /** The work of its network; by default that of the scenario of `loaded`. */
   readonly work?: WorkDefinition;

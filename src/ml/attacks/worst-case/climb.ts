@@ -22,7 +22,7 @@ export interface PlanSpace {
   readonly attackers: number;
   /** The longest move, in spreads. */
   readonly reach: number;
-  /** How many rounds a plan is played. With more than one, attackers may wait, or let their forgeries grow. */
+  /** For how many rounds a plan is applied. With more than one, attackers may wait, or let their forgeries grow. */
   readonly rounds: number;
 }
 

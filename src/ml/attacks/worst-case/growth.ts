@@ -29,7 +29,7 @@ export function findSoundKappaMax({ given, attackers }: AttackedRounds): number 
 const growthMin = 5;
 /** From half the size to the full size, such a κ grows fourfold. A rule that clips at a large radius has stopped by then. */
 const lastGrowthMin = 1.5;
-/** An attacker does not know the draws of a rule, so the κ of a randomised rule is the mean of several plays. */
+/** An attacker does not know the draws of a rule, so the κ of a randomised rule is the mean of several trials. */
 const playsOfDrawingRule = 8;
 
 /** Searches the plans against one rule, and keeps the first for which the rule fails. */

@@ -22,7 +22,7 @@ export interface SearchedRule {
   readonly workers: number;
   /** At least 1, and fewer than half of the workers of each round. */
   readonly attackers: number;
-  /** How many drawn rounds in a row a rule with memory is played. */
+  /** For how many drawn rounds in a row a rule with memory is attacked. */
   readonly roundsInRow: number;
   /** The rule for the drawn round of this number, which has these honest updates. */
   readonly bindToDrawn: (round: number, honest: GivenRound['updates']) => GivenRound['apply'];

@@ -29,7 +29,7 @@ export interface SiteParts {
   readonly scored?: Dataset;
   /** The person of each row of `test`. A copy of a row belongs to the person of its original. */
   readonly testedPersons?: Uint32Array;
-  /** Whether enough persons are behind the figures of `test` for them to leave the site. */
+  /** Whether `test` has enough persons for its metrics to leave the site. */
   readonly isTestReleasable: boolean;
   /** Whether each class of `test` has at least `groupMin` persons. */
   readonly areClassesReleasable: boolean;

@@ -1,4 +1,7 @@
-/** Decides whether one script does what a program would do under Node, or whether it needs Node's loaders. */
+/**
+ * Decides whether a program can be bundled into one script, or needs an *image*: its modules as separate files, which
+ * Node's own loaders load.
+ */
 import { readFileSync } from 'node:fs';
 import { basename, sep } from 'node:path';
 import type { Bundle } from '../../program.ts';

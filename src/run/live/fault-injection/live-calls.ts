@@ -1,4 +1,7 @@
-/** A live run as the owner of its nodes: the world of the driver of calls, like simulator/faults/calls.ts. */
+/**
+ * Makes a scenario's calls of operations in a live run. It provides the `CallWorld` of faults/calls/driver.ts, as
+ * simulator/faults/calls.ts does for a simulation.
+ */
 import { mkdirSync } from 'node:fs';
 import { CallDriver, type CallWorld } from '../../../faults/calls/driver.ts';
 import type { CallPlan } from '../../../faults/calls/plan.ts';

@@ -1,5 +1,6 @@
 /**
- * The faults in force, node by node, as orders: sent when they change, and again to nodes that start later.
+ * Tracks which faults are in force at each live node, as the orders that apply them. An order is sent when it changes,
+ * and again to a node that starts later.
  */
 import { selectionsOf } from '../../../faults/effects.ts';
 import type { FaultEngine } from '../../../faults/fault-engine.ts';

@@ -1,4 +1,7 @@
-/** What the terms in a model file allow its artifact to claim. */
+/**
+ * Derives the privacy guarantee that a model's artifact may claim from the settings in the metadata of the model's
+ * file.
+ */
 import * as Schema from 'effect/Schema';
 import { parseJson } from '../../../../kernel/values/plain-values.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../../ml/models/safetensors-reader.ts';

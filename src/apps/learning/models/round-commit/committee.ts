@@ -56,7 +56,7 @@ export class Committee {
   /** Places of members, and how many numbers a state has. */
   readonly #places: readonly number[];
   readonly width: number;
-  /** The ways between any two members, and where their channels are in a state. */
+  /** The directed channels between any two members, each with its index in a state. */
   readonly channels: readonly { readonly from: number; readonly to: number; readonly at: number }[];
 
   constructor(members: readonly NodeId[], bounds: CommitteeBounds, options: SeatOptions) {

@@ -1,18 +1,18 @@
 /**
- * A network of echoes: a message that was sent once may be delivered at any time, any number of times, or never.
+ * The network `echoes`: a message that was sent once may be delivered at any time, any number of times, or never.
  *
- * What is on its way is then the set of everything that was ever said, as in D. Ongaro's specification
- * of Raft in TLA+ and L. Lamport's of Paxos. Members can come to all that they can come to over datagrams
- * that are late, lost or cut off, and hardly to more; but whether something was heard already makes no
- * state, and what a member would only say in answer, without changing, counts as said at once.
+ * The messages in flight are then the set of all that were ever sent, as in the TLA+ specifications of Raft (D. Ongaro)
+ * and Paxos (L. Lamport). Members reach every state that they can reach over datagrams that are late, lost or cut off,
+ * and hardly any others. States do not differ by whether a message was already delivered, and an answer that does not
+ * change its sender counts as sent at once.
  *
- * Two things may happen at any moment that heartbeats and pre-votes bring about in a run, and that the
- * other networks leave out or count. They make refusals, and what can only be refused, superfluous (left-out.ts):
- * - a member is refused something, and hears of a later term by that, or of members that lost their memory;
- * - a leader hears that a follower lacks some of its entries, and sends them again.
+ * Two further events may happen at any moment. In a run, heartbeats and pre-votes cause them, and the other networks
+ * omit or count them. First, a member is refused something, and so learns of a later term or of members that lost their
+ * memory. Second, a leader learns that a follower lacks some entries, and sends them again. With these events, refusals
+ * and requests that can only be refused are superfluous (left-out.ts).
  *
- * All of it rests on terms that never go back, which is looked at in every step. So disks have to
- * keep what they acknowledged, and no property has to remember elections of terms that all members have left.
+ * All this relies on terms that never decrease, which every step checks. So disks must keep what they have
+ * acknowledged, and no property has to remember elections of terms that all members have left.
  */
 import { assert } from '../../../../kernel/assert.ts';
 import type { CrashVector } from '../../../../protocols/raft/member.ts';

@@ -1,8 +1,8 @@
 /**
- * Numbers for values, and tables over pairs of numbers: what makes the states of this model short.
+ * Interns values as small numbers, and caches results by pairs of such numbers. Both keep this model's states short.
  *
- * A committee has few different members, channels and memories in many combinations. Each is told
- * apart once by a key of its own, and is a number from then on.
+ * A committee has few different members, channels and memories, in many combinations. Each is identified once by a key,
+ * and is a number from then on.
  */
 
 /** Values and their numbers, in the order of their first appearance. */

@@ -1,9 +1,9 @@
 /**
- * The parts of which the states of this model are made, each a number: members with their disks
- * (seats), what is on its way from one member to another (channels), and what the properties remember.
+ * Interns the parts of this model's states as numbers: members with their disks (*seats*), the messages in flight from
+ * one member to another (*channels*), and the states of the properties (*memories*).
  *
- * What a member does with an input depends on its seat and the input alone, so it is computed once.
- * Numbers are given in the order of first appearance, so they mean something within one instance only.
+ * A member's reaction depends only on its seat and the input, so it is computed once. Numbers are given in the order of
+ * first appearance, and are valid only within one instance.
  */
 import { encode, type Value } from '../../../../kernel/codec.ts';
 import { toHex } from '../../../../kernel/encoding/bytes.ts';

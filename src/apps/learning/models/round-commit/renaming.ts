@@ -1,9 +1,9 @@
 /**
- * The members of a committee trade names.
+ * The symmetry of the model of a committee: with `--symmetry`, states that differ only in the names of members count as
+ * one.
  *
- * Ids of members are compared for equality alone, but for the order in which a member speaks to the
- * others, and on different channels that order makes no difference. So anything a committee can do, it
- * can do with other names, and states that differ by names count as one with `--symmetry`.
+ * This is sound because ids are compared only for equality. The exception is the order in which a member sends to the
+ * others, which makes no difference on separate channels.
  */
 import { ValueRenaming } from '../../../../checker/actors/renamed-values.ts';
 import type { Renaming, Symmetry } from '../../../../checker/model.ts';

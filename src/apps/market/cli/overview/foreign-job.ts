@@ -1,4 +1,7 @@
-/** What `market model` and `market cancel` say of a job that the user's requester does not have. */
+/**
+ * Makes the error of `market model` and `market cancel` for a job that exists on the chain, but that the user's
+ * requester has no record of.
+ */
 import type { JobSummary } from '../../../../actors/chain/explorer/job-summary.ts';
 import { shortId } from '../../../../actors/market/explorer/tables.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';

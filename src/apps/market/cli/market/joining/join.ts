@@ -78,12 +78,12 @@ async function prepare(given: JoinCall, plan: Plan): Promise<Watching | undefine
   const { trusted, addresses, stake } = settings;
   const call = { ...given, flags: { ...given.flags, ...(trusted ? { node: trusted } : { checkpoint: file }) } };
   const folder = folderOf(call);
-  const patienceMs = 1_000 * countOf(call.flags.timeout!, '--timeout', 0, 86_400);
+  const readTimeoutMs = 1_000 * countOf(call.flags.timeout!, '--timeout', 0, 86_400);
   enter({ genesis, addresses, folder }, call.terminal);
-  const { entry: parameters } = await readChain(call, patienceMs, (reader) => reader.need(parametersKey));
+  const { entry: parameters } = await readChain(call, readTimeoutMs, (reader) => reader.need(parametersKey));
   const { id: node, account } = await fillFolder(folder, plan);
   if (!existsSync(joinPath(folder, 'node.yaml'))) await writeSettings(folder, node, settings.words);
-  const { member, balance } = await readChain(call, patienceMs, async (reader) => ({
+  const { member, balance } = await readChain(call, readTimeoutMs, async (reader) => ({
     member: await reader.entry(memberKey(account)),
     balance: decimal((await reader.entry(accountKey(account)))?.balance ?? 0),
   }));

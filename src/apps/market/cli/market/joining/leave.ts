@@ -18,7 +18,7 @@ import { PartyNode, partyPlaceOf, partyPlacesOf } from '../party.ts';
 import { pollMs } from './progress.ts';
 import { isBonded, readChain, sendCall, takesOffers } from './staking.ts';
 
-const patienceMs = 30_000;
+const readTimeoutMs = 30_000;
 
 /** The next proof shows what is left to do. */
 const passing: ReadonlySet<string> = new Set(['dutiesOpen', 'stillBonded', 'notMember', 'zeroAmount', 'nonceUsed']);
@@ -72,7 +72,7 @@ export async function leave(call: Call): Promise<Shown> {
   let returned = '0';
   let told = '';
   while (!terminal.interrupted.aborted) {
-    const { entry: member, header } = await readChain(call, patienceMs, (reader) => readMember(reader, account));
+    const { entry: member, header } = await readChain(call, readTimeoutMs, (reader) => readMember(reader, account));
     const isRunning = await tellNode(node);
     if (!isBonded(member)) {
       const words =
