@@ -1,4 +1,7 @@
-/** Finds the `WorkDefinition` of a live network. *Work* is what a network does on request, such as a training. */
+/**
+ * Finds the `WorkDefinition` of a live network. Its *work* is what it does on request, as one of its systems defines
+ * that.
+ */
 import type { SystemDefinition, WorkDefinition } from '../../../authoring/actors/system.ts';
 import { workingRoleOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { parseNodeId, type KeyedNode } from '../../../kernel/ids.ts';
