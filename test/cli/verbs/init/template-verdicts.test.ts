@@ -73,7 +73,9 @@ test.for([
   ],
 ])('the template learning misses its bound if it %s', async ([, ...flaw]) => {
   const { findings } = await runScenario(copyWithFlaw('learning', 'averaging', flaw));
-  expect(findings).toMatchObject([{ class: 'fail', property: 'atEnd loss <= 0.5' }]);
+  // Learners that learn nothing also leave the law on stale updates unexercised.
+  const failures = findings.filter((finding) => finding.class !== 'vacuous');
+  expect(failures).toMatchObject([{ class: 'fail', property: 'atEnd loss <= 0.5' }]);
 });
 
 describe('the template lora, with a surrogate for its language model', () => {
