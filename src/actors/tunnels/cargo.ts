@@ -1,6 +1,9 @@
 /**
  * Lets the clients and the server of a tunnel, its *ends*, carry other nodes' frames as the carrier `tunnels`.
  *
+ * A carrier moves frames in *pieces* (authoring/actors/carrier.ts). An end's *cargo* is its state as a carrier, and a
+ * `Parcel` describes one piece: its recipient, its size, and the vault's handle of its content.
+ *
  * A carried piece travels as data of the session, and names the end to which it goes. It belongs to no flow and needs
  * no credit. If a queue is full, the piece is dropped and counted, so that one slow client delays no other. The piece's
  * content stays in the vault, also while the server forwards it.
@@ -30,8 +33,11 @@ import { nodeLettersMax, type Parcel } from '../../protocols/tunnels/tunnel/reco
 import type { OperationEvent } from './operations.ts';
 import type { TunnelStep } from './step.ts';
 
-/** The slowest route decides, because a censor may leave only that one. */
-function figuresOf(options: TunnelOptions, { bandwidthBitsPerSecond, draws }: CarrierNetwork): CarrierFigures {
+/** The speed and time-outs of the carrier. The slowest route decides, because a censor may leave only that one. */
+function estimatePerformance(
+  options: TunnelOptions,
+  { bandwidthBitsPerSecond, draws }: CarrierNetwork,
+): CarrierFigures {
   const slow = options.routes.flatMap((route) => mimicFiguresOf(route) ?? []);
   // The minimum of half a second allows for a change of route, which delays pieces but loses none.
   const roundTripUs = Math.max(microsPerSecond / 2, ...slow.map((route) => route.roundTripUs));
@@ -41,14 +47,14 @@ function figuresOf(options: TunnelOptions, { bandwidthBitsPerSecond, draws }: Ca
     roundTripUs,
     patienceUs: Math.max(30 * microsPerSecond, 2 * longestOpeningUs(options), 4 * roundTripUs),
     hops: 2,
-    // Mimicry has a known pace, and pauses that would look like queues.
+    // A route that imitates other traffic pauses on purpose, so its delay is no sign of a queue.
     ...(isEnabled('tunnelQueuesAreShort', draws) && !mimics(options) && { queueUsMax: 2 * microsPerSecond }),
   };
 }
 
 export const tunnelCarrier: CarrierDefinition = {
   name: 'tunnels',
-  figures: (sections, network) => figuresOf(sections['tunnels'] as TunnelOptions, network),
+  figures: (sections, network) => estimatePerformance(sections['tunnels'] as TunnelOptions, network),
   entrance: 'tunnel-server',
   leaves: ['tunnel-client'],
   whyUnfit: (sections, counts) => whyNoCarrier(sections['tunnels']!, counts),
@@ -62,13 +68,13 @@ export const tunnelCarrier: CarrierDefinition = {
 };
 
 export type CargoState = {
-  /** A deployed end observes no more than that of a live owner. */
+  /** True on a live node, where the end omits the observations that only a run's properties need (`isInRun`). */
   readonly isDeployed: boolean;
-  /** The handles of what has arrived for this end. */
+  /** The vault's handles of the pieces that have arrived for this end. */
   readonly inbox: readonly string[];
-  /** The `carry.receive` that waits. */
+  /** The id of the `carry.receive` that waits for a piece. */
   readonly reader: string | null;
-  /** The `carry.send` that waits for room. */
+  /** The id of the `carry.send` that waits for room. step.ts sets it once the vault has stored the piece. */
   readonly writer: string | null;
   /** How many pieces this end has taken from its owner to send. */
   readonly taken: number;
@@ -102,6 +108,7 @@ export function operateCargo(step: TunnelStep, { id, name, input }: OperationEve
   else if (typeof to !== 'string' || to.length > nodeLettersMax || !isPrivateRef(content)) node.decline(id, 'badInput');
   else {
     const ticket: PieceTicket = { what: 'piece', operation: id, to, handle: privateHandle(`tunnel/piece/${taken}`) };
+    // The send continues in step.ts, when the vault answers this ticket.
     node.vault(ticket, keepPiece.call({ content, handle: ticket.handle }));
     changeCargo(step, { taken: taken + 1 });
   }
@@ -113,8 +120,8 @@ export function dropParcel(step: TunnelStep, { handle }: Parcel, reason: string)
   step.erase([handle]);
 }
 
-/** Takes a piece that has come through a session. */
-export function unload(step: TunnelStep, parcel: Parcel, session: number): void {
+/** Takes a piece that has come through a session into the inbox. The server forwards a piece for another end. */
+export function receiveParcel(step: TunnelStep, parcel: Parcel, session: number): void {
   const { inbox } = step.cargo!;
   if (step.side === 'server' && parcel.to !== step.node.self) return step.dispatch(parcel, session);
   if (inbox.length >= inboxPiecesMax) return dropParcel(step, parcel, 'inboxFull');

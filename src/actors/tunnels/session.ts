@@ -13,7 +13,7 @@ import {
 } from '../../protocols/tunnels/tunnel/delivery.ts';
 import type { DataPiece, Parcel, Piece } from '../../protocols/tunnels/tunnel/records.ts';
 import type { RedundancyState } from '../../protocols/tunnels/tunnel/redundancy.ts';
-import { unload } from './cargo.ts';
+import { receiveParcel } from './cargo.ts';
 import type { TunnelStep } from './step.ts';
 
 type Flow = {
@@ -199,7 +199,7 @@ export class Session {
       return piece.seq > expected ? 'gapInSession' : 'badFlow';
     }
     this.state.expected += 1;
-    unload(this.#step, { to: piece.to, handle: piece.handle, bytes: piece.bytes }, this.state.key);
+    receiveParcel(this.#step, { to: piece.to, handle: piece.handle, bytes: piece.bytes }, this.state.key);
     return undefined;
   }
 

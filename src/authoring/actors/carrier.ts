@@ -16,9 +16,9 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 
 export interface CarrierDefinition {
-  /** What `over` calls it. Roles of one name carry to each other, and state the same figures. */
+  /** The carrier's name under `over` in a scenario. Roles of one name carry to each other, with equal `figures`. */
   readonly name: string;
-  /** `sections` are those of the scenario, by key. */
+  /** Estimates the carrier's performance. `sections` are those of the scenario, by key. */
   readonly figures: (sections: Readonly<Record<string, ValueMap>>, network: CarrierNetwork) => CarrierFigures;
   /**
    * The role that lets an invited machine reach the registrar, which shares its machine. Without one, the carrier's
@@ -69,6 +69,7 @@ export interface CarrierNetwork {
   readonly counts: Readonly<Record<string, number>>;
 }
 
+/** A carrier's estimates of its own performance, from which its passengers derive sizes and time-outs. */
 export interface CarrierFigures {
   /** The most bytes of one `content`; at least 256. */
   readonly pieceBytesMax: number;

@@ -1,7 +1,7 @@
 /** Answers the operations that list, submit and stop trainings. */
 import { referToRegistrar } from '../../../authoring/actors/roster/registrar.ts';
 import type { DeclinedProposal } from '../../../authoring/protocols/roster/acts.ts';
-import { listedIdsOf, memberIdsOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
+import { memberOrInvitedIdsOf, memberIdsOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { RosterOrderResult } from '../../../authoring/protocols/roster/supervision.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { drawTrainingId } from '../../../protocols/learning/queue/acts.ts';
@@ -32,7 +32,7 @@ type Call = { readonly call: string; readonly id: string };
 function nextNodes({ state }: QueueStep): NodeId[] {
   const [first] = state.list.trainings;
   const countsInvited = first === undefined || !mayHaveRun(first) || workingRoleOf(state.roster!) !== undefined;
-  const ids = countsInvited ? listedIdsOf(state.roster!) : memberIdsOf(state.roster!);
+  const ids = countsInvited ? memberOrInvitedIdsOf(state.roster!) : memberIdsOf(state.roster!);
   return ids.filter((id) => followsTrainings(id, state.roster!));
 }
 

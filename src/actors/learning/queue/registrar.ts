@@ -4,7 +4,7 @@
  */
 import { diskRetryUs } from '../../../authoring/actors/roster/changes.ts';
 import type { DeclinedProposal } from '../../../authoring/protocols/roster/acts.ts';
-import { listedIdsOf, roleOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
+import { memberOrInvitedIdsOf, roleOf, workingRoleOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { RosterOrderResult } from '../../../authoring/protocols/roster/supervision.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { abridged } from '../../../kernel/text/plain-words.ts';
@@ -81,7 +81,7 @@ function followDeclines(step: QueueStep, training: TrainingEntry): void {
   const decliners = declinesOf(step, training.number).map(({ node }) => node);
   if (decliners.join() !== training.decliners.join()) return updateCurrent(step, { decliners });
 
-  const workers = listedIdsOf(roster!).filter((id) => roleOf({ id }) === 'worker');
+  const workers = memberOrInvitedIdsOf(roster!).filter((id) => roleOf({ id }) === 'worker');
   const haveAllDeclined = workers.length > 0 && workers.every((worker) => decliners.includes(worker));
   const endAt = haveAllDeclined ? (turn!.endAt ?? step.mono + withoutWorkersUsMax) : null;
   if (endAt !== (turn!.endAt ?? null)) updateTurn(step, { endAt });
@@ -135,7 +135,7 @@ export function listAwaitedNodes(step: QueueStep): NodeId[] {
   const { roster, attendees } = step.state;
   const { number, nodes, loadedAt } = step.state.turn!;
   const decliners = new Set(declinesOf(step, number).map(({ node }) => node));
-  const unheard = listedIdsOf(roster!)
+  const unheard = memberOrInvitedIdsOf(roster!)
     .filter((node) => nodes.includes(node) && followsTrainings(node, roster!))
     .filter((node) => attendees[node]?.number !== number && !decliners.has(node));
 
@@ -148,7 +148,7 @@ export function listAwaitedNodes(step: QueueStep): NodeId[] {
     workingRoleOf(roster!) !== undefined
       ? learnersIn(roster!).filter((node) => nodes.includes(node) && !decliners.has(node))
       : nodes.filter(isAggregator);
-  const willing = listedIdsOf(roster!).filter((node) => committee.includes(node) && !decliners.has(node));
+  const willing = memberOrInvitedIdsOf(roster!).filter((node) => committee.includes(node) && !decliners.has(node));
   const ready = willing.filter((node) => !unheard.includes(node));
   const awaitsMajority = 2 * ready.length <= committee.length && 2 * willing.length > committee.length;
   const isOverdue = (node: NodeId): boolean =>
@@ -167,7 +167,7 @@ function listUncounted(
   if (workingRoleOf(roster!) === undefined) return decliners;
 
   const isReady = (node: NodeId): boolean =>
-    listedIdsOf(roster!).includes(node) && attendees[node]?.number === turn!.number;
+    memberOrInvitedIdsOf(roster!).includes(node) && attendees[node]?.number === turn!.number;
   return turn!.nodes.filter((node) => followsTrainings(node, roster!) && (decliners.includes(node) || !isReady(node)));
 }
 

@@ -1,4 +1,10 @@
-/** What the queue of trainings adds to the state of a steward (authoring/actors/roster/step.ts). Each file here is one part. */
+/**
+ * The state that the queue of trainings adds to a steward, and the helpers that the files of this folder share.
+ *
+ * A *steward* is a second actor beside each node, which manages the node's membership. The *registrar* is the steward
+ * that signs the list of trainings, and the others are *followers*. A steward consists of *parts*
+ * (authoring/actors/roster/step.ts), and most files here define one. queue.ts gives an overview.
+ */
 import { otherMembers } from '../../../authoring/actors/roster/gossip.ts';
 import type { Steward, StewardPart, StewardStep } from '../../../authoring/actors/roster/step.ts';
 import { roleOf, type SignedRoster } from '../../../authoring/protocols/roster/signed-roster.ts';
@@ -21,23 +27,27 @@ export interface QueueState {
   /** The registrar decides nothing before this time, because its disk has failed. */
   decideAt: Micros;
   polling: Polling;
-  /** Requests for the list that this steward answers when the list changes, or after a while. */
+  /**
+   * Other stewards' questions for the list. Each is answered when the list changes, or after a while (long polling).
+   */
   heldQuestions: readonly HeldQuestion[];
   /**
-   * The first training that had not begun when the registrar first answered this incarnation; null until then. No
-   * earlier incarnation can have run it or a later one, so empty records are new and not lost (turn.ts).
+   * The number of the first training that had not begun when the registrar first answered this node after its latest
+   * start; null until that answer. The node cannot have run that training or a later one before. So for those trainings
+   * it is normal to have no saved records, and does not mean that the disk was lost (turn.ts).
    */
   firstUnbegun: number | null;
-  /** This node's progress with the current training. */
+  /** This node's progress with the current training: whether it is loading it, running it, or done with it. */
   turn: TrainingTurn | null;
-  /** This node's latest report, and whether the registrar has yet to be told of it. */
+  /** What this node has to tell the registrar of a training: that it is ready, why it declines, or its result. */
   report: LoadReport | null;
+  /** Whether the registrar has yet to be told of `report`. */
   isReportNew: boolean;
-  /** At the registrar: the nodes that this incarnation has heard. */
+  /** At the registrar: the latest news from each node, since the registrar's last start. */
   attendees: Readonly<Record<NodeId, Attendee>>;
   /** Why nodes have declined trainings. The registrar knows the reasons of all nodes, and a follower only its own. */
   declines: readonly Decline[];
-  /** The result of this node's peer, once it has finished a training without aggregators. */
+  /** In a training among peers: the result of this steward's own node, once that has finished. */
   ownResult?: OwnResult;
   committeeCheck: CommitteeCheck | null;
   delivery: ResultDelivery;
@@ -46,7 +56,10 @@ export interface QueueState {
 export type QueueStep = StewardStep<Steward & QueueState, QueueOrders>;
 export type QueuePart = StewardPart<QueueStep>;
 
-/** Whether a node follows the list of trainings. Only the nodes of carriers do not. */
+/**
+ * Whether a node follows the list of trainings. Nodes that always run the deployed scenario (`keepsScenario`), such as
+ * those of a carrier, do not.
+ */
 export const followsTrainings = (id: NodeId, { roles }: SignedRoster): boolean =>
   roles[roleOf({ id })]?.keepsScenario !== true;
 

@@ -5,7 +5,7 @@
  * scenario, and plays its role until the registrar has signed the end. The node's key and its vault stay.
  */
 import type { Callback } from '../../../authoring/actors/roster/step.ts';
-import { listedIdsOf } from '../../../authoring/protocols/roster/signed-roster.ts';
+import { memberOrInvitedIdsOf } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { RosterOrderResult } from '../../../authoring/protocols/roster/supervision.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -162,7 +162,7 @@ function finishLoading(step: QueueStep, result: RosterOrderResult<QueueOrders['q
     // Among peers, a registrar that refuses must still begin the training for the others. A refusal does not name the
     // training's nodes, so the nodes of the roster stand in.
     const roster = step.state.roster!;
-    if (isAmongPeers(roster)) updateTurn(step, { nodes: listedIdsOf(roster), loadedAt: step.mono });
+    if (isAmongPeers(roster)) updateTurn(step, { nodes: memberOrInvitedIdsOf(roster), loadedAt: step.mono });
     return declineTurn(step, result.refusal);
   }
 

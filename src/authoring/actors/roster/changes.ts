@@ -12,7 +12,7 @@ import {
   forgottenBy,
   isMember,
   keyNumberOf,
-  listedIdsOf,
+  memberOrInvitedIdsOf,
   registrarKeyOf,
   rosterStateOf,
   type RosterEntry,
@@ -147,7 +147,7 @@ export function adoptRoster(step: StewardStep, roster: SignedRoster, isSaved: bo
 
   const { version, removed } = rosterStateOf(roster);
   const keys = Object.fromEntries(roster.nodes.filter(isMember).map(({ id, publicKey }) => [id, publicKey!]));
-  const invited = listedIdsOf(roster).filter((id) => !(id in keys));
+  const invited = memberOrInvitedIdsOf(roster).filter((id) => !(id in keys));
   const adopted: RosterData['roster-adopted'] = { node, version, keys, invited, removed, isSaved };
   step.observe('roster-adopted', adopted);
 

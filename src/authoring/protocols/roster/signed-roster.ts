@@ -1,5 +1,6 @@
 /**
- * The roster of format 2, which has a version and the signature of one node, the registrar.
+ * The *roster* is the list of a network's nodes and their keys. In format 2 it has a version, and the signature of one
+ * node, the *registrar*.
  *
  * The registrar's first public key names the network. An entry is invited, then a member, then removed, and never goes
  * back. Entries stay for ever, so no id and no key is used twice. Only the replacement of the registrar's key
@@ -76,7 +77,7 @@ const RoleTerms = Schema.Struct({
   needsMajority: Schema.Boolean,
   /** The roles of the mates that a further node of this role gets, such as its carrier. */
   mates: Schema.optionalKey(Schema.Array(Schema.String)),
-  /** Whether its nodes run the deployed scenario for good, while the others take submitted work. */
+  /** Whether its nodes always run the deployed scenario, as a carrier's do, and so take no submitted work. */
   keepsScenario: Schema.optionalKey(Schema.Boolean),
   /** Whether its nodes take submitted work from a registrar that is not of the role that asks for work. */
   takesWork: Schema.optionalKey(Schema.Boolean),
@@ -118,6 +119,7 @@ export const signDocument = (signer: Signer, document: Document): string => toHe
 export const isSignatureOf = (key: string, document: Document, signature: unknown, verify: VerifySignature): boolean =>
   Schema.is(SignatureHex)(signature) && verify(fromHex(signature), bytesOf(document), fromHex(key));
 
+/** The document that the registrar signs to remove a node. */
 export const removalOf = (id: NodeId): Document => ({ kind: 'removal', version: 1, body: id });
 
 /** A site signs this with its new key, to prove that it has it. `registrarKey` is the registrar's present key. */
@@ -255,12 +257,14 @@ export const peerOfEntry = ({ id, publicKey, addresses = [] }: RosterEntry): Pee
 
 export const listMemberPeers = ({ nodes }: SignedRoster): Peer[] => nodes.filter(isMember).map(peerOfEntry);
 
+/** The nodes that have joined, and have not been removed. */
 export const memberIdsOf = ({ nodes }: SignedRoster): NodeId[] => nodes.filter(isMember).map(({ id }) => id);
 
-/** The members and the invited nodes. */
-export const listedIdsOf = ({ nodes }: SignedRoster): NodeId[] =>
+/** All nodes that have not been removed. */
+export const memberOrInvitedIdsOf = ({ nodes }: SignedRoster): NodeId[] =>
   nodes.filter(({ removed }) => removed === undefined).map(({ id }) => id);
 
+/** The entries of the nodes that share the machine of `id`, and that join and are removed with it. */
 export const matesOf = ({ nodes }: SignedRoster, id: NodeId): RosterEntry[] =>
   nodes.filter(({ beside }) => beside === id);
 

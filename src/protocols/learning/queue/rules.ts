@@ -1,7 +1,16 @@
-/** Which nodes a training needs: to begin, and to go on without a member of its committee. */
+/**
+ * The rules by which the registrar decides about a submitted training: whether it can begin, whether its committee can
+ * go on without some nodes, and which peer's result counts.
+ *
+ * The *registrar* is the node that signs the network's roster and its list of trainings. There are three kinds of
+ * network:
+ * - With a committee: the registrar is the client, and aggregators lead the rounds.
+ * - Without a client: the nodes of one role train (`workingRoleOf`), and are called *learners*.
+ * - Among peers: a network without a client in which the registrar is itself a learner, as in a swarm.
+ */
 import * as Schema from 'effect/Schema';
 import {
-  listedIdsOf,
+  memberOrInvitedIdsOf,
   memberIdsOf,
   roleOf,
   workingRoleOf,
@@ -12,10 +21,10 @@ import type { PlayResult } from './supervision.ts';
 
 export const isAggregator = (id: NodeId): boolean => roleOf({ id }) === 'aggregator';
 
-/** Aggregators and bootstraps fetch no results. */
+/** Whether a node fetches the results of ended trainings. Aggregators and bootstraps do not. */
 export const wantsModels = (id: NodeId): boolean => !isAggregator(id) && roleOf({ id }) !== 'bootstrap';
 
-/** Whether the registrar's node is one of the learners, as in a swarm. */
+/** Whether the network trains among peers, which means that the registrar's node is one of the learners. */
 export const isAmongPeers = (roster: Pick<SignedRoster, 'registrar' | 'roles'>): boolean =>
   workingRoleOf(roster) === roleOf({ id: roster.registrar });
 
@@ -23,13 +32,16 @@ export const isAmongPeers = (roster: Pick<SignedRoster, 'registrar' | 'roles'>):
 export const learnersIn = (roster: SignedRoster): NodeId[] =>
   memberIdsOf(roster).filter((id) => roleOf({ id }) === workingRoleOf(roster));
 
-/** Without a client, the learners of a training are fixed when it is submitted. Any other declines it for this reason. */
+/**
+ * In a network without a client, the learners of a training are fixed when it is submitted. A learner that was invited
+ * later declines the training with this reason.
+ */
 export const invitedTooLateReason =
   'it was invited after this training was submitted, and takes part from the next one';
 
 /**
- * The peers' result that enters the signed list: the registrar's own, or else the first with the most common model.
- * Results of peers that stopped early are ignored if at least half of the peers have finished.
+ * Chooses which peer's result the registrar records in the list of trainings: its own, or else the first one with the
+ * most common model. Results of peers that stopped early are ignored if at least half of the peers have finished.
  */
 export function chooseResult(results: ReadonlyMap<NodeId, PlayResult>, registrar: NodeId): PlayResult | undefined {
   const finished = new Map([...results].filter(([, { how }]) => how === 'finished'));
@@ -55,20 +67,38 @@ export function whyCannotBegin(
   const missingRole = decliners.map((id) => roleOf({ id })).find((role) => !willingRoles.has(role));
   if (missingRole !== undefined) return `every ${missingRole} has declined it`;
 
-  if (isAmongPeers(roster)) {
-    const willing = learnersIn(roster).filter((id) => nodes.includes(id) && isWilling(id));
-    if (willing.length < 2) return 'fewer than two of its peers take part';
+  if (isAmongPeers(roster)) return whyPeersCannotBegin(nodes, isWilling, roster, absentMax);
 
-    const absent = nodes.filter((id) => !isWilling(id) || !listedIdsOf(roster).includes(id));
-    return absent.length > absentMax ? `too few peers are left for a group without ${absent.join(', ')}` : undefined;
-  }
-  const workingRole = workingRoleOf(roster);
-  if (workingRole !== undefined) return willingRoles.has(workingRole) ? undefined : `it has no ${workingRole}`;
+  const learnerRole = workingRoleOf(roster);
+  if (learnerRole === undefined) return whyCommitteeCannotBegin(nodes.filter(isAggregator), isWilling, roster);
+  // Any other network without a client needs only one willing learner.
+  return willingRoles.has(learnerRole) ? undefined : `it has no ${learnerRole}`;
+}
 
-  const committee = nodes.filter(isAggregator);
-  const listed = listedIdsOf(roster).filter((id) => committee.includes(id));
-  if (2 * listed.length <= committee.length) return 'too many of its aggregators were removed: submit it again';
-  return 2 * listed.filter(isWilling).length <= committee.length ? 'too many aggregators have declined it' : undefined;
+/** Peers need two willing members, and at most `absentMax` of the `nodes` may have declined or been removed. */
+function whyPeersCannotBegin(
+  nodes: readonly NodeId[],
+  isWilling: (id: NodeId) => boolean,
+  roster: SignedRoster,
+  absentMax: number,
+): string | undefined {
+  const willing = learnersIn(roster).filter((id) => nodes.includes(id) && isWilling(id));
+  if (willing.length < 2) return 'fewer than two of its peers take part';
+
+  const absent = nodes.filter((id) => !isWilling(id) || !memberOrInvitedIdsOf(roster).includes(id));
+  return absent.length > absentMax ? `too few peers are left for a group without ${absent.join(', ')}` : undefined;
+}
+
+/** A majority of the committee must neither have been removed nor have declined. */
+function whyCommitteeCannotBegin(
+  committee: readonly NodeId[],
+  isWilling: (id: NodeId) => boolean,
+  roster: SignedRoster,
+): string | undefined {
+  const remaining = memberOrInvitedIdsOf(roster).filter((id) => committee.includes(id));
+  if (2 * remaining.length <= committee.length) return 'too many of its aggregators were removed: submit it again';
+  const willing = remaining.filter(isWilling);
+  return 2 * willing.length <= committee.length ? 'too many aggregators have declined it' : undefined;
 }
 
 /** Who decides in a committee, as one of its nodes knows it. */
@@ -79,7 +109,10 @@ export const CommitteeView = Schema.Struct({
 });
 export type CommitteeView = typeof CommitteeView.Type;
 
-/** What a training would lack without some nodes; undefined if nothing. `views` has the nodes that answered. */
+/**
+ * Says why the committee would have no quorum without the `leaving` nodes; undefined if it would have one. `views` has
+ * the view of each member that has answered the registrar.
+ */
 export function shortageWithout(
   leaving: readonly NodeId[],
   views: ReadonlyMap<NodeId, CommitteeView>,

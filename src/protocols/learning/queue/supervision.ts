@@ -1,4 +1,9 @@
-/** What the queue of trainings adds to the contract between a steward and its supervisor (roster/supervision.ts). */
+/**
+ * What the queue of trainings adds to the contract between a steward and its supervisor.
+ *
+ * authoring/protocols/roster/supervision.ts defines stewards, supervisors, orders and the registrar. A node *plays* a
+ * training while its actor runs in that training.
+ */
 import * as Schema from 'effect/Schema';
 import type { DeclinedProposal } from '../../../authoring/protocols/roster/acts.ts';
 import type {
@@ -28,10 +33,13 @@ export type LoadRefusal = { readonly refusal: string };
 
 type OfTraining = { readonly training: TrainingEntry };
 
-/** More than any training leaves. */
+/** No training leaves as many files as this. */
 const resultFilesMax = 8;
 
-/** How an actor has ended its training. Only the registrar and peers list their `files`, beginning with the model. */
+/**
+ * The result of a training at one node, once its actor has finished or stopped. Only the registrar and peers list their
+ * `files`, beginning with the model.
+ */
 export const PlayResult = Schema.Struct({
   how: Schema.Literals(['finished', 'stopped']),
   round: trainingFields.round,
@@ -44,9 +52,10 @@ export type PlayResult = typeof PlayResult.Type;
 export const resultRecord = 'result';
 export type OwnResult = { readonly id: string; readonly result: PlayResult };
 
-/** `interrupted` means that `queue/enter` has stopped the actor. */
+/** How a node's actor has left a training. `interrupted` means that `queue/enter` has stopped the actor. */
 export type PlayEnd = { readonly how: 'interrupted' | 'crashed' } | PlayResult;
 
+/** What the supervisor sees of the actor that runs in a training. */
 export type Inspection = {
   readonly round: number | null;
   /** For whom the actor has waited for some seconds. */

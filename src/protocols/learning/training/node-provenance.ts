@@ -15,7 +15,7 @@ import { parameterCount } from '../../../ml/models/models.ts';
 import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { noiseDifference, RecordedTerms } from '../private-training/terms.ts';
 import { readMetadata } from './provenance.ts';
-import { findWayOfRole } from './site-options.ts';
+import { isTrainingRole } from './site-options.ts';
 import {
   areEqual,
   TermsPeriod,
@@ -102,7 +102,7 @@ export class TrainingProvenance implements NodeProvenance {
       this.hasOtherSettings ||= (statement?.periods ?? [unrecorded]).some(differs);
     }
     // A peer of an earlier Orrery states nothing, and adds no noise outside of federated rounds.
-    if (own?.countsSteps && statement === undefined && findWayOfRole(peerRole)) this.hasOtherSettings = true;
+    if (own?.countsSteps && statement === undefined && isTrainingRole(peerRole)) this.hasOtherSettings = true;
     const isContributor = peerRole === 'worker' || peerRole === 'aggregator';
     if (role !== 'aggregator' || own === null || !isContributor) return { isAccepted: true, warnings };
     if (statement === undefined && own.privacy !== null) {

@@ -19,7 +19,7 @@ import { blobsIn } from './checkpoint-file.ts';
 import { TrainingProvenance } from './node-provenance.ts';
 import type { TrainingConfig } from './options.ts';
 import { buildMetadata, provenanceMetadataKeys, asTrainedSection } from './provenance.ts';
-import { findWayOfRole, type SiteOptions } from './site-options.ts';
+import { isTrainingRole, type SiteOptions } from './site-options.ts';
 import {
   areEqual,
   distinct,
@@ -60,8 +60,7 @@ function progressOf({ role, records }: NodeAtStart, earlier: StoredProvenance | 
 }
 
 function refusal({ role, section }: NodeAtStart, difference: string): string {
-  const isLearner =
-    findWayOfRole(role) !== undefined || (section['learners'] as ValueMap | undefined)?.['role'] === role;
+  const isLearner = isTrainingRole(role) || (section['learners'] as ValueMap | undefined)?.['role'] === role;
   const mayHaveBudget = role === 'worker' || (isLearner && guardsRows(section));
   const remedy = mayHaveBudget ? 'run `orrery privacy reset` on it' : 'move its records.sqlite and journal away';
   return `${difference}. Nothing was changed: restore the scenario and its data, or ${remedy} to begin a new training`;

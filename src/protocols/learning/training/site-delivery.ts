@@ -19,7 +19,7 @@ import { spendingOf } from '../private-training/spending.ts';
 import { defined } from '../round-commit/carried.ts';
 import { shownEvaluation } from './site-figures.ts';
 import type { FinishedModel } from './site-messages.ts';
-import { findWayOfRole } from './site-options.ts';
+import { isTrainingRole } from './site-options.ts';
 
 export const siteRecords = {
   'site-evaluated': "a site's own figures of a round: of the committed model on held-out data, and of its training",
@@ -167,7 +167,7 @@ export const everySiteServed: Property<DeliveryStatuses> = {
   observe({ sites }, observation) {
     const { kind, node, role, data } = observation;
     // Any node of a swarm may report that another one is refused.
-    const site = kind !== 'site-refused' && findWayOfRole(role) !== undefined ? node : data['worker'];
+    const site = kind !== 'site-refused' && isTrainingRole(role) ? node : data['worker'];
     if (typeof site === 'string') sites[site] = nextStatus(sites[site] ?? 'absent', observation);
     if (kind !== 'world-run-ended') return unmet;
 

@@ -1,4 +1,9 @@
-/** What the roles of a training know when each site keeps its data (`dataset: sites`, docs/learning/data.md). */
+/**
+ * What the roles of a training know when each site keeps its data (`dataset: sites`, docs/learning/data.md).
+ *
+ * A *site* is an organisation, such as a hospital, whose node trains on rows that never leave it. A *way of training*
+ * is one of the four built-in methods: federated rounds, a swarm, FedBuff, or gossip averaging.
+ */
 import type { SiteRules } from '../../../authoring/protocols/sections/sites.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { OwnFormat } from '../../../ml/data/own-options.ts';
@@ -20,6 +25,9 @@ export const trainingWays: readonly TrainingWay[] = [
 /** The way in which the nodes of a role train on their own rows; undefined for any other role. */
 export const findWayOfRole = (role: string | undefined): TrainingWay | undefined =>
   trainingWays.find((way) => way.role === role);
+
+/** Whether the nodes of a role train on their own rows, in any way of training. */
+export const isTrainingRole = (role: string | undefined): boolean => findWayOfRole(role) !== undefined;
 
 /** Input of code that all ways of training share. Without `way`, it serves federated rounds. */
 export type WithWay<Input> = Input & { readonly way?: TrainingWay };

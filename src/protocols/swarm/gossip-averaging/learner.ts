@@ -39,7 +39,7 @@ import { firstLink, hearModel, heededOf, refuseModel, roundOfNeighbours, type Li
 import { gossipMixTask, type Mixed, type MixInput } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
 import type { GossipAveragingMessage, ScoringMessage, SiteStatusSent } from './protocol.ts';
-import { lacksCompany, rowsOf, siteFieldsOf, type SiteState } from './site-state.ts';
+import { awaitsTimelyNeighbour, rowsOf, siteFieldsOf, type SiteState } from './site-state.ts';
 import { neighboursOf } from './topology.ts';
 
 /** The phases in which a task runs; each is the key of its task. */
@@ -197,7 +197,7 @@ const listAwaitedLinks = ({ links, round }: Learner): Link[] =>
 /** Begins the mix, unless a neighbour is still awaited. */
 export function mixIfComplete(step: GossipStep): void {
   const learner = step.state;
-  if (learner.phase !== 'wait' || listAwaitedLinks(learner).length > 0 || lacksCompany(learner)) return;
+  if (learner.phase !== 'wait' || listAwaitedLinks(learner).length > 0 || awaitsTimelyNeighbour(learner)) return;
   const { options, self, links, difference } = learner;
   const { model, compression, rule, mixing, staleness } = options;
   const heeded = heededOf(links);

@@ -59,7 +59,7 @@ import {
   beatsAwaited,
   changeSite,
   hasSafelyEnded,
-  heardSpending,
+  neighboursSpendingOf,
   isAbsent,
   isExcluded,
   isSilent,
@@ -76,7 +76,7 @@ type Saved = ReturnType<typeof siteFieldsOf> & { readonly evaluation?: PooledEva
 
 function hearSpending(step: GossipStep, stated: PrivacySpending): void {
   if (!stated.stepsCharged) return;
-  const { stepsCharged, isByPerson = false } = joinCounts([heardSpending(siteOf(step.state)), stated]);
+  const { stepsCharged, isByPerson = false } = joinCounts([neighboursSpendingOf(siteOf(step.state)), stated]);
   changeSite(step, { stepsHeard: stepsCharged, isHeardByPerson: isByPerson });
 }
 
@@ -352,7 +352,9 @@ function deliverIfDue(step: GossipStep): void {
     step.issue(saveCommand(state));
     if (options.sites !== undefined) step.issue(roundPooled(round, weights!, evaluation));
     const mayGoOn = site.others.some((other) => !isExcluded(other) && other.round < options.rounds);
-    step.issue(...observeFinalModel(state, { round, weights: weights!, ...heardSpending(site), ...details }, mayGoOn));
+    step.issue(
+      ...observeFinalModel(state, { round, weights: weights!, ...neighboursSpendingOf(site), ...details }, mayGoOn),
+    );
   }
   if (site.scoring !== undefined) announceStatus(step);
   if (site.stopped !== null) observeStop(step, site.stopped);

@@ -1,4 +1,11 @@
-/** What a gossip learner knows in a training with sites, noise or consents. Its time counts in beats, one each `wait`. */
+/**
+ * The additional state of a gossip learner in a training with sites, privacy noise or consents, and the questions that
+ * handlers ask of that state.
+ *
+ * Time is counted in heartbeats (*beats*), whose interval is the option `wait`. *Figures* are the metrics that a site
+ * measures on its held-out rows. ../../learning/learner/silence.ts defines when a site is *silent* or *absent*. The
+ * state is part of stored runs, so its fields keep their names.
+ */
 import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -19,7 +26,7 @@ import type { GossipOptions } from './options.ts';
 import type { ModelGossiped } from './protocol.ts';
 import type { Scoring } from './scoring.ts';
 
-/** Another site, by its latest status. */
+/** What this site knows of another, from the latest status that the other has sent. */
 export type OtherSite = {
   readonly site: NodeId;
   readonly hasSpoken: boolean;
@@ -27,7 +34,7 @@ export type OtherSite = {
   readonly round: number;
   readonly leftOut: LeftOutReason | null;
   readonly hasEnded: boolean;
-  /** Set while it asks this site to score its last model. */
+  /** Set while the other site asks this one to score the other's last model. */
   readonly wantsScore?: true;
 };
 
@@ -35,11 +42,11 @@ export type SiteState = {
   /** In id order. */
   readonly others: readonly OtherSite[];
   readonly leftOut: LeftOutReason | null;
-  /** Its count of rows; null until it has trained. */
+  /** This site's number of training rows; null until it has trained. */
   readonly samples: number | null;
-  /** The highest count that came with a neighbour's model. */
+  /** The highest number of charged privacy steps (`stepsCharged`) that a neighbour has sent with a model. */
   readonly stepsHeard: number;
-  /** Whether all those counts were of whole persons. */
+  /** Whether the neighbours' privacy steps all protected whole persons, and not only single rows. */
   readonly isHeardByPerson?: boolean;
   /** Trainings in a row that the task has refused. */
   readonly failedTrainings: number;
@@ -49,31 +56,33 @@ export type SiteState = {
   readonly idleBeats: number;
   /** Models of the next round. They wait for this round's mix, which must take the same models at both ends of a link. */
   readonly early: readonly { readonly from: NodeId; readonly message: ModelGossiped }[];
-  /** What may leave of its latest evaluation. */
+  /** The metrics of this site's latest evaluation that may be sent to other sites. */
   readonly figures: ModelReport | null;
-  /** The model of that evaluation, until it is pooled with the neighbours' figures. */
+  /** The model of that evaluation, until its metrics have been pooled with those of the neighbours. */
   readonly unpooled: { readonly round: number; readonly weights: BlobRef } | null;
+  /** The latest metrics of each site, including this one. */
   readonly reports: ReportsBySite;
-  /** The figures that it has delivered. */
+  /** The pooled metrics with which this site has delivered its last model. */
   readonly evaluation: PooledEvaluation | null;
   /** Why the site ends before its last round. */
   readonly stopped: string | null;
   /** The round of the model on its disk. */
   readonly savedRound: number;
   readonly isDelivered: boolean;
-  /** Under `result: full`: which sites are in its model, and by neighbour in the models of its latest mix. */
+  /** Under `result: full`: how much each site has contributed to this site's model. */
   readonly contributions?: Contributions;
+  /** Under `result: full`: the same for each neighbour's model that entered the latest mix. */
   readonly countsInMix?: Readonly<Record<NodeId, Contributions>>;
-  /** Under `result: full`, if figures may leave sites. */
+  /** The progress of scoring each other's last models. Only under `result: full`, if metrics may leave sites. */
   readonly scoring?: Scoring;
-  /** Under `figures: all`: what the last model's figures are compared with. */
+  /** Under `figures: all`: the pooled metrics of earlier rounds, with which those of the last model are compared. */
   readonly earlier?: EarlierFigures;
 };
 
-const ruleOf = ({ wait, awaitSites }: GossipOptions) => ruleInPeriods(silentBeatsMax, wait, awaitSites);
+const silenceRuleOf = ({ wait, awaitSites }: GossipOptions) => ruleInPeriods(silentBeatsMax, wait, awaitSites);
 
 /** `awaitSites` in beats. */
-export const beatsAwaited = (options: GossipOptions): number => ruleOf(options).absentFrom - 1;
+export const beatsAwaited = (options: GossipOptions): number => silenceRuleOf(options).absentFrom - 1;
 
 /** Adds the state of a site to a new learner, in a training that needs it. */
 export function startSite(learner: Learner, config: ValueMap): Learner {
@@ -82,7 +91,7 @@ export function startSite(learner: Learner, config: ValueMap): Learner {
   if (local === undefined) return learner;
 
   const firstOf = (site: NodeId): OtherSite => {
-    const silentBeats = isExpected(config, options, site) ? 0 : ruleOf(options).absentFrom;
+    const silentBeats = isExpected(config, options, site) ? 0 : silenceRuleOf(options).absentFrom;
     return { site, hasSpoken: false, silentBeats, round: 0, leftOut: null, hasEnded: false };
   };
   const site: SiteState = {
@@ -118,34 +127,43 @@ export function changeSite(step: GossipStep, changes: Partial<SiteState>): void 
 /** Whether a site neither sends nor gets models. A site that has only spent its budget goes on mixing. */
 export const isExcluded = ({ leftOut }: Pick<OtherSite, 'leftOut'>): boolean => leftOut?.wantsModel === false;
 
-/** Others leave once a site has ended, so it says so only when a crash can no longer take its model. */
+/**
+ * Whether the site has ended and has saved its last model. Only then does it announce its end, because the other sites
+ * leave once they know of it.
+ */
 export const hasSafelyEnded = (learner: Learner): boolean =>
   learner.phase === 'ended' && siteOf(learner).savedRound >= learner.round;
 
 export const isSilent = (options: GossipOptions, { silentBeats }: OtherSite): boolean =>
-  judgeSilence(ruleOf(options), silentBeats) !== 'heard';
+  judgeSilence(silenceRuleOf(options), silentBeats) !== 'heard';
 
 /** Whether a site is no longer awaited at all. */
 export const isAbsent = (options: GossipOptions, { silentBeats }: OtherSite): boolean =>
-  judgeSilence(ruleOf(options), silentBeats) === 'absent';
+  judgeSilence(silenceRuleOf(options), silentBeats) === 'absent';
 
 /** The other sites of the graph. */
 export const membersOf = (learner: Learner): OtherSite[] =>
   siteOf(learner).others.filter((other) => !isExcluded(other) && !isSilent(learner.options, other));
 
-/** A site without a timely neighbour waits, instead of spending its budget on a model of its own rows alone. */
-export function lacksCompany({ site, links, options }: Learner): boolean {
+/**
+ * Whether the site should wait because all its neighbours are late. It would otherwise spend its privacy budget on a
+ * model of its own rows alone.
+ */
+export function awaitsTimelyNeighbour({ site, links, options }: Learner): boolean {
   if (site === undefined || site.idleBeats > beatsAwaited(options)) return false;
   return links.every(({ isLate }) => isLate) && !site.others.every(isExcluded);
 }
 
-/** The spending that came with the neighbours' models. */
-export const heardSpending = ({ stepsHeard, isHeardByPerson }: NonNullable<Learner['site']>): PrivacySpending => ({
+/** The privacy spending that the neighbours have sent with their models. */
+export const neighboursSpendingOf = ({
+  stepsHeard,
+  isHeardByPerson,
+}: NonNullable<Learner['site']>): PrivacySpending => ({
   stepsCharged: stepsHeard,
   ...(isHeardByPerson === true && { isByPerson: true }),
 });
 
-/** What goes with a site's model, to its neighbours and to its disk. */
+/** The fields that accompany a site's model, both in messages to its neighbours and on its disk. */
 export function siteFieldsOf({
   site,
   local,
@@ -155,13 +173,13 @@ export function siteFieldsOf({
   const { samples, figures, contributions } = site;
   return {
     ...(samples !== null && { samples }),
-    ...(options.privacy && joinSpending([heardSpending(site), local])),
+    ...(options.privacy && joinSpending([neighboursSpendingOf(site), local])),
     ...(figures && { figures }),
     ...(contributions && { contributions }),
   };
 }
 
-/** The counts by which sites weigh their models. A robust rule counts each model once. */
+/** The numbers of rows by which a mix weighs the sites' models. A robust rule gets none: it counts each model once. */
 export function rowsOf(learner: Learner): Pick<MixInput, 'rows'> {
   const { options, links } = learner;
   if (options.sites === undefined || options.rule.name !== 'average' || options.rule.preAggregate !== undefined) {

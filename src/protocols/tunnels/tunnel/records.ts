@@ -50,7 +50,7 @@ export type DataPiece = Readonly<{
   bytes: number;
   to?: string;
 }>;
-/** Carried data, without a place in a session. */
+/** A piece that a tunnel carries for other nodes, before it gets a place in a session or after it has left one. */
 export type Parcel = Readonly<{ to: string; handle: string; bytes: number }>;
 /** `probe` and `echo` stand for a PING of HTX and its answer. */
 export type TunnelRecord =

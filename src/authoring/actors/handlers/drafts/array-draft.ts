@@ -1,7 +1,8 @@
 /**
- * The draft or view of an array. Most methods are those of Array itself, which work through the traps.
+ * The draft or view of an array (draft.ts). Most methods are those of Array itself, which work through the traps.
  *
- * A slot is a position: the index that the item had when the draft was opened. So `shift` moves nothing.
+ * Items are kept under *positions*, which are this draft's slots. An item's position is `start` plus its index. `shift`
+ * only raises `start`, so it moves no item.
  */
 import { isObject } from '../../../../kernel/user-code/user-calls.ts';
 import { statePart, statePartOf } from '../../../../kernel/values/rich-values.ts';
@@ -12,9 +13,11 @@ import { editedList, elementAt, countListElements, type StoredList } from './sto
 
 const target = addInspectHook<unknown[]>([], (proxy: unknown[]) => [...proxy]);
 
-/** The index that a key spells, or −1. */
+const codeOfNine = '9'.charCodeAt(0);
+
+/** The index that a key spells, or −1. The first character quickly rules out the names of methods. */
 function indexIn(key: string | symbol): number {
-  if (typeof key === 'symbol' || key.charCodeAt(0) > 57) return -1;
+  if (typeof key === 'symbol' || key.charCodeAt(0) > codeOfNine) return -1;
   const index = Number(key) >>> 0;
   return String(index) === key ? index : -1;
 }
@@ -32,8 +35,9 @@ export class ArrayDraft extends ValueDraft<number, StoredList> implements ProxyH
   /** The items lie at the positions in [start, end). */
   private start = 0;
   private end: number;
-  /** The position of the first item of `current`, and the one up to which `current` is still valid. */
+  /** The position of the first item of `lastStored`. It is below `start` if items were shifted since. */
   private storedStart = 0;
+  /** From this position on, `lastStored` has no valid items, and all items are in `slotValues`. */
   private storedEnd: number;
 
   constructor(access: DraftAccess, stored: StoredList) {
@@ -45,25 +49,25 @@ export class ArrayDraft extends ValueDraft<number, StoredList> implements ProxyH
     return this.end - this.start;
   }
 
-  protected edited(changes: SlotChanges<number>): StoredList {
-    const { start, end, storedStart, storedEnd, current } = this;
+  protected commitChanges(changes: SlotChanges<number>): StoredList {
+    const { start, end, storedStart, storedEnd, lastStored } = this;
     for (let position = Math.max(start, storedEnd); position < end; position += 1) {
-      if (this.held?.has(position)) continue;
+      if (this.slotValues?.has(position)) continue;
       throw new Error(`"${this.fieldAt()}" has a gap at index ${position - start}: fill it with null, or use a Map`);
     }
-    if (changes.length === 0 && end - start === countListElements(current)) return current;
+    if (changes.length === 0 && end - start === countListElements(lastStored)) return lastStored;
     this.storedStart = start;
     this.storedEnd = end;
     const byIndex = start === 0 ? changes : changes.map(([position, item]) => [position - start, item] as const);
-    return editedList(current, start - storedStart, storedEnd - storedStart, byIndex);
+    return editedList(lastStored, start - storedStart, storedEnd - storedStart, byIndex);
   }
 
   item(index: number): unknown {
     if (index < 0) return undefined;
     const position = this.start + index;
-    if (this.held?.has(position)) return this.readHeld(position);
+    if (this.slotValues?.has(position)) return this.readSlotValue(position);
     if (position >= this.storedEnd) return undefined;
-    return this.readStored(position, elementAt(this.current, position - this.storedStart));
+    return this.readStored(position, elementAt(this.lastStored, position - this.storedStart));
   }
 
   slice(from: number, to: number): unknown[] {
@@ -100,16 +104,20 @@ export class ArrayDraft extends ValueDraft<number, StoredList> implements ProxyH
   standInFor(wanted: unknown): unknown {
     const { scope } = this.access;
     if (scope === undefined || !isObject(wanted)) return wanted;
-    for (const [position, item] of this.held ?? []) {
-      if (item === wanted || findValueDraft(item)?.origin === wanted) return this.readHeld(position);
+    // The step has put `wanted` itself into this array.
+    for (const [position, item] of this.slotValues ?? []) {
+      if (item === wanted || findValueDraft(item)?.origin === wanted) return this.readSlotValue(position);
     }
+    // Otherwise an item matches if it comes from the same stored value as `wanted`.
     const draft = findValueDraft(wanted);
-    const stored = draft?.first ?? statePartOf(wanted)?.stored() ?? wanted;
+    const stored = draft?.storedAtOpen ?? statePartOf(wanted)?.stored() ?? wanted;
     for (let index = 0; index < this.length; index += 1) {
       const item = this.item(index);
       if (!this.wasStoredAs(this.start + index, stored)) continue;
       if (draft?.access !== this.access) return item;
-      scope.noteRelianceOnIdentity(draft.first, draft);
+      // `wanted` is a draft of this step, and so equals only itself. If the item is another draft of the same stored
+      // value, plain JavaScript would have found it, and aliases.ts warns of the difference.
+      scope.noteRelianceOnIdentity(draft.storedAtOpen, draft);
     }
     return wanted;
   }
@@ -123,11 +131,11 @@ export class ArrayDraft extends ValueDraft<number, StoredList> implements ProxyH
   }
 
   private forgetRange(from: number, to: number): void {
-    if (this.held === undefined) return;
-    if (to - from < this.held.size) {
+    if (this.slotValues === undefined) return;
+    if (to - from < this.slotValues.size) {
       for (let position = from; position < to; position += 1) this.forget(position);
     } else {
-      for (const position of this.held.keys()) if (position >= from && position < to) this.forget(position);
+      for (const position of this.slotValues.keys()) if (position >= from && position < to) this.forget(position);
     }
   }
 

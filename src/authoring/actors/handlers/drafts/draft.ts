@@ -59,12 +59,12 @@ export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> i
   origin: object | undefined;
   readonly access: DraftAccess;
   /** The stored value from which it was opened. */
-  readonly first: Stored;
+  readonly storedAtOpen: Stored;
   /** The result of the last `stored`. */
-  protected current: Stored;
+  protected lastStored: Stored;
   /** What was assigned to a slot, or opened from it. */
-  protected held: Map<Slot, unknown> | undefined;
-  /** The slots that may differ from `current`, with their stored form if no change is known since. */
+  protected slotValues: Map<Slot, unknown> | undefined;
+  /** The slots that may differ from `lastStored`, with their stored form if no change is known since. */
   private pending: Map<Slot, Value | undefined> | undefined;
   private parent: ValueDraft | undefined;
   private slot: unknown;
@@ -75,11 +75,13 @@ export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> i
 
   constructor(access: DraftAccess, stored: Stored) {
     this.access = access;
-    this.first = this.current = stored;
+    this.storedAtOpen = this.lastStored = stored;
   }
 
-  /** `current` with some slots changed, and with the other changes that the subclass has noted. */
-  protected abstract edited(changes: SlotChanges<Slot>): Stored;
+  /**
+   * Returns the next `lastStored`: it has these changes of slots, and the other changes that the subclass has noted.
+   */
+  protected abstract commitChanges(changes: SlotChanges<Slot>): Stored;
   abstract set(target: object, key: string | symbol, value: unknown): boolean;
 
   /** The nearest field that leads here, for messages. */
@@ -89,11 +91,13 @@ export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> i
 
   /** Whether the place from which it was opened still has it. */
   get isInPlace(): boolean {
-    return this.parent === undefined || (this.parent.held?.get(this.slot) === this.proxy && this.parent.isInPlace);
+    return (
+      this.parent === undefined || (this.parent.slotValues?.get(this.slot) === this.proxy && this.parent.isInPlace)
+    );
   }
 
   stored(): Stored {
-    if (!this.isDirty) return this.current;
+    if (!this.isDirty) return this.lastStored;
     if (this.isStoring) checkDepth(Infinity);
     this.isStoring = true;
     const changes: SlotChanges<Slot> = [];
@@ -101,16 +105,16 @@ export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> i
       const stored = this.storeSlot(slot, before);
       if (stored !== before) changes.push([slot, stored]);
     });
-    this.current = this.edited(changes);
+    this.lastStored = this.commitChanges(changes);
     this.isDirty = this.pending !== undefined && this.pending.size > 0;
     this.isStoring = false;
-    return this.current;
+    return this.lastStored;
   }
 
   /** Returns `before` itself if the slot has not changed. */
   private storeSlot(slot: Slot, before: Value | undefined): Value {
     const scope = this.access.scope!;
-    const value = this.held!.get(slot);
+    const value = this.slotValues!.get(slot);
     const child = value === this.lastChild?.proxy ? this.lastChild : findValueDraft(value);
     const isOwnChild = child !== undefined && child.parent === this && child.slot === slot;
     const seenBefore = scope.mutablesSeen;
@@ -125,9 +129,9 @@ export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> i
     return stored;
   }
 
-  /** What a slot of `held` has. A read-only value, such as a part of a message, is replaced by a draft of it. */
-  protected readHeld(slot: Slot): unknown {
-    const value = this.held!.get(slot);
+  /** Reads a slot of `slotValues`. A read-only value, such as a part of a message, is replaced by a draft of it. */
+  protected readSlotValue(slot: Slot): unknown {
+    const value = this.slotValues!.get(slot);
     if (!isObject(value) || value === this.lastChild?.proxy) return value;
     const stored = this.access.scope!.storeIfReadOnly(value, this.fieldAt(slot));
     return stored === undefined ? value : this.readStored(slot, stored, value);
@@ -137,7 +141,7 @@ export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> i
     if (typeof stored !== 'object' || stored === null) return stored;
     const value = this.access.open(stored);
     if (this.access.scope === undefined) return value;
-    (this.held ??= new Map()).set(slot, value);
+    (this.slotValues ??= new Map()).set(slot, value);
     const child = findValueDraft(value);
     if (child !== undefined) {
       this.lastChild = child;
@@ -162,24 +166,24 @@ export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> i
   /** Reports this draft and its ancestors as changed, because the state may hold any of them twice (aliases.ts). */
   private reportChange(scope: Scope): void {
     if (this.parent === undefined) return;
-    scope.noteRelianceOnIdentity(this.first, this);
+    scope.noteRelianceOnIdentity(this.storedAtOpen, this);
     this.parent.reportChange(scope);
   }
 
-  /** Whether the value of a slot of `held` had this stored form when it was opened, or last stored. */
+  /** Whether the value of a slot of `slotValues` had this stored form when it was opened, or last stored. */
   protected wasStoredAs(slot: Slot, stored: unknown): boolean {
-    const child = findValueDraft(this.held?.get(slot));
+    const child = findValueDraft(this.slotValues?.get(slot));
     if (child === undefined) return this.pending?.get(slot) === stored;
-    return child.first === stored || child.current === stored;
+    return child.storedAtOpen === stored || child.lastStored === stored;
   }
 
   protected assign(slot: Slot, value: unknown): void {
-    (this.held ??= new Map()).set(slot, value);
+    (this.slotValues ??= new Map()).set(slot, value);
     this.watch(slot, undefined);
   }
 
   protected forget(slot: Slot): void {
-    this.held?.delete(slot);
+    this.slotValues?.delete(slot);
     this.pending?.delete(slot);
   }
 
@@ -192,7 +196,7 @@ export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> i
     if (this.isDirty) return;
     this.isDirty = true;
     const { parent, slot } = this;
-    if (parent?.held?.get(slot) === this.proxy && !parent.pending?.has(slot)) parent.watch(slot, this.current);
+    if (parent?.slotValues?.get(slot) === this.proxy && !parent.pending?.has(slot)) parent.watch(slot, this.lastStored);
   }
 
   defineProperty(target: object, key: string | symbol, descriptor: PropertyDescriptor): boolean {

@@ -28,7 +28,7 @@ export function checkFieldName(name: string): void {
 
 const target = addInspectHook({}, (proxy: object) => ({ ...proxy }));
 
-/** Stands in a field whose value is in `held`. */
+/** Stands in a field whose value is in `slotValues`. */
 const placeholder: Value = {};
 
 export class ObjectDraft extends ValueDraft<string, ValueMap> implements ProxyHandler<object> {
@@ -46,9 +46,9 @@ export class ObjectDraft extends ValueDraft<string, ValueMap> implements ProxyHa
     return slot ?? super.fieldAt();
   }
 
-  protected edited(changes: SlotChanges<string>): ValueMap {
+  protected commitChanges(changes: SlotChanges<string>): ValueMap {
     for (const change of changes) this.ownFields()[change[0]] = change[1];
-    if (!this.ownsFields) return this.current;
+    if (!this.ownsFields) return this.lastStored;
     this.ownsFields = false;
     return escaped(this.fields);
   }
@@ -67,7 +67,7 @@ export class ObjectDraft extends ValueDraft<string, ValueMap> implements ProxyHa
     if (typeof key === 'symbol') return key === statePart ? this : undefined;
     const stored = this.fields[key];
     if (typeof stored !== 'object' || stored === null || stored === Object.prototype) return stored;
-    return this.held?.has(key) ? this.readHeld(key) : this.readStored(key, stored);
+    return this.slotValues?.has(key) ? this.readSlotValue(key) : this.readStored(key, stored);
   }
 
   set(_target: object, key: string | symbol, value: unknown): boolean {

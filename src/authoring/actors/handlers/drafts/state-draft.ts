@@ -58,7 +58,7 @@ class RootDraft extends ObjectDraft {
    * one that has met few shapes and no frozen object.
    */
   protected override copyFields(fields: ValueMap): Record<string, Value> {
-    return fields === this.first && Object.isFrozen(fields) ? super.copyFields(fields) : { ...fields };
+    return fields === this.storedAtOpen && Object.isFrozen(fields) ? super.copyFields(fields) : { ...fields };
   }
 
   override deleteProperty(_target: object, key: string | symbol): never {

@@ -43,10 +43,12 @@ export class TableDraft extends ValueDraft<unknown, StoredTable> implements Prox
     this.proxy = new Proxy(targets[this.kind], this);
   }
 
-  protected edited(changes: SlotChanges<unknown>): StoredTable {
+  protected commitChanges(changes: SlotChanges<unknown>): StoredTable {
     const removed = this.removedSinceStored;
     this.removedSinceStored = undefined;
-    return changes.length === 0 && removed === undefined ? this.current : editedTable(this.current, removed, changes);
+    return changes.length === 0 && removed === undefined
+      ? this.lastStored
+      : editedTable(this.lastStored, removed, changes);
   }
 
   private positionInBase(key: unknown): number {
@@ -54,12 +56,12 @@ export class TableDraft extends ValueDraft<unknown, StoredTable> implements Prox
   }
 
   hasKey(key: unknown): boolean {
-    return this.held?.has(key) || this.positionInBase(key) >= 0;
+    return this.slotValues?.has(key) || this.positionInBase(key) >= 0;
   }
 
   read(key: unknown, knownPosition?: number): unknown {
     if (this.kind === 'Set') return key;
-    if (this.held?.has(key)) return this.readHeld(key);
+    if (this.slotValues?.has(key)) return this.readSlotValue(key);
     const position = knownPosition ?? this.positionInBase(key);
     return position < 0 ? undefined : this.readStored(key, tableValueAt(this.base, position));
   }
@@ -82,8 +84,8 @@ export class TableDraft extends ValueDraft<unknown, StoredTable> implements Prox
 
   clear(): void {
     this.change();
-    for (const key of this.held?.keys() ?? []) this.forget(key);
-    this.base = this.current = makeStoredTable(this.kind, []);
+    for (const key of this.slotValues?.keys() ?? []) this.forget(key);
+    this.base = this.lastStored = makeStoredTable(this.kind, []);
     this.removed = this.removedSinceStored = undefined;
     this.added?.clear();
   }
