@@ -31,11 +31,13 @@ export function finish(step: ServerStep): void {
   else noteStop(step, stopped);
 }
 
+/** Answers a worker that still asks after the end of the training. */
 export function dismissSender(step: ServerStep, { from }: EventOf<'ResultQueried'>): void {
   if (step.state.attendance === undefined) step.send(from, { kind: 'AssignmentsEnded' });
   else sites.pollLateSite(step, from);
 }
 
+/** Tells all workers that the training has ended. Sites get the last model instead. */
 export function dismiss(step: ServerStep): void {
   if (step.state.attendance !== undefined) return sites.deliverLastModel(step);
   for (const worker of learnersOf(step.state.options)) step.send(worker, { kind: 'AssignmentsEnded' });

@@ -102,6 +102,7 @@ export function serverOf({ config, incarnation }: StartInput): Server {
   };
 }
 
+/** Whether the training has had its last round, or was stopped. */
 export const isComplete = ({ model, options, attendance }: Server): boolean =>
   model!.version >= options.rounds || attendance?.ending.stopped !== undefined;
 export const isWorker = (server: Server, node: NodeId): boolean => Object.hasOwn(server.counted, node);
@@ -115,12 +116,14 @@ const taskInput = (input: object): ValueMap => input as ValueMap;
 
 // Starting
 
+/** Takes the model, the buffer and the end of the training from the disk's records. */
 export function restore(step: ServerStep, { records }: EventOf<'restored'>): void {
   const { model, entries } = serverStateIn(records, step.state.options.buffer);
   step.set({ model, buffer: entries });
   sites.restoreEnding(step, records);
 }
 
+/** Starts the task that makes the first weights or, after a restart, reads the saved model's tally of assignments. */
 export function load(step: ServerStep): void {
   const { options, model } = step.state;
   if (model === null) return step.issue(firstWeightsCommand(options, 'load'));
@@ -131,6 +134,7 @@ export function load(step: ServerStep): void {
   });
 }
 
+/** Begins to serve, with the result of the task of `load`. */
 export function begin(step: ServerStep, { result }: EventOf<'computed'>): void {
   const { state } = step;
   const tally = state.model === null ? [] : (result as readonly number[]);
@@ -193,6 +197,7 @@ export function answerRequest(step: ServerStep, { from, message: { after } }: Ev
   assign(step);
 }
 
+/** Closes an assignment that a worker has returned. */
 export function takeBack(step: ServerStep, { from, message }: EventOf<'AssignmentReturned'>): void {
   const latest = step.state.latest[from];
   if (latest?.isOpen === true && latest.number === message.assignment) close(step, from, latest);
@@ -233,6 +238,7 @@ function judgeAgain(step: ServerStep, worker: NodeId, assignment: number): void 
   step.send(worker, { kind: 'ResultJudged', assignment, isCounted: step.state.counted[worker] === assignment });
 }
 
+/** Answers a worker that asks about its update: says that the update is missing, or repeats the verdict. */
 export function answerQuery(
   step: ServerStep,
   { from, message: { assignment, copies } }: EventOf<'ResultQueried'>,
@@ -312,14 +318,17 @@ export function sift(step: ServerStep): void {
   assign(step);
 }
 
+/** Whether the first update of the inbox must be refused. */
 export const isNextRefused = (server: Server): boolean =>
   server.inbox.length > 0 && refusalOfEntry(server, server.inbox[0]!) !== undefined;
 
+/** Starts the task that checks the first update of the inbox. */
 export function check(step: ServerStep): void {
   const { options, inbox } = step.state;
   step.compute(checkUpdateTask.name, 'update', taskInput({ ...formOf(options), update: inbox[0]!.update }));
 }
 
+/** Discards the first update of the inbox, which has failed its check. */
 export function discardChecked(step: ServerStep, { result }: EventOf<'computed'>): void {
   const { state } = step;
   const submission = state.inbox[0]!;
@@ -362,6 +371,7 @@ function nextEntry({ inbox, buffer, model }: Server): Entry {
   return { ...inbox[0]!, place, beside: nameOfModel(model) };
 }
 
+/** Saves the next entry of the buffer. */
 export function saveEntry(step: ServerStep): void {
   const entry = nextEntry(step.state);
   step.save(entryKey(entry.place), entry);
@@ -377,6 +387,7 @@ function acknowledge(step: ServerStep): void {
   assign(step);
 }
 
+/** Adds the saved entry to the buffer, and acknowledges its update. */
 export function keepEntry(step: ServerStep): void {
   step.set({ buffer: [...step.state.buffer, nextEntry(step.state)] });
   acknowledge(step);
@@ -423,6 +434,7 @@ export function applyBuffer(step: ServerStep): void {
   );
 }
 
+/** Keeps the model that a task has made of the full buffer, as `next`. */
 export function holdNext(step: ServerStep, { result }: EventOf<'computed'>): void {
   const { state } = step;
   const next = {
@@ -484,6 +496,7 @@ export function evaluateModel(step: ServerStep): void {
   step.issue(evaluateCommand(step.state.options, 'evaluation', weights, version));
 }
 
+/** Observes the result of an evaluation. */
 export function report(step: ServerStep, { result }: EventOf<'computed'>): void {
   const { version, weights } = step.state.evaluated!;
   step.set({ reported: weights });

@@ -1,4 +1,7 @@
-/** The parts of both roles that embed placement. */
+/**
+ * Embeds placement, which decides which server holds which layers (protocols/inference/placement), in the client and in
+ * the server.
+ */
 import type { Stamp, StartInput } from '../../kernel/contract.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';

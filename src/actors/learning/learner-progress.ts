@@ -1,4 +1,4 @@
-/** How the systems that train in local steps (protocols/learning/learner) count their rounds. */
+/** How swarms, FedBuff and gossip count their rounds. All three train in local steps (protocols/learning/learner). */
 import type { ProgressDefinition } from '../../authoring/actors/system.ts';
 
 export const learnerProgress: ProgressDefinition = {

@@ -1,4 +1,7 @@
-/** What the roles and systems that train in local steps (protocols/learning/learner) have in common. */
+/**
+ * The parts of a role's and a system's definition that swarms, FedBuff and gossip share, because all three train
+ * through the local learner (protocols/learning/learner/local-learner.ts).
+ */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { TaskDefinition } from '../../kernel/node/tasks.ts';

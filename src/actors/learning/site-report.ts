@@ -1,4 +1,4 @@
-/** The report's sections on sites: the figures of each site's last evaluation, and the warnings about sites. */
+/** The report's sections on sites: the metrics of each site's last evaluation, and the warnings about sites. */
 import type { ReportDefinition, ReportReader, SeenObservation } from '../../authoring/actors/system.ts';
 import { compareNodeIds, compareText } from '../../kernel/ids.ts';
 import { tableOf, type TableCell, type Table } from '../../kernel/text/table.ts';

@@ -1,4 +1,7 @@
-/** Cards: a phone passes a new one on at once, and sync brings those that it has missed. */
+/**
+ * How phones spread *cards*, the signed packets from which they learn each other's keys (protocols/mesh/keys.ts). A
+ * phone passes a new card on at once, and gets the cards that it has missed by sync (sync.ts).
+ */
 import type { Keep } from '../../crypto/acts.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { filterKey } from '../../protocols/mesh/filter.ts';

@@ -1,9 +1,9 @@
 /**
- * The phone as the carrier `mesh`. A piece has no receipt and no courier, and never reaches the disk: the carriage
- * repeats what is lost.
+ * Lets a phone carry other nodes' frames, in *pieces*, as the carrier `mesh` (authoring/actors/carrier.ts).
  *
- * A piece goes straight to a neighbour that is its recipient. Otherwise it is flooded, and relays note the neighbour from
- * which each sender is heard. While the recipient answers, pieces follow those ways back instead.
+ * A piece has no receipt and no courier, and never reaches the disk: host/carriage repeats what is lost. A piece goes
+ * straight to a neighbour that is its recipient. Otherwise it is flooded, and each relay notes from which neighbour the
+ * pieces of each sender arrive. While the recipient answers, pieces follow those paths back instead of being flooded.
  */
 import { timerId } from '../../authoring/actors/alarms.ts';
 import type { ValueMap } from '../../kernel/codec.ts';

@@ -1,4 +1,7 @@
-/** What the mesh promises as a carrier. */
+/**
+ * Defines the mesh as a carrier of other nodes' frames (authoring/actors/carrier.ts), with estimates of its speed and
+ * time-outs.
+ */
 import type { CarrierDefinition } from '../../authoring/actors/carrier.ts';
 import { frameBytesMax, piecePace } from '../../protocols/mesh/bounds.ts';
 import type { MeshOptions } from '../../protocols/mesh/options.ts';

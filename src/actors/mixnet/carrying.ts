@@ -1,6 +1,7 @@
 /**
- * A mix client as the carrier `mixnet`. A piece is a packet without a reply block, and takes the place of drop cover.
- * The carriage repairs losses and discards copies, so the client remembers no piece.
+ * Lets a mix client carry other nodes' frames, in *pieces*, as the carrier `mixnet` (authoring/actors/carrier.ts). A
+ * piece is a packet without a reply block, and takes the place of drop cover. host/carriage repairs losses and discards
+ * copies, so the client remembers no piece.
  */
 import type { CarrierDefinition } from '../../authoring/actors/carrier.ts';
 import { SectionRefused } from '../../authoring/protocols/define.ts';

@@ -18,7 +18,7 @@ export type Unanswered = { readonly to: NodeId; readonly born: number; readonly 
 /** An id in the outbox, or a reply with the block that it takes. */
 export type Queued = string | { readonly letter: Letter; readonly block: Pieces };
 
-/** A `send` under way. `born` is 0 until the directory has been heard. */
+/** A `send` under way. `born` is 0 until the first message from the directory. */
 export type Send = {
   readonly operation: string;
   readonly to: NodeId;

@@ -1,7 +1,7 @@
 /**
- * A client of a mixnet. It sends at the times of a Poisson process: a queued message or reply if there is one,
- * else a piece of its passengers, else drop cover to a random client. Loops are a second process. So its link looks the
- * same whether or not it has anything to say.
+ * A client of a mixnet. It sends at the times of a Poisson process: a queued message or reply if there is one, else a
+ * piece of other nodes' frames (carrying.ts), else drop cover to a random client. Loops are a second process. So its
+ * link looks the same whether or not it has anything to say.
  *
  * Each attempt of a message is a new packet on a new route, with a new reply block. The reply is also the
  * acknowledgement.

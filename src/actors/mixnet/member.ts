@@ -33,7 +33,7 @@ export interface Member {
   readonly layers: Layers;
   readonly clients: readonly NodeId[];
   readonly directory: NodeId;
-  /** 0 until the directory has been heard. */
+  /** 0 until the first message from the directory. */
   epoch: number;
   overlapEndsAt: Micros;
   /** The keys that accept packets. */

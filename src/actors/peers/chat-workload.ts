@@ -1,6 +1,6 @@
 /**
- * The people of a scenario. They use chat through its operations: at each turn they read, and then write one message in
- * each chat.
+ * Simulates the people who chat in a scenario. They use chat through its operations: from time to time each one reads,
+ * and then writes one message in each chat.
  */
 import type { StartInput } from '../../kernel/contract.ts';
 import { uniform } from '../../kernel/draws.ts';

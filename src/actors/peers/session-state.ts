@@ -80,7 +80,7 @@ export type Change =
   | { readonly type: 'dial' | 'accept' | 'remove'; readonly contact: Contact }
   | { readonly type: 'encrypt'; readonly encryption: Encryption };
 
-/** What few steps change. It is kept apart so that the others copy little. */
+/** The part of the state that few steps change. It is kept apart so that all other steps copy little. */
 export interface Profile {
   readonly self: NodeId;
   readonly incarnation: number;

@@ -1,4 +1,7 @@
-/** A large role is a list of parts. They take each step together, and share one alarm (authoring/actors/alarms). */
+/**
+ * Builds a large role from a list of *parts*, each of which handles one concern. The parts handle each event in the
+ * same step, and share one timer for their deadlines (alarms.ts).
+ */
 import type { HostEvent, Message } from '../../kernel/contract.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { EventOf, StepHandler } from './step-actions.ts';

@@ -1,6 +1,8 @@
 /**
- * What the callers of a service remember. The driver of calls holds it (faults/calls/callers.ts), since it must outlive
- * a node. It reaches the node's HTTP client (programs/calls) with each call, and returns with the outcome.
+ * What each simulated caller of an HTTP service remembers between calls: its login, tokens and cookies.
+ *
+ * The driver of calls holds this session (faults/calls/callers.ts), since the session must outlive a node. The session
+ * reaches the node's HTTP client (programs/calls) with each call, and returns with the outcome.
  */
 
 /** A value that was taken from an answer. */

@@ -1,4 +1,7 @@
-/** Lets a protocol of Orrery gain observations and measures whose names a user's protocols may already have. */
+/**
+ * Lets a built-in protocol gain observations and measures without breaking a user's protocol that already has their
+ * names. The built-in protocol lists them as `optionalNames`, and leaves such a name to the other protocol.
+ */
 import type { ProtocolDefinition } from './define.ts';
 
 type WithNames = Partial<Pick<ProtocolDefinition, 'records' | 'measures' | 'optionalNames'>>;

@@ -107,6 +107,7 @@ export type AsynchronousOptions = Omit<LearnerOptions<Words>, keyof Prepared> & 
 export const asynchronousOptionsOf = (config: ValueMap): AsynchronousOptions =>
   learnerOptionsOf(config, 'asynchronous');
 
+/** The options that a task needs to read an update: the model and the compression. */
 export const formOf = ({ model, compression }: AsynchronousOptions): UpdateForm => ({
   model,
   ...(compression !== null && { compression }),

@@ -125,6 +125,7 @@ export function serverStateIn(
   return { model, entries: saved.filter(isEntry).filter(({ beside }) => beside === nameOfModel(model)) };
 }
 
+/** The result that a worker has saved in its records; null if there is none. */
 export function resultIn(records: ValueMap): SavedResult | null {
   const result: unknown = records[resultKey];
   return isResult(result) ? result : null;

@@ -28,8 +28,8 @@ export interface Standing {
 }
 
 /**
- * Whether the server still takes an update for this assignment. After a restart it takes one that it no longer
- * remembers giving.
+ * Whether the server still takes an update for this assignment. After a restart, the server also accepts an assignment
+ * that it no longer remembers giving.
  */
 export function isAwaited({ latest, counted, incarnation }: Standing, assignment: number): boolean {
   if (latest !== undefined) return latest.isOpen && latest.number === assignment;

@@ -1,4 +1,7 @@
-/** Rows as they travel in messages. */
+/**
+ * Encodes rows for messages, and decodes them. A *row* is the data of one position: a token, or its activations
+ * (transcript.ts).
+ */
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { limits } from '../../kernel/limits.ts';
 import type { TransformerShape } from '../../ml/transformer/shape.ts';

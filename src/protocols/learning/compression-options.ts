@@ -1,4 +1,7 @@
-/** The key `compression`, which the section of every way of training has. The methods are in src/ml/compression. */
+/**
+ * The scenario key `compression`, which federated rounds, swarms, FedBuff and gossip averaging all have in their
+ * sections. The methods of compression are in src/ml/compression.
+ */
 import * as Schema from 'effect/Schema';
 import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { Share } from '../../authoring/protocols/schemas/quantities.ts';

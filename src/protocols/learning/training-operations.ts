@@ -1,4 +1,7 @@
-/** The operations on the trainings of a network with a signed roster. A node's process answers them, not its actor. */
+/**
+ * The operations by which an owner manages the trainings of a network with a signed roster. The node's process answers
+ * them, and not the actor of its role.
+ */
 import * as Schema from 'effect/Schema';
 
 /** Files travel in pieces of this size, between nodes and through the API. */

@@ -1,4 +1,7 @@
-/** The market while a block is executed, and the bookkeeping that all its rules share. */
+/**
+ * `Books` is the market's access to the ledger's state while a block is executed. It has the bookkeeping that all rules
+ * of the market share.
+ */
 import type { Unsigned } from '../../kernel/numbers/integers.ts';
 import { minus, plus, shareOf } from '../chain/ledger/amounts.ts';
 import type { Draft, Refusal } from '../chain/ledger/draft.ts';

@@ -1,4 +1,7 @@
-/** What each edition changes in the market. */
+/**
+ * What each edition changes in the market. A scenario's *edition* selects its defaults and behaviours, so that earlier
+ * runs stay reproducible (kernel/editions.ts).
+ */
 import { defineBehaviours } from '../../kernel/editions.ts';
 
 /** The behaviours of the market. */

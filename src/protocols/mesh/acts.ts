@@ -6,6 +6,8 @@
  *     an owner's text  0 | voucher | salt 16 | what the owner wrote; a made-up text begins with another byte
  *
  * The lock is the hash of the receipt. Only the recipient learns the receipt, and every courier can check it.
+ *
+ * The file defines *acts*: functions that run inside a node's vault (kernel/vault.ts).
  */
 import { ownMessageBytesMax } from '../../authoring/protocols/own-messages.ts';
 import { ActRefused, defineAct, type ActContext } from '../../crypto/acts.ts';

@@ -1,4 +1,7 @@
-/** What each edition changes in a mixnet. */
+/**
+ * What each edition changes in a mixnet. A scenario's *edition* selects its defaults and behaviours, so that earlier
+ * runs stay reproducible (kernel/editions.ts).
+ */
 import { defineBehaviours } from '../../kernel/editions.ts';
 
 /** The behaviours of a mixnet. */

@@ -1,4 +1,8 @@
-/** The acts that make, erase and verify the Sphinx keys of mixes and clients. A key serves one epoch at most. */
+/**
+ * The acts that make, erase and verify the Sphinx keys of mixes and clients. A key serves one epoch at most.
+ *
+ * An *act* is a function that runs inside a node's vault (kernel/vault.ts).
+ */
 import { defineAct, type ActContext } from '../../crypto/acts.ts';
 import { keyBytes } from '../../crypto/primitives.ts';
 import { statementBytes } from '../../crypto/statements.ts';

@@ -1,4 +1,9 @@
-/** The acts of a client on texts that its actor never sees: the messages of its owner, and the pieces of a carriage. */
+/**
+ * The acts of a client on texts that its actor never sees: the messages of its owner, and the pieces of other nodes'
+ * frames that it carries (authoring/actors/carrier.ts).
+ *
+ * An *act* is a function that runs inside a node's vault (kernel/vault.ts).
+ */
 import { ActRefused, defineAct, type ActContext, type AnyAct } from '../../crypto/acts.ts';
 import { privateHandle, type Handle, type PrivateRef } from '../../kernel/vault.ts';
 import { arrivedHandle, wrapLetter, type Arrived, type Outgoing, type Wrapping } from './packet-acts.ts';

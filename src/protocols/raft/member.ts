@@ -146,7 +146,7 @@ export type RaftState<Held extends HeldEntry = HeldEntry, State extends Checkpoi
   readonly grantedBy: readonly NodeId[];
   /** Counts requests for pre-votes and for the other members' state (StandingRequested). */
   readonly attempt: number;
-  /** Counts a leader's frames; at a follower, the newest that it heard. */
+  /** At a leader, a counter of its frames. At a follower, the number of the newest frame that it has received. */
   readonly sequence: number;
   /** The other members and learners, in id order. */
   readonly followers: readonly Follower[];

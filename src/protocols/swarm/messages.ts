@@ -27,7 +27,7 @@ const PeerSiteStatusSchema = Schema.Struct({
   leftOut: Schema.optionalKey(ShortTextSchema),
   /** Under `result: full`: its latest training has failed. */
   isFailing: Schema.optionalKey(Schema.Literal(true)),
-  /** Its latest evaluation, where figures may leave sites. */
+  /** The metrics of the sender's latest evaluation, if the training lets sites send metrics. */
   evaluated: Schema.optionalKey(ModelReportSchema),
 });
 

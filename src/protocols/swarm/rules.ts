@@ -17,6 +17,7 @@ export const doubled = (durationUs: Micros, misses: number): Micros => backOff(d
 
 export const speedMax = 1e15;
 
+/** Samples per second, up to `speedMax`. */
 export const speedOf = (samples: number, durationUs: Micros): number =>
   Math.min(speedMax, (samples * microsPerSecond) / Math.max(1, durationUs));
 

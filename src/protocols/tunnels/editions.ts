@@ -1,4 +1,7 @@
-/** What each edition changes in tunnels. */
+/**
+ * What each edition changes in tunnels. A scenario's *edition* selects its defaults and behaviours, so that earlier
+ * runs stay reproducible (kernel/editions.ts).
+ */
 import { defineBehaviours } from '../../kernel/editions.ts';
 
 /** The behaviours of tunnels. */

@@ -1,4 +1,7 @@
-/** A part is one use of the chain, such as a workload or a training. The client gives it heads, proofs and a wallet. */
+/**
+ * The interface of a *part*: one use that a client makes of the chain, such as a workload or a training. The client
+ * gives each part the newest final headers, proofs and a wallet.
+ */
 import type { OperationDefinition } from '../../../authoring/actors/define.ts';
 import type { AnyAct } from '../../../crypto/acts.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';

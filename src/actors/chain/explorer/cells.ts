@@ -1,4 +1,7 @@
-/** A run's chain after its last observation, and the cells with which all pages name its parts. */
+/**
+ * A run's chain as it stands after the last observation, and the table cells by which all pages of the explorer name
+ * the chain's parts.
+ */
 import type { ViewCell, ViewObservation } from '../../../authoring/actors/system-view.ts';
 import { readIntegerField, readTextField } from '../../../authoring/actors/view-fields.ts';
 import type { Value } from '../../../kernel/codec.ts';

@@ -1,6 +1,6 @@
 /**
- * Sends the steps of a scenario's script. Each account takes its steps in order, and its purse says how far it has
- * come.
+ * Sends the steps of a scenario's script. Each account takes its steps in order, and its *purse*
+ * (protocols/chain/light-client/wallet-acts.ts) counts the steps that it has taken.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import {

@@ -1,6 +1,7 @@
 /**
- * Forged updates: a worker trains honestly, and then sends what an attack makes of its own update and of what its tap
- * has overheard. The arithmetic of each attack is src/ml/attacks; this file decides when it runs and on which inputs.
+ * Forged updates: a worker trains honestly, and then sends what an attack makes of its own update and of the frames
+ * that it has overheard (its `tap`). The arithmetic of each attack is src/ml/attacks; this file decides when it runs
+ * and on which inputs.
  *
  * An adversary that reads others waits until it has overheard every honest worker of the round, or until a time-out: a
  * worker that has died sends nothing. Colluding adversaries hear the same frames, so that they send the same forgery.

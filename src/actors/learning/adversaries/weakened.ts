@@ -1,4 +1,6 @@
-/** The table in which a report shows where attacks fell short of their definitions. */
+/**
+ * The table in a run's report that lists the rounds in which an attack was weaker than its definition, with the cause.
+ */
 import type { ReportDefinition, ReportReader, SeenObservation } from '../../../authoring/actors/system.ts';
 import { tableOf, type Table } from '../../../kernel/text/table.ts';
 import { weakenedKind } from '../../../kernel/verdicts/notes.ts';

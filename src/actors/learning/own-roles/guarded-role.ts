@@ -1,8 +1,9 @@
 /**
- * What the role of the learners gets for sites and privacy, and what it must do without there.
+ * What the learners' role gains in a training with sites or privacy, and which features it may not use there.
  *
- * These rules close the documented ways past the jobs. They make no sandbox: a role file is code in the node's process,
- * which is why the owner of a site approves it (apps/learning/node/code-approval.ts).
+ * These rules close the documented paths by which a role could reach the rows without a job. They make no sandbox: a
+ * role file is code in the node's process, which is why the owner of a site approves it
+ * (apps/learning/node/code-approval.ts).
  */
 import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import type { Jobs } from '../../../authoring/actors/jobs.ts';

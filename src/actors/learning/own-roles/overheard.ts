@@ -26,11 +26,11 @@ type HeardExchange = MessageRound & {
   readonly byReceiver: Readonly<Record<NodeId, Vectors>>;
 };
 
-/** What one attacker has heard. */
+/** The vectors that one attacker has overheard. */
 export type OverheardVectors = {
   /** In the order of their rounds. */
   readonly exchanges: readonly HeardExchange[];
-  /** The nodes for which it has waited in vain. It waits for them again once they have sent. */
+  /** The nodes for which the attacker has waited in vain. It waits for such a node again once that node has sent. */
   readonly absent: readonly NodeId[];
 };
 

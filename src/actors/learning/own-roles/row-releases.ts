@@ -1,4 +1,7 @@
-/** What all jobs on the rows of a guarded learner share: access to those rows, refusals, and the figures that may leave. */
+/**
+ * What all jobs on the rows of a guarded learner (guarded-learner.ts) share: access to those rows, refusals, and the
+ * metrics that may be sent to other nodes.
+ */
 import type { RowSet } from '../../../ml/own-jobs/job-input.ts';
 import {
   logRelease,

@@ -1,7 +1,7 @@
 /**
  * Tracks which nodes are ready for a training, have declined it, or are silent.
  *
- * Each node reports to the registrar alone, so the other nodes do not learn why it has declined.
+ * Each node reports to the registrar (see queue.ts) alone, so the other nodes do not learn why it has declined.
  */
 import * as Schema from 'effect/Schema';
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
@@ -59,7 +59,7 @@ function cleanResult({ how, round, reason, files }: PlayResult): PlayResult {
   };
 }
 
-/** When a node becomes silent, unless it is heard before. */
+/** The time at which a node will count as silent, unless a message from it comes first. */
 export const silentAt = ({ state }: QueueStep, node: NodeId): Micros =>
   (state.attendees[node]?.heardAt ?? 0) + silenceRule.silentFrom;
 

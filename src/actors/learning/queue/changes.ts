@@ -1,6 +1,6 @@
 /**
- * How a steward's list of trainings changes: one proposal at a time is verified or signed, saved, and then adopted.
- * So a version is on the disk before any node acts on it.
+ * How the list of trainings at a steward (see queue.ts) changes: one proposal at a time is verified or signed, saved,
+ * and then adopted. So a version is on the disk before any node acts on it.
  */
 import type { Callback } from '../../../authoring/actors/roster/step.ts';
 import type { DeclinedProposal } from '../../../authoring/protocols/roster/acts.ts';
@@ -55,6 +55,7 @@ export type ListChange = {
   readonly callback: Callback;
 };
 
+/** Queues a change of the list of trainings. `callback` gets the outcome. */
 export function proposeToList(step: QueueStep, proposal: ListProposal, callback: Callback): void {
   step.set({ listChanges: [...step.state.listChanges, { proposal, callback }] });
 }

@@ -1,5 +1,5 @@
 /**
- * Keeps the registrar from removing a node that the committee of a running training needs.
+ * Keeps the registrar (see queue.ts) from removing a node that the committee of a running training needs.
  *
  * A removed node is cut off at once, so the others must commit its removal without it. The roster does not tell whether
  * they can, because a successor votes only once it has caught up. So the registrar asks them.

@@ -1,5 +1,5 @@
 /**
- * Spreads the list of trainings, and brings each node's report to the registrar.
+ * Spreads the list of trainings, and brings each node's report to the registrar (see queue.ts).
  *
  * Every follower polls the registrar, so a site needs only outgoing connections. While the registrar is down, a
  * follower asks the other members. They are only a fallback: none can forge the signed list, but one could omit the

@@ -1,6 +1,6 @@
 /**
  * How a training among peers ends. The registrar's own peer may be down, slow or left out, so each peer reports its
- * result, and the registrar ends the training by those reports.
+ * result, and the registrar (see queue.ts) ends the training by those reports.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';

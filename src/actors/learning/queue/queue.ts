@@ -45,7 +45,7 @@ const state: QueueState = {
   delivery: { turn: 1, untried: [], failed: [], failedPasses: 0, dueAt: 0, isPruneDue: false },
 };
 
-/** In the order in which they advance: a part comes before those that carry out what it begins. */
+/** The parts advance in this order. A part that begins some work comes before the parts that carry the work out. */
 const parts = [
   operationsPart,
   attendancePart,

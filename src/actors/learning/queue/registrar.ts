@@ -1,6 +1,7 @@
 /**
- * The registrar's decisions about the current training. A `queued` training is announced, and is then `preparing` while
- * the nodes load it. It is `running` once they are ready, and ends with the result of its committee or its peers.
+ * What the registrar (queue.ts) decides about the current training. A `queued` training is announced, and is then
+ * `preparing` while the nodes load it. It is `running` once they are ready, and ends with the result of its committee
+ * or its peers.
  */
 import { diskRetryUs } from '../../../authoring/actors/roster/changes.ts';
 import type { DeclinedProposal } from '../../../authoring/protocols/roster/acts.ts';

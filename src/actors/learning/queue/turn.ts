@@ -1,8 +1,9 @@
 /**
- * Takes a steward's node through the trainings of the list.
+ * Takes a node through the trainings of the list. queue.ts defines stewards and the registrar.
  *
- * Its part in one training is a turn. In each turn, the node empties its records, downloads and loads the
- * scenario, and plays its role until the registrar has signed the end. The node's key and its vault stay.
+ * A node's participation in one training is a *turn*. In each turn, the node empties its records, downloads and loads
+ * the scenario, and runs its actor (*plays*) until the registrar has signed the end of the training. The node's key and
+ * its vault stay.
  */
 import type { Callback } from '../../../authoring/actors/roster/step.ts';
 import { memberOrInvitedIdsOf } from '../../../authoring/protocols/roster/signed-roster.ts';

@@ -1,4 +1,7 @@
-/** The turn of an auditor: its membership, its secrets for the beacon, and its audits. */
+/**
+ * What an auditor of a marketplace (floor.ts) does in each block: its membership, its secrets for the beacon, and its
+ * audits.
+ */
 import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';

@@ -1,4 +1,7 @@
-/** The state of a marketplace, and the floor on which its participants act while one block is made. */
+/**
+ * The state of a marketplace (../marketplace.ts), and its `Floor`: the object through which participants read the
+ * ledger and act while one block is made. A participant's *turn* is its chance to act in one block.
+ */
 import { observe, type IssuedCommand } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,4 +1,7 @@
-/** The turn of a sponsor: its consent, its drafts and their funding, and the review of each lease. */
+/**
+ * What a sponsor of a marketplace (floor.ts) does in each block: its consent, its drafts and their funding, and the
+ * review of each lease.
+ */
 import { memoizeByText } from '../../../authoring/protocols/remembered.ts';
 import { wholeBps } from '../../../protocols/chain/ledger/amounts.ts';
 import { drawBelow } from '../../../protocols/market/audits/draws.ts';

@@ -1,4 +1,7 @@
-/** The moves of workers and auditors in the trials under version 2 of the rules. */
+/**
+ * The moves of workers and auditors in a *trial*, which is the audit of a lease under version 2 of the market's rules
+ * (protocols/market/audits/trials.ts).
+ */
 import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { hiddenRoot, plantOf, sealOf, withPlantedError } from '../../../protocols/market/audits/seals.ts';

@@ -1,4 +1,4 @@
-/** The turn of a worker: its identities and their tickets, and its leases. */
+/** What a worker of a marketplace (floor.ts) does in each block: its identities and their tickets, and its leases. */
 import { parametersKey, reputationKey } from '../../../protocols/chain/ledger/entries.ts';
 import { decayed } from '../../../protocols/chain/ledger/reputation.ts';
 import { tokensOf } from '../../../protocols/market/economy/profits.ts';

@@ -1,6 +1,6 @@
 /**
- * Evaluations run beside the rounds. Sites evaluate on their own held-out rows. Their heartbeats carry the figures that
- * may leave, and each peer pools those.
+ * Evaluations run beside the rounds. Sites evaluate on their own held-out rows. Their heartbeats carry the metrics that
+ * their policies let them send, and each peer pools those metrics.
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

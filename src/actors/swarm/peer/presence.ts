@@ -94,8 +94,8 @@ export const isCredible = ({ options: { byzantine }, heard }: Peer, claim: PeerS
   heard.filter((one) => one.round === claim.round && compareRanks(one, claim) === 0).length > byzantine;
 
 /**
- * Whether the peer gives up its last state for the one with this digest, whatever their ranks. It does if too few peers
- * hold its own state for the others to take that, while enough have finished with the other one.
+ * Whether the peer gives up its last state for the one with this digest, whatever their ranks. It does so if enough
+ * peers have finished with the other state, while its own has too few holders for any peer to adopt it.
  */
 export function yieldsTo(peer: Peer, digest: string): boolean {
   const { heard, held } = peer;

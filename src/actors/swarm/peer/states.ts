@@ -97,6 +97,7 @@ export function saveAndEvaluateIfLast(step: PeerStep): void {
   if (step.state.options.sites !== undefined && holdsLastState(step.state)) evaluateHeldModel(step);
 }
 
+/** Saves the peer's state on its own disk if it is the last state of the training. */
 export function saveIfLast(step: PeerStep): void {
   const peer = step.state;
   const { held, site } = peer;

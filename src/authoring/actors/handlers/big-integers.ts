@@ -1,8 +1,9 @@
 /**
- * A state whose only rich values are BigInts, in its two forms: with tags for the context, and without for a handler.
+ * Converts a state in which BigInts are the only values that need tags (kernel/values/rich-values.ts) between its two
+ * forms: with tags in the chart's context, and with real BigInts for a handler.
  *
- * Both are frozen and share their bytes. Each part is converted once, so it keeps its identity and a step pays only for
- * what is new.
+ * Both forms are frozen, and share their bytes. Each part is converted once, so it keeps its identity, and a step pays
+ * only for what is new.
  */
 import { isObject } from '../../../kernel/user-code/user-calls.ts';
 import { freezeDeep, holdsRich } from '../../../kernel/values/plain-values.ts';
@@ -16,12 +17,14 @@ function link(tagged: object, untagged: object): void {
   taggedForms.set(untagged, freezeDeep(tagged, 'state'));
 }
 
+/** The form of a state that a handler reads, with real BigInts. */
 export function withBigInts(tagged: object): object {
   if (!holdsRich(tagged)) return tagged;
   if (!untaggedForms.has(tagged)) link(tagged, withParts(tagged, untaggedPart, 0));
   return untaggedForms.get(tagged)!;
 }
 
+/** The form of a state that the context holds, with tags in place of BigInts. */
 export function withBigIntTags(untagged: object): object {
   if (!holdsRich(untagged)) return untagged;
   if (!taggedForms.has(untagged)) {

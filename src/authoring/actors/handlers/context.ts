@@ -1,4 +1,7 @@
-/** What the parts of `role` share: the context of its chart, the facts of the role, and the form of a transition. */
+/**
+ * The types that the files behind `role` (role.ts) share: the context of the role's chart, the constants of the role
+ * (`RoleFacts`), and the form of a transition.
+ */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { SendCommand, Stamp } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -84,6 +87,7 @@ export function omitKey<Item>(table: Readonly<Record<string, Item>>, key: string
   return others;
 }
 
+/** Makes `send` and `observe`, which check their arguments and append to `commands`. */
 export function makeSpeaker(commands: StepCommand[], checked: CheckedCommands): Speaker<Kinds, Kinds> {
   return {
     send(to, kind, data?: object) {

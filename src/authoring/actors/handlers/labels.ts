@@ -1,4 +1,7 @@
-/** Keeps the labels of a handler role (kernel/node/labels) in step with its state. */
+/**
+ * Checks a handler role's *labels*, and evaluates them after each handler. A label is a named condition on the state,
+ * such as `leader`, by which selectors find nodes (kernel/node/labels).
+ */
 import { labelKinds } from '../../../kernel/node/labels.ts';
 import { describeValue } from '../../../kernel/user-code/user-calls.ts';
 import type { HandlerStep, RoleFacts } from './context.ts';

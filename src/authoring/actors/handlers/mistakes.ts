@@ -32,6 +32,7 @@ export function checkCall(maker: string, name: unknown, parts: unknown, known: r
   checkKeys(`${maker}('${name}', …) has no part`, parts, known);
 }
 
+/** The error for a handler that is async. */
 export function asyncHandler(name: string, owner: string): Error {
   return new Error(
     `the handler "${name}" of ${owner} is async: leave out \`async\`, and wait with a timer or for a message`,

@@ -28,6 +28,7 @@ const isLongForm = (operation: OperationParts): operation is OperationDefinition
   Schema.isSchema(operation.input) &&
   (operation.result === undefined || Schema.isSchema(operation.result));
 
+/** Whether a role has `serve`, or an operation in the short form. */
 export const isTyped = ({ serve, operations = {} }: AnyParts): boolean =>
   serve !== undefined || !Object.values(operations).every(isLongForm);
 

@@ -1,8 +1,9 @@
 /**
  * The saves of a handler role that the disk has yet to answer, as a plain value.
  *
- * A ticket has the lowest free number, because a counter would give the checker states without end. The first tickets
- * are fields of a table. The others are in a tree, so that a step copies only a few of them.
+ * A *ticket* names one save. It takes the lowest free number, because a counter would give the model checker infinitely
+ * many states. The first tickets are fields of one object. Further ones are in a tree, so that a step copies only a few
+ * of them.
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { RecordChange } from '../../../kernel/contract.ts';

@@ -1,4 +1,7 @@
-/** Joins the protocols of a role or of a property, so that handlers see one set of kinds and options. */
+/**
+ * Joins the protocols that a role speaks, or that a property watches, so that handlers see one set of messages,
+ * observations and options.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { omitOptionalNames } from '../../protocols/optional-names.ts';
 import { checkProtocol, type SchemaFields, type Protocol } from './protocol.ts';

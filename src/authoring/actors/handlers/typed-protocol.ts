@@ -1,4 +1,4 @@
-/** Gives a protocol of the long form the fields and types that handlers need. */
+/** Gives a protocol of the long form (`defineProtocol`) the fields and types that handlers need. */
 import * as Schema from 'effect/Schema';
 import type { MessageDefinition, ProtocolDefinition, TypedMessage } from '../../protocols/define.ts';
 import { omitKey } from './context.ts';

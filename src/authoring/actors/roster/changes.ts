@@ -1,5 +1,5 @@
 /**
- * How a steward's roster changes: one proposal at a time is decided, saved, and then adopted.
+ * How the roster at a steward (step.ts) changes: one proposal at a time is decided, saved, and then adopted.
  *
  * So a version is on the disk before any peer gets it, and the registrar never signs one version twice.
  */

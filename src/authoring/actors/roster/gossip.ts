@@ -1,8 +1,9 @@
 /**
- * Spreads the roster among members.
+ * Spreads the signed roster among the stewards (step.ts) of a network's members.
  *
- * A steward sends its version and signature. If they differ from the peer's, the newer roster travels, and the other
- * one too if the first does not replace it. It does so with each contact, when they connect and after each change.
+ * A steward sends a peer the version and the signature of its roster. If they differ from the peer's, the newer roster
+ * is sent. If that roster does not replace the older one, the older one is sent too. A steward compares with each
+ * contact when the two connect, and after each change.
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,8 +1,8 @@
 /**
- * A site's side of joining: with the key of its invitation, it asks the registrar to add the site's own key to the
- * signed roster.
+ * How an invited site joins a network. With the key of its invitation, it asks the registrar to add the site's own key
+ * to the signed roster.
  *
- * From then on the registrar refuses the invitation's key, so a site that repeats this asks with its own.
+ * From then on the registrar refuses the invitation's key, so a site that repeats the request uses its own key.
  */
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { isoTextOf, type Micros } from '../../../kernel/time.ts';

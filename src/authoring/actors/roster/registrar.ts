@@ -1,4 +1,7 @@
-/** The requests about the roster from a node's owner and from guests. Only the registrar grants those that change it. */
+/**
+ * Serves the requests about the roster that come from a node's owner and from *guests*, which are invited or removed
+ * nodes. Only the *registrar*, the steward (step.ts) that signs the roster, grants requests that change it.
+ */
 import * as Schema from 'effect/Schema';
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

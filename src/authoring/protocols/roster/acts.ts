@@ -1,4 +1,7 @@
-/** What a steward does with secrets and signatures: the key of its node, invitations, and changes of the roster. */
+/**
+ * The acts by which a steward (supervision.ts) uses secrets and signatures: for the key of its node, for invitations,
+ * and for changes of the roster. An *act* is a function that runs inside a node's vault (kernel/vault.ts).
+ */
 import { defineAct, type ActContext } from '../../../crypto/acts.ts';
 import { secretBytes, type SignatureScheme, type Signer } from '../../../crypto/identity.ts';
 import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';

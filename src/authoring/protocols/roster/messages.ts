@@ -1,5 +1,5 @@
 /**
- * What stewards say to each other: questions, each with at most one answer.
+ * What stewards (supervision.ts) say to each other: questions, each with at most one answer.
  *
  * A live node sends a question and its answer over one request stream, which has only their bodies. Those bodies are
  * what every release has sent, so nodes of different releases need no second protocol between them.
@@ -39,6 +39,7 @@ export type StewardAnswer = {
 
 export const questionKindOf = (topic: string): string => `${capitalized(topic)}Asked`;
 export const answerKindOf = (topic: string): string => `${capitalized(topic)}Answered`;
+/** The topic of a question or an answer: its kind in lower case, without `Asked` or `Answered`. */
 export const topicOf = (kind: string): string => kind.replace(/(?:Asked|Answered)$/u, '').toLowerCase();
 
 /** The question and the answer of a topic, which is one word in lower case. */

@@ -1,4 +1,6 @@
-/** The fields of what stewards observe about the roster. `node` is the node beside the steward. */
+/**
+ * The fields of what stewards (supervision.ts) observe about the roster. `node` is the node that the steward manages.
+ */
 import * as Schema from 'effect/Schema';
 import { CountSchema, NodeIdSchema, type DataByKind } from '../define.ts';
 

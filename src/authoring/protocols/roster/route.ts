@@ -1,7 +1,9 @@
 /**
- * A route: what an invited machine needs to start its carrier. It holds no secret, no code and no path.
+ * A *route* is what an invited machine needs to start its carrier (authoring/actors/carrier.ts). It holds no secret, no
+ * code and no path.
  *
- * `orrery deploy` writes it beside the roster, an invitation brings it to the site, and `join` writes it there.
+ * `orrery deploy` writes it beside the roster, an invitation brings it to the site, and `join` writes it to the site's
+ * disk.
  */
 import * as Schema from 'effect/Schema';
 import { AnyValueSchema, listOf } from '../define.ts';

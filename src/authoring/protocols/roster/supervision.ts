@@ -1,9 +1,10 @@
 /**
  * The contract between a steward and the supervisor of its machine. The simulator and live nodes both implement it.
  *
- * Each node of a network with invitations has a *steward* beside it: the registrar, or a follower. The steward decides.
- * The supervisor does what an actor cannot, such as starting a node or admitting a key. A steward gives it an *order*
- * by the command `compute`, and gets `computed` when the order is carried out.
+ * Each node of a network with invitations has a *steward* beside it, a second actor that manages the node's membership.
+ * One steward, the *registrar*, signs the roster, and the others are *followers*. The steward decides. The supervisor
+ * does what an actor cannot, such as starting a node or admitting a key. A steward gives it an *order* by the command
+ * `compute`, and gets `computed` when the order is carried out.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { CarrierRoute } from './route.ts';

@@ -112,6 +112,7 @@ const withChecks = (accepts: Accepts, ast: SchemaAST.AST): Accepts =>
     accepts,
   );
 
+/** Flattens a schema's checks, which may be nested in groups, into a list of filters. */
 export const filtersOf = (checks: readonly SchemaAST.Check<unknown>[] = []): readonly SchemaAST.Filter<unknown>[] =>
   checks.flatMap((check) => (check._tag === 'Filter' ? [check] : filtersOf(check.checks)));
 

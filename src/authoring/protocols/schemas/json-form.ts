@@ -29,11 +29,13 @@ function isText(ast: AST): boolean {
   return ast._tag === 'String' || ast._tag === 'TemplateLiteral';
 }
 
+/** The schema of one item in an array of this length. It accepts anything if `ast` does not say. */
 export function itemSchema(ast: AST, index: number, length: number): AST {
   if (ast._tag !== 'Arrays') return anything;
   return ast.elements[index] ?? ast.rest[Math.max(0, ast.rest.length - (length - index))] ?? anything;
 }
 
+/** The schema of one field of an object. It accepts anything if `ast` does not say. */
 export function fieldSchema(ast: AST, key: string): AST {
   if (ast._tag !== 'Objects') return anything;
   const signature =

@@ -1,4 +1,8 @@
-/** How a client keeps the validator set that it trusts. A record is too small for a set, so it names a blob. */
+/**
+ * How a client keeps the validator set that it trusts. A record is too small for a set, so it names a blob.
+ *
+ * The file defines *acts*: functions that run inside a node's vault (kernel/vault.ts).
+ */
 import { defineAct } from '../../../crypto/acts.ts';
 import { encode } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

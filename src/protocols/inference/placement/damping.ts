@@ -1,6 +1,6 @@
 /**
  * Bounds the planning and the moves that one server can cause, as route flap damping does (RFC 2439): each change of
- * its figures adds to a penalty, which falls with time.
+ * what it announces adds to a penalty, which falls with time.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Offer } from './messages.ts';

@@ -1,4 +1,7 @@
-/** Finds the servers that others count on, but that a client does not reach. Their layers are a hole only to it. */
+/**
+ * Finds the servers that the shared plan relies on, but that one client cannot reach. Their layers are missing only for
+ * that client.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Offer } from './messages.ts';
 import type { Span } from './spans.ts';

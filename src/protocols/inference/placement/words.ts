@@ -1,4 +1,4 @@
-/** What placement tells people. */
+/** The texts in which placement describes sizes, layers and problems to people. */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import type { DoubtReason, Offer } from './messages.ts';

@@ -1,5 +1,7 @@
 /**
  * Signs and verifies receipts: with the keys of accounts where there is a ledger, and else with the keys of the roster.
+ *
+ * The file defines *acts*: functions that run inside a node's vault (kernel/vault.ts).
  */
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
 import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';

@@ -1,4 +1,7 @@
-/** Which sites a training waits for and how long, and how any learner says that it trains no more. */
+/**
+ * Which sites a training waits for and for how long (`awaitSites`), and how a learner tells the others that it has
+ * stopped training. Such a learner is *left out*.
+ */
 import * as Schema from 'effect/Schema';
 import { described, DurationUs } from '../../../authoring/protocols/schemas/quantities.ts';
 import { idleIf, type IdleKeys } from '../../../authoring/protocols/sections/idle-keys.ts';
@@ -29,13 +32,16 @@ export const idleAwaitSites: IdleKeys = idleIf(
   'the training has no sites, privacy or consent',
 );
 
-/** The keys about sites that can be without effect in such a section. */
+/** Rules for the keys about sites that have no effect in some scenarios (authoring/protocols/sections/idle-keys.ts). */
 export const idleAttendanceKeys: readonly IdleKeys[] = [
   idleAwaitSites,
   idleIf(['consent.rowsAt'], () => true, 'only sites count by their rows here'),
 ];
 
-/** Whether a learner will start: it is in the network, and has not declined. Any other is absent until it joins. */
+/**
+ * Whether a learner will start: it is in the network, and has not declined. A learner that is not expected counts as
+ * absent until it joins.
+ */
 export function isExpected(config: ValueMap, { learners }: LearnerOptions, site: NodeId): boolean {
   const known = config['known'] as Readonly<Record<string, readonly NodeId[]>>;
   return known[learners.role]?.includes(site) === true && declinersOf(config).decliners?.includes(site) !== true;
@@ -59,7 +65,7 @@ export const LeftOutSchema = Schema.Struct({
 /** Each attempt costs budget, so a site gives up once its task has refused this many trainings in a row. */
 export const failedTrainingsMax = 3;
 
-/** What others hear of that. The task's own reason may quote rows. */
+/** The reason that other nodes are given when a site gives up. The task's own reason may quote rows. */
 export const failedTrainingsReason = `its training failed ${failedTrainingsMax} times in a row (its own log says why)`;
 
 type Leaving = Parameters<typeof logRefusalRelease>[1] & { readonly hasTrained: boolean };

@@ -1,6 +1,6 @@
 /**
- * The computations of a node that trains, as commands, and the types of their results. `key` is the role's own name for
- * each.
+ * Builds the commands that start the computations of a node that trains, and declares the types of their results. Each
+ * command takes a `key`, by which the role recognises the result.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand } from '../../../kernel/contract.ts';

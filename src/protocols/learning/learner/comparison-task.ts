@@ -1,4 +1,4 @@
-/** The task by which a site scores the federated model beside one that it trains on its own rows alone. */
+/** The task by which a site trains a model on its own rows alone, and scores both that model and the federated one. */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { TaskRefused, type TaskContext, type TaskDefinition } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

@@ -1,9 +1,10 @@
 /**
- * Decides when a site compares the federated model with one of its own rows alone, and which of those figures may
- * leave.
+ * Decides when a site compares the federated model with a model that is trained on the site's rows alone, and which
+ * metrics (*figures*) of that comparison the site may send to other nodes.
  *
  * The comparison is an observation for the site's owner, and is part of no message. Only a figure that the site's
- * policy names, such as `alone.loss`, joins the site's evaluation of the last round, and passes the gate with that.
+ * policy names, such as `alone.loss`, is added to the site's evaluation of the last round. The policy then screens it
+ * together with that evaluation.
  */
 import * as Schema from 'effect/Schema';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';

@@ -1,6 +1,7 @@
 /**
- * How a training in local steps ends where it has sites, noise or consents: each node reports its finished model, and
- * gets it as a file with metrics and an artifact.
+ * How FedBuff, gossip and swarms end a training that has sites, privacy noise or consents. Each node observes its
+ * finished model, and gets that model as a file, with its metrics and its privacy artifact
+ * (../private-training/artifact.ts).
  */
 import type { RunOutcome } from '../../../authoring/protocols/define.ts';
 import type { DeliveryDefinition } from '../../../authoring/protocols/results/delivery.ts';
@@ -28,7 +29,7 @@ export const deliveryRecords = {
   'site-refused': siteRecords['site-refused'],
 } as const;
 
-/** The last model, with all spending that the node has heard of. */
+/** The last model, with all privacy spending that the node knows of. */
 export type FinalModel = Omit<FinishedModel, 'best'>;
 
 type Receiver = Pick<LocalStep['state'], 'options' | 'local'>;

@@ -1,6 +1,6 @@
 /**
- * The models of a learner that takes orders from strangers: an owner of data, or a peer. An order names a model, and
- * never holds code.
+ * The models that a learner offers when strangers ask it to train, as they do with a data owner in the market or with a
+ * peer. Such a request (an *order*) names a model, and never holds code.
  */
 import * as Schema from 'effect/Schema';
 import { SectionRefused, type SectionDefinition } from '../../../authoring/protocols/define.ts';

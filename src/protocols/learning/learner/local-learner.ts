@@ -1,12 +1,14 @@
 /**
  * The local learner: the part of a node that trains on its own rows, as FedBuff, gossip and swarms call it. It takes
- * weights and an order, and gives an update or a refusal. Nothing that derives from rows may leave a site otherwise.
+ * weights and an *order*, which says how to train, and gives an update or a refusal. Nothing that derives from rows may
+ * leave a site otherwise.
  *
  * Every training is charged to the privacy budget on disk before it begins, and gets fresh noise. So work that a crash
  * interrupts is paid again, while one update can be sent any number of times.
  *
  * The worker of federated rounds keeps the learner's state in its chart, and enters at `beginAccess` of row-access.ts.
- * All ways of training, data leases and peers' work too, open enrolled rows in persons.ts and train in training.ts.
+ * Federated rounds, the three methods above, data leases and peers' work all open enrolled rows in persons.ts and train
+ * in training.ts.
  */
 import { assert, present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';

@@ -1,6 +1,6 @@
 /**
- * What every way of training observes, so that measures, `at: round N`, progress, reports and the model's file serve
- * them all.
+ * The observations that federated rounds, swarms, FedBuff and gossip have in common, so that measures, `at: round N`,
+ * progress, reports and the model's file work for all of them.
  */
 import type { Measure, RunOutcome } from '../../../authoring/protocols/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';

@@ -1,6 +1,6 @@
 /**
- * The keys that all ways of training in local steps share, and their preparation. They have the names and meanings of
- * `training`.
+ * The scenario keys that all sections for training in local steps share (swarms, FedBuff, gossip, and users' own), and
+ * their preparation. The keys have the same names and meanings as in the section `training`.
  */
 import type * as Schema from 'effect/Schema';
 import {
@@ -159,6 +159,9 @@ function renameKeys(sentence: string, key: string, fields: object): string {
     .replace(/, or (?:use )?dp-fedavg$/u, '$& in the section training');
 }
 
+/**
+ * Defines the scenario section of a role that trains in local steps, with the preparation that all such sections share.
+ */
 export function learnerSection<Raw extends RawLearnerOptions>(definition: LearnerSection<Raw>): SectionDefinition {
   const { key, about, role, schema } = definition;
   const way = { key, role };
@@ -357,6 +360,7 @@ export const learnersOf = ({ learners: { role, count, indices } }: Pick<LearnerO
 /** How many numbers the model, and an update of it, has. */
 export const modelLengthOf = ({ model }: Pick<LearnerOptions, 'model'>): number => parameterCount(model);
 
+/** Whether the model of a round is evaluated: every `evaluateEvery` rounds, and after the last round. */
 export const isEvaluated = (
   { rounds, evaluateEvery }: Pick<LearnerOptions, 'rounds' | 'evaluateEvery'>,
   round: number,

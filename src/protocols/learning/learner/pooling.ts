@@ -1,6 +1,7 @@
 /**
- * Pools the figures that sites measure on their held-out rows, at a node that has no committee to do it. Each figure is
- * a mean weighted by the sites' counts. A report may arrive twice, late, or before the node has the model.
+ * Pools the metrics (*figures*) that sites measure on their held-out rows, in a training without a committee of
+ * aggregators. Each figure is a mean weighted by the sites' counts. A report may arrive twice, late, or before the node
+ * has the model.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';

@@ -1,4 +1,4 @@
-/** What the local learner observes and promises under the protocols of local steps. It has no messages of its own. */
+/** The observations and properties of the local learner (local-learner.ts), as a protocol without messages. */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { onlyWithConsent, repeatedWorkIsCharged } from '../private-training/invariants.ts';
 import { epsilonMeasure, rowAccessRecords } from '../private-training/protocol.ts';

@@ -1,6 +1,6 @@
 /**
- * What may leave a site by its owner's policy, and the entry of each release in the owner's log. A live node keeps that
- * log from the observations `site-released`.
+ * Applies the policy of a site's owner to each *release*: anything that derives from the site's rows and is sent to
+ * another node. Each release is observed as `site-released`, from which a live node writes its owner's log.
  */
 import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';

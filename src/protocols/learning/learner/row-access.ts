@@ -1,6 +1,7 @@
 /**
  * How a learner comes to use its rows, in this order: the vault applies withdrawn consents, the vault charges the
- * budget and opens the rows, and a task trains on them. The acts are in ../private-training/worker-acts.ts.
+ * budget and opens the rows, and a task trains on them. The vault's functions for this (its *acts*) are in
+ * ../private-training/worker-acts.ts.
  */
 import { present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';

@@ -1,6 +1,8 @@
 /**
- * How every way of training judges a site that it does not hear. Once the site is *silent*, the others go on if they
- * can. Once it is *absent*, they stop if they cannot.
+ * Judges a site by how long no message has come from it. Federated rounds, swarms, FedBuff and gossip share this rule.
+ *
+ * A site is *heard* while its latest message is recent. It then becomes *silent*, and the others go on without it if
+ * they can. Later it becomes *absent*, and the others stop if they cannot go on without it.
  */
 import type { Micros } from '../../../kernel/time.ts';
 import { isSuspect, type HeartbeatStatistics, type SuspicionOptions } from '../membership/suspicion.ts';
@@ -24,7 +26,7 @@ export const ruleInPeriods = (periodsMax: number, periodUs: Micros, awaitUs: Mic
   absentFrom: Math.max(periodsMax, Math.ceil(awaitUs / periodUs)) + 1,
 });
 
-/** Judges a site that was last heard `length` ago. */
+/** Judges a site whose latest message came `length` ago. `pulse` describes the intervals between its heartbeats. */
 export function judgeSilence(
   rule: SilenceRule,
   length: number,

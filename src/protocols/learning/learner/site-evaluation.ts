@@ -1,4 +1,7 @@
-/** A site evaluates a model on the rows that it has held out. releases.ts decides which figures may leave it. */
+/**
+ * A site evaluates a model on the rows that it has held out. releases.ts decides which of the resulting metrics
+ * (*figures*) the site may send to other nodes.
+ */
 import { present } from '../../../kernel/assert.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand } from '../../../kernel/contract.ts';

@@ -1,6 +1,7 @@
 /**
- * Local training inside a task, with or without DP-SGD: weights and an order go in, and an update or `TaskRefused`
- * comes out. The tasks of rounds, data leases and peers keep their published names and inputs, and all call this file.
+ * Local training inside a task, with or without DP-SGD: weights and an *order* (how to train) go in, and an update or
+ * `TaskRefused` comes out. The tasks of rounds, data leases and peers keep their published names and inputs, and all
+ * call this file.
  */
 import { primitivesPure } from '../../../crypto/primitives-pure.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';

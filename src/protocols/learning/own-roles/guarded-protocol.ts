@@ -1,4 +1,8 @@
-/** What `dataset: sites` and `privacy` add to the protocol of a user's own roles: observations, a measure and results. */
+/**
+ * What `dataset: sites` and `privacy` add to the protocol of a user's own roles: observations, a measure and results.
+ *
+ * A learner is *guarded* if it is a site, or has `privacy` (actors/learning/own-roles/guarded-learner.ts).
+ */
 import type { ProtocolDefinition, RunOutcome } from '../../../authoring/protocols/define.ts';
 import { deliveryRecords, localLearnerOutcome } from '../learner/delivery.ts';
 import { localLearnerProtocol } from '../learner/protocol.ts';

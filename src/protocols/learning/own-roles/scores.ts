@@ -1,4 +1,4 @@
-/** The field by which a user's roles send what a site has measured of a model, and how those figures are pooled. */
+/** The field by which a user's roles send what a site has measured of a model, and how those metrics are pooled. */
 import * as Schema from 'effect/Schema';
 import type { PrivacySpending } from '../../../authoring/protocols/results/artifacts.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,5 +1,5 @@
 /**
- * Lets a reader recompute an artifact's ε from the file alone.
+ * Lets a reader recompute the ε of a privacy artifact (artifact.ts) from the file alone.
  *
  * The frozen schema has no field for the number of steps, so each guarantee states it in one of its assumptions.
  */

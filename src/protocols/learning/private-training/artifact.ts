@@ -251,6 +251,7 @@ function whyNotPrivate(terms: PrivateTerms, isSimulated: boolean): string[] {
   ].filter((reason) => reason !== false);
 }
 
+/** Makes the privacy artifact of a finished training. It notes if nodes had different privacy settings. */
 export function artifactOf(options: PrivateTraining, finished: FinishedTraining): Artifact {
   const terms = privateTermsOf(options);
   const remedy = terms.countsSteps ? '' : ', for which only `orrery privacy artifact` accounts';

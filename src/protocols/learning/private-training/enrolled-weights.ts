@@ -46,6 +46,7 @@ export function prepareEnrolledWeights(
   return { rowsPerSample, rowsMax: declared };
 }
 
+/** The most rows that a worker may claim for its update. */
 export const rowsMaxOf = ({ rowsMax }: EnrolledWeights, worker: NodeId): number =>
   typeof rowsMax === 'number' ? rowsMax : (rowsMax[worker] ?? 1);
 

@@ -1,4 +1,7 @@
-/** The acts by which the leader of a committee plays the server of a round's secure sum. */
+/**
+ * The acts by which the leader of a committee serves as the server of a round's secure sum (../secure-sum/server.ts).
+ * An *act* is a function that runs inside a node's vault (kernel/vault.ts).
+ */
 import { defineAct, type AnyAct } from '../../../crypto/acts.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';

@@ -1,4 +1,7 @@
-/** The acts that the local learner (../learner/local-learner.ts) asks of its node's vault. */
+/**
+ * Lists the acts that the local learner (../learner/local-learner.ts) needs. An *act* is a function that runs inside a
+ * node's vault (kernel/vault.ts).
+ */
 import type { AnyAct } from '../../../crypto/acts.ts';
 import { grantScore } from './site-score.ts';
 import { countSpending, countSteps } from './step-count.ts';

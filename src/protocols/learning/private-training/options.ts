@@ -1,5 +1,6 @@
 /**
- * The keys `secureAggregation`, `privacy` and `consent` of every way of training, and which combinations they refuse.
+ * The keys `secureAggregation`, `privacy` and `consent` that federated rounds, swarms, FedBuff and gossip share, and
+ * the combinations of them that are refused.
  */
 import * as Schema from 'effect/Schema';
 import { listOf, numberBetween, SectionRefused, type SectionDefinition } from '../../../authoring/protocols/define.ts';
@@ -184,6 +185,7 @@ export const isAtSites = ({ dataset }: Source): boolean => dataset === 'sites';
 /** A scenario does not know the sizes of sites, so `batch` cannot give the rate. */
 const siteSamplingRate = 0.1;
 
+/** Whether a training uses secure aggregation, which `dp-fedavg` always does. */
 export const sumsSecurely = ({
   secureAggregation,
   privacy,
@@ -536,6 +538,7 @@ export const privacyHooks = ({
   undeployable: (section) => whyUndeployable(section) ?? whyMetricsLeak(section, key),
 });
 
+/** The warnings that a user gets about the privacy options of a scenario. */
 export function privateAdvice(raw: RawPrivateOptions): readonly string[] {
   return raw.privacy?.mock === true
     ? ['MOCK_DP: this training adds no noise and charges no budget. Its model is not private.']

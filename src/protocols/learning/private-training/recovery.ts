@@ -1,6 +1,8 @@
 /**
- * A restored worker cannot know who withdrew, what was spent or which rounds it masked after its backup, so it releases
- * nothing.
+ * What a worker does after it is restored from a backup.
+ *
+ * It cannot know who has withdrawn consent, how much budget was spent, or which rounds it has masked since the backup.
+ * So it has no enrolled persons, opens no privacy budget, and joins no secure sum.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { withoutPrefixes, type RecoveryRule } from '../../../kernel/storage/recovery.ts';

@@ -1,5 +1,5 @@
 /**
- * What the sites have spent in one private training, for its artifacts.
+ * How much privacy budget the sites have spent in one training, which its artifacts (artifact.ts) state.
  *
  * A site's vault counts its noisy steps in the same command that charges them (step-count.ts). The count travels with
  * each update, and is saved and delivered with each model, so no crash or lost message separates a model from its cost.

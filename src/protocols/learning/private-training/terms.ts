@@ -1,4 +1,7 @@
-/** The terms of a training: all settings on which its artifact rests. Records and model files keep them. */
+/**
+ * The *terms* of a training: all settings on which its privacy artifact (artifact.ts) depends. Records and model files
+ * keep the terms.
+ */
 import * as Schema from 'effect/Schema';
 import { CountSchema, DigestSchema, numberBetween } from '../../../authoring/protocols/define.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
@@ -96,6 +99,7 @@ export function trainingTermsOf(options: TrainingConfig): TrainingTerms {
  */
 export const withoutNoise = 'none';
 
+/** Writes terms for the metadata of a model file: as JSON, or as a fixed text if none of them has noise. */
 export const termsText = (all: readonly RecordedTerms[]): string =>
   all.length > 0 && all.every((terms) => terms?.privacy === null) ? withoutNoise : JSON.stringify(all);
 

@@ -1,4 +1,7 @@
-/** The acts of a worker's vault: they seal and open personal rows, charge privacy budgets, and mask the update. */
+/**
+ * The acts by which a worker encrypts (*seals*) and decrypts (*opens*) personal rows, charges privacy budgets, and
+ * masks its update. An *act* is a function that runs inside a node's vault (kernel/vault.ts).
+ */
 import { ActRefused, defineAct, type ActContext, type AnyAct } from '../../../crypto/acts.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import { decode, encode } from '../../../kernel/codec.ts';

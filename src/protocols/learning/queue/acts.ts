@@ -1,4 +1,7 @@
-/** The acts by which the vault of a steward signs and verifies the list of trainings. */
+/**
+ * The acts by which a steward (protocol.ts) signs and verifies the list of trainings. An *act* is a function that runs
+ * inside a node's vault (kernel/vault.ts).
+ */
 import { vaultSignatureScheme, signerOf } from '../../../authoring/protocols/roster/acts.ts';
 import { signDocument } from '../../../authoring/protocols/roster/signed-roster.ts';
 import { defineAct } from '../../../crypto/acts.ts';

@@ -1,4 +1,7 @@
-/** What a network promises across its trainings. roster/invariants.ts says when a steward has lost its records. */
+/**
+ * The properties that hold across the trainings of a network. authoring/protocols/roster/invariants.ts defines when a
+ * steward (protocol.ts) has *lost its records*.
+ */
 import { hasLostRecords, type PlainFact } from '../../../authoring/protocols/roster/invariants.ts';
 import { registrarSteward } from '../../../authoring/protocols/roster/messages.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,4 +1,7 @@
-/** The list of a network's trainings, which the registrar signs, and the rules by which one version follows another. */
+/**
+ * The list of a network's trainings, and the rules by which one version of it follows another. One node, the
+ * *registrar*, signs each version.
+ */
 import * as Schema from 'effect/Schema';
 import { isSignatureOf, keyNumberAt, type Document } from '../../../authoring/protocols/roster/signed-roster.ts';
 import type { VerifySignature } from '../../../crypto/identity.ts';
@@ -35,6 +38,7 @@ export type SignedList = typeof SignedList.Type;
 /** The list before the registrar has signed one. */
 export const emptyList: SignedList = { format: listFormat, version: 0, trainings: [], signature: '' };
 
+/** What the registrar's signature of the list covers. */
 export const documentOfList = (version: number, body: Trainings): Document => ({ kind: 'trainings', version, body });
 
 /** Whether nodes may have played it. That holds for every ended training, although some never ran. */

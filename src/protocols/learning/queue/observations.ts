@@ -1,4 +1,4 @@
-/** The fields of what stewards observe about trainings. `node` is the node beside the steward. */
+/** The fields of what stewards (protocol.ts) observe about trainings. `node` is the node that the steward manages. */
 import * as Schema from 'effect/Schema';
 import { CountSchema, NodeIdSchema, type DataByKind } from '../../../authoring/protocols/define.ts';
 import { trainingStates } from '../training-operations.ts';

@@ -1,6 +1,9 @@
 /**
- * The protocol by which a network with invitations runs one training after another. A node *plays* a training while its
- * actor runs in it. roster/supervision.ts in authoring/protocols defines stewards, the registrar and followers.
+ * The protocol by which a network with invitations runs one training after another.
+ *
+ * Its parties are *stewards*: each node has one, a second actor that manages the node's membership. One steward, the
+ * *registrar*, signs the list of trainings, and the others are *followers* (authoring/protocols/roster/supervision.ts).
+ * A node *plays* a training while its actor runs in that training.
  */
 import { defineProtocol } from '../../../authoring/protocols/define.ts';
 import { defineTopic } from '../../../authoring/protocols/roster/messages.ts';

@@ -1,7 +1,7 @@
 /**
- * Warns of a model that is probably worse than one trained on the pooled rows, by the figures that sites have reported.
- * docs/learning/tables.md explains these warnings, and docs/reference/topics/table-defaults.md says on which tables
- * they appear.
+ * Warns of a model that is probably worse than one trained on the pooled rows, judging by the metrics that sites have
+ * reported. docs/learning/tables.md explains these warnings, and docs/reference/topics/table-defaults.md says on which
+ * tables they appear.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isTableFormat } from '../../../ml/data/own-options.ts';

@@ -1,4 +1,7 @@
-/** What a run computes at its end from a data set that was dealt to the workers. No node takes part in that. */
+/**
+ * Scores models at the end of a run whose data were *dealt*: one data set was divided among the workers, instead of
+ * each site bringing its own. The run computes these scores itself, and no node takes part.
+ */
 import type { BlobReader } from '../../../authoring/protocols/results/result.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,4 +1,7 @@
-/** Follows the loss on the test set of a dealt data set, so that the result of a run can tell of overfitting. */
+/**
+ * Follows the loss on the test set of a dealt data set (dealt-data.ts), so that the result of a run can tell of
+ * overfitting.
+ */
 import type { BlobReader } from '../../../authoring/protocols/results/result.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';

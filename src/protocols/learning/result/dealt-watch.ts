@@ -1,4 +1,7 @@
-/** Finds the result of a training on one data set that is dealt to the workers. It changes nothing of the trace. */
+/**
+ * Finds the result of a training on one data set that is divided among the workers. It only reads the run, so the trace
+ * does not change.
+ */
 import type { DeliveredResult, BlobReader, ResultWatch } from '../../../authoring/protocols/results/result.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';

@@ -1,4 +1,7 @@
-/** The result of a job, a data lease or peers' work. One node has both the model and the held-out rows, and scores it. */
+/**
+ * Makes the result of a market's job, of a data lease, or of a training among peers. In all three, one node has both
+ * the model and the held-out rows, and scores the model itself.
+ */
 import type { DeliveredResult, ResultSummary } from '../../../authoring/protocols/results/result.ts';
 import { compareText } from '../../../kernel/ids.ts';
 import { readForm } from '../../../kernel/text/stored-forms.ts';

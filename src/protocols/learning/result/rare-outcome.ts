@@ -1,5 +1,5 @@
 /**
- * The figures of a rare outcome.
+ * The metrics by which a model of a rare outcome is judged.
  *
  * Where nearly all rows have one class, even a good model predicts that class for nearly every row, and so has about
  * the trivial accuracy. Its loss and its AUC still show what it has learned.

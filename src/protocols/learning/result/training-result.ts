@@ -1,6 +1,7 @@
 /**
- * The result of a training (metrics.json): the figures of the delivered model, and the sites that it has learned from.
- * It serves every *way* of training: federated rounds, swarms, FedBuff and gossip (training/site-options.ts).
+ * The result of a training (metrics.json): the metrics (*figures*) of the delivered model, and the sites that it has
+ * learned from. It serves every *way* of training: federated rounds, swarms, FedBuff and gossip
+ * (training/site-options.ts).
  */
 import * as Schema from 'effect/Schema';
 import { exp } from '../../../kernel/arithmetic.ts';

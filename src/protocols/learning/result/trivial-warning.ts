@@ -1,4 +1,4 @@
-/** Compares a model with the trivial predictor, by each figure that both have. */
+/** Compares a model with the trivial predictor, by each metric that both have. */
 import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { hasRareOutcome } from './rare-outcome.ts';
 import type { ResultFigures } from './training-result.ts';

@@ -62,4 +62,5 @@ export function defined<const Fields extends object>(fields: Fields): Defined<Fi
   return kept as Defined<Fields>;
 }
 
+/** Copies only the fields of `ServerState` that are set. */
 export const serverStateOf = ({ state, broadcast }: ServerState): ServerState => defined({ state, broadcast });

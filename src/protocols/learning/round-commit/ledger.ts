@@ -181,6 +181,7 @@ export function admissionOf({ workers }: CheckpointState, worker: NodeId): Admit
   return place === undefined ? undefined : workers[place];
 }
 
+/** Whether a worker has been admitted, and not removed. */
 export const takesPart = (ledger: CheckpointState, worker: NodeId): boolean =>
   admissionOf(ledger, worker)?.removed === '';
 export const countTakingPart = ({ workers }: CheckpointState): number => indexOf(workers).takingPart;

@@ -104,5 +104,6 @@ export const contextOf = ({ primitives }: ActContext, sumDigest: Uint8Array, key
 export const writeSurvivors = (seats: readonly number[]): Uint8Array =>
   writeTable(new Map(seats.map((seat) => [seat, new Uint8Array(0)])));
 
+/** The bytes that a client signs to confirm the list of survivors. */
 export const survivorsStatement = (context: Uint8Array, seats: readonly number[]): Uint8Array =>
   encode(['secure-sum/survivors', context, seats]);

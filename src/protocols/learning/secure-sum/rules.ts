@@ -70,6 +70,7 @@ export function shareHoldersOf({ members, reach }: SumGroup, seat: number): numb
   return Array.from({ length: 2 * reach + 1 }, (_, index) => (seat - reach + index + members.length) % members.length);
 }
 
+/** The seats (indices in the group) of those `clients` that are members of the group, in ascending order. */
 export function seatsOf({ members }: SumGroup, clients: readonly NodeId[]): number[] {
   const chosen = new Set(clients);
   return [...members.keys()].filter((seat) => chosen.has(members[seat]!));

@@ -1,5 +1,6 @@
 /**
- * The server of a secure sum. It has no secrets, and runs in acts only for their cryptography.
+ * The server of a secure sum. It has no secrets, and runs in a vault (kernel/vault.ts) only to use the vault's
+ * cryptography.
  *
  * `openSum` and three `closeStep` lead to a public transcript. With it, any node can add masked vectors (`addMasked`),
  * and any server can finish the sum: `openUnmasking` and two `closeStep` lead to the totals.
@@ -75,6 +76,7 @@ function serve(
   return { kind: 'serving', serving: { round, attempt, step, asked: Object.fromEntries(asked), ...rest } };
 }
 
+/** Begins a sum: asks the clients of each group that is large enough for their keys. */
 export function openSum(options: SecureSumOptions, sum: Sum, { blobs }: ActContext): SumStepResult {
   const body = blobs.write(encode(sum));
   const viable = formSumGroups(options, sum).filter((group) => isSumQuorum(group, [...group.members.keys()]));
@@ -99,6 +101,7 @@ export function addMasked(
   return blobs.write(bytesOfWords(sums));
 }
 
+/** Begins to unmask a sum: asks the survivors of each group that still has a quorum to confirm their list. */
 export function openUnmasking(
   options: SecureSumOptions,
   transcript: BlobRef,

@@ -39,6 +39,7 @@ const processBroadcastBytes = ({ model, strategy }: Learned): number =>
 /** The words of a masked update. */
 export const maskedLengthOf = (learned: Learned): number => contributionLength(numbersOfUpdate(learned));
 
+/** The size of an update that is masked for a secure sum. */
 export const maskedBytesOf = (learned: Learned): number => wordBytes * maskedLengthOf(learned);
 
 /**

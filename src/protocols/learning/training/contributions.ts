@@ -1,4 +1,7 @@
-/** Counts which sites a model has learned from. The count travels and is saved with the weights that it describes. */
+/**
+ * Records which sites a model has learned from, and how much. This record is sent and saved together with the weights
+ * that it describes.
+ */
 import * as Schema from 'effect/Schema';
 import { CountSchema, listOf, NodeIdSchema, numberBetween } from '../../../authoring/protocols/define.ts';
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';

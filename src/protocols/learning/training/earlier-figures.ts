@@ -1,7 +1,7 @@
 /**
- * The pooled figures of earlier rounds, by which a result tells whether its model was still improving, or had become
- * worse. With `figures: all` they travel with each later evaluation, so that every node that receives the model can
- * warn.
+ * The pooled metrics (*figures*) of earlier rounds, by which a result tells whether its model was still improving, or
+ * had become worse. With `figures: all` they travel with each later evaluation, so that every node that receives the
+ * model can warn.
  */
 import { defined } from '../round-commit/carried.ts';
 import {

@@ -1,4 +1,7 @@
-/** Keys that have no effect beside certain other values, for all sections that have the keys of `training`. */
+/**
+ * Rules that find *idle* keys: scenario keys that have no effect beside certain other values, and so cause a warning
+ * (authoring/protocols/sections/idle-keys.ts). They serve all sections that have the keys of `training`.
+ */
 import {
   idleIf,
   notWith,

@@ -82,6 +82,7 @@ export function workersPerRound({ selection }: RawOptions | ParticipationOptions
   );
 }
 
+/** The files that `selection` reads: its file of availability, if it has one. */
 export const participationFiles = ({ selection }: RawOptions): readonly string[] =>
   selection?.availability === undefined ? [] : [selection.availability];
 

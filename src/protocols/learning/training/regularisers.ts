@@ -1,4 +1,7 @@
-/** The keys that keep local steps stable, and a model of few rows from overfitting. All ways of training have them. */
+/**
+ * The keys that keep local steps stable, and that keep a model of few rows from overfitting. Federated rounds, swarms,
+ * FedBuff and gossip all have these keys.
+ */
 import * as Schema from 'effect/Schema';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { Off } from '../../../authoring/protocols/schemas/quantities.ts';

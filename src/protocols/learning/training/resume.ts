@@ -44,6 +44,7 @@ type Continuation = {
 export const resumeFiles = ({ resume }: RawOptions): readonly string[] =>
   resume === undefined ? [] : Object.values(resumePathsIn(resume));
 
+/** Tells the user if the run that a training continues has no checkpoint. */
 export function notesOnResume({ resume }: RawOptions, { files }: Pick<PrepareInput, 'files'>): readonly string[] {
   if (resume === undefined || files.has(resumePathsIn(resume).checkpoint)) return [];
   return [

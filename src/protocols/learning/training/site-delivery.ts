@@ -1,4 +1,4 @@
-/** The observations of what sites are asked to do with a model, and the properties of a delivered model. */
+/** The observations about sites that evaluate, compare and receive a model, and the properties of a delivered model. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { RecordCommand } from '../../../kernel/contract.ts';
 import {
@@ -80,6 +80,7 @@ export function tabulateComparisons(comparisons: readonly (readonly [string, Com
   return { columns: ['site', 'rows', 'model', ...headings, 'joining'], rows };
 }
 
+/** The observation that a site's metrics of a round do not count. */
 export function figuresRefused(round: number, worker: string, reason: string): RecordCommand {
   const warning = `the figures of ${worker} do not count: ${reason}`;
   return { type: 'record', kind: 'figures-refused', data: { round, worker, warning } };
@@ -91,6 +92,7 @@ export function scoringFailed(round: number, worker: string, reason: string): Re
   return { type: 'record', kind: 'figures-refused', data: { round, worker, warning } };
 }
 
+/** The observation that a node has the model of an ended training, with its evaluation and its privacy spending. */
 export function modelReceived(model: FinishedModel): RecordCommand {
   const { round, weights, best, evaluation, lineage, stopped } = model;
   const { sums, evaluators, noised, earlier } = evaluation ?? {};

@@ -1,6 +1,6 @@
 /**
- * The figures that sites report of a model, and how they are pooled: each as a mean over the sites that report it,
- * weighted by their counts of samples. R² and the AUC are no such means, and follow from the sites' sums.
+ * The metrics (*figures*) that sites report of a model, and how they are pooled: each as a mean over the sites that
+ * report it, weighted by their counts of samples. R² and the AUC are no such means, and follow from the sites' sums.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
@@ -139,6 +139,7 @@ function nameForPool({ probabilities = {}, ...figures }: MeasuredFigures): Measu
   return { ...figures, metrics: { ...defined({ meanSiteAuc: auc, brier }), ...figures.metrics } };
 }
 
+/** Turns one site's report into a pool, in which each metric is multiplied by its number of samples. */
 export function poolOf(report: SiteReport): Pool {
   const { test, training, hasFailed } = report;
   const trained = training ? figuresByName({ training }) : {};
@@ -170,6 +171,7 @@ export function poolOfSite(site: NodeId, report: SiteReport): Pool {
   return { ...poolOf(report), ...(sums && { sums }), ...(isNamed && { evaluators: [site] }) };
 }
 
+/** Adds pools up, metric by metric. */
 export function joinPools(pools: readonly Pool[]): Pool {
   const sumOf = <Key extends string>(rows: readonly Record<Key, number>[], key: Key): number =>
     rows.reduce((sum, row) => sum + row[key], 0);
@@ -243,6 +245,7 @@ function listMeans(totals: readonly Total[], sums: HeldOutSums | undefined): Mea
   return [...unclaimed, ...totals.map((total) => meanOf(total, sums))].slice(0, figuresMax);
 }
 
+/** Turns the totals of a pool into means, and leaves out the means that are not finite. */
 export function evaluationOf(round: number, { totals, ...counted }: Pool): PooledEvaluation {
   const { scores } = counted.noised ?? {};
   const means = scores ? estimateMeans(scores) : listMeans(totals, counted.sums);
@@ -252,6 +255,7 @@ export function evaluationOf(round: number, { totals, ...counted }: Pool): Poole
 /** An evaluation as observations and metrics.json have it. */
 export type ShownEvaluation = MeasuredFigures & { readonly round: number; readonly sites: number };
 
+/** An evaluation in the form that observations have: `loss` and `accuracy`, and all other means under `metrics`. */
 export function shownEvaluation({ round, sites, samples, means }: PooledEvaluation): ShownEvaluation {
   const { loss, accuracy, ...metrics } = Object.fromEntries(means.map(({ name, mean }) => [name, mean]));
   return {

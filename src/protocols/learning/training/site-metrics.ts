@@ -40,6 +40,7 @@ type RawOptions = Schema.Struct.Type<typeof siteMetricsOptionFields> & {
   readonly earlyStopping?: EarlyStopping;
 };
 
+/** Whether sites send their exact metrics. By default they do unless the training has `privacy`. */
 export const sharesMetrics = ({ siteMetrics, privacy }: RawOptions): boolean =>
   siteMetrics === undefined ? privacy === undefined : siteMetrics === 'shared';
 
@@ -146,6 +147,7 @@ function sharingAdvice(raw: RawOptions): string[] {
   ];
 }
 
+/** Explains that exact metrics escape the privacy guarantee, if a training has both; otherwise undefined. */
 export const whyMetricsLeak = (raw: RawOptions, key: string): string | undefined =>
   raw.privacy !== undefined && sharesMetrics(raw)
     ? `${key}.siteMetrics: shared sends figures without noise, which the ε of ${key}.privacy does not cover: leave it out`

@@ -66,7 +66,7 @@ export type SiteData = {
   readonly releasesClasses?: true;
 };
 
-/** Why a site's data do not fit the scenario. It quotes nothing of them, so other nodes may hear it. */
+/** Why a site's data do not fit the scenario. The text quotes none of the data, so it may be sent to other nodes. */
 export type SiteRefusal = { readonly refused: string };
 
 export type SiteOptions = {
@@ -85,6 +85,7 @@ export type SiteOptions = {
 export const followsNoPolicy = ({ policy, siteRules = 'protected' }: SiteOptions): boolean =>
   policy === undefined && siteRules !== 'protected';
 
+/** The policy that a site follows: its own, or else the default one, or the open one if it `followsNoPolicy`. */
 export const policyOf = (options: SiteOptions): SitePolicy =>
   followsNoPolicy(options) ? openPolicy : (options.policy ?? defaultPolicy);
 
@@ -97,7 +98,10 @@ export const siteDataOf = ({ site = unread }: SiteOptions): SiteData => ('refuse
 export const unitField = ({ sites }: SiteOptions): { readonly samplesUnit?: number } =>
   sites === undefined ? {} : { samplesUnit: sites.samplesUnit };
 
-/** Why a site's count is refused; undefined for a valid one. It does not repeat the count, which masks would hide. */
+/**
+ * Why a site's count of samples is refused; undefined if it is valid. The text omits the count, which secure
+ * aggregation would hide.
+ */
 export function faultOfCount(samples: number, sites: Pick<Sites, 'samplesMax' | 'sectionKey'>): string | undefined {
   const { samplesMax, sectionKey = federatedRounds.key } = sites;
   if (samples > samplesMax) return `its count of samples is above the ${samplesMax} of ${sectionKey}.sites.samplesMax`;

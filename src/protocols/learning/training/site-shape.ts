@@ -120,6 +120,7 @@ export function formatOf(sites: SiteDataShape = {}): OwnFormat | null {
 export const siteNamesOf = ({ asFeature }: SiteDataShape = {}): string[] =>
   typeof asFeature === 'object' ? asFeature.map(String) : [];
 
+/** The last three dimensions of a shape, with 1 for each that is missing. */
 export const sidesOf = (shape: readonly number[]): Encoding['shape'] => [
   shape.at(-3) ?? 1,
   shape.at(-2) ?? 1,

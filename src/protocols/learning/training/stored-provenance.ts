@@ -51,6 +51,7 @@ export const distinct = <Item extends Value>(items: readonly Item[]): Item[] =>
 export const termsBehind = (periods: readonly TermsPeriod[], model: string): RecordedTerms[] =>
   distinct(periods.filter(({ since }) => since !== model).map(({ terms }) => terms));
 
+/** Makes a model file from stored weights, with their provenance in its metadata. */
 export function storedModelFile(
   { model, marks, periods }: StoredProvenance,
   name: string,

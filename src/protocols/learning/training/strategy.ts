@@ -124,6 +124,7 @@ export function prepareStrategy(
   return { strategy, serverRate: raw.serverRate ?? definition.serverRate ?? 1 };
 }
 
+/** The key `strategy` as an object with a `name`, also where the scenario has only a name or nothing. */
 export function strategyChoiceOf({
   strategy = 'fedavg',
 }: RawStrategyOptions): Readonly<Record<string, string | number>> {

@@ -1,5 +1,6 @@
 /**
- * Default time-outs that follow from the size of the model, from the bandwidth, and from a carrier.
+ * Default time-outs that follow from the size of the model, from the bandwidth, and from a carrier
+ * (authoring/actors/carrier.ts).
  *
  * The plain defaults suit a small model in a simulation. With `dataset: sites` or a `bandwidth`, each time-out that the
  * scenario does not state is stretched by an allowance. No formula knows how long a site trains, so a stretched round

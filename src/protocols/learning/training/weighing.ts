@@ -59,6 +59,7 @@ export function withShareOfRound<Options extends StrategyOptions>(
   return { ...options, strategy: { ...strategy, ...(samples === undefined ? { share: asked } : { samples }) } };
 }
 
+/** Warns if a strategy may need a round's share of all samples, and aggregators can only estimate that share. */
 export function weighingAdvice(raw: RawOptions): string[] {
   const { consent } = raw;
   const isTotalUnknown = hasSites(raw) || (hasRealPersons(consent) && raw.privacy !== undefined);

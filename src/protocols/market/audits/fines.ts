@@ -1,4 +1,7 @@
-/** What the findings of a trial cost and earn when their lease ends. */
+/**
+ * The fines that auditors pay, and the bounties that they earn, for their findings in a trial (trials.ts) when the
+ * lease ends.
+ */
 import { checkedScale, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import { least, shareOf, wholeBps } from '../../chain/ledger/amounts.ts';
 import type { Books } from '../books.ts';

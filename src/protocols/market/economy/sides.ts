@@ -1,4 +1,7 @@
-/** The sides of the market. Every run loads them with the market's report, so this file imports nothing. */
+/**
+ * The *sides* of the market, which are the kinds of participant: sponsor, worker and auditor. Every run loads them with
+ * the market's report, so this file imports nothing.
+ */
 
 /** What a participant can be, in the order of reports. */
 export const sides = ['sponsor', 'worker', 'auditor'] as const;

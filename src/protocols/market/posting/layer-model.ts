@@ -21,7 +21,9 @@ export type Network = {
 export const layersIn = ({ layers, inputs, outputs, shape = [inputs] }: Network): Layer[] =>
   layersOf(layers, shape, outputs);
 
-/** Undefined for a state of other shapes, as a cheater may leave it. */
+/**
+ * The weights in a job's state. Undefined if the state has other shapes than the network, which a cheater may cause.
+ */
 export function weightsIn(state: Uint8Array, network: Network): NamedTensor[] | undefined {
   const tensors = decodeTensors(state);
   const parameters = parametersOf(layersIn(network));

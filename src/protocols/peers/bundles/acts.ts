@@ -1,6 +1,8 @@
 /**
- * Seals and opens bundles under a key of the session. An opened bundle is only stored: its code runs once the owner
- * has installed it (code.ts).
+ * Seals and opens bundles under a key of the session, in the container format STIM (stim.ts). An opened bundle is only
+ * stored: its code runs once the owner has installed it (code.ts).
+ *
+ * The file defines *acts*: functions that run inside a node's vault (kernel/vault.ts).
  */
 import * as Schema from 'effect/Schema';
 import { DigestSchema } from '../../../authoring/protocols/define.ts';

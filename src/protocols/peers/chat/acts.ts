@@ -1,4 +1,8 @@
-/** The acts of chat: one for each operation, one for messages and one for timers. */
+/**
+ * The acts of chat: one for each operation, one for messages and one for timers.
+ *
+ * An *act* is a function that runs inside a node's vault (kernel/vault.ts).
+ */
 import { ActRefused, defineAct, type ActContext, type ActDefinition } from '../../../crypto/acts.ts';
 import { keyBytes } from '../../../crypto/primitives.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';

@@ -1,4 +1,8 @@
-/** The proof that an address comes from the holder of a key: a MAC under the secret that peer and seed share. */
+/**
+ * The proof that an address comes from the holder of a key: a MAC under the secret that peer and seed share.
+ *
+ * The file defines *acts*: functions that run inside a node's vault (kernel/vault.ts).
+ */
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
 import { encode } from '../../../kernel/codec.ts';
 import { fromHex, toHex } from '../../../kernel/encoding/bytes.ts';

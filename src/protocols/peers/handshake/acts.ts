@@ -2,6 +2,8 @@
  * The acts that step any handshake. Each reads the peer's message, if there is one, and writes the next. The last one
  * installs the session and erases the ephemeral keys. A refusal changes nothing, so a forged message does not end a
  * handshake.
+ *
+ * An *act* is a function that runs inside a node's vault (kernel/vault.ts).
  */
 import {
   ActRefused,

@@ -1,4 +1,8 @@
-/** Signs and verifies UEPS packets under a key of the session. */
+/**
+ * Signs and verifies UEPS packets under a key of the session.
+ *
+ * The file defines *acts*: functions that run inside a node's vault (kernel/vault.ts).
+ */
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { InSession } from '../bundles/acts.ts';

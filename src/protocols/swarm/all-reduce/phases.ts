@@ -40,6 +40,7 @@ import type {
   ReduceResult,
 } from './tasks.ts';
 
+/** The first state of a member in a new group. A member that `isWary` does not use the ring. */
 export function sessionOf(
   beginning: Beginning,
   serial: number,
@@ -77,6 +78,7 @@ export function sessionOf(
   };
 }
 
+/** Ends the session with the outcome `refused`. `words` give the reason. */
 export function refuseGroup(step: AllReduceStep, words: string): void {
   const { group } = step.state.beginning;
   step.set({ phase: 'ended' });
@@ -84,6 +86,7 @@ export function refuseGroup(step: AllReduceStep, words: string): void {
   step.observe('all-reduce-refused', { group, words });
 }
 
+/** Starts the task that cuts this member's vector into parts, unless the group's size or the weight is refused. */
 export function cutVector(step: AllReduceStep): void {
   const {
     beginning: { members, vector, residual, weight },
@@ -129,6 +132,7 @@ function scatter(step: AllReduceStep, { pieces, owed }: CutResult): void {
   if (usesRing) passOn(step, { kind: 'PartPassed', group: step.state.beginning.group, part: me, ...noMean });
 }
 
+/** Passes the result of a task to the phase that started it. */
 export function finishJob(step: AllReduceStep, purpose: Purpose, result: Value): void {
   const { group } = step.state.beginning;
   switch (purpose.what) {

@@ -56,6 +56,7 @@ function nameOfMessage(from: number, message: AllReduceMessage): string {
   return `${message.kind} ${from}${part}${route}`;
 }
 
+/** Sends this member's values of one part to the member `to`, if it has them. */
 export function offerPart(step: AllReduceStep, part: number, to: number): void {
   const {
     parts,
@@ -177,6 +178,7 @@ function takeResult(
   }
 }
 
+/** Asks the reducer of an awaited part for its result, at most once. */
 export function requestResult(step: AllReduceStep, part: number): void {
   if (isAwaited(step, part) && markFirstTime(step, `requested ${part}`)) {
     sendToMember(step, part, { kind: 'ResultRequested', group: step.state.beginning.group });

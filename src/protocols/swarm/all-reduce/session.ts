@@ -167,6 +167,7 @@ export const othersOf = ({ state }: AllReduceStep): number[] =>
 
 export const isRobust = ({ settings }: AllReduceStep): boolean => settings.rule.name !== 'mean';
 
+/** The weight of this member's vector. A robust rule counts each member once. */
 export const ownWeight = (step: AllReduceStep): number => (isRobust(step) ? 1 : step.state.beginning.weight);
 
 export function sendToMember(step: AllReduceStep, member: number, message: AllReduceMessage): void {

@@ -1,4 +1,7 @@
-/** Which sites are in a gossiped model. Each model comes with its count, and counts are mixed as the models are. */
+/**
+ * Tracks how much each site has contributed to a gossiped model. Each model is sent with these contributions, and a mix
+ * combines them as it combines the models.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { learnersOf } from '../../learning/learner/options.ts';
 import { findContribution, type Contributions } from '../../learning/training/contributions.ts';

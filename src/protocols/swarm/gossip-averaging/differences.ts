@@ -26,6 +26,7 @@ const magnitudeMax = 1e12;
 const blockLengthMax = 1_024;
 const rootOfHalf = Math.sqrt(0.5);
 
+/** Refuses the task if a coordinate is NaN, or larger in magnitude than `magnitudeMax`. */
 export function refuseOutsized(vector: Float32Array, what: string): void {
   const at = vector.findIndex((value) => !(Math.abs(value) <= magnitudeMax));
   if (at >= 0) throw new TaskRefused(`coordinate ${at} of ${what} is ${vector[at]}`);

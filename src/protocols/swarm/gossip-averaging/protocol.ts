@@ -30,7 +30,7 @@ const siteFields = {
   /** The site's number of rows, once it has trained. */
   samples: Schema.optionalKey(CountSchema),
   ...spendingFields,
-  /** The site's latest evaluation, if figures may leave the site. */
+  /** The metrics of the site's latest evaluation, if the site may send them. */
   figures: Schema.optionalKey(ModelReportSchema),
   /** Under `result: full`: which sites are in the model. */
   contributions: Schema.optionalKey(ContributionsSchema),

@@ -1,9 +1,10 @@
 /**
- * Gossiping sites end with different models. With `result: full`, each has its own scored by all the others, so that
- * its figures describe its file on the rows of all sites.
+ * Gossiping sites end with different models. With `result: full`, all other sites score each site's last model, so that
+ * the metrics (*figures*) beside a model's file describe that model on the rows of all sites.
  *
- * The owner asks in its status, which counts the copies of the model that it has sent. A stream keeps its order, so a
- * scorer that lacks the model knows that it was lost, and no slow line carries a needless copy.
+ * The model's *owner* asks for scores in its status, which also counts the copies of the model that the owner has sent.
+ * A stream keeps its order, so a *scorer* that lacks the model knows that the copy was lost, and no slow link carries a
+ * needless copy.
  */
 import type { Value } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -21,10 +22,11 @@ type LastModel = { readonly round: number; readonly weights: BlobRef };
 
 /** A restart loses all of it, and the statuses ask again. */
 export type Scoring = {
-  /** By scorer: how often it was sent this site's model, and its figures of that model. */
+  /** By scorer: how often that scorer was sent this site's model. */
   readonly copies: Readonly<Record<NodeId, number>>;
+  /** By scorer: the metrics that it has measured of this site's model. */
   readonly scores: ReportsBySite;
-  /** By owner: its model, with this site's figures once it has them. */
+  /** By owner: that site's last model, with the metrics that this site has measured of it; null until then. */
   readonly taken: Readonly<Record<NodeId, LastModel & { readonly report: SiteReport | null }>>;
 };
 

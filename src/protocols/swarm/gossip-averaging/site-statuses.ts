@@ -1,6 +1,6 @@
 /**
- * How gossiping sites keep track of each other. Each sends its status to all, and lays the graph over those that take
- * part. No site speaks for another, so none can have another left out.
+ * How gossiping sites keep track of each other. Each site sends its status to all others, and builds the graph of
+ * neighbours from the sites that take part. A site reports only on itself, so no site can have another one left out.
  */
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { siteRefused } from '../../learning/learner/delivery.ts';

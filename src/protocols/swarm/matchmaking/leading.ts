@@ -1,6 +1,6 @@
 /**
- * The half of a peer that gathers requests. It works whether or not the peer is ready itself, so a slow leader delays
- * no group.
+ * How a peer, as a leader, gathers the requests of others for a group. seeking.ts has the side that asks. It works
+ * whether or not the peer is ready itself, so a slow leader delays no group.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { GroupAsked } from './messages.ts';
@@ -8,6 +8,7 @@ import { byzantineOf } from './options.ts';
 import { answerOf, behindAnswer, peersOf, readyOf, type Request } from './rules.ts';
 import type { MatchmakingStep } from './state.ts';
 
+/** Handles a peer's request for a group. */
 export function hearRequest(
   step: MatchmakingStep,
   peer: NodeId,
@@ -72,6 +73,7 @@ export function hearOffer(step: MatchmakingStep, leader: NodeId): void {
   }
 }
 
+/** Forgets a request that this leader holds. */
 export function releaseRequest(step: MatchmakingStep, peer: NodeId, ticket: string): void {
   const requests = step.state.requests.filter((request) => request.peer !== peer || request.ticket !== ticket);
   step.set({ requests, closeAt: requests.length === 0 ? null : step.state.closeAt });

@@ -31,6 +31,7 @@ export type MatchmakingOptions = Schema.Struct.Type<typeof matchmakingWords>;
 /** The options, and the rule by which a group merges, if that needs a number of members. */
 export type GroupSizes = Pick<MatchmakingOptions, 'minGroup' | 'maxGroup'> & { readonly rule?: AggregationRule };
 
+/** The smallest size of a group: `minGroup`, or more if the aggregation rule needs more. */
 export const leastMembers = ({ minGroup, rule }: GroupSizes): number =>
   Math.max(minGroup, rule === undefined ? 1 : leastUpdates(rule));
 

@@ -58,6 +58,7 @@ export function divided<Item>(sizes: GroupSizes, ready: readonly Item[], step: n
   return Array.from({ length: count }, (_, group) => ready.filter((_item, index) => groupAt(index) === group));
 }
 
+/** The refusal for a peer that asks for a step whose group has already formed. */
 export function behindAnswer(ticket: string, { step, members }: Latest): GroupRefused {
   return {
     kind: 'GroupRefused',
@@ -69,6 +70,7 @@ export function behindAnswer(ticket: string, { step, members }: Latest): GroupRe
   };
 }
 
+/** What a leader answers to one request, once it has decided on the groups. */
 export function answerOf(sizes: GroupSizes, decision: Decision, request: Request): GroupFormed | GroupRefused {
   const { requests, late, missing, latest } = decision;
   const { peer, ticket } = request;

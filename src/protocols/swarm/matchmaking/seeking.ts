@@ -1,6 +1,6 @@
 /**
- * The half of a peer that asks for a group. It has one request under way, and takes an answer only from the peer that
- * it asked.
+ * How a peer asks for a group. leading.ts has the side that answers. The peer has one request under way, and takes an
+ * answer only from the peer that it asked.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
@@ -52,6 +52,7 @@ export function withdrawRequest(step: MatchmakingStep): void {
   step.set({ search: null });
 }
 
+/** Repeats an unanswered request. After `repeatsMax` repetitions, asks the first peer that has not been silent. */
 export function repeatOrMoveOn(step: MatchmakingStep, search: Search): void {
   if (search.repeats < repeatsMax) return ask(step, { ...search, repeats: search.repeats + 1 });
   withdrawRequest(step);

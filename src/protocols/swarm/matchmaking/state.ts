@@ -1,4 +1,4 @@
-/** What a peer knows about groups, and the step in progress on which both halves of matchmaking work. */
+/** What a peer knows about groups, and the step in progress on which both leading.ts and seeking.ts work. */
 import type { RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { CopyingStep } from '../../../kernel/step.ts';

@@ -52,6 +52,7 @@ export function startCheckpoints(self: NodeId, peers: readonly NodeId[], options
   };
 }
 
+/** Whether anything is under way that needs the periodic timer. */
 export const needsTicks = ({ search, lent, served, held }: Checkpoints): boolean =>
   search !== null ||
   lent.length > 0 ||

@@ -208,6 +208,7 @@ function giveUpTarget(step: CheckpointStep, lacks: string): void {
   else reportLost(step, target!.offer.step, lacks);
 }
 
+/** Handles a peer's answer to the question which checkpoints it holds. */
 export function hearOffers(step: CheckpointStep, from: NodeId, { request, offers }: CheckpointsOffered): void {
   const { search } = step.state;
   if (search === null || request !== step.state.request || search.offers[from] !== undefined) return;
@@ -260,6 +261,9 @@ export function finishJoin(step: CheckpointStep, result: Joined | string): void 
   }
 }
 
+/**
+ * Counts down the wait for offers or shares. When the wait is over, goes on without the peers that have not answered.
+ */
 export function tickFetch(step: CheckpointStep): void {
   const { search } = step.state;
   if (search === null || search.target?.isJoining === true) return;

@@ -183,6 +183,7 @@ export function finishSave(step: CheckpointStep, id: string, failure: string | n
   completeIfConfirmed(step, id);
 }
 
+/** Handles another holder's announcement that it has saved its share. */
 export function hearSaved(step: CheckpointStep, from: NodeId, { id, asks }: CheckpointShareSaved): void {
   const { early } = step.state;
   const held = heldOf(step.state, id);
@@ -193,6 +194,7 @@ export function hearSaved(step: CheckpointStep, from: NodeId, { id, asks }: Chec
   completeIfConfirmed(step, id);
 }
 
+/** Repeats this holder's announcements to the holders that have not confirmed, and lets lent shares expire. */
 export function tickHolder(step: CheckpointStep): void {
   for (const { id, isSaved, ticksLeft, others, confirmed } of step.state.held) {
     if (!isSaved || ticksLeft === 0) continue;

@@ -1,4 +1,7 @@
-/** What tunnels can do as a carrier, and how much a server holds for its clients. */
+/**
+ * What tunnels can do as a carrier of other nodes' frames (authoring/actors/carrier.ts), and how much a server holds
+ * for its clients.
+ */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { weightOf } from './delivery.ts';

@@ -1,4 +1,7 @@
-/** An iterator that behaves as the engine's own do. A generator would not: `break` closes it. */
+/**
+ * The iterator of drafts. Like the engine's own iterators, it can go on after a loop has left it with `break`, which
+ * would close a generator.
+ */
 export const exhausted = Symbol('exhausted');
 
 export class DraftCursor implements IterableIterator<unknown> {

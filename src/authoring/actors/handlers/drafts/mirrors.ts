@@ -12,6 +12,9 @@ export type RealTable = Map<unknown, unknown> | Set<unknown>;
 
 const prototypeOf = (table: RealTable): RealTable => (table instanceof Map ? Map.prototype : Set.prototype);
 
+/**
+ * Makes a draft with the entries of a real Map or Set, and has the collection repeat each later change on that draft.
+ */
 export function startMirror(access: DraftAccess, table: RealTable): TableDraft {
   const isMap = table instanceof Map;
   const mirror = new TableDraft(access, makeStoredTable(isMap ? 'Map' : 'Set', []));

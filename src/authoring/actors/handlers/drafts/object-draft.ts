@@ -1,4 +1,4 @@
-/** The draft of an object. */
+/** The draft of an object: a copy-on-write proxy, as draft.ts explains. */
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import { isList } from '../../../../kernel/collections/sparse-tree.ts';
 import { escaped, statePart } from '../../../../kernel/values/rich-values.ts';

@@ -1,5 +1,5 @@
 /**
- * The draft or view of a Map or a Set.
+ * The draft (draft.ts) or read-only view (views.ts) of a Map or a Set.
  *
  * It has the entries of its first stored value that were not removed, and then those that were added. Storing it
  * changes neither, so an iterator sees additions and removals exactly as that of a real Map does.

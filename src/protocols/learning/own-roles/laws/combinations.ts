@@ -75,6 +75,7 @@ export const tolerance = 1e-6;
 /** The combination of a vector of zeros. */
 export const nothing: Combination = { start: 0, firstId: 0, factors: new Float64Array(), isExact: true };
 
+/** The factor of the training `id` in a combination; 0 if the combination does not state one. */
 export const factorOf = ({ firstId, factors }: Combination, id: number): number => factors[id - firstId] ?? 0;
 
 /** Whether a training has a part in a vector. */

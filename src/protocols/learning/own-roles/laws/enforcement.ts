@@ -1,4 +1,4 @@
-/** Turns the checks of the laws into the expectations of a run, and into its warnings. */
+/** Turns the checks of the laws (catalogue.ts) into the expectations of a run, and into its warnings. */
 import type { LawSetting, LawWarning, LawWatch, ProtocolLaws } from '../../../../authoring/protocols/laws.ts';
 import type { Value } from '../../../../kernel/codec.ts';
 import {

@@ -1,4 +1,7 @@
-/** The laws between the models of one node: each goes on from the one before it, also after a restart. */
+/**
+ * The laws (catalogue.ts) about the successive models of one node: each model continues from the previous one, also
+ * after a restart.
+ */
 import type { NodeId } from '../../../../kernel/ids.ts';
 import type { Observation } from '../../../../kernel/properties.ts';
 import { checkLaw, type LawCheck } from './catalogue.ts';

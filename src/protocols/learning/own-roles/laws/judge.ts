@@ -1,4 +1,4 @@
-/** Reads the observations of one run, and checks every law at each job that bears on it. */
+/** Reads the observations of one run, and checks every law (catalogue.ts) at each job that is relevant to the law. */
 import type { LawSetting } from '../../../../authoring/protocols/laws.ts';
 import type { NodeId } from '../../../../kernel/ids.ts';
 import { observing, type Observation } from '../../../../kernel/properties.ts';

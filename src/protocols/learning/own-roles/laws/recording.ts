@@ -1,4 +1,4 @@
-/** Enters the vectors that a job has made into the run's combinations. */
+/** Enters the vectors that a job has made into the run's table of linear combinations (combinations.ts). */
 import type { NodeId } from '../../../../kernel/ids.ts';
 import type { MadeVector } from '../observations.ts';
 import { isModel, nothing, tolerance, type Combination, type Combinations, type KnownVector } from './combinations.ts';

@@ -1,4 +1,7 @@
-/** The laws of one merge or sum: each update counts once, and was trained from the weights that it is added to. */
+/**
+ * The laws (catalogue.ts) of one merge or sum: each update counts once, and was trained from the weights that it is
+ * added to.
+ */
 import type { NodeId } from '../../../../kernel/ids.ts';
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import { checkLaw, type Declarations, type LawCheck } from './catalogue.ts';
