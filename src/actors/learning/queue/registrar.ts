@@ -1,5 +1,5 @@
 /**
- * What the registrar (queue.ts) decides about the current training. A `queued` training is announced, and is then
+ * What the registrar (see queue.ts) decides about the current training. A `queued` training is announced, and is then
  * `preparing` while the nodes load it. It is `running` once they are ready, and ends with the result of its committee
  * or its peers.
  */

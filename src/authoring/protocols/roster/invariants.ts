@@ -1,8 +1,8 @@
 /**
  * What a network with invitations promises of its roster.
  *
- * A steward (supervision.ts) *loses its records* when it starts from a backup, or when a disk fault has damaged them.
- * Each property says what that excuses. A kill excuses nothing.
+ * A steward *loses its records* when it starts from a backup, or when a disk fault has damaged them. Each property says
+ * what that excuses. A kill excuses nothing.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import {

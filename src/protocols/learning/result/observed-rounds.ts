@@ -64,8 +64,9 @@ export class ObservedRounds {
 
   #observeSwarm(observation: Observation): void {
     const { kind, node, data } = observation;
-    if (kindsOfStates.has(kind))
+    if (kindsOfStates.has(kind)) {
       this.#digestByNodeAndRound.set(`${node} ${Number(data['round'])}`, String(data['digest']));
+    }
 
     if (isKind(observation, 'swarm-trained')) this.#latestSteps.set(node, observation.data.steps);
     else if (isKind(observation, 'swarm-stepped')) this.#stepByDigest.set(observation.data.digest, observation.data);
