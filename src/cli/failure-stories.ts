@@ -84,11 +84,11 @@ export async function addRunStory(result: RunResult, options: RunOptions): Promi
 
   await storeStory(told).catch((error: Error) => options.onReportFailed?.(error.message));
   const story = condenseExplanation(told.explanation);
-  const attacks = new Set(told.subject.scenario.wrap.map(({ id }) => id));
+  const neededIds = new Set(story.faults.filter(({ without }) => without === 'passes').map(({ id }) => id));
   return {
     ...result,
     needLines: describeNeeds(story).map((line) => line.join(': ')),
-    isCausedByAttack: story.faults.some(({ id, without }) => attacks.has(id) && without === 'passes'),
+    causingAttacks: told.subject.scenario.wrap.filter(({ id }) => neededIds.has(id)).map((wrap) => wrap.as),
   };
 }
 

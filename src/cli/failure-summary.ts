@@ -39,6 +39,8 @@ export function hasShortSummary(result: RunResult): result is FailedRun {
 /** `detailsFile` has the full summary. A replay stores none. */
 export function summariseFailure(result: FailedRun, flags: RunFlags, detailsFile: string | undefined): StyledLine[] {
   const { verdict, failure, folder, needLines, notes = [], disclosures = [] } = result;
+  // It does not matter that an attack was weakened if it broke the run all the same.
+  const weakened = (verdict.weakened ?? []).filter(({ attack }) => result.causingAttacks?.includes(attack) !== true);
   const happened = [...listFigures(result, listOperations(verdict)), ...listComparisons(result, flags)];
   return [
     plain(''),
@@ -48,8 +50,7 @@ export function summariseFailure(result: FailedRun, flags: RunFlags, detailsFile
     ...underHeading('happened:', happened.map(indented)),
     ...listExits(verdict),
     ...listExpectationWarnings(verdict),
-    // It does not matter that an attack was weakened if it broke the run all the same.
-    ...(result.isCausedByAttack === true ? [] : listWeakenedAttacks(verdict)),
+    ...listWeakenedAttacks({ ...verdict, weakened }),
     ...listModelWarnings(result).map(yellow),
     ...disclosures.map(yellow),
     ...(folder === null ? [] : notes.map(plain)),
@@ -82,10 +83,13 @@ function listFindings(findings: readonly Finding[], expectations: readonly Expec
     return [line, ...reasons.map((reason) => plain(`    ${reason}`))];
   });
   const [first, ...later] = explained.map((finding) => (finding.property === '' ? explain(finding) : []));
+  // A finding of an expectation has that expectation's line at least.
+  const hiddenCount = distinct.slice(explainedFindingsMax).filter(([finding]) => finding!.property === '').length;
+  const ending = hiddenCount === 0 ? [] : [`… and ${counted(hiddenCount, 'more finding')}`];
   return [
     ...(first ?? []).map(plain),
     ...underHeading('expected:', [...countIfMany(others), ...brokenLines]),
-    ...underHeading('also found:', later.flat().map(indented)),
+    ...underHeading('also found:', [...later.flat(), ...ending].map(indented)),
   ];
 }
 

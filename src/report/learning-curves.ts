@@ -4,7 +4,7 @@ import { countsRounds, type MeasuredTable } from './run-tables/measures.ts';
 import type { RunTables } from './run-tables/run-tables.ts';
 import { recordsOf } from './table.ts';
 
-/** A measure by round. `training` is the same figure on the training rows, if the nodes report it. */
+/** A measure by round. `training` is what the nodes measure while they train, if they report it. */
 export interface LearningCurve {
   readonly measured: MeasuredTable;
   readonly training: MeasuredTable | undefined;
@@ -58,7 +58,7 @@ export function describeCurve({ measured: { measure, table }, training }: Learni
   return [
     measure.about,
     ...(hasBand ? ["The line is the mean of a round's evaluations, and the band is their range."] : []),
-    ...(training === undefined ? [] : ['The dotted line is on the training rows.']),
+    ...(training === undefined ? [] : ["The dotted line is of the nodes' own models while they train."]),
     ...(faults.rows.length > 0 ? ['A bar is a fault.'] : []),
   ].join(' ');
 }

@@ -2,7 +2,7 @@
  * Shows nodes under their own names, such as a hospital's in the place of `worker-00`.
  *
  * A table cell or a label that is just an id becomes the name. Within a sentence the id follows in brackets, because
- * scenarios and commands know only the id. Commands, the scenario and the files of `--csv` keep the ids.
+ * scenarios and commands know only the id. The replay command, the scenario and the files of `--csv` keep the ids.
  */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
@@ -73,8 +73,8 @@ function listProgramSites({ folder, scenarioText }: NamedRun, sites: string): st
   }
 }
 
-/** A word with the form of an id, and its quotes. A part of a path, such as `trained-models/worker-00`, does not match. */
-const idPattern = /("?)(?<![\w/-])([a-z][a-z\d-]*-\d+)(?![\w/-])\1/gu;
+/** A word with the form of an id, and its quotes. A part of a path, such as `models/worker-00` or `worker-00.csv`, does not match. */
+const idPattern = /("?)(?<![\w/-])([a-z][a-z\d-]*-\d+)(?![\w/-]|\.\w)\1/gu;
 
 /** A copy of plain data, with names for the ids in all of its texts. */
 export function insertNames<Data>(data: Data, names: NodeNames): Data {

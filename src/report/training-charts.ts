@@ -35,10 +35,12 @@ export function tabulateFaultMarks({ faults, endUs }: RunTables): Table {
  */
 export function tabulateFaultRounds(tables: RunTables, curve: Table): Table {
   const points = recordsOf(curve).filter(({ round }) => round !== null);
+  const lastRound = points.reduce((last, { round }) => Math.max(last, Number(round)), 0);
+  const earlierPoints = points.filter(({ round }) => Number(round) < lastRound);
   const starts =
     tables.roundStarts.length > 0
       ? tables.roundStarts.map(({ round, atUs }) => ({ round, atSeconds: seconds(atUs) }))
-      : points.slice(0, -1).map(({ round, time_s }) => ({ round: Number(round) + 1, atSeconds: Number(time_s) }));
+      : earlierPoints.map(({ round, time_s }) => ({ round: Number(round) + 1, atSeconds: Number(time_s) }));
   const firstRound = tables.roundStarts[0]?.round ?? Number(points[0]?.['round'] ?? 1);
   const findRound = (time: unknown): number =>
     starts.reduce(

@@ -126,8 +126,8 @@ export interface RunResult {
   readonly failure?: FailureReportInput;
   /** Which faults the failure needs, if that was examined. */
   readonly needLines?: readonly string[];
-  /** Whether that examination has shown that the run passes without one of its attacks. */
-  readonly isCausedByAttack?: boolean;
+  /** The names of the attacks without which the run passed in that examination. */
+  readonly causingAttacks?: readonly string[];
   /** The folder that was written, as the user would name it. */
   readonly folder: string | null;
   readonly expectations?: readonly ExpectationResult[];

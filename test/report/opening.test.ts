@@ -66,7 +66,12 @@ describe('the learning curves', () => {
   it('place a fault by the evaluations where no role observes the opening of a round', () => {
     const beginUs = material.tables.faults[0]!.beginUs;
     const points = [-2, -1, 1].map((offset, index) => ({ round: index + 1, time_s: beginUs / 1e6 + offset }));
-    const marks = tabulateFaultRounds({ ...material.tables, roundStarts: [] }, tableOf(['round', 'time_s'], points));
+    // Two nodes evaluate each round.
+    const curve = tableOf(
+      ['round', 'time_s'],
+      points.flatMap((point) => [point, point]),
+    );
+    const marks = tabulateFaultRounds({ ...material.tables, roundStarts: [] }, curve);
     expect(recordsOf(marks)).toMatchObject([{ first_round: 3, last_round: 3 }]);
   });
 
@@ -186,6 +191,7 @@ describe('sites', () => {
     ['kill worker-01, worker-02.', 'kill $& east (worker-01), worker-02.'],
     ['the rows of "worker-01"', 'the rows of "$& east" (worker-01)'],
     ['worker-010 and async-worker-01', 'worker-010 and async-worker-01'],
+    ['see worker-01.csv', 'see worker-01.csv'],
     ['see trained-models/worker-01', 'see trained-models/worker-01'],
   ])('turn the text %j into %j', (text, expected) => {
     expect(insertNames({ texts: [text] }, new Map([['worker-01', '$& east']]))).toEqual({ texts: [expected] });

@@ -45,7 +45,7 @@ function tableOfSites(latest: ReadonlyMap<string, Row>): Table {
 
 function warningOfFailure({ kind, data }: SeenObservation): string | undefined {
   if (kind !== 'update-refused' || data['reason'] !== 'failedTraining') return undefined;
-  return `a round went on without ${String(data['worker'])}, whose training failed or exceeded a budget: see its log`;
+  return `${String(data['worker'])} gave a round no update, because its training failed or exceeded a budget: see its log`;
 }
 
 function withSiteTables(reader: ReportReader): ReportReader {

@@ -113,5 +113,5 @@ test('a trainer that reads its own data is held to a policy by its counts, and w
 test('the summary of a run names a site whose training fails', async () => {
   const project = siteProject({ ...overflowing, quorum: '50%' }, undefined, true);
   const { stderr } = await project.orrery('run', 'small.yaml', '--threads', '1');
-  expect(stderr).toContain('a round went on without worker-00, whose training failed');
+  expect(stderr).toContain('worker-00 gave a round no update, because its training failed');
 });

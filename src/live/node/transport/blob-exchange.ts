@@ -27,7 +27,7 @@ export interface BlobExchangeParts {
   readonly limits: TransportLimits;
   /** A connection to a peer, which is dialed if necessary; undefined when it cannot be reached. */
   connectionTo(peer: NodeId): Promise<Connection | undefined>;
-  /** Called when a chunk of a blob was received or sent. */
+  /** Called when a piece of a blob has arrived, or its receiver has made room for more. */
   progressed(connection: Connection): void;
 }
 
@@ -45,7 +45,7 @@ const timerMsMax = 2_147_483_647;
 export const blobsTimeoutMs = (bytes: number, { blobTimeoutMs }: Pick<TransportLimits, 'blobTimeoutMs'>): number =>
   Math.min(timerMsMax, blobTimeoutMs + Math.ceil(bytes / bytesPerMsMin));
 
-/** The time limit between two chunks of a transfer. */
+/** The time limit between two pieces of a transfer. */
 export const stallTimeoutMs = (limits: Pick<TransportLimits, 'blobTimeoutMs'>): number =>
   blobsTimeoutMs(blobsAtOnceMax * pieceBytesMax, limits);
 
@@ -154,7 +154,7 @@ export class BlobExchange {
   async #receive(partial: PartialBlob, connection: Connection, deadline: AbortSignal): Promise<void> {
     const { limits, progressed } = this.#parts;
     const { ref, peer } = partial;
-    // The deadline of a large model is days away, so a transfer also ends when no chunk comes any more.
+    // The deadline of a large model is days away, so a transfer also ends when no piece comes any more.
     const stalled = new AbortController();
     const stall = setTimeout(() => stalled.abort(), stallTimeoutMs(limits)).unref();
     const signal = AbortSignal.any([deadline, stalled.signal]);
@@ -186,7 +186,8 @@ export class BlobExchange {
 
   /**
    * Answers one request; a stream that ends without a byte means that this node has no such blob for the peer. `grants`
-   * gets the blob's name with the number of bytes that count if the request is a repeated one.
+   * may delay or refuse the answer. The `bytes` of its argument are not the blob's length, but what the peer is charged
+   * if it has asked for this blob before.
    */
   async answer(
     peer: NodeId,

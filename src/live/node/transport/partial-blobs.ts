@@ -68,8 +68,9 @@ const keptBytesMin = 64_000;
 const alwaysKeptCount = 2;
 
 /**
- * Keeps the beginnings of blobs whose transfers were cut off, up to `limits.blobBytesComingMax`. The shortest go
- * first, so a peer cannot push out the others by announcing large blobs and sending little of them.
+ * Keeps the beginnings of blobs whose transfers were cut off, up to `limits.blobBytesComingMax`. That limit counts
+ * the full lengths, because their memory is allocated. The shortest beginnings go first, so a peer can push out only
+ * those that are shorter than what it has sent.
  *
  * Only the peer that sent a beginning may continue it. Its bytes are unverified, so they could otherwise spoil the
  * transfer of an honest peer.

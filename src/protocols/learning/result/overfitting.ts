@@ -66,7 +66,7 @@ function describeGap(figures: ResultFigures, { trainingLoss }: LossHistory): str
   if (loss === undefined || trainingLoss === undefined || samples < heldOutRowsMin) return undefined;
   if (trainingLoss >= wideGap.lossPart * loss) return undefined;
   if (loss - trainingLoss <= wideGap.difference * findLossUnit(figures)) return undefined;
-  const losses = `${trainingLoss.toFixed(3)} on the training rows, and ${loss.toFixed(3)} on the held-out rows`;
+  const losses = `${trainingLoss.toFixed(3)} while it trains, and ${loss.toFixed(3)} on the held-out rows`;
   return `The model probably overfits: its loss is ${losses}.`;
 }
 
@@ -81,6 +81,15 @@ function suggestRemedy({ bestRound, round }: TrainingResult, section: ValueMap, 
   return `${raise} From edition: 7 on, the defaults for tables adapt the penalty to the noise.`;
 }
 
+/**
+ * Whether a classifier is right less than half as often as the trivial predictor. Fitting noise cannot do that to a
+ * model, but an attack or a diverging training can.
+ */
+function isWorseThanChance({ accuracy, trivial, isRegression }: ResultFigures): boolean {
+  if (isRegression === true || accuracy === undefined || trivial === undefined) return false;
+  return accuracy < trivial.accuracy / 2;
+}
+
 /** Gives at most one warning of overfitting, under any strategy. `section` is the prepared one, and `key` its key. */
 export function warnOfOverfitting(
   result: TrainingResult,
@@ -89,7 +98,7 @@ export function warnOfOverfitting(
   key: string,
 ): string[] {
   const { evaluation, round } = result;
-  if (evaluation === undefined || isWarnedOfDrift(result, section, key)) return [];
+  if (evaluation === undefined || isWorseThanChance(evaluation) || isWarnedOfDrift(result, section, key)) return [];
 
   const mayDrift = section['sites'] !== undefined && !hasDriftEnded(section, round);
   const ofGap = mayDrift ? undefined : describeGap(evaluation, history);

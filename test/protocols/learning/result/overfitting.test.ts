@@ -74,7 +74,7 @@ test('a wide gap between the two losses is named where drift cannot explain it',
   const history = { lowest: undefined, trainingLoss: 0.3 };
   for (const section of [{ strategy: 'scaffold' }, { rateSchedule: 'cosine' }, { localSteps: 1 }]) {
     expect(warn({ history, section: { ...section, sites: {} } })).toContain(
-      'probably overfits: its loss is 0.300 on the training rows, and 0.700',
+      'probably overfits: its loss is 0.300 while it trains, and 0.700',
     );
   }
   expect(warn({ history, section: { sites: {} } })).toBe('');
@@ -82,6 +82,14 @@ test('a wide gap between the two losses is named where drift cannot explain it',
   const section = { strategy: 'scaffold' };
   expect(warn({ history: { ...history, trainingLoss: 0.4 }, section })).toBe('');
   expect(warn({ history: { ...history, trainingLoss: 0.01 }, figures: { loss: 0.1 }, section })).toBe('');
+});
+
+test('a model that an attack has made worse than chance is not said to overfit', () => {
+  const history = { lowest: undefined, trainingLoss: 48 };
+  const warnAt = (accuracy: number) =>
+    warn({ history, figures: { loss: 140, accuracy, trivial: { accuracy: 0.63, samples: 400 } } });
+  expect(warnAt(0.05)).toBe('');
+  expect(warnAt(0.55)).toContain('probably overfits');
 });
 
 describe('the lowest loss', () => {
