@@ -24,9 +24,10 @@ def copy_frozen_tensors(model):
 
 
 def write_adapter(model, trained_names, loadable, description, folder):
-    """`trained_names` are the tensors of the training. One that equals its copy in `loadable` need not be saved.
+    """Saves the model's adapter and its `description` in `folder`, which appears only when it is complete.
 
-    The folder appears only when it is complete.
+    `trained_names` are the tensors of the model file. Their modules are added to the adapter where peft would omit them.
+    `loadable` has, by name, the values that loading the base gives. A tensor that still has that value is not added.
     """
     (adapter,) = model.peft_config
     extra_modules = _find_unsaved_modules(model, adapter, trained_names, loadable)

@@ -49,6 +49,16 @@ def _own_names(weights, names):
     return stored_names
 
 
+class _UnknownConfig(Mapping):
+    """Refuses every read, because a default in place of the training's value would silently give another model."""
+
+    def _refuse(self, *_):
+        remedy = "pass the scenario's trainerConfig as save_adapter(…, config={…}), or config={} if it has none"
+        raise ValueError(f"the function reads job.config, which a model file does not hold: {remedy}")
+
+    __getitem__ = __iter__ = __len__ = __getattr__ = _refuse
+
+
 class TrainedModel:
     """The result of a training: its `weights` by name, its `columns`, and its `classes` or the names of its targets.
 
@@ -154,18 +164,22 @@ class TrainedModel:
         self._base_check.check_module(module, saved)
         return load_weights(module, weights).eval()
 
-    def save_adapter(self, model, folder):
+    def save_adapter(self, model, folder, config=None):
         """Writes a new folder that `PeftModel.from_pretrained` opens, and returns the tuned model.
 
             TrainedModel("runs/latest/model.safetensors").save_adapter(make_model, "adapter")
 
         `model` is the function that `serve_torch` got, or a new model of peft that was made in the same way. If its base
         is not that of the training, `BaseMismatchWarning` is raised as an error, and nothing is written.
+
+        `config` is the training's `trainerConfig`. Without it, a function that reads `job.config` raises `ValueError`.
         """
         if os.path.lexists(folder):
             raise FileExistsError(f"{folder} exists: name a new folder")
         if not hasattr(model, "state_dict"):
-            model = model(Job({"data": self._describe_data()}, {}))
+            job = Job({"data": self._describe_data()}, {})
+            job.config = _UnknownConfig() if config is None else dict(config)
+            model = model(job)
         refuse_unfit(model)
         # Without a base, the file has all frozen tensors too, and an adapter needs only those that differ from the model's.
         loadable = {} if self._has_base else copy_frozen_tensors(model)

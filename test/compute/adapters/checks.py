@@ -173,6 +173,27 @@ def test_nothing_is_written_if_the_adapter_would_be_wrong():
     assert sorted(os.listdir()) == ["bare", "decoder", "encoder", "model.safetensors"]
 
 
+@pytest.mark.parametrize("read", [
+    lambda config: config.get("alpha", 16),
+    lambda config: config["alpha"] if "alpha" in config else 16,
+    lambda config: config["alpha"] if config else 16,
+    lambda config: {"alpha": 16, **config}["alpha"],
+    lambda config: config.copy().pop("alpha", 16),
+    lambda config: config.setdefault("alpha", 16),
+])
+def test_a_function_that_reads_the_config_needs_that_of_the_training(read):
+    def make_model(job=None):
+        alpha = 32 if job is None else read(job.config)
+        return peft.get_peft_model(CLASSIFIER.from_pretrained("encoder"), peft.LoraConfig(task_type="SEQ_CLS", lora_alpha=alpha))
+
+    Training(lambda job=None: make_model(), "classes").train()
+    trained = TrainedModel("model.safetensors")
+    with pytest.raises(ValueError, match="pass the scenario's trainerConfig"):
+        trained.save_adapter(make_model, "adapter")
+    trained.save_adapter(make_model, "adapter", config={"alpha": 32})
+    assert peft.PeftConfig.from_pretrained("adapter").lora_alpha == 32
+
+
 def test_only_the_answer_to_a_prompt_is_learned():
     reply, _ = Training(maker("decoder", lora("CAUSAL_LM")), "text", [("a very ", "good film")]).call("evaluate")
     tokens = torch.tensor([[1, 5, 2, 4, 0]])
