@@ -32,8 +32,8 @@ export interface DataFile extends NamedFile {
   readonly problem?: string;
   /** Set if the file is read as JSON Lines whatever its name. */
   readonly isJsonLines?: boolean;
-  /** Set if a column holds free text, which changes how a CSV file is read (table/prose.ts). */
-  readonly hasProse?: boolean;
+  /** The names of the columns of free text, which change how a CSV file is read (table/prose.ts). */
+  readonly textColumns?: readonly string[] | undefined;
   readonly keys?: PartitionKeys;
   /** The client that its rows belong to under `partition: files`, if that is not the file's name. */
   readonly client?: string;

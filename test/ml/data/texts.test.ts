@@ -15,6 +15,7 @@ import { encodingOf, fitTo, type Encoding } from '../../../src/ml/data/encoding.
 import type { OwnOptions } from '../../../src/ml/data/own-options.ts';
 import { recoded } from '../../../src/ml/data/recoding.ts';
 import { defaultPolicy } from '../../../src/ml/data/sites/site-policy.ts';
+import { readSiteTable } from '../../../src/ml/data/sites/site-table.ts';
 import { packTexts, textBytesMax, unpackTexts, type TextDataset } from '../../../src/ml/data/texts.ts';
 import { file, readEntries } from './site-files.ts';
 
@@ -89,11 +90,15 @@ function readRows(...given: Parameters<typeof open>): { text: string; label: num
   return Array.from(samples.labels, (label, row) => ({ text: samples.readTexts!(row).join(' → '), label }));
 }
 
+const readAtSite = (content: string, name: string) =>
+  readSiteTable([{ ...file(content, name), isTest: false }], [{ name: 'text', as: 'text' }], {}, gunzipSync);
+
 describe('the texts of a table stay as they are written', () => {
   test.for<[string, string, string | Uint8Array]>([
     ['commas', 'csv:a.csv', asCsv(',')],
     ['semicolons, from Windows', 'csv:a.csv', `\uFEFF${asCsv(';').replaceAll('\n', '\r\n')}`],
     ['tabs in UTF-16', 'csv:a.tsv', Buffer.from(`\uFEFF${asCsv('\t')}`, 'utf16le')],
+    ['a title like the name of the column', 'csv:a.csv', `Text\n${asCsv(',')}`],
     ['a title', 'csv:a.csv', `Reviews\n\n${asCsv(',')}`],
     ['the header again', 'csv:a.csv', `${asCsv(',')}\ntext,label\n`],
     ['JSON Lines', 'jsonl:a.jsonl', `\uFEFF${asJsonLines(rows).replaceAll('}\n', '}\r\n\r\n')}\n`],
@@ -106,20 +111,85 @@ describe('the texts of a table stay as they are written', () => {
     expect(readRows('csv:a.tsv', lines.join('\n')).map(({ text }) => text)).toEqual(['"He said', 'no', 'so', 'on']);
   });
 
-  test.for([
-    ['an open quote', ['"Yes," he said', 'no', 'so', 'on']],
-    ['quotes that would join rows', ['"one', 'two', 'three"', 'four']],
-  ] as const)('in a TSV file without quoting: %s', ([, own]) => {
-    const lines = own.map((text, row) => `${text}\t${row % 2}`);
-    expect(readRows('csv:a.tsv', ['text\tlabel', ...lines].join('\n')).map(({ text }) => text)).toEqual(own);
+  const awkward = fc.string({ unit: fc.constantFrom('"', '"', 'a', ' ', ',', ';', '\t', '\n'), maxLength: 6 });
+  const awkwardTexts = fc.array(
+    awkward.filter((text) => /[a,;]/u.test(text)),
+    { minLength: 1, maxLength: 5 },
+  );
+  const forms = [
+    ['text', (text: string) => text],
+    ['text\ty', (text: string) => `${text}\ta`],
+    ['y\ttext', (text: string) => `a\t${text}`],
+  ] as const;
+
+  /** The texts as a site reads them; undefined if the file is refused as ambiguous. */
+  function readUnlessAmbiguous(lines: readonly string[], name = 'a.tsv'): string[] | undefined {
+    try {
+      const { categories, values } = readAtSite(lines.join('\n'), name).columns[0]!;
+      return Array.from(values, (at) => categories[at]!);
+    } catch (error) {
+      if (String(error).includes('or each line may be a row: save the table as JSON Lines')) return undefined;
+      throw error;
+    }
+  }
+
+  test.for(forms)('without quoting, each line below %j is read as it is alone', ([header, write]) => {
+    fc.assert(
+      fc.property(awkwardTexts, (own) => {
+        const lines = own.map((text) => write(text.replaceAll(header === 'text' ? /\n/gu : /[\t\n]/gu, ' ')));
+        const alone = lines.flatMap((line) => readUnlessAmbiguous([header, line])!);
+        expect([alone, undefined]).toContainEqual(readUnlessAmbiguous([header, ...lines]));
+      }),
+      { numRuns: 500 },
+    );
   });
+
+  test.for(forms)('with quoting, no text below %j is torn apart', ([header, write]) => {
+    fc.assert(
+      fc.property(awkwardTexts, fc.boolean(), (own, quotesAll) => {
+        const lines = own.map((text) => write(quotesAll || /["\t\n]/u.test(text) ? quote(text) : text));
+        expect([own, undefined]).toContainEqual(readUnlessAmbiguous([header, ...lines]));
+        const inCsv = [
+          header.replace('\t', ','),
+          ...own.map((text) => write('@').replace('\t', ',').replace('@', quote(text))),
+        ];
+        expect(readUnlessAmbiguous(header === 'text' ? [header, ...lines] : inCsv, 'a.csv')).toEqual(own);
+      }),
+      { numRuns: 500 },
+    );
+  });
+
+  test.for<[string, string[] | undefined]>([
+    ['text\ty\n"Great"\tx\nb\ty', ['Great', 'b']],
+    ['text\ty\n"Great"\tx\nb\ty\n"Oh" no\ty', ['Great', 'b', '"Oh" no']],
+    ['text\ty\n"one\tx\ntwo"\ty\n"Oh" no\ty', ['"one', 'two"', '"Oh" no']],
+    ['text\n"Hi" he said\nsecond line\n', ['"Hi" he said', 'second line']],
+    ['text\n"Hello he said\nsecond line\nthird is 12"\nfourth\n', undefined],
+    ['text\ty\n"one\tx\ntwo\ty\nthree"\tx', undefined],
+    ['y\ttext\na\t"line one\nline\ttwo"\nb\t"say ""hi"""\n', undefined],
+  ])('the quotes of %j', ([content, expected]) => expect(readUnlessAmbiguous([content])).toEqual(expected));
 
   test.for([
     ['with quotes', texts, quote],
     ['without', ['one, two', 'three four', 'five; six', 'a, b, c'], String],
+    ['with a comma each', ['Hello, world', 'Yes, sir', 'No, madam', 'Well, fine'], String],
+    ['with a tab each', ['a\t1.234', 'b\tc', 'd\te', 'f\t"g" h'], String],
   ] as const)('in a single column %s', ([, own, write]) => {
-    const found = readRows('csv:a.csv', ['text', ...own.map(write)].join('\n'), { predict: 'text' });
-    expect(found.map(({ text }) => text)).toEqual(own);
+    for (const header of ['text', '"text"', 'Text']) {
+      const found = readRows('csv:a.csv', [header, ...own.map(write)].join('\n'), { predict: 'text' });
+      expect(found.map(({ text }) => text)).toEqual(own);
+    }
+  });
+
+  test('a row that is not UTF-8 changes no other', () => {
+    const bytes = Buffer.concat([Buffer.from('text,label\r\nGrüße,0\r\n'), Buffer.from('café \x80,1\r\n', 'latin1')]);
+    expect(readRows('csv:a.csv', bytes).map(({ text }) => text)).toEqual(['Grüße', 'café €']);
+  });
+
+  test('a row of JSON Lines changes the hash of no other, and so not whether that is held out', () => {
+    const other = { more: 1, label: 'unknown', text: 'a' };
+    const [before, after] = [rows, [other, ...rows]].map((all) => readAtSite(asJsonLines(all), 'a.jsonl').hashRows());
+    expect(after!.slice(1)).toEqual(before);
   });
 
   test('JSON Lines may have inner objects, lists, long ids and the NaN of Python', () => {

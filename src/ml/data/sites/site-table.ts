@@ -1,5 +1,6 @@
 /** Reads a site's table by the columns that the scenario declares. Nothing is inferred from its rows. */
 import { ShortHash } from '../../../kernel/hashing/short-hash.ts';
+import { compareText } from '../../../kernel/ids.ts';
 import type { Gunzip } from '../datasets.ts';
 import { fewOf, type DataFile } from '../own-samples.ts';
 import { doubtfulGaps } from '../persons/answers.ts';
@@ -8,7 +9,8 @@ import { wordsOf } from '../split-names.ts';
 import { columnNamed } from '../table/layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from '../table/named-columns.ts';
 import type { TableOptions } from '../table/reading.ts';
-import { isText, openTableFile, type TableFile } from '../table/table-file.ts';
+import { isText, openTableFile } from '../table/table-file.ts';
+import { textOfCell } from '../table/typed-table.ts';
 import { SiteRefused } from './site-refused.ts';
 
 export type { WantedColumn };
@@ -72,11 +74,22 @@ function withOneSpelling({ categories, values }: ColumnValues, known: WantedColu
   return { categories: [...places.keys()], values: isMerged ? values.map((at) => merged[at] ?? Number.NaN) : values };
 }
 
-function hashRowsOf(file: TableFile): number[] {
+function hashRowsOf(source: DataFile, gunzip: Gunzip): number[] {
+  const file = openTableFile(source, null, gunzip);
   const hash = new ShortHash();
   const hashOf = (cells: readonly unknown[]): number => hash.begin().text(JSON.stringify(cells)).end();
   if (isText(file)) return Array.from(file.records(), ({ fields }) => hashOf(fields));
-  return Array.from({ length: file.rows }, (_, row) => hashOf(file.columns.map(({ cellAt }) => cellAt(row))));
+  const rows = Array.from({ length: file.rows }, (_, row) => row);
+  if (!source.textColumns?.length) return rows.map((row) => hashOf(file.columns.map(({ cellAt }) => cellAt(row))));
+
+  // In JSON Lines, one row can add a column, or change the order or the types of the columns. No other hash may change.
+  const columns = file.columns.toSorted((a, b) => compareText(a.name, b.name));
+  const filledCellsAt = (row: number): string[] =>
+    columns.flatMap((column) => {
+      const cell = column.cellAt(row);
+      return cell === null ? [] : [column.name, textOfCell(cell, column)];
+    });
+  return rows.map((row) => hashOf(filledCellsAt(row)));
 }
 
 /** The table with only these rows, which are in ascending order. */
@@ -110,9 +123,11 @@ function requireColumns(file: string, columns: readonly string[], names: readonl
 }
 
 /**
- * Throws `SiteRefused` for a missing column and `DatasetRefused` for a file that is no table. No single cell, and no
- * choice of columns or options, makes it refuse or leaves out a row. Only a line of totals or a comment may be a row
- * beside free text (table/prose.ts). A column may be asked for twice.
+ * Reads the wanted columns of a site's files. A column may be asked for twice. Throws `SiteRefused` for a missing column
+ * and `DatasetRefused` for a file that is no table. No value of a cell causes a refusal.
+ *
+ * The choice of columns changes the rows only if one is free text. Other rules then apply (table/prose.ts): for example,
+ * a row that begins with "Total" or "#" is data.
  */
 export function readSiteTable(
   given: readonly DataFile[],
@@ -120,7 +135,8 @@ export function readSiteTable(
   options: TableOptions,
   gunzip: Gunzip,
 ): SiteTable {
-  const files = wanted.some(({ as }) => as === 'text') ? given.map((file) => ({ ...file, hasProse: true })) : given;
+  const textColumns = wanted.filter(({ as }) => as === 'text').map(({ name }) => name);
+  const files = given.map((file) => ({ ...file, textColumns }));
   const names = wanted.map(({ name }) => name);
   const first = openTableFile(files[0]!, null, gunzip);
   const places = requireColumns(first.name, first.layout.columns, names);
@@ -173,6 +189,6 @@ export function readSiteTable(
     })),
     ...(idColumns[0] !== undefined && { likelyIds: { name: idColumns[0], ...columns[firstOfConsent - 1]! } }),
     placeOf: (row) => read.placeOf(row),
-    hashRows: () => files.flatMap((file) => hashRowsOf(openTableFile(file, null, gunzip))),
+    hashRows: () => files.flatMap((file) => hashRowsOf(file, gunzip)),
   };
 }

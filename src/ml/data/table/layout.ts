@@ -32,7 +32,7 @@ const headLines = 20_000;
 export const labelNames = ['label', 'labels', 'class', 'target'];
 const unnamed = /^(?:unnamed: ?\d+)?$/iu;
 
-const folded = (name: string): string =>
+export const folded = (name: string): string =>
   visibleText(name)
     .normalize('NFKC')
     .toLowerCase()
@@ -46,8 +46,14 @@ const filledCells = ({ fields }: Row): readonly string[] => fields.filter(isFill
 /** The label column that the scenario names. Null finds the layout from the file alone, and looks for no label. */
 export type AskedLabel = string | undefined | null;
 
-/** Finds the layout. `hasProse` says that a column holds free text. Throws `DatasetRefused`. */
-export function layoutOf(name: string, pieces: () => Iterable<string>, asked: AskedLabel, hasProse = false): Layout {
+/** Finds the layout. `textColumns` names the columns of free text. Throws `DatasetRefused`. */
+export function layoutOf(
+  name: string,
+  pieces: () => Iterable<string>,
+  asked: AskedLabel,
+  textColumns: readonly string[] = [],
+): Layout {
+  const hasProse = textColumns.length > 0;
   let problem: DatasetRefused | undefined;
   const read = (separator: Separator): Row[] => firstRows(name, pieces, separator, (error) => (problem ??= error));
   const told = /^\uFEFF?"?sep=(.)/iu.exec(read('comma')[0]?.fields.join(',') ?? '')?.[1];
@@ -70,6 +76,15 @@ export function layoutOf(name: string, pieces: () => Iterable<string>, asked: As
   // The numbers of a single column may have decimal commas, so only its name shows that it is alone.
   const lines = readings.find(({ separator }) => separator === 'tab')?.rows ?? [];
   if (asked === null && isSingleColumn(lines)) return withColumns(name, 'tab', lines, lines[0], 1, asked);
+
+  // A first row that names a text column is the header, whatever the texts below it hold.
+  const textNames = textColumns.map(folded);
+  for (const { separator, rows } of readings) {
+    const fields = rows[0]?.fields ?? [];
+    if (fields.length > 1 && namesAny(fields, textNames) && (typeof asked !== 'string' || namesAny(fields, names))) {
+      return withColumns(name, separator, rows, rows[0], fields.length, asked);
+    }
+  }
 
   const single = hasProse ? findSingleColumnOfProse(readings) : undefined;
   if (single !== undefined) {
@@ -132,7 +147,8 @@ function isSingleColumn([header, ...body]: readonly Row[]): boolean {
   return body.every(({ fields }) => fields.length === 1 && (isNumber(fields[0]!) || !/[,;| ]/u.test(fields[0]!)));
 }
 
-const namesAny = (fields: readonly string[], names: readonly string[]): boolean =>
+/** Whether a field is one of the `names`, which are folded. */
+export const namesAny = (fields: readonly string[], names: readonly string[]): boolean =>
   fields.some((field) => names.includes(folded(field.replace(/^#\s*/u, ''))));
 
 function firstRows(

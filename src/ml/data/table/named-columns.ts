@@ -1,6 +1,6 @@
 /**
  * Reads columns whose names and kinds are known beforehand, for a site or for a trained model. No cell is refused, and
- * the rows are the same whichever columns are read.
+ * every row of the opened file is kept.
  */
 import { DatasetRefused, samplesMax } from '../dataset.ts';
 import { fitsTextLimit } from '../texts.ts';

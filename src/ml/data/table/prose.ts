@@ -3,9 +3,10 @@
  * belong to its values, a row may begin with "#" or "Total", it may have a single column, and its quotes may mean nothing.
  */
 import { DatasetRefused } from '../dataset.ts';
-import type { Layout } from './layout.ts';
+import { folded, namesAny, type Layout } from './layout.ts';
 import { isBlank, rowsOf } from './rows.ts';
-import type { TableText } from './text.ts';
+import { joinLines, type TableText } from './text.ts';
+import { visibleText } from './values.ts';
 
 function* splitLines({ pieces }: TableText): Generator<string> {
   let rest = '';
@@ -17,51 +18,92 @@ function* splitLines({ pieces }: TableText): Generator<string> {
   yield rest;
 }
 
-/** The number of lines that are not blank, if all have the same number of tabs and at least one. */
-function countTabbedLines(text: TableText): number | undefined {
-  let width: number | undefined;
-  let lines = 0;
-  for (const line of splitLines(text)) {
-    const fields = line.split('\t');
-    if (isBlank(fields)) continue;
-    width ??= fields.length;
-    if (width < 2 || fields.length !== width) return undefined;
-    lines += 1;
-  }
-  return lines;
+function* filledLines(text: TableText): Generator<string> {
+  for (const line of splitLines(text)) if (line.trim() !== '') yield line;
 }
 
-/** The number of rows if quotes enclose fields; undefined if the text then has no rows of one width. */
-function countQuotedRows(text: TableText): number | undefined {
+/** Whether all lines that are not blank have the same number of tabs, and at least one. */
+function hasTabbedLines(text: TableText): boolean {
   let width: number | undefined;
-  let rows = 0;
+  for (const line of filledLines(text)) {
+    const { length } = line.split('\t');
+    width ??= length;
+    if (width < 2 || length !== width) return false;
+  }
+  return true;
+}
+
+/** Whether the first line is the name of a text column. In another spelling, it may also be a title above the header. */
+function hasSingleColumn(text: TableText, textColumns: readonly string[]): boolean {
+  const [first = '', second = ''] = filledLines(text);
+  const header = visibleText(first).replace(/^"(.*)"$/u, '$1');
+  if (textColumns.includes(header)) return true;
+  const names = textColumns.map(folded);
+  return namesAny([header], names) && !namesAny(second.split(/[,;\t|"]/u), names);
+}
+
+/** The line of the first row that spans lines, if the text is a valid table when quotes enclose fields. */
+function findJoinedLines(text: TableText): number | undefined {
+  let width: number | undefined;
+  let joined: number | undefined;
   try {
-    for (const { fields } of rowsOf('', text.pieces(), 'tab')) {
+    for (const { line, fields } of rowsOf('', text.pieces(), 'tab')) {
       if (isBlank(fields)) continue;
       width ??= fields.length;
       if (fields.length !== width) return undefined;
-      rows += 1;
+      if (fields.some((field) => field.includes('\n'))) joined ??= line;
     }
-    return rows;
+    return joined;
   } catch (error) {
     if (error instanceof DatasetRefused) return undefined;
     throw error;
   }
 }
 
-const quoteField = (field: string): string => (field.includes('"') ? `"${field.replaceAll('"', '""')}"` : field);
+const quote = (field: string): string => `"${field.replaceAll('"', '""')}"`;
+const ensureQuoted = (field: string): string => (/^"[^"]*(?:""[^"]*)*"$/u.test(field) ? field : quote(field));
+
+function* quoteFields(text: TableText): Generator<string> {
+  for (const line of splitLines(text)) {
+    const fields = line.split('\t').map((field) => (field.includes('"') ? ensureQuoted(field) : field));
+    yield fields.join('\t');
+  }
+}
+
+function* quoteLines(text: TableText): Generator<string> {
+  for (const line of splitLines(text)) yield ensureQuoted(line);
+}
+
+/** Quotes the lines that are no part of a quoted text, so that their commas and tabs separate nothing. */
+function* quoteBareLines(text: TableText): Generator<string> {
+  let isOpen = false;
+  for (const line of splitLines(text)) {
+    const isBare: boolean = !isOpen && !line.startsWith('"');
+    if (!isBare && line.split('"').length % 2 === 0) isOpen = !isOpen;
+    yield isBare ? quote(line) : line;
+  }
+}
 
 /**
- * Many TSV files, such as those of GLUE, have one row a line and no quoting. A text that begins with a quote would then
- * swallow the following rows. The result of this function has the quoting that such a file lacks.
+ * Gives a text the quoting of RFC 4180. Many TSV files, such as those of GLUE, have one row a line and no quoting, so a
+ * text that begins with a quote would swallow the following rows. Throws `DatasetRefused` if the rows are ambiguous.
+ *
+ * Differential privacy needs each row to be read alike whatever the others hold. A field within a line therefore loses
+ * its quotes by its own form alone, and lines that could each be a row are never joined.
  */
-export function withQuoting(text: TableText): TableText {
-  const lines = countTabbedLines(text);
-  if (lines === undefined || lines === countQuotedRows(text)) return text;
-  function* pieces(): Generator<string> {
-    for (const line of splitLines(text)) yield `${line.split('\t').map(quoteField).join('\t')}\n`;
-  }
-  return { ...text, pieces };
+export function withQuoting(name: string, text: TableText, textColumns: readonly string[]): TableText {
+  const rewritten = (rewrite: typeof quoteLines): TableText => ({ ...text, pieces: () => joinLines(rewrite(text)) });
+  const isSingle = hasSingleColumn(text, textColumns);
+  if (isSingle && /\.csv(?:\.gz)?$/iu.test(name)) return rewritten(quoteBareLines);
+  if (!isSingle && !hasTabbedLines(text)) return text;
+
+  const joined = findJoinedLines(text);
+  if (joined === undefined) return rewritten(isSingle ? quoteLines : quoteFields);
+  const remedy = `save the table as JSON Lines${isSingle ? ', or name the file .csv if its quotes enclose texts' : ''}`;
+  throw new DatasetRefused(
+    `${name}:${joined}`,
+    `a quote here may enclose a text of several lines, or each line may be a row: ${remedy}`,
+  );
 }
 
 /** Whether a row that has a field for each column is, in spite of that, the header again, as in files that were joined. */

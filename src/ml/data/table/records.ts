@@ -1,6 +1,6 @@
 /**
  * The rows of a text file that hold data, without its header, empty lines, remarks and totals. They follow from the
- * text and its layout alone, whichever columns are read and however they are read.
+ * text and its layout, and from whether a column is read as free text.
  */
 import { DatasetRefused } from '../dataset.ts';
 import { isNumber, type Layout } from './layout.ts';

@@ -103,7 +103,7 @@ function openTyped(source: DataFile, table: TypedTable, asked: AskedLabel, hasPr
   return { ...file, rows: table.rows, columns: [...table.columns, ...keys] };
 }
 
-/** Whether a file is named as one of JSON Lines. In a folder, `.json` is not enough, because it mostly describes data. */
+/** Whether a file is read as JSON Lines by its name. This includes `.json`, which the search of a folder skips. */
 export const namesJson = (name: string): boolean => fileEndings.jsonl.test(name) || /\.json(?:\.gz)?$/iu.test(name);
 
 /** `isDecoded` says that a text was once a Parquet file, as in the runs that earlier versions stored. */
@@ -115,16 +115,17 @@ export function openTableFile(
 ): TableFile {
   const { name, problem } = source;
   if (problem !== undefined) throw new DatasetRefused(name, problem);
-  const { hasProse = false } = source;
+  const { textColumns = [] } = source;
+  const hasProse = textColumns.length > 0;
   if (isTypedTable(source.bytes)) return openTyped(source, unpackTable(source), asked, hasProse);
 
-  const written = openText(source, gunzip);
+  const written = openText(source, gunzip, hasProse);
   if (source.isJsonLines === true || namesJson(name)) {
     return openTyped(source, readJsonLines(name, written), asked, hasProse);
   }
-  const text = hasProse ? withQuoting(written) : written;
+  const text = hasProse ? withQuoting(name, written, textColumns) : written;
   const findLayout = isDecoded ? plainLayoutOf : layoutOf;
-  const { file, added } = layoutWithKeys(source, (label) => findLayout(name, text.pieces, label, hasProse), asked);
+  const { file, added } = layoutWithKeys(source, (label) => findLayout(name, text.pieces, label, textColumns), asked);
   const own = { ...file.layout, columns: file.layout.columns.slice(0, file.ownColumns) };
   const records: TextFile['records'] = (omitted) => {
     const rows = (hasProse ? recordsOfProse : recordsOf)(name, text, own, omitted);

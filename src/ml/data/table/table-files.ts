@@ -209,7 +209,7 @@ function openFirstFile(file: DataFile, { label, text, predict, isDecoded }: Tabl
 /** Throws `DatasetRefused`. */
 export function readTable(name: string, given: readonly DataFile[], options: TableOptions, gunzip: Gunzip): ReadTable {
   const { isDecoded } = options;
-  const files = options.text === undefined ? given : given.map((file) => ({ ...file, hasProse: true }));
+  const files = given.map((file) => ({ ...file, textColumns: options.text }));
   const first = openFirstFile(files[0]!, options, gunzip);
   const { layout } = first;
   const open = (source: DataFile, at: number): MatchedFile =>

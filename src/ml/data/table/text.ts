@@ -33,8 +33,11 @@ const foreign: readonly (readonly [readonly number[], string])[] = [
 const beginsWith = (bytes: Uint8Array, head: readonly number[]): boolean =>
   head.every((byte, index) => bytes[index] === byte);
 
-/** Opens the text of a file. Throws `DatasetRefused` for what is not text. */
-export function openText(file: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Array): TableText {
+/**
+ * Opens the text of a file. With `hasProse`, only the lines that are not UTF-8 are read as Windows-1252, so that one row
+ * cannot change the texts of the others. Throws `DatasetRefused` for what is not text.
+ */
+export function openText(file: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Array, hasProse = false): TableText {
   const packed = beginsWith(file.bytes, [0x1f, 0x8b]); // RFC 1952 §2.3.1
   const bytes = packed ? unpacked(file, gunzip) : file.bytes;
   const known = foreign.find(([head]) => beginsWith(bytes, head));
@@ -42,7 +45,37 @@ export function openText(file: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Ar
   const label = detectTextEncoding(bytes);
   if (label === 'windows-1252' && controlShare(bytes) > 0.01) throw new DatasetRefused(file.name, 'is not text');
   const encoding = label === 'utf-8' ? 'UTF-8' : label === 'windows-1252' ? 'Windows-1252' : 'UTF-16';
-  return { encoding, packed, pieces: () => decoded(bytes, label) };
+  const isByLine = hasProse && label === 'windows-1252';
+  return { encoding, packed, pieces: () => (isByLine ? joinLines(decodeLines(bytes)) : decoded(bytes, label)) };
+}
+
+/** Ends each line, and joins them into pieces. */
+export function* joinLines(lines: Iterable<string>): Generator<string> {
+  let piece = '';
+  for (const line of lines) {
+    piece += `${line}\n`;
+    if (piece.length < pieceBytes) continue;
+    yield piece;
+    piece = '';
+  }
+  yield piece;
+}
+
+function* decodeLines(bytes: Uint8Array): Generator<string> {
+  const [utf8, windows] = [new TextDecoder('utf-8', { fatal: true }), new TextDecoder('windows-1252')];
+  const decode = (line: Uint8Array): string => {
+    try {
+      return utf8.decode(line);
+    } catch {
+      return windows.decode(line);
+    }
+  };
+  for (let start = 0; start < bytes.length;) {
+    const found = bytes.indexOf(0x0a, start);
+    const end = found < 0 ? bytes.length : found;
+    yield* decode(bytes.subarray(start, end)).replace(/\r$/u, '').split('\r');
+    start = end + 1;
+  }
 }
 
 function unpacked({ name, bytes }: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Array): Uint8Array {
