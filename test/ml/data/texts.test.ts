@@ -90,8 +90,8 @@ function readRows(...given: Parameters<typeof open>): { text: string; label: num
   return Array.from(samples.labels, (label, row) => ({ text: samples.readTexts!(row).join(' → '), label }));
 }
 
-const readAtSite = (content: string, name: string) =>
-  readSiteTable([{ ...file(content, name), isTest: false }], [{ name: 'text', as: 'text' }], {}, gunzipSync);
+const readAtSite = (content: string, name: string, as: 'text' | 'category' = 'text') =>
+  readSiteTable([{ ...file(content, name), isTest: false }], [{ name: 'text', as }], {}, gunzipSync);
 
 describe('the texts of a table stay as they are written', () => {
   test.for<[string, string, string | Uint8Array]>([
@@ -186,11 +186,15 @@ describe('the texts of a table stay as they are written', () => {
     expect(readRows('csv:a.csv', bytes).map(({ text }) => text)).toEqual(['Grüße', 'café €']);
   });
 
-  test('a row of JSON Lines changes the hash of no other, and so not whether that is held out', () => {
-    const other = { more: 1, label: 'unknown', text: 'a' };
-    const [before, after] = [rows, [other, ...rows]].map((all) => readAtSite(asJsonLines(all), 'a.jsonl').hashRows());
-    expect(after!.slice(1)).toEqual(before);
-  });
+  test.for(['text', 'category'] as const)(
+    'a row of JSON Lines, read as %s, moves no other into the test rows',
+    (as) => {
+      const other = { more: 1, label: 'unknown', text: 'a' };
+      const hashRows = (all: object[]) => readAtSite(asJsonLines(all), 'a.jsonl', as).hashRows();
+      const [before, after] = [hashRows(rows), hashRows([other, ...rows])];
+      expect(after!.slice(1)).toEqual(before);
+    },
+  );
 
   test('JSON Lines may have inner objects, lists, long ids and the NaN of Python', () => {
     const lines = [

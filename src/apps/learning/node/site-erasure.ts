@@ -10,7 +10,7 @@ import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import type { FolderEntry } from '../../../ml/data/packed-folder.ts';
 import { spellingKeyOf } from '../../../ml/data/persons/spelling.ts';
 import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
-import { readSiteTable } from '../../../ml/data/sites/site-table.ts';
+import { readSiteTable, type WantedColumn } from '../../../ml/data/sites/site-table.ts';
 import { partitionKeysOf } from '../../../ml/data/table/partition-keys.ts';
 import { quoted } from '../../../ml/data/table/values.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
@@ -31,17 +31,32 @@ export interface FoundRows {
   readonly changedAtMs: number;
 }
 
-/** The ids in one file. Undefined if it has no such column, or is set aside and is no table. */
-function readIds(entry: FolderEntry, column: string): readonly string[] | undefined {
+/** The values of a column in one file, or the refusal of that file. */
+function readColumn(entry: FolderEntry, column: WantedColumn): readonly string[] | SiteRefused | DatasetRefused {
   const file = { ...entry, isTest: false, keys: partitionKeysOf(entry.name) };
   try {
-    return readSiteTable([file], [{ name: column, as: 'category' }], {}, gunzipData).columns[0]!.categories;
+    return readSiteTable([file], [column], {}, gunzipData).columns[0]!.categories;
   } catch (error) {
-    if (error instanceof SiteRefused || (error instanceof DatasetRefused && entry.aside !== undefined)) {
-      return undefined;
-    }
+    if (error instanceof SiteRefused || error instanceof DatasetRefused) return error;
     throw error;
   }
+}
+
+/**
+ * The ids in one file. Undefined if it has no such column, or is set aside and is no table. A training on text may find
+ * other rows in a file than a training on numbers does (table/prose.ts), so the file is read in both ways.
+ */
+function readIds(entry: FolderEntry, name: string): readonly string[] | undefined {
+  const asNumbers = readColumn(entry, { name, as: 'category' });
+  const asText = readColumn(entry, { name, as: 'text' });
+  const textIds = asText instanceof Error ? undefined : asText;
+  if (asNumbers instanceof Error) {
+    if (textIds !== undefined) return textIds;
+    if (asNumbers instanceof SiteRefused || entry.aside !== undefined) return undefined;
+    throw asNumbers;
+  }
+  const found = new Set(asNumbers.map(spellingKeyOf));
+  return [...asNumbers, ...(textIds ?? []).filter((id) => !found.has(spellingKeyOf(id)))];
 }
 
 /**

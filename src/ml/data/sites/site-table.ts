@@ -9,7 +9,7 @@ import { wordsOf } from '../split-names.ts';
 import { columnNamed } from '../table/layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from '../table/named-columns.ts';
 import type { TableOptions } from '../table/reading.ts';
-import { isText, openTableFile } from '../table/table-file.ts';
+import { isText, namesJson, openTableFile } from '../table/table-file.ts';
 import { textOfCell } from '../table/typed-table.ts';
 import { SiteRefused } from './site-refused.ts';
 
@@ -80,7 +80,8 @@ function hashRowsOf(source: DataFile, gunzip: Gunzip): number[] {
   const hashOf = (cells: readonly unknown[]): number => hash.begin().text(JSON.stringify(cells)).end();
   if (isText(file)) return Array.from(file.records(), ({ fields }) => hashOf(fields));
   const rows = Array.from({ length: file.rows }, (_, row) => row);
-  if (!source.textColumns?.length) return rows.map((row) => hashOf(file.columns.map(({ cellAt }) => cellAt(row))));
+  const isOfFixedColumns = !namesJson(source.name) && !source.textColumns?.length;
+  if (isOfFixedColumns) return rows.map((row) => hashOf(file.columns.map(({ cellAt }) => cellAt(row))));
 
   // In JSON Lines, one row can add a column, or change the order or the types of the columns. No other hash may change.
   const columns = file.columns.toSorted((a, b) => compareText(a.name, b.name));
