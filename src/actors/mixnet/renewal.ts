@@ -16,44 +16,52 @@ import type { MixnetStep } from './step.ts';
 /** The part of a mix's state that the renewal of keys uses. */
 export interface Renewing extends Member {
   tags: TagLog;
-  /** When each replaced key is erased, by name. Only `renewKeys` adds it, because pinned traces cover the state. */
+  /**
+   * When each replaced key is erased, by the key's name. The field exists only under the option `renewKeys`, so that
+   * the pinned traces of other runs stay the same.
+   */
   erasures?: Readonly<Record<string, Micros>>;
 }
 
 /** A packet does not show its key, so each key that is kept makes a forged packet cost one more attempt to open it. */
 const replacedKeysMax = 3;
 
-/** While the vault is behind, `turn` has yet to erase keys, and `own` is not up to date. */
+/** Keys must not change while the vault is behind, because `turn` has yet to erase keys and `own` is out of date. */
 const mayChangeKeys = ({ options, epoch, isBehind }: Renewing): boolean =>
   options.renewKeys === true && epoch > 0 && !isBehind;
 
-const listReplaced = (own: readonly Announcement[]): Announcement[] =>
-  own.filter((key) => isReplaced(key, own)).sort((a, b) => a.serial - b.serial);
+const listReplaced = (ownKeys: readonly Announcement[]): Announcement[] =>
+  ownKeys.filter((key) => isReplaced(key, ownKeys)).sort((a, b) => a.serial - b.serial);
 
 /** Replaces the key of this epoch if it is half full. */
 export function renewIfDue(step: MixnetStep<Renewing>): void {
   const { state } = step;
-  const { self, own, epoch, tags, options } = state;
+  const { self, own: ownKeys, epoch, tags, options } = state;
   if (!mayChangeKeys(state)) return;
-  const current = own.find((key) => key.epoch === epoch && !isReplaced(key, own));
-  if (current === undefined || countTags(tags, keyName(current)) < renewalThreshold(options)) return;
+  const currentKey = ownKeys.find((key) => key.epoch === epoch && !isReplaced(key, ownKeys));
+  if (currentKey === undefined || countTags(tags, keyName(currentKey)) < renewalThreshold(options)) return;
 
-  const serial = Math.max(current.serial + 1, firstSerialOf(state));
-  const replaced = [...listReplaced(own).filter((key) => key.epoch === epoch), current];
-  const erased = replaced.slice(0, -replacedKeysMax).map(keyName);
+  const serial = Math.max(currentKey.serial + 1, firstSerialOf(state));
+  const replacedKeys = [...listReplaced(ownKeys).filter((key) => key.epoch === epoch), currentKey];
+  const erased = replacedKeys.slice(0, -replacedKeysMax).map(keyName);
   ask(step, { for: 'keys' }, replaceKeys.call({ node: self, epoch, serial, erased }));
 }
 
-/** The wait of a replaced key begins only when the directory lists a later one, since senders use it until then. */
+/**
+ * When each replaced key is to be erased. A key's wait begins only once the directory lists a later key, because
+ * senders use the old key until then.
+ */
 function scheduleErasures(state: Renewing, now: Micros): Record<string, Micros> {
-  const { self, own, published, options, erasures = {} } = state;
-  const listed = published[self];
+  const { self, own: ownKeys, published, options, erasures = {} } = state;
+  const publishedKey = published[self];
   const dueAt = now + Math.max(options.overlap, handoverUs(options));
-  const outdated = listReplaced(own).filter((key) => listed !== undefined && isReplaced(key, [listed]));
-  return Object.fromEntries(outdated.map(keyName).map((name) => [name, erasures[name] ?? dueAt]));
+  const outdatedKeys = listReplaced(ownKeys).filter(
+    (key) => publishedKey !== undefined && isReplaced(key, [publishedKey]),
+  );
+  return Object.fromEntries(outdatedKeys.map(keyName).map((name) => [name, erasures[name] ?? dueAt]));
 }
 
-/** Erases the replaced keys whose wait is over, and tries a renewal again that the disk has refused. */
+/** Erases the replaced keys whose wait is over. If no key is due, it retries a renewal that the disk has refused. */
 export function maintainKeys(step: MixnetStep<Renewing>): void {
   const { state } = step;
   if (!mayChangeKeys(state)) return;
@@ -64,11 +72,11 @@ export function maintainKeys(step: MixnetStep<Renewing>): void {
   ask(step, { for: 'keys' }, replaceKeys.call({ node: state.self, epoch: state.epoch, serial: null, erased }));
 }
 
-/** Tells of the keys that the vault has just replaced. `before` are the keys that the mix had until then. */
-export function observeRenewals(step: MixnetStep<Renewing>, before: readonly Announcement[]): void {
-  const { own, tags } = step.state;
-  for (const key of before) {
-    if (isReplaced(key, before) || !isReplaced(key, own)) continue;
+/** Observes each key that the vault has just replaced. `previousKeys` are the keys that the mix had until then. */
+export function observeRenewals(step: MixnetStep<Renewing>, previousKeys: readonly Announcement[]): void {
+  const { own: ownKeys, tags } = step.state;
+  for (const key of previousKeys) {
+    if (isReplaced(key, previousKeys) || !isReplaced(key, ownKeys)) continue;
     step.observe('mix-key-renewed', { key: keyName(key), packets: countTags(tags, keyName(key)) });
   }
 }

@@ -1,4 +1,4 @@
-/** How a peer tells its seeds its address, and how a seed keeps addresses and names them. */
+/** How a peer tells its seeds its address, and how a seed stores addresses and answers questions about them. */
 import { assert } from '../../kernel/assert.ts';
 import type { Value } from '../../kernel/codec.ts';
 import { checkAddress, proveAddress, type AddressClaim } from '../../protocols/peers/discovery/acts.ts';
@@ -14,7 +14,7 @@ export const discoveryName = 'sessions-discovery';
 
 const renewalUs = 60_000_000;
 
-/** An address outlasts one lost renewal. */
+/** An address is kept long enough to survive one lost renewal. */
 const keptUs = 3 * renewalUs;
 
 /** What the vault was asked to do, and for whom. */
@@ -22,7 +22,7 @@ export type DiscoveryTicket = { readonly act: 'prove' | 'check'; readonly link: 
 
 const ticketOf = (ticket: DiscoveryTicket): Value => [discoveryName, ticket];
 
-/** In a scenario a node's name is its address. A live peer behind a proxy may have none to tell. */
+/** In a scenario a node's name is its address. A live peer behind a proxy may have no address to advertise. */
 function ownAddress(step: SessionStep): string | undefined {
   const { self, options } = step.profile;
   return discoveryOf(step)!.kademlia === undefined ? self : options.advertise;
@@ -32,7 +32,7 @@ function offerAddress(step: SessionStep, seed: string): void {
   if (ownAddress(step) !== undefined) step.send(seed, { kind: 'AddressOffered', key: step.profile.key });
 }
 
-/** Offers this peer's address to its seeds, and drops the expired addresses of others. It repeats by a timer. */
+/** Offers this peer's address to its seeds, and drops other peers' expired addresses. A timer repeats the call. */
 export function renewAddresses(step: SessionStep): void {
   const discovery = discoveryOf(step);
   if (discovery === undefined) return;
@@ -42,7 +42,10 @@ export function renewAddresses(step: SessionStep): void {
   step.wakeAt(step.now + renewalUs, discoveryName);
 }
 
-/** A seed that has just connected may have restarted, or missed a question. Other links are ignored. */
+/**
+ * Repeats the offer and the questions to a seed that has just connected, because it may have restarted or missed them.
+ * Other links are ignored.
+ */
 export function greetSeed(step: SessionStep, link: string): void {
   if (!isSeedLink(step, link)) return;
   offerAddress(step, link);
@@ -69,39 +72,43 @@ function takeOffer(step: SessionStep, link: string): void {
 function takeProof(step: SessionStep, link: string, message: AddressProved): void {
   const { key, address, challenge } = message;
   const ageUs = step.now - challenge.atUs;
-  const isOwn = challenge.seedKey === step.profile.key && challenge.incarnation === step.profile.incarnation;
-  if (!isOwn || ageUs < 0 || ageUs > renewalUs) return step.reject('staleProof', { link });
+  const isOwnChallenge = challenge.seedKey === step.profile.key && challenge.incarnation === step.profile.incarnation;
+  if (!isOwnChallenge || ageUs < 0 || ageUs > renewalUs) return step.reject('staleProof', { link });
   if (!isPlainAddress(address)) return step.reject('badAddress', { link });
   if (!spend(step, 'addressRate', `proofs of ${addressOf(link)}`)) return step.reject('addressRate', { link });
 
   step.vault(ticketOf({ act: 'check', link, claim: { key, address, challenge } }), checkAddress.call(message));
 }
 
-/** Keys cost nothing, so a full table gives up an address of the origin that has most. */
+/**
+ * Stores a proved address. Keys cost nothing, so a full table evicts an address of the origin with the most entries.
+ */
 function keepAddress(step: SessionStep, link: string, { key, address, challenge }: AddressClaim): void {
-  const kept = keptAddresses(step);
-  const before = kept.find((one) => one.key === key);
-  if (before !== undefined && challenge.atUs <= before.provedAt) return;
+  const entries = keptAddresses(step);
+  const previousEntry = entries.find((candidate) => candidate.key === key);
+  if (previousEntry !== undefined && challenge.atUs <= previousEntry.provedAt) return;
 
-  // Another seed can pass this one's challenge to the peer, and deliver the proof from its own origin.
-  const origin = before?.address === address ? before.origin : addressOf(link);
+  // The first origin stays, because another seed could relay this seed's challenge to the peer, and deliver the proof
+  // from its own origin.
+  const origin = previousEntry?.address === address ? previousEntry.origin : addressOf(link);
   const entry: KeptAddress = { key, address, origin, provedAt: challenge.atUs };
-  const all = [...kept.filter((one) => one !== before), entry];
+  const allEntries = [...entries.filter((candidate) => candidate !== previousEntry), entry];
   const entriesMax = step.limits!.remembered;
-  const evicted = all.length > entriesMax ? firstOfLargestGroup(all, (one) => one.origin) : undefined;
-  const addresses = all.filter((one) => one !== evicted);
+  const evicted =
+    allEntries.length > entriesMax ? firstOfLargestGroup(allEntries, (candidate) => candidate.origin) : undefined;
+  const addresses = allEntries.filter((candidate) => candidate !== evicted);
   assert(addresses.length <= entriesMax, 'a seed keeps more addresses than its limit');
 
   step.set({ addresses });
-  if (before?.address !== address) step.observe('peer-address-kept', { key, address });
+  if (previousEntry?.address !== address) step.observe('peer-address-kept', { key, address });
 }
 
 function takeQuestion(step: SessionStep, link: string, { key }: AddressWanted): void {
-  const kept = keptAddresses(step).find((one) => one.key === key);
-  if (kept !== undefined) step.send(link, { kind: 'AddressFound', key, address: kept.address });
+  const entry = keptAddresses(step).find((candidate) => candidate.key === key);
+  if (entry !== undefined) step.send(link, { kind: 'AddressFound', key, address: entry.address });
 }
 
-/** The vault has made a proof, or has accepted one. */
+/** Continues once the vault has made or accepted a proof. */
 export function finishProof(step: SessionStep, { act, link, claim }: DiscoveryTicket, result: Value): void {
   if (act === 'check') keepAddress(step, link, claim);
   else step.send(link, { kind: 'AddressProved', ...claim, proof: result });

@@ -50,13 +50,13 @@ export interface PartNode<State> {
   session(peer: PeerName): SessionName | undefined;
   /** The session of the message that is being handled. */
   readonly arrivedIn: SessionName | undefined;
-  /** Opens a session unless there is one; `sessionUp` or `sessionDown` then follows. */
+  /** Opens a session unless a session is already open; `sessionUp` or `sessionDown` then follows. */
   connect(peer: PeerName): void;
   /** Seals and sends, connecting first if necessary. A message arrives at most once, and may be lost. */
   send(peer: PeerName, message: Message): void;
   vault(ticket: Value, ...calls: VaultCall[]): void;
   compute(task: string, key: string, input: Value): void;
-  /** Each part has its own keys of records and tasks. */
+  /** Each part has its own namespace for the keys of records and tasks. */
   save(key: string, value: Value, ticket?: string): void;
   /**
    * Asks for `wake` at this `mono`. Only the earliest request is kept, so `wake` asks again for the deadlines that
@@ -65,7 +65,7 @@ export interface PartNode<State> {
   wakeAt(mono: Micros): void;
   observe(kind: string, data: ValueMap): void;
   reject(reason: string, data?: ValueMap): void;
-  /** Rejects what no honest peer sends, and counts it towards a ban. */
+  /** Rejects a message that no honest peer sends, and counts it towards a ban of that peer. */
   blame(peer: PeerName, reason: string): void;
   /** Ends an operation, in this step or a later one. */
   answer(id: string, result: ValueMap): void;
@@ -83,16 +83,19 @@ export interface PeerOperation {
   readonly name: string;
   readonly about: string;
   /**
-   * As the owner writes it in JSON, without transformations or defaults. The role checks all fields but the private
-   * ones.
+   * The input as the owner writes it in JSON, without transformations or defaults. The role checks all fields that are
+   * not private.
    */
   readonly input: Schema.Struct<Schema.Struct.Fields>;
   readonly result: Schema.Struct<Schema.Struct.Fields>;
   /** Input fields that reach the handler as `PrivateRef`s. */
   readonly privateFields?: readonly string[];
-  /** Whether it changes nothing. */
+  /** Whether the operation changes nothing. */
   readonly readOnly?: boolean;
-  /** Whether its input names code to run. Only the peer's own API takes it, and neither a scenario nor a control API. */
+  /**
+   * Whether the input names code to run. Only the peer's own API accepts such an operation; scenarios and the control
+   * API do not.
+   */
   readonly runsCode?: boolean;
 }
 
@@ -102,18 +105,18 @@ export interface Operation<State> extends PeerOperation {
 
 export type Outcome = { readonly result: ValueMap } | { readonly reason: string };
 
-type Happened<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;
+type HostEventOf<Type extends HostEvent['type']> = Extract<HostEvent, { type: Type }>;
 
-/** Handlers never run inside each other. */
+/** One part of the role `peer`. Its handlers never run inside each other. */
 export interface Part<State = unknown> {
   /** One word in lower case. */
   readonly name: string;
-  /** All its messages are declared `sealed`. */
+  /** The part's protocol, all of whose messages are declared `sealed`. */
   readonly protocol: ProtocolDefinition;
   readonly acts?: readonly ActDefinition[];
   readonly tasks?: readonly TaskDefinition[];
   readonly operations?: readonly Operation<State>[];
-  /** By kind of message. */
+  /** The handler of each kind of message. */
   readonly on: Readonly<Record<string, (node: PartNode<State>, message: never, from: PeerName) => void>>;
   /** `config.known.peer` lists the peers of a scenario. */
   initial(start: StartInput): State;
@@ -122,7 +125,9 @@ export interface Part<State = unknown> {
    * checking small.
    */
   start?(node: PartNode<State>, records: ValueMap, damaged: readonly string[]): void;
-  /** Also when a new session replaces an old one, whose messages in flight may be lost. */
+  /**
+   * A session has opened. Also called when a new session replaces an old session, whose messages in flight may be lost.
+   */
   sessionUp?(node: PartNode<State>, peer: PeerName): void;
   /**
    * The last session has ended, a dial has failed and its waiting messages are dropped, or the contact was `removed`.
@@ -134,10 +139,10 @@ export interface Part<State = unknown> {
   wake?(node: PartNode<State>): void;
   vaultDone?(node: PartNode<State>, ticket: never, results: readonly Value[]): void;
   vaultRefused?(node: PartNode<State>, ticket: never, reason: string, call: number): void;
-  saved?(node: PartNode<State>, event: Happened<'saved'>): void;
-  saveFailed?(node: PartNode<State>, event: Happened<'saveFailed'>): void;
-  computed?(node: PartNode<State>, event: Happened<'computed'>): void;
-  computeFailed?(node: PartNode<State>, event: Happened<'computeFailed'>): void;
+  saved?(node: PartNode<State>, event: HostEventOf<'saved'>): void;
+  saveFailed?(node: PartNode<State>, event: HostEventOf<'saveFailed'>): void;
+  computed?(node: PartNode<State>, event: HostEventOf<'computed'>): void;
+  computeFailed?(node: PartNode<State>, event: HostEventOf<'computeFailed'>): void;
   operated?(node: PartNode<State>, ticket: string, outcome: Outcome): void;
 }
 

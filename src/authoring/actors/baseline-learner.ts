@@ -3,7 +3,7 @@ import type { ValueMap } from '../../kernel/codec.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import type { Micros } from '../../kernel/time.ts';
 
-/** Values of a scenario by the paths that `--set` takes. None replaces a value that the user has written. */
+/** Values of a scenario, by the paths that `--set` takes. They never replace a value that the user has written. */
 export type SettingsByPath = ValueMap;
 
 /** A finished run, as a learner sees it. */
@@ -17,13 +17,16 @@ export interface ObservedRun {
 
 /** The baseline run of a hunt. */
 export interface ObservedBaseline extends ObservedRun {
-  /** The properties that it did not meet. A crash or stall that concerns none has an empty name. */
+  /** The properties that the run did not meet. A crash or stall that concerns no property has an empty name. */
   readonly failed: readonly string[];
   /** The observations of the further runs, if the learner asks for several. */
   readonly otherRuns?: readonly (readonly Observation[])[];
   readonly virtualUs: Micros;
   readonly virtualTimeMaxUs: Micros;
-  /** The edition that the hunt follows, which is the newest for a project that names none; the first if left out. */
+  /**
+   * The edition that the hunt follows; the first edition if left out. A project that names no edition follows the
+   * newest.
+   */
   readonly edition?: number;
 }
 
@@ -35,9 +38,9 @@ export interface Adjustment {
 
 /** What the runs of a hunt take from its baseline run. */
 export interface LearnedSettings extends Adjustment {
-  /** Further settings, which only judge a run. They also replace those in the files of earlier finds. */
+  /** Further settings, which only judge a run. They also replace the criteria in the files of earlier finds. */
   readonly criteria: SettingsByPath;
-  /** The rounds of a project's run. The hunt names those that no fault has reached. */
+  /** The rounds of a project's run. The hunt reports the rounds that no fault has reached. */
   readonly rounds?: readonly number[];
 }
 
@@ -45,14 +48,14 @@ export interface LearnedSettings extends Adjustment {
 export interface BaselineLearner {
   /** The settings of the baseline run itself. */
   readonly settings: SettingsByPath;
-  /** The kinds of observation that it reads. */
+  /** The kinds of observation that the learner reads. */
   readonly watches: readonly string[];
-  /** How many runs it reads at most, each with another seed; 1 if left out. */
+  /** The most runs that the learner reads, each with a different seed; 1 if left out. */
   readonly runs?: number;
-  /** Whether what it learns changes no verdict. Hunts before edition 5 then ask it too. */
+  /** Whether what the learner learns changes no verdict. If so, hunts before edition 5 use the learner too. */
   readonly onlyWarns?: boolean;
-  /** Corrects a default that did not fit a run, which is then made again. `orrery run` asks too. */
+  /** Corrects a default that did not fit a run, which is then repeated. `orrery run` calls this too. */
   readonly adjust?: (run: ObservedRun) => Adjustment | undefined;
-  /** With `failed`, the findings of the baseline run are the hunt's result. */
+  /** If this returns `failed`, the findings of the baseline run are the hunt's result. */
   readonly learn: (run: ObservedBaseline) => LearnedSettings | 'failed';
 }

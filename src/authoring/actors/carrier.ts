@@ -3,10 +3,10 @@
  * machine, its *passengers*, may travel (`carry` in a scenario).
  *
  * A carrier moves *pieces* between its nodes, and may lose, repeat or reorder them: host/carriage repairs that. It
- * answers two operations, of which at most one each is under way:
+ * answers two operations, and at most one call of each is under way:
  *
  * - `carry.send { to, content }`: `to` is another node of the carrier. The answer, null, comes when there is room for
- *   the next piece, and should wait while there is no way at all. A decline loses the piece.
+ *   the next piece, and should wait while there is no route at all. A decline loses the piece.
  * - `carry.receive {}`: the answer, `{ contents }`, comes when at least one piece has arrived.
  *
  * If the role has a vault, `content` is a private field, and `contents` may be private references.
@@ -16,26 +16,29 @@ import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 
 export interface CarrierDefinition {
-  /** The carrier's name under `over` in a scenario. Roles of one name carry to each other, with equal `figures`. */
+  /**
+   * The carrier's name under `over` in a scenario. Roles with the same name carry to each other, and have equal
+   * `figures`.
+   */
   readonly name: string;
-  /** Estimates the carrier's performance. `sections` are those of the scenario, by key. */
+  /** Estimates the carrier's performance. `sections` are the scenario's sections, by key. */
   readonly figures: (sections: Readonly<Record<string, ValueMap>>, network: CarrierNetwork) => CarrierFigures;
   /**
-   * The role that lets an invited machine reach the registrar, which shares its machine. Without one, the carrier's
-   * nodes cannot be invited.
+   * The role that lets an invited machine reach the registrar, which shares its machine. Without such a role, the
+   * carrier's nodes cannot be invited.
    *
    * @internal A site can start only a built-in carrier.
    */
   readonly entrance?: string;
   /** The roles that never relay for other machines. A node of any other role may keep its deployed machine running. */
   readonly leaves?: readonly string[];
-  /** Why it cannot carry in a scenario with so many nodes of each role, and what to do. */
+  /** Why the carrier cannot work in a scenario with these numbers of nodes, and what to do about it. */
   readonly whyUnfit?: (
     sections: Readonly<Record<string, ValueMap>>,
     counts: CarrierNetwork['counts'],
   ) => string | undefined;
   /**
-   * Why `orrery deploy` refuses this node of the carrier as the passenger of another.
+   * Why `orrery deploy` refuses this node of the carrier as the passenger of another carrier.
    *
    * @internal Only a built-in carrier opens sockets of its own.
    */
@@ -43,7 +46,10 @@ export interface CarrierDefinition {
     sections: Readonly<Record<string, ValueMap>>,
     node: NodeId,
   ) => string | undefined;
-  /** Gives a function that says why no piece can ever pass between two of its nodes, and what to do. */
+  /**
+   * Returns a function that says why no piece can ever pass between two of the carrier's nodes, and what to do about
+   * it.
+   */
   readonly checkReach?: (
     sections: Readonly<Record<string, ValueMap>>,
     layout: CarrierLayout,
@@ -54,7 +60,7 @@ export interface CarrierDefinition {
 export interface CarrierLayout {
   /** In id order. */
   readonly nodesOf: (role: string) => readonly NodeId[];
-  /** The carrier's nodes within the radio's range of each; undefined without a radio, or if devices walk. */
+  /** For each of the carrier's nodes, the nodes within radio range; undefined without a radio, or if devices walk. */
   readonly inRange: ReadonlyMap<NodeId, readonly NodeId[]> | undefined;
 }
 
@@ -79,9 +85,12 @@ export interface CarrierFigures {
   readonly roundTripUs: Micros;
   /** How long passengers wait for a silent peer until they get `linkDown`. */
   readonly patienceUs: Micros;
-  /** How long its nodes may need, after their start, to find each other; 0 if left out. */
+  /** How long the carrier's nodes may need after their start to find each other; 0 if left out. */
   readonly startUs?: Micros;
-  /** Set for a carrier that queues pieces: each link then sends only as much as waits about this long in them. */
+  /**
+   * Set for a carrier that queues pieces. Each link then limits its sending so that pieces wait about this long in the
+   * queues.
+   */
   readonly queueUsMax?: Micros;
   /** How many lines of the network a piece usually crosses; 1 if left out. Time-outs allow for their latency. */
   readonly hops?: number;

@@ -50,8 +50,8 @@ export interface RoleCore {
   /** Protocols that it speaks; their sections become its configuration, under their keys. */
   readonly protocols: readonly ProtocolDefinition[];
   /**
-   * Those of `protocols` that it speaks only in a network with nodes of `role`. Other scenarios lack their sections and
-   * properties.
+   * The subset of `protocols` that the role speaks only in a network with nodes of `role`. Other scenarios lack the
+   * sections and properties of these protocols.
    */
   readonly onlyBeside?: { readonly role: string; readonly protocols: readonly ProtocolDefinition[] };
   /** What its `compute` commands may run. */
@@ -117,11 +117,14 @@ export interface RoleOperations {
   readonly operations?: OperationDefinitions;
   /** Operations that a program of the role's own serves, such as `orrery peer`. Scenarios and `orrery node` can too. */
   readonly hostedOperations?: Readonly<Record<string, HostedOperation>>;
-  /** Those of `operations` that any visitor of an open network may call, without a token. */
+  /** The names of the `operations` that any visitor of an open network may call, without a token. */
   readonly publicOperations?: readonly string[];
   /** Whether callers with the token may send a built-in role inputs as large as those of a user's role. */
   readonly takesLarge?: boolean;
-  /** Whether `deploy` keeps the network's token from its nodes, which make their own for its `operations`. */
+  /**
+   * Whether `deploy` withholds the network's token from this role's nodes, which then make their own tokens for
+   * `operations`.
+   */
   readonly hasOwnToken?: boolean;
   /** The kinds of messages that it takes from strangers in an open network; none by default. */
   readonly kindsOfStrangers?: readonly string[];
@@ -147,9 +150,11 @@ export interface RoleDeployment {
   readonly whyNotLive?: string;
   /** Why a node of this configuration cannot work with so much memory, or null. `orrery node` then refuses to start. */
   readonly whyUnfit?: (config: ValueMap, self: NodeId, memoryBytes: number | null) => string | null;
-  /** Why the limits of a deployed node's owner, or those in its vault, forbid this configuration; else null. */
+  /**
+   * Why the limits of a deployed node's owner, or the limits in the node's vault, forbid this configuration; else null.
+   */
   readonly whyUnwilling?: (config: ValueMap, vault: { get(handle: string): Value | undefined }) => string | null;
-  /** Further sentences about the refusal of `whyUnwilling`, for the node's owner. Other nodes hear only `whyUnwilling`. */
+  /** Further sentences about the refusal of `whyUnwilling`, for the node's owner. Other nodes do not receive them. */
   readonly notesIfUnwilling?: (
     config: ValueMap,
     vault: { get(handle: string): Value | undefined },
@@ -178,7 +183,7 @@ export interface RoleDeployment {
 
 /** What the judge of a run may check of a role, and when the run is over. */
 export interface RoleJudging {
-  /** Observation kinds of its own. */
+  /** The kinds of observations that the role itself declares. */
   readonly records?: Readonly<Record<string, string>>;
   /** Properties that every run checks. */
   readonly invariants?: readonly Property[];

@@ -8,13 +8,13 @@
 /** A value that was taken from an answer. */
 export type KeptValue = string | number;
 
-/** Ids that belong together, such as that of a comment and that of its article. */
+/** Ids that belong together, such as the id of a comment and the id of its article. */
 export type Ids = Readonly<Record<string, KeptValue>>;
 
 /** A cookie, with the path below which it is sent. */
 export type Cookie = { readonly name: string; readonly value: string; readonly path: string };
 
-/** One caller's standing with one service. */
+/** The state of one caller's session with one service. */
 export type CallerSession = {
   /** The value of `{caller}`. */
   readonly caller: string;
@@ -28,10 +28,10 @@ export const sessionField = '$session';
 
 /** What the client tells the driver besides an outcome. */
 export type CallerReport = {
-  /** Present if the call has changed it. */
+  /** Present if the call has changed the session. */
   readonly session?: CallerSession;
   readonly ids?: readonly Ids[];
-  /** Present if the result is null for the status 404. */
+  /** Present if the result is null because the status was 404. */
   readonly isAbsent?: true;
   /** The beginning of the body of an error. */
   readonly detail?: string;
@@ -46,11 +46,11 @@ export interface HttpTraits {
   readonly hasLogIn: boolean;
   /** The inputs that come from earlier answers. */
   readonly needs: readonly string[];
-  /** The ids that its answers give. */
+  /** The ids that the operation's answers provide. */
   readonly gives: readonly string[];
-  /** Whether all callers get them. */
+  /** Whether all callers get those ids. */
   readonly isShared: boolean;
-  /** The id of what it deletes. */
+  /** The id of the object that the operation deletes. */
   readonly deletes: string | undefined;
 }
 
@@ -70,7 +70,7 @@ export const isLoginFailure = (reason = ''): boolean =>
 /** Begins the reason of a call that lacks an id or a token. */
 export const lackingWords = 'no earlier answer gave ';
 
-/** Whether a call was refused for its input or the state of the data, as a sound service may refuse it. */
+/** Whether a call was refused because of its input or the state of the data, which a correct service may do. */
 export function isClientError(reason = ''): boolean {
   const status = readStatus(reason);
   return !isLoginFailure(reason) && ((status >= 400 && status < 500) || reason.startsWith(lackingWords));

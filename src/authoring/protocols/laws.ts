@@ -12,7 +12,10 @@ import type { ContentsWatch } from './model-contents.ts';
 export interface Disturbance {
   /** How long the fault lasts from its first hit. Infinity if the fault never ends. */
   readonly lengthUs: Micros;
-  /** The nodes that it strikes, or the groups that it stands between. A group is empty if only the run chooses its nodes. */
+  /**
+   * The nodes that the fault affects, or the groups that it separates. A group is empty if its nodes are chosen only
+   * during the run.
+   */
   readonly groups: readonly (readonly NodeId[])[];
 }
 
@@ -26,7 +29,7 @@ export interface LawSetting {
   readonly hasAdversaries: boolean;
   /** The roles that can act without having received a message. */
   readonly rolesWithTimers: ReadonlySet<string>;
-  /** By the id of each fault. */
+  /** The disturbance of each fault, by the fault's id. */
   readonly disturbances: ReadonlyMap<string, Disturbance>;
   /** The names of the laws that the scenario states under `expect`. */
   readonly stated: ReadonlySet<string>;
@@ -50,7 +53,7 @@ export interface LawWatch {
 export interface LearnedLaws {
   /** The YAML to write under `ProtocolLaws.key`. */
   readonly value: string;
-  /** Which laws are in force, and why the others are off. */
+  /** Which laws are in force, and why the other laws are off. */
   readonly notes: readonly string[];
 }
 

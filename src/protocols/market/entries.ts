@@ -1,6 +1,6 @@
 /**
- * The market's keys in the ledger's state, and the types of their values. A deadline is the last block that takes a
- * move.
+ * The market's keys in the ledger's state, and the types of their values. A deadline is the height of the last block in
+ * which a party may still act.
  */
 import { makePrefixer } from '../../authoring/protocols/remembered.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -28,7 +28,7 @@ export type JobStatus =
 export const hasEnded = (status: JobStatus): status is EndStatus =>
   ['settled', 'expired', 'cancelled', 'failed'].includes(status);
 
-/** `stake` is locked from the offer on. */
+/** The offer of a job's steps to a worker. `stake` is locked as soon as the offer is made. */
 export type Offer = Span & { readonly worker: string; readonly pay: Unsigned; readonly stake: Unsigned };
 
 export type AuditCause = 'rate' | 'probation' | 'withheldSecret';
@@ -44,16 +44,20 @@ export type Challenge = {
   readonly auditors: readonly string[];
 };
 
-/** The digests of the states at both ends of some steps. */
+/** The digests of the states before and after a range of steps. */
 export type Ends = { readonly before: Digest; readonly after: Digest };
 
 /** `unavailable`: the auditor got neither the job's data nor its model. */
 export type Finding = 'sound' | 'unavailable' | 'disputed' | 'silent';
+/** An auditor's place on the panel that audits a lease. */
 export type Seat = {
   readonly account: string;
   readonly node: NodeId;
   readonly finding: Finding | null;
-  /** A seat in a trial gets its seal, then the root that it had sealed, and `dissents` if the worker reveals another. */
+  /**
+   * In a trial, the auditor first sends `seal`, and later the `root` that it sealed. `dissents` is set if the worker
+   * reveals a different root.
+   */
   readonly seal?: Digest;
   readonly root?: Digest;
   readonly dissents?: true;
@@ -65,12 +69,12 @@ export type TrialTurn = 'show' | 'seal' | 'unseal' | 'reveal';
 export type Trial = { readonly turn: TrialTurn; readonly shown: Digest | null };
 
 export type Lease = Offer & {
-  /** Counts the leases of its job, from 1. */
+  /** The position of this lease among the leases of its job, from 1. */
   readonly number: number;
   readonly node: NodeId;
   /** The hash of the consent manifest. */
   readonly consent: Digest;
-  /** The hash of the model with which it begins. */
+  /** The hash of the model with which the lease begins. */
   readonly artifact: Digest;
   readonly beganAt: number;
   /**
@@ -78,40 +82,41 @@ export type Lease = Offer & {
    */
   readonly commitment: { readonly root: Digest; readonly blocks: number; readonly round: number } | null;
   readonly challenge: Challenge | null;
-  /** The hash of the model with which it ends; null until it is revealed. */
+  /** The hash of the model with which the lease ends; null until the worker reveals it. */
   readonly result: Digest | null;
   /** Only an audited lease under version 2 of the rules has a trial. */
   readonly trial?: Trial;
-  /** The ends of each sampled segment. Until a trial ends, they are the shown ones. */
+  /** The ends of each sampled segment. Until a trial is over, these are the ends that the worker showed. */
   readonly ends: readonly Ends[];
   readonly seats: readonly Seat[];
-  /** What the sponsor has done about it. */
+  /** What the sponsor has done about this lease. */
   readonly review: readonly ('approved' | 'disputed' | 'demanded')[];
-  /** Under version 2 of the rules: its worker was convicted in another job while it ran. */
+  /** Under version 2 of the rules: whether the worker was convicted in another job while this lease ran. */
   readonly isConvicted?: boolean;
 };
 
 export type Range = Span & Ends;
 
-/** A sampled segment, all steps of the lease, or the delivery of its result. */
+/** What a dispute is about: a sampled segment, all steps of the lease, or the delivery of the result. */
 export type Subject = 'segment' | 'lease' | 'delivery';
 
 export type Dispute = {
-  /** The job's `move` before it. */
+  /** The job's `move` before this dispute began. */
   readonly number: number;
   readonly challenger: string;
   readonly subject: Subject;
   readonly deposit: Unsigned;
   readonly whole: Range;
-  /** Both parties agree on its `before`, and disagree on its `after`. */
+  /** The steps still in dispute. Both parties agree on `range.before`, and disagree on `range.after`. */
   readonly range: Range;
-  /** The defender's digest after the first half of `range`; null until it gives one. */
+  /** The defender's digest after the first half of `range`; null until the defender has sent it. */
   readonly middle: Digest | null;
   /**
-   * The worker, and then the auditors that confirmed the segment. Each defends `whole` when the one before it has lost.
+   * The worker, and then the auditors that confirmed the segment. Each defends `whole` once the previous defender has
+   * lost.
    */
   readonly defenders: readonly string[];
-  /** How many of them have lost. */
+  /** How many defenders have lost. */
   readonly lost: number;
   /** From version 5 of the rules on: the height by which the upload that began last must end. */
   readonly uploadDeadline?: number;
@@ -125,7 +130,7 @@ export type MarketJob = {
   /** Where workers and auditors get the contract, the data and the model. */
   readonly node: NodeId;
   readonly status: JobStatus;
-  /** Of an ended job: the height at which it ended. */
+  /** Once the job has ended, this is the height at which it ended. */
   readonly deadline: number;
   /** The last block in which a lease may begin. */
   readonly expiresAt: number;
@@ -138,16 +143,16 @@ export type MarketJob = {
   readonly steps: number;
   readonly done: number;
   readonly reward: Unsigned;
-  /** The least measured speed of its workers, in gas per block. */
+  /** The least measured speed that the job requires of a worker, in gas per block. */
   readonly speedMin: number;
   readonly escrow: Unsigned;
   readonly spent: Unsigned;
   readonly offers: number;
-  /** Workers that lately declined or failed it. */
+  /** The workers that have recently declined or failed the job. */
   readonly passedOver: readonly string[];
   readonly leases: number;
   readonly failures: number;
-  /** Counts the turns of all its disputes, so that no late move fits another turn. */
+  /** Counts the turns of all the job's disputes, so that a late move cannot be taken for the move of another turn. */
   readonly move: number;
   /** How many parts of a witness the state holds. */
   readonly parts: number;
@@ -155,7 +160,8 @@ export type MarketJob = {
   readonly lease: Lease | null;
   readonly dispute: Dispute | null;
   /**
-   * Under version 2 of the rules: where a conviction would send it back to, and how many steps convictions have undone.
+   * Under version 2 of the rules: the points to which a conviction would roll the job back. `redone` counts the steps
+   * that convictions have undone.
    */
   readonly unaudited?: readonly Mark[];
   readonly redone?: number;
@@ -168,29 +174,34 @@ export type Member = {
   readonly role: 'worker' | 'auditor' | 'owner';
   readonly node: NodeId;
   readonly standing: Standing;
-  /** Includes `locked`. */
+  /** The whole stake, including the `locked` part. */
   readonly stake: Unsigned;
   readonly locked: Unsigned;
-  /** The height from which it may withdraw; null while it takes part. */
+  /** The height from which the member may withdraw its stake; null while it takes part. */
   readonly freeAt: number | null;
-  /** The jobs in which it has an offer, a lease or a seat. Under version 4 of the rules, data leases are among them. */
+  /**
+   * The jobs in which the member has an offer, a lease or a seat. Under version 4 of the rules, data leases are
+   * included.
+   */
   readonly jobs: readonly Digest[];
   /**
-   * Of a worker: the jobs that it takes at once, its least pay for a unit, its measured gas per block, and its paid
-   * leases.
+   * These four fields describe a worker: how many jobs it takes at once, its least pay for a unit, its measured gas per
+   * block, and how many of its leases were paid.
    */
   readonly slots: number;
   readonly priceMin: Unsigned;
   readonly speed: number;
   readonly paid: number;
-  /** Of a worker: the validator for which its work earns turns. By default that is its own account. */
+  /** For a worker: the validator for which its work earns turns. By default that is the worker's own account. */
   readonly credits?: string;
-  /** Of an auditor: `commitmentTo` its next secret, and how many commitments it has made. */
+  /**
+   * For an auditor: the commitment to its next secret (`commitmentTo`). `commitments` counts its commitments so far.
+   */
   readonly commitment: Digest | null;
   readonly commitments: number;
 };
 
-/** `drafted` is the number of the sponsor's next job, and `jobs` are those that have not ended. */
+/** `drafted` is the number of the sponsor's next job, and `jobs` lists its jobs that have not ended. */
 export type Sponsor = { readonly drafted: number; readonly jobs: readonly Digest[] };
 
 /**
@@ -206,8 +217,8 @@ export type ConsentEntry = {
 };
 
 /**
- * `round` is the last that opened, and `value` is that of the last that closed. `secrets` are in the order of
- * `members`.
+ * `round` is the last round that opened, and `value` is the value of the last round that closed. `secrets` are in the
+ * order of `members`.
  */
 export type Beacon = {
   readonly round: number;
@@ -224,7 +235,7 @@ export type Candidate = { readonly account: string; readonly stake: Unsigned };
 /** `used` is the units that this block has funded, and `funded` counts the jobs that hold an escrow. */
 export type Prices = { readonly baseFee: Unsigned; readonly used: number; readonly funded: number };
 
-/** `count` workers have joined since height `anchorAt`. `seeds` are the valid ones, newest first. */
+/** `count` workers have joined since height `anchorAt`. `seeds` lists the seeds that are still valid, newest first. */
 export type Admission = { readonly anchorAt: number; readonly count: number; readonly seeds: readonly Digest[] };
 
 export const jobIdOf = (sponsor: string, number: number): Digest => digestOf('market-job', [sponsor, number]);
@@ -233,11 +244,14 @@ export const marketKey: Key<MarketParameters> = 'market';
 export const pricesKey: Key<Prices> = 'market/prices';
 export const admissionKey: Key<Admission> = 'market/admission';
 export const beaconKey: Key<Beacon> = 'market/beacon';
-/** The active auditors when the open round began. A member that knows its value cannot change them any more. */
+/**
+ * The auditors that were active when the open round began. The list is fixed then, so that a member who learns the
+ * round's value cannot change it.
+ */
 export const candidatesKey: Key<readonly Candidate[]> = 'market/candidates';
 /** Committed jobs that have no challenge yet. */
 export const undrawnKey: Key<readonly Digest[]> = 'market/undrawn';
-/** Funded jobs without an offer, in the order in which they get one. */
+/** Funded jobs without an offer, in the order in which they are offered to workers. */
 export const queueKey: Key<readonly Digest[]> = 'market/queue';
 /** Jobs whose witness waits for the referee. */
 export const refereeKey: Key<readonly Digest[]> = 'market/referee';

@@ -10,16 +10,17 @@ const seenUs = 300_000_000;
 /** How far another phone's clock may be ahead. */
 export const skewMsMax = 120_000;
 
-/** A flooded packet that was taken, with the highest TTL that it came with. */
+/** A flooded packet that was accepted, with the highest TTL that any copy of it had. */
 export type Seen = { readonly id: string; readonly ttl: number; readonly at: Micros };
 
-export const findSeen = (seen: readonly Seen[], id: string): Seen | undefined => seen.findLast((one) => one.id === id);
+export const findSeen = (seen: readonly Seen[], id: string): Seen | undefined =>
+  seen.findLast((entry) => entry.id === id);
 
-/** Adds an entry, and drops those that are too old or too many. */
+/** Adds an entry. Drops the entries that are too old, and the oldest entry if there are too many. */
 export function withSeen(seen: readonly Seen[], entry: Seen): Seen[] {
-  const kept = seen.filter(({ id, at }) => entry.at - at < seenUs && id !== entry.id);
-  kept.push(entry);
-  return kept.length > bounds.seen ? kept.slice(1) : kept;
+  const keptEntries = seen.filter(({ id, at }) => entry.at - at < seenUs && id !== entry.id);
+  keptEntries.push(entry);
+  return keptEntries.length > bounds.seen ? keptEntries.slice(1) : keptEntries;
 }
 
 /**
@@ -39,7 +40,7 @@ export function fanOut(neighbours: readonly NodeId[], id: string): readonly Node
     : neighbours.toSorted((a, b) => hashOfText(id + a) - hashOfText(id + b)).slice(0, count);
 }
 
-/** Why a message of this time is not taken now; undefined if it is. */
+/** Why a message sent at this time is refused now; undefined if it is accepted. */
 export function ageRefusal(
   sentAtMs: number,
   nowMs: number,
@@ -60,7 +61,7 @@ export const copiesOf = ({ copies }: MeshOptions): number => (copies === 'unlimi
 
 /**
  * Binary spray and wait (Spyropoulos, Psounis and Raghavendra, WDTN 2005): a courier hands over half of its copies, and
- * keeps the last one for the recipient.
+ * keeps the last copy for the recipient.
  */
 export function spray(copies: number): { readonly given: number; readonly kept: number } {
   if (copies === unlimitedCopies) return { given: copies, kept: copies };
@@ -70,26 +71,29 @@ export function spray(copies: number): { readonly given: number; readonly kept: 
 
 export const dayOf = (timeMs: number): number => Math.floor(timeMs / 86_400_000);
 
-/** One shown message. Each is stored as a record of its own, because the size of a record is limited. */
+/** One shown message. Each is stored as a separate record, because the size of a record is limited. */
 type Slot = { readonly slot: number; readonly message: string; readonly sentAtMs: number };
 
-/** The messages that a phone has shown. It shows none that was sent at or before `floorMs`, so it may forget those. */
+/**
+ * The messages that a phone has shown. The phone shows no message that was sent at or before `floorMs`, so it may
+ * forget such messages.
+ */
 export type Shown = { readonly floorMs: number; readonly messages: readonly Slot[] };
 
 export const nothingShown: Shown = { floorMs: -1, messages: [] };
 
-/** Adds a message as the last one. It takes a free slot, or else that of the oldest. */
+/** Appends a message. The message takes a free slot, or else the slot of the oldest message. */
 export function withShown({ floorMs, messages }: Shown, message: string, sentAtMs: number): Shown {
   if (messages.length < bounds.shown) {
-    const taken = new Set(messages.map(({ slot }) => slot));
+    const takenSlots = new Set(messages.map(({ slot }) => slot));
     let slot = 0;
-    while (taken.has(slot)) slot += 1;
+    while (takenSlots.has(slot)) slot += 1;
     return { floorMs, messages: [...messages, { slot, message, sentAtMs }] };
   }
-  const oldest = messages.reduce((least, one) => (one.sentAtMs < least.sentAtMs ? one : least));
+  const oldest = messages.reduce((least, entry) => (entry.sentAtMs < least.sentAtMs ? entry : least));
   return {
     floorMs: Math.max(floorMs, oldest.sentAtMs),
-    messages: [...messages.filter((one) => one !== oldest), { slot: oldest.slot, message, sentAtMs }],
+    messages: [...messages.filter((entry) => entry !== oldest), { slot: oldest.slot, message, sentAtMs }],
   };
 }
 
@@ -113,12 +117,15 @@ export function lastShownRecord({ floorMs, messages }: Shown): readonly [key: st
  */
 export function restoreShown(records: ValueMap, damaged: readonly string[], nowMs: number): Shown {
   const isShown = (key: string): boolean => key.startsWith(shownPrefix);
-  const saved = Object.keys(records)
+  const savedRecords = Object.keys(records)
     .filter(isShown)
     .sort()
     .map((key) => records[key] as ShownRecord);
   return {
-    floorMs: Math.max(damaged.some(isShown) ? nowMs : nothingShown.floorMs, ...saved.map(({ floorMs }) => floorMs)),
-    messages: saved.map(({ slot, message, sentAtMs }) => ({ slot, message, sentAtMs })),
+    floorMs: Math.max(
+      damaged.some(isShown) ? nowMs : nothingShown.floorMs,
+      ...savedRecords.map(({ floorMs }) => floorMs),
+    ),
+    messages: savedRecords.map(({ slot, message, sentAtMs }) => ({ slot, message, sentAtMs })),
   };
 }

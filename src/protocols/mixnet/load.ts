@@ -13,7 +13,7 @@ import { tagsPerKeyMax } from './tag-log.ts';
 /** The nodes of a mixnet, and what they are configured to send. */
 export interface Traffic {
   readonly options: MixnetOptions;
-  /** Undefined if no client makes up messages. */
+  /** Undefined if no client generates messages. */
   readonly workload: Workload | undefined;
   readonly mixes: number;
   readonly clients: number;
@@ -47,10 +47,10 @@ function countPackets({ options, workload, mixes, clients }: Traffic, spanUs: Mi
   const { layers, sendEvery, loopEvery, mixLoopEvery } = options;
   const width = Math.floor(mixes / layers);
   // Without cover traffic, a client sends its messages and as many replies.
-  const ofStream = sendEvery === null ? 2 * countMessages(workload, spanUs) : countEvents(spanUs, sendEvery);
-  const ofClients = clients * (ofStream + countEvents(spanUs, loopEvery));
-  const ofOtherLayers = (mixes - width) * countEvents(spanUs, mixLoopEvery);
-  return (ofClients + ofOtherLayers) / width;
+  const streamPackets = sendEvery === null ? 2 * countMessages(workload, spanUs) : countEvents(spanUs, sendEvery);
+  const clientPackets = clients * (streamPackets + countEvents(spanUs, loopEvery));
+  const otherLayersPackets = (mixes - width) * countEvents(spanUs, mixLoopEvery);
+  return (clientPackets + otherLayersPackets) / width;
 }
 
 const describeNumber = (value: number): string => (value < 10 ? value.toPrecision(2) : groupDigits(Math.round(value)));
@@ -63,20 +63,20 @@ const lowerTheLoad = 'add mixes, or send less often';
 function adviseOnKeys(traffic: Traffic): string | undefined {
   const { options } = traffic;
   const { tagsMax, epoch, renewKeys } = options;
-  const ofEpoch = withMargin(countPackets(traffic, epoch));
-  if (ofEpoch <= tagsMax) return undefined;
+  const epochPackets = withMargin(countPackets(traffic, epoch));
+  if (epochPackets <= tagsMax) return undefined;
   const problem = `mixnet.tagsMax lets a key accept ${groupDigits(tagsMax)} packets, but ${describeRate(traffic)}`;
   if (renewKeys !== true) {
     return (
-      `${problem}, and up to ${groupDigits(ofEpoch)} in an epoch. A full key refuses every packet until the next ` +
+      `${problem}, and up to ${groupDigits(epochPackets)} in an epoch. A full key refuses every packet until the next ` +
       `epoch (tagsFull): set mixnet.renewKeys to true, as edition 6 does, ${lowerTheLoad}`
     );
   }
   const handover = handoverUs(options);
-  const ofHandover = withMargin(countPackets(traffic, handover));
-  if (ofHandover <= tagsMax - renewalThreshold(options)) return undefined;
-  const needed = 2 * ofHandover;
-  const remedy = needed <= tagsPerKeyMax ? `raise tagsMax to ${needed}` : 'lower delay or announceEvery';
+  const handoverPackets = withMargin(countPackets(traffic, handover));
+  if (handoverPackets <= tagsMax - renewalThreshold(options)) return undefined;
+  const tagsNeeded = 2 * handoverPackets;
+  const remedy = tagsNeeded <= tagsPerKeyMax ? `raise tagsMax to ${tagsNeeded}` : 'lower delay or announceEvery';
   return (
     `${problem}. The mix replaces a key that is half full, and the other half may fill in the ` +
     `${describeSpan(handover)} that senders need to change keys (tagsFull): ${remedy}, ${lowerTheLoad}`
@@ -86,21 +86,21 @@ function adviseOnKeys(traffic: Traffic): string | undefined {
 /** By Little's law, a mix holds as many packets as arrive in one mean delay. */
 function adviseOnQueues(traffic: Traffic): string | undefined {
   const { delay, queueMax } = traffic.options;
-  const held = withMargin(countPackets(traffic, delay));
-  if (held <= queueMax) return undefined;
+  const heldPackets = withMargin(countPackets(traffic, delay));
+  if (heldPackets <= queueMax) return undefined;
   return (
     `mixnet.queueMax lets a mix hold ${groupDigits(queueMax)} packets, but ${describeRate(traffic)}, and its delays ` +
-    `keep up to ${groupDigits(held)} of them waiting (mixFull): raise queueMax, lower delay, ${lowerTheLoad}`
+    `keep up to ${groupDigits(heldPackets)} of them waiting (mixFull): raise queueMax, lower delay, ${lowerTheLoad}`
   );
 }
 
 function adviseOnBandwidth(traffic: Traffic): string | undefined {
   const { options, bitsPerSecond = Infinity } = traffic;
-  const needed = 8 * geometryFor(options).packetBytes * countPackets(traffic, microsPerSecond);
-  if (needed <= bitsPerSecond) return undefined;
+  const neededBitsPerSecond = 8 * geometryFor(options).packetBytes * countPackets(traffic, microsPerSecond);
+  if (neededBitsPerSecond <= bitsPerSecond) return undefined;
   return (
     `network.bandwidth gives a simulated node ${describeNumber(bitsPerSecond / 1e6)} Mbit/s, but ` +
-    `${describeRate(traffic)}, which are ${describeNumber(needed / 1e6)} Mbit/s. Packets will wait ever longer: ` +
+    `${describeRate(traffic)}, which are ${describeNumber(neededBitsPerSecond / 1e6)} Mbit/s. Packets will wait ever longer: ` +
     `raise the bandwidth, lower mixnet.size, ${lowerTheLoad}`
   );
 }
@@ -108,13 +108,14 @@ function adviseOnBandwidth(traffic: Traffic): string | undefined {
 /** A client remembers the messages of an epoch, and on average receives as many as it writes. */
 function adviseOnClients({ options, workload }: Traffic): string | undefined {
   const { tagsMax, epoch, sendEvery } = options;
-  const written = countMessages(workload, epoch);
+  const writtenMessages = countMessages(workload, epoch);
   // Every other turn of a busy client is a reply.
-  const received = sendEvery === null ? written : Math.min(written, countEvents(epoch, sendEvery) / 2);
-  if (received <= tagsMax) return undefined;
+  const receivedMessages =
+    sendEvery === null ? writtenMessages : Math.min(writtenMessages, countEvents(epoch, sendEvery) / 2);
+  if (receivedMessages <= tagsMax) return undefined;
   return (
     `mixnet.tagsMax lets a client accept ${groupDigits(tagsMax)} messages in an epoch, but each gets about ` +
-    `${describeNumber(received)} (tagsFull): shorten epoch, or write fewer messages`
+    `${describeNumber(receivedMessages)} (tagsFull): shorten epoch, or write fewer messages`
   );
 }
 

@@ -10,61 +10,72 @@ import { personsMax } from './store.ts';
 
 /** The manifest that decides for one person. */
 export interface Verdict {
-  /** For a revocation, it may have another spelling of the person's id. */
+  /** If this is a revocation, it may spell the person's id differently. */
   readonly consent: AnyConsent;
   /** Undefined if the manifest covers the use. */
   readonly fault: keyof typeof consentFaults | undefined;
-  /** Another manifest of the person for this use that has not ended either. A worker stores only one. */
+  /**
+   * Another manifest of the person for this use that is also in force. A worker stores only one manifest per person.
+   */
   readonly second?: AnyConsent;
 }
 
-/** A use whose time may be unknown. No consent has ended or is yet to begin then. */
+/** A use whose time may be unknown. If it is unknown, the periods of the consents are not checked. */
 export type UndatedUse = Omit<Use, 'at'> & { readonly at: string | undefined };
 
-function judgePerson(own: readonly AnyConsent[], use: UndatedUse): Verdict {
-  // A person's own manifest replaces the one from a table, but hides no revocation.
-  const hasSigned = own.some(({ signed }) => signed !== undefined);
-  const counting = own.filter(({ signed, revocation }) => !hasSigned || signed !== undefined || revocation !== null);
-  const ofUse = counting.filter((one) => one.purpose === use.purpose && one.dataProduct === use.dataProduct);
-  if (ofUse.length === 0) return { consent: counting[0]!, fault: 'otherUse' };
+function judgePerson(personManifests: readonly AnyConsent[], use: UndatedUse): Verdict {
+  // A manifest that the person has signed replaces a manifest from a table, unless that is a revocation.
+  const hasSigned = personManifests.some(({ signed }) => signed !== undefined);
+  const relevantManifests = personManifests.filter(
+    ({ signed, revocation }) => !hasSigned || signed !== undefined || revocation !== null,
+  );
+  const manifestsForUse = relevantManifests.filter(
+    (manifest) => manifest.purpose === use.purpose && manifest.dataProduct === use.dataProduct,
+  );
+  if (manifestsForUse.length === 0) return { consent: relevantManifests[0]!, fault: 'otherUse' };
 
-  const verdicts = ofUse.map((consent) => ({
+  const verdicts = manifestsForUse.map((consent) => ({
     consent,
     fault: faultOfConsent(consent, consent.subject, { ...use, at: use.at ?? consent.retention.from }),
   }));
-  const revoked = verdicts.find(({ fault }) => fault === 'revoked');
-  if (revoked !== undefined) return revoked;
+  const revokedVerdict = verdicts.find(({ fault }) => fault === 'revoked');
+  if (revokedVerdict !== undefined) return revokedVerdict;
 
-  // Only a consent that begins later renews one that has ended. A consent that began no later counts as ended too.
-  const expired = verdicts.filter(({ fault }) => fault === 'expired');
-  const standing = verdicts.filter(
+  // Only a consent that begins later renews an expired consent. A consent that began no later counts as expired too.
+  const expiredVerdicts = verdicts.filter(({ fault }) => fault === 'expired');
+  const unexpiredVerdicts = verdicts.filter(
     ({ consent, fault }) =>
-      fault !== 'expired' && expired.every((ended) => ended.consent.retention.from < consent.retention.from),
+      fault !== 'expired' && expiredVerdicts.every((ended) => ended.consent.retention.from < consent.retention.from),
   );
-  if (standing.length === 0) return expired[0]!;
+  if (unexpiredVerdicts.length === 0) return expiredVerdicts[0]!;
 
-  const chosen = standing.find(({ fault }) => fault === undefined) ?? standing[0]!;
-  const second = standing.find(({ consent }) => consent.hash !== chosen.consent.hash)?.consent;
-  return { ...chosen, ...(second && { second }) };
+  const chosenVerdict = unexpiredVerdicts.find(({ fault }) => fault === undefined) ?? unexpiredVerdicts[0]!;
+  const second = unexpiredVerdicts.find(({ consent }) => consent.hash !== chosenVerdict.consent.hash)?.consent;
+  return { ...chosenVerdict, ...(second && { second }) };
 }
 
 /** The verdict on each person, by subject. The caller has checked hashes and signatures. */
 export function judgeConsents(manifests: readonly AnyConsent[], use: UndatedUse): Map<string, Verdict> {
   const bySubject = Map.groupBy(manifests, ({ subject }) => subject);
-  const verdicts = new Map(Array.from(bySubject, ([subject, own]) => [subject, judgePerson(own, use)]));
+  const verdicts = new Map(
+    Array.from(bySubject, ([subject, personManifests]) => [subject, judgePerson(personManifests, use)]),
+  );
 
-  const revoked = new Map([...verdicts].filter(([, { fault }]) => fault === 'revoked'));
-  const findRevoked = makeSpellingFinder(revoked.keys());
+  const revokedBySubject = new Map([...verdicts].filter(([, { fault }]) => fault === 'revoked'));
+  const findRevoked = makeSpellingFinder(revokedBySubject.keys());
   for (const subject of verdicts.keys()) {
-    const [alike] = findRevoked(subject);
-    if (alike !== undefined && !revoked.has(subject)) verdicts.set(subject, revoked.get(alike)!);
+    const [revokedSpelling] = findRevoked(subject);
+    if (revokedSpelling !== undefined && !revokedBySubject.has(subject))
+      verdicts.set(subject, revokedBySubject.get(revokedSpelling)!);
   }
   return verdicts;
 }
 
-/** A sentence that names the ids of `subjects` which `others` has in another spelling. It is empty if there are none. */
-export function describeNearMatches(subjects: readonly string[], others: Iterable<string>): string {
-  const findAlike = makeSpellingFinder(others);
+/**
+ * A sentence that names the ids of `subjects` that `otherIds` has in another spelling; empty if there are no such ids.
+ */
+export function describeNearMatches(subjects: readonly string[], otherIds: Iterable<string>): string {
+  const findAlike = makeSpellingFinder(otherIds);
   const groups = subjects.map((subject) => [subject, ...findAlike(subject)]).filter((group) => group.length > 1);
   if (groups.length === 0) return '';
   return `Ids must match exactly, and these differ only in spelling: ${listSpellings(groups)}`;

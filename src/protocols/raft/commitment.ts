@@ -29,9 +29,9 @@ export function replaceEntry(step: RaftStep, entry: HeldEntry): void {
 
 /** Marks the first unverified entry as verified and saves it. */
 export function accept(step: RaftStep, entry: HeldEntry): void {
-  const verified = { ...entry, verified: true };
-  replaceEntry(step, verified);
-  storeEntry(step, verified);
+  const verifiedEntry = { ...entry, verified: true };
+  replaceEntry(step, verifiedEntry);
+  storeEntry(step, verifiedEntry);
   if (entry.configuration !== undefined) followConfiguration(step);
 }
 
@@ -45,16 +45,15 @@ export function acceptPlain(step: RaftStep): void {
 }
 
 /**
- * Answers the leader's newest frame. `before` is what this member had acknowledged when the step began; if that index
- * has grown, the other followers are notified too. Sends nothing while the term is not on disk: the answer follows once
- * it is.
+ * Answers the leader's newest frame. `indexBefore` is the index that this member had acknowledged when the step began.
+ * If that index has grown, the other followers are notified too. While the term is not on disk, the answer is delayed.
  */
-export function acknowledge(step: RaftStep, before: number): void {
+export function acknowledge(step: RaftStep, indexBefore: number): void {
   const { leader, standing, term, sequence, crashVector } = step.state;
   if (leader === null || standing !== 'follower' || !voteIsStored(step.state)) return;
   const index = acknowledgedIndex(step.state);
   say(step, leader, { kind: 'EntriesAnswered', term, sequence, accepted: true, index, crashVector });
-  if (index > before) sayToOthers(step, { kind: 'EntriesStored', term, index, crashVector }, leader);
+  if (index > indexBefore) sayToOthers(step, { kind: 'EntriesStored', term, index, crashVector }, leader);
 }
 
 /** Clears `mustReach` once a recovered member's disk holds everything that it may have acknowledged before. */
@@ -67,14 +66,14 @@ export function noteReached(step: RaftStep): void {
 export function advanceCommit(step: RaftStep): void {
   const { commitIndex } = step.state;
   if (commitIndex >= heldIndex(step.state)) return;
-  const next = Math.max(told(step.state), findCommittableIndex(step.state));
-  if (next <= commitIndex) return;
-  change(step, { commitIndex: next });
-  for (let index = commitIndex + 1; index <= next; index += 1) noteCommitted(step, index);
+  const newCommitIndex = Math.max(verifiedLeaderCommit(step.state), findCommittableIndex(step.state));
+  if (newCommitIndex <= commitIndex) return;
+  change(step, { commitIndex: newCommitIndex });
+  for (let index = commitIndex + 1; index <= newCommitIndex; index += 1) noteCommitted(step, index);
 }
 
 /** The leader's commit index (Figure 2, AppendEntries RPC, receiver 5), capped at the last verified entry. */
-function told(state: RaftState): number {
+function verifiedLeaderCommit(state: RaftState): number {
   return Math.min(state.knownCommitted, verifiedIndex(state));
 }
 
@@ -83,21 +82,21 @@ function told(state: RaftState): number {
  * earlier term is never committed by counting replicas, only through a later entry of this term (§5.4.2, Figure 8).
  */
 function findCommittableIndex(state: RaftState): number {
-  const agreed = state.standing === 'leader' ? heldIndex(state) : state.agreedIndex;
-  const index = Math.min(storedByMajority(state), agreed, verifiedIndex(state));
+  const agreedIndex = state.standing === 'leader' ? heldIndex(state) : state.agreedIndex;
+  const index = Math.min(storedByMajority(state), agreedIndex, verifiedIndex(state));
   return termAt(state, index) === state.term ? index : 0;
 }
 
 /** The highest index that a majority has stored. Allocates no list, because it runs on every event. */
 function storedByMajority(state: RaftState): number {
   const { self, members, followers, quorum } = state;
-  const own = members.includes(self) ? acknowledgedIndex(state) : 0;
+  const ownIndex = members.includes(self) ? acknowledgedIndex(state) : 0;
   const isStored = (index: number): boolean => {
-    let holders = own >= index ? 1 : 0;
+    let holders = ownIndex >= index ? 1 : 0;
     for (const { node, matchIndex } of followers) if (matchIndex >= index && members.includes(node)) holders += 1;
     return holders >= quorum;
   };
-  let highest = isStored(own) ? own : 0;
+  let highest = isStored(ownIndex) ? ownIndex : 0;
   for (const { matchIndex } of followers) if (matchIndex > highest && isStored(matchIndex)) highest = matchIndex;
   return highest;
 }
@@ -117,8 +116,8 @@ function noteCommitted(step: RaftStep, index: number): void {
 }
 
 function noteChange(step: RaftStep, index: number, { members, learners }: Configuration): void {
-  const before = configurationAt(step.state, index - 1).members;
-  const added = members.find((node) => !before.includes(node)) ?? null;
-  const removed = before.find((node) => !members.includes(node)) ?? null;
-  note(step, 'members-changed', { index, added, removed, before, members, learners });
+  const previousMembers = configurationAt(step.state, index - 1).members;
+  const added = members.find((node) => !previousMembers.includes(node)) ?? null;
+  const removed = previousMembers.find((node) => !members.includes(node)) ?? null;
+  note(step, 'members-changed', { index, added, removed, before: previousMembers, members, learners });
 }

@@ -10,7 +10,7 @@ import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Checkpoint, Entry, HeldEntry, RaftState } from './member.ts';
 
-/** The fields of a held entry that are the user's. */
+/** The fields that the user adds to an entry. */
 export type FieldsOf<Held extends HeldEntry> = Omit<Held, keyof HeldEntry>;
 
 /** A checkpoint split into records of at most 1 KiB each: the header, and rows for data that do not fit into it. */
@@ -29,18 +29,19 @@ export interface LogContents<State extends RaftState = RaftState> {
   /** The fields of an entry that are saved, besides index and term. */
   saved(entry: State['log'][number]): object;
   /**
-   * An entry as it comes from a leader's frame. Where this member has it already, as `held`, only what is new about it.
+   * Reads the user's fields of an entry from a leader's frame. If this member already has the entry, as `held`, it
+   * returns only the fields that are new.
    */
   received(
     entry: Entry,
     frame: object,
     held: State['log'][number] | undefined,
   ): Partial<FieldsOf<State['log'][number]>>;
-  /** An entry as it comes from the disk. */
+  /** Reads the user's fields of an entry from its record on the disk. */
   restored(record: ValueMap): FieldsOf<State['log'][number]>;
   /**
-   * Whether the user decides when this member accepts an entry, by `accept`. Until then it is like one that has not
-   * arrived: neither saved nor acknowledged nor applied. All others are accepted at once, in order.
+   * Whether the user decides when this member accepts an entry, by calling `accept`. Until then the entry is not saved,
+   * acknowledged or applied, as if it had not arrived. All other entries are accepted at once, in order.
    */
   mustVerify(entry: State['log'][number]): boolean;
 
@@ -48,13 +49,13 @@ export interface LogContents<State extends RaftState = RaftState> {
   announced(state: State): object;
   /** The extra fields that a leader sends with these entries. */
   sentWith(entries: readonly State['log'][number][], commitIndex: number): object;
-  /** What a member keeps of what its leader announced. */
+  /** The state fields that a member updates from the extra fields of its leader's frame. */
   heard(state: State, from: NodeId, frame: object): Partial<Omit<State, keyof RaftState>>;
 
   /** The observation data for a committed entry (distinct for distinct entries) and for a checkpoint. */
   describe(entry: State['log'][number]): ValueMap;
   describeCheckpoint(checkpoint: State['checkpoint']): ValueMap;
-  /** The canonical bytes of an entry or a checkpoint, where they may be larger than a frame. */
+  /** The size of the canonical encoding of an entry or a checkpoint. Needed if they may be larger than a frame. */
   bytesOf?(held: State['log'][number] | State['checkpoint']): number;
 
   /** Splits a checkpoint, without index and term, into disk records; `joined` is the inverse. */

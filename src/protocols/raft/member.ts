@@ -23,7 +23,7 @@ import { majorityOf } from './rules.ts';
  */
 export type RaftRole = 'returning' | 'follower' | 'asking' | 'candidate' | 'leader';
 
-/** Who the members should be. Versions start at 1, and a later wish has a higher one. */
+/** Who the members should be, also called a wish. Versions start at 1, and a later wish has a higher version. */
 export type DesiredMembership = { readonly version: number; readonly members: readonly NodeId[] };
 
 /** Who takes part in a log, from some entry on (configurations.ts). Both lists are in id order. */
@@ -31,7 +31,7 @@ export type Configuration = {
   readonly members: readonly NodeId[];
   /** Nodes that receive the log, but count in no majority. */
   readonly learners: readonly NodeId[];
-  /** The version of the wish that led to it. */
+  /** The version of the `DesiredMembership` that led to this configuration. */
   readonly version: number;
 };
 
@@ -39,7 +39,7 @@ export type Configuration = {
 export type Membership = {
   /** The members before the first entry, in id order. */
   readonly founders: readonly NodeId[];
-  /** By how many members the founders' quorum exceeds a majority. Later quorums do so, too. */
+  /** By how many members the founders' quorum exceeds a majority. Later quorums keep that margin. */
   readonly beyondMajority: number;
   readonly wish: DesiredMembership | null;
 };
@@ -49,9 +49,9 @@ export type Entry = { readonly index: number; readonly term: number; readonly co
 
 /** An entry of the log as one member holds it. */
 export type HeldEntry = Entry & {
-  /** Whether this member accepts what the entry says (contents.ts, `mustVerify`). Only then is it saved. */
+  /** Whether this member accepts the entry's contents (contents.ts, `mustVerify`). Only a verified entry is saved. */
   readonly verified: boolean;
-  /** Whether it is on this member's disk. */
+  /** Whether the entry is on this member's disk. */
   readonly stored: boolean;
 };
 
@@ -60,24 +60,25 @@ export type Checkpoint = { readonly index: number; readonly term: number; readon
 
 /**
  * For each member, in id order, the latest incarnation that started with lost state, as far as the sender knows; 0 if
- * none did. It accompanies every vote and acknowledgement, so that those which a member has forgotten are not counted
- * (see returning.ts, and crash-vectors.ts for members that were added).
+ * the member never lost state. The vector accompanies every vote and acknowledgement, so that promises which a member
+ * has forgotten are not counted (see returning.ts, and crash-vectors.ts for members that were added).
  */
 export type CrashVector = readonly number[];
 
-/** What a leader knows of another member (Figure 2: nextIndex, matchIndex), and when it heard of it. */
+/** What a leader knows of another member (Figure 2: nextIndex, matchIndex), and when that member last answered. */
 export type Follower = {
   readonly node: NodeId;
   readonly nextIndex: number;
   /**
-   * Entries up to here are on its disk in this term's log. Followers keep this of each other and of the leader, too.
+   * The last index of this term's log that is on the member's disk. Followers also track this index, for each other and
+   * for the leader.
    */
   readonly matchIndex: number;
-  /** When it answered this leader last, on this member's clock. */
+  /** When the member last answered this leader, on the leader's clock. */
   readonly answeredUs: Micros;
   /**
    * The sequence number of the frame with which the leader last lowered nextIndex. A connection delivers frames in
-   * order, so that frame already handles the rejection of any earlier one.
+   * order, so that frame already handles the rejection of any earlier frame.
    */
   readonly repairSequence: number;
 };
@@ -87,25 +88,26 @@ export type OwedSave = {
   readonly key: string;
   readonly value: Value;
   readonly ticket: string;
-  /** Whether the disk refused it; it is tried again. */
+  /** Whether the disk refused the save, which is then tried again. */
   readonly failed: boolean;
 };
 
 /** A checkpoint on its way to the disk. */
 export type SavingCheckpoint<State extends Checkpoint = Checkpoint> = {
   readonly checkpoint: State;
-  /** Records that are not acknowledged; the header follows once none is missing. */
+  /** The records that the disk has yet to acknowledge. The header is saved once this list is empty. */
   readonly missing: readonly string[];
-  /** The leader that sent it; null for one of the member's own. */
+  /** The leader that sent the checkpoint; null if this member made it. */
   readonly from: NodeId | null;
-  /** Records of the log that it makes obsolete. */
+  /** The records of the log that the checkpoint makes obsolete. */
   readonly obsolete: readonly string[];
 };
 
 /** Where a log ends. */
 export type LogPosition = { readonly lastTerm: number; readonly lastIndex: number };
-/** Where a log ends, and its configuration unless that is the first one. */
+/** Where a log ends. `configuration` is left out while the log still has its first configuration. */
 export type LogEnd = LogPosition & { readonly configuration?: Configuration };
+/** A member's term, and where its log ends. */
 export type Standpoint = LogEnd & { readonly term: number };
 
 /** `Held` is an entry, and `State` a checkpoint, with the user's fields. */
@@ -116,33 +118,37 @@ export type RaftState<Held extends HeldEntry = HeldEntry, State extends Checkpoi
   readonly membership?: Membership;
   /** How many members make a majority: more than half. */
   readonly quorum: number;
+  /** This member's incarnation, counted from 0. */
   readonly life: number;
   readonly standing: RaftRole;
-  /** Figure 2, persistent. Their record alternates between two slots; `voteSequence` counts its versions. */
+  /**
+   * `term` and `votedFor` are persistent (Figure 2). Their record alternates between two slots, and `voteSequence`
+   * counts its versions.
+   */
   readonly term: number;
   readonly votedFor: NodeId | null;
   readonly voteSequence: number;
-  /** The newest version of that record that is on disk; nothing that depends on a newer one is sent. */
+  /** The newest version of that record that is on disk. No message that depends on a newer version is sent. */
   readonly voteStored: number;
-  /** Whom to answer with a granted vote once it is on disk; null when no candidate waits. */
+  /** The candidate that is granted a vote once the vote is on disk; null if no candidate waits. */
   readonly voteOwed: NodeId | null;
   /** Entries after `checkpoint.index`, without gaps. */
   readonly log: readonly Held[];
   /** Committed state up to where the log begins; index 0 before there is any. */
   readonly checkpoint: State;
-  /** Counts checkpoints that are complete on disk; its parity tells the slot of the newest. */
+  /** Counts the checkpoints that are complete on disk. Its parity gives the slot of the newest checkpoint. */
   readonly checkpointVersion: number;
-  /** The checkpoint being saved, or null. One received from the leader is also put in `checkpoint` immediately. */
+  /** The checkpoint being saved, or null. A checkpoint from the leader is also put in `checkpoint` immediately. */
   readonly savingCheckpoint: SavingCheckpoint<State> | null;
   readonly commitIndex: number;
   /** The commit index reported by a leader, capped at the point up to which this log matches the leader's. */
   readonly knownCommitted: number;
-  /** Up to where this log is known to agree with that of the leader of this term. */
+  /** The index up to which this log is known to agree with the log of this term's leader. */
   readonly agreedIndex: number;
   readonly leader: NodeId | null;
-  /** When a frame of the leader came last. */
+  /** When the last frame of the leader arrived. */
   readonly heardLeaderUs: Micros;
-  /** Who granted the vote or pre-vote that is asked for now. */
+  /** The members that have granted the current request for a vote or pre-vote. */
   readonly grantedBy: readonly NodeId[];
   /** Counts requests for pre-votes and for the other members' state (StandingRequested). */
   readonly attempt: number;
@@ -153,8 +159,8 @@ export type RaftState<Held extends HeldEntry = HeldEntry, State extends Checkpoi
   /** During recovery: the state that each other member reported, and whether it was recovering too. */
   readonly told: readonly (Standpoint & { readonly node: NodeId; readonly returning: boolean })[];
   /**
-   * The log position that this member may have acknowledged before it lost state. It votes only for logs at least as
-   * up-to-date, and campaigns only once its own is. Null if it lost nothing.
+   * The log position that this member may have acknowledged before it lost state. The member votes only for logs at
+   * least as up-to-date, and campaigns only once its own log is. Null if its disk lacks nothing.
    */
   readonly mustReach: LogEnd | null;
   /** This member's own element is the incarnation in which it last had to recover. */
@@ -163,7 +169,7 @@ export type RaftState<Held extends HeldEntry = HeldEntry, State extends Checkpoi
   readonly standingsOwed: readonly { readonly node: NodeId; readonly life: number; readonly attempt: number }[];
   /** Saves that are not acknowledged, in the order in which they were issued. */
   readonly owedSaves: readonly OwedSave[];
-  /** Counts saves of this incarnation, to tell them apart. */
+  /** Counts the saves of this incarnation, so that each has its own ticket. */
   readonly saveSequence: number;
   /**
    * Since when this member has been blocked on its disk without a response, and whether that is too long; null if it is
@@ -202,11 +208,11 @@ export function firstState<State extends Checkpoint>(
   life: number,
   checkpoint: State,
 ): RaftState<never, State> {
-  const all = inIdOrder(members);
+  const sortedMembers = inIdOrder(members);
   return {
     self,
-    members: all,
-    quorum: majorityOf(all.length),
+    members: sortedMembers,
+    quorum: majorityOf(sortedMembers.length),
     life,
     standing: 'follower',
     term: 0,
@@ -226,10 +232,10 @@ export function firstState<State extends Checkpoint>(
     grantedBy: [],
     attempt: 0,
     sequence: 0,
-    followers: all.filter((node) => node !== self).map(unheardFollower),
+    followers: sortedMembers.filter((node) => node !== self).map(unheardFollower),
     told: [],
     mustReach: null,
-    crashVector: all.map(() => 0),
+    crashVector: sortedMembers.map(() => 0),
     standingsOwed: [],
     owedSaves: [],
     saveSequence: 0,

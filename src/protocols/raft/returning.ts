@@ -4,7 +4,7 @@
  * Of n = 2f + 1 members, at most f are crashed, partitioned or have lost state at one time. A recovering (`returning`)
  * member promises nothing until f + 1 others that are not recovering have reported their term and log position (B.
  * Liskov, J. Cowling, VRR §4.3). It then adopts the highest term, treats its vote in that term as cast, and votes only
- * for logs at least as up-to-date as the most up-to-date of all.
+ * for logs at least as up-to-date as the most up-to-date of those reported and its own.
  *
  * Why that suffices. Take any majority of f + 1 that elected a leader in term T or stored an entry, and that includes
  * the member's former incarnation. It has f other members, and f + 1 of the 2f others have reported, so at least one,
@@ -24,9 +24,9 @@
  * track for each member the incarnation in which it last lost state. A member saves that incarnation before it answers
  * the recovering one, and every promise carries its sender's vector.
  *
- * Where members change, the member may also have forgotten configurations. So each report names that of its log, and
- * the reports that count are those of the members in the most up-to-date log. As in an election, a majority of them
- * intersects every majority that can have decided anything which that log lacks.
+ * Where members change, the member may also have forgotten configurations. So each report names its log's
+ * configuration, and only the reports of the members in the most up-to-date log count. As in an election, a majority of
+ * them intersects every majority that can have decided anything which that log lacks.
  */
 import { inIdOrder, type NodeId } from '../../kernel/ids.ts';
 import {
@@ -47,11 +47,11 @@ import { change, note, say, type RaftStep } from './step.ts';
  * Merges another member's crash vector, and discards the votes and acknowledgements of members that have since lost
  * state.
  */
-export function learnCrashes(step: RaftStep, told: CrashVector): void {
+export function learnCrashes(step: RaftStep, reportedVector: CrashVector): void {
   const { self, crashVector } = step.state;
-  if (told.every((number, place) => number === crashVector[place])) return;
-  for (const node of nodesIn(step.state, told)) {
-    const life = lifeIn(step.state, told, node);
+  if (reportedVector.every((number, place) => number === crashVector[place])) return;
+  for (const node of nodesIn(step.state, reportedVector)) {
+    const life = lifeIn(step.state, reportedVector, node);
     if (node === self || life <= lifeIn(step.state, crashVector, node)) continue;
     change(step, {
       crashVector: withLife(step.state, node, life),
@@ -61,7 +61,7 @@ export function learnCrashes(step: RaftStep, told: CrashVector): void {
   }
 }
 
-/** Asks all others for their term and log position. Repeat it while this member is recovering. */
+/** Asks all other members for their term and log position. Call it repeatedly while this member is recovering. */
 export function askStandings(step: RaftStep): void {
   const { standing, life } = step.state;
   if (standing !== 'returning') return;
@@ -71,12 +71,12 @@ export function askStandings(step: RaftStep): void {
   concludeReturn(step);
 }
 
-/** The other nodes that may be members. Those on this member's disk may all have been replaced. */
+/** The other nodes that may be members. The members that this member's disk names may all have been replaced. */
 function possibleMembers(state: RaftState): readonly NodeId[] {
-  const own = state.followers.map(({ node }) => node);
-  const reported = [promisedLog(state), ...state.told].flatMap((log) => nodesOf(configurationOf(state, log)));
-  const wished = state.membership?.wish?.members ?? [];
-  return inIdOrder(new Set([...own, ...reported, ...wished])).filter((node) => node !== state.self);
+  const knownNodes = state.followers.map(({ node }) => node);
+  const reportedNodes = [promisedLog(state), ...state.told].flatMap((log) => nodesOf(configurationOf(state, log)));
+  const desiredMembers = state.membership?.wish?.members ?? [];
+  return inIdOrder(new Set([...knownNodes, ...reportedNodes, ...desiredMembers])).filter((node) => node !== state.self);
 }
 
 const configurationOf = (state: RaftState, log: LogEnd): Configuration =>
@@ -84,14 +84,14 @@ const configurationOf = (state: RaftState, log: LogEnd): Configuration =>
 
 /** Records on disk that another member lost state, and answers after that. */
 export function hearStandingRequest(step: RaftStep, node: NodeId, { life, attempt }: StandingRequested): void {
-  const known = lifeIn(step.state, step.state.crashVector, node);
-  if (life < known) return;
-  if (life > known) {
+  const knownLife = lifeIn(step.state, step.state.crashVector, node);
+  if (life < knownLife) return;
+  if (life > knownLife) {
     learnCrashes(step, withLife(step.state, node, life));
     storeVote(step);
   }
-  const others = step.state.standingsOwed.filter((owed) => owed.node !== node);
-  change(step, { standingsOwed: [...others, { node, life, attempt }] });
+  const otherRequests = step.state.standingsOwed.filter((owed) => owed.node !== node);
+  change(step, { standingsOwed: [...otherRequests, { node, life, attempt }] });
   payStandings(step);
 }
 
@@ -119,30 +119,34 @@ export function hearStanding(step: RaftStep, node: NodeId, message: StandingTold
   if (standing !== 'returning' || message.life !== life) return;
   const { term, lastIndex, lastTerm, returning } = message;
   const report = withConfiguration({ node, term, lastIndex, lastTerm, returning }, message.configuration);
-  change(step, { told: [...told.filter((one) => one.node !== node), report] });
+  change(step, { told: [...told.filter((other) => other.node !== node), report] });
   concludeReturn(step);
 }
 
-/** A configuration, and those that its members have reported. */
+/** Lists a configuration, and the configurations that its members have reported. */
 function configurationsAround(state: RaftState, configuration: Configuration): readonly Configuration[] {
   const reports = state.told.filter(({ node }) => configuration.members.includes(node));
   return [configuration, ...reports.map((report) => configurationOf(state, report))];
 }
 
-/** Whether a majority of a configuration that is not recovering has reported, or all its other members. */
+/** Whether enough members of a configuration have reported: a majority that is not recovering, or all other members. */
 function haveEnoughReported(state: RaftState, configuration: Configuration): boolean {
   const { self, told } = state;
   const { members } = configuration;
-  const firm = told.filter(({ node, returning }) => members.includes(node) && !returning);
-  if (firm.length >= quorumAmong(state, members)) return true;
-  // Without the other one of two, this member may have decided with a third that was being added or removed.
-  const awaited = members.length > 2 ? members : configurationsAround(state, configuration).flatMap(nodesOf);
-  return awaited.every((node) => node === self || told.some((report) => report.node === node));
+  const intactReports = told.filter(({ node, returning }) => members.includes(node) && !returning);
+  if (intactReports.length >= quorumAmong(state, members)) return true;
+  // In a configuration of two, this member may have formed a majority without the other member, together with a third
+  // node that was being added or removed.
+  const awaitedNodes = members.length > 2 ? members : configurationsAround(state, configuration).flatMap(nodesOf);
+  return awaitedNodes.every((node) => node === self || told.some((report) => report.node === node));
 }
 
-/** The most up-to-date of this member's log and these. */
+/** The most up-to-date log among `logs` and this member's own. */
 function furthestOf(state: RaftState, logs: readonly LogEnd[]): LogEnd {
-  return logs.reduce((most, log) => (isAtLeastAsAdvanced(most, log) ? most : log), promisedLog(state));
+  return logs.reduce(
+    (furthestLog, log) => (isAtLeastAsAdvanced(furthestLog, log) ? furthestLog : log),
+    promisedLog(state),
+  );
 }
 
 /** Ends recovery once enough members have answered. */
@@ -151,11 +155,12 @@ function concludeReturn(step: RaftStep): void {
   const { told } = state;
   const configuration = configurationOf(state, furthestOf(state, told));
   if (!haveEnoughReported(state, configuration)) return;
-  const term = told.reduce((latest, one) => Math.max(latest, one.term), state.term);
-  // An entry that only a learner holds is not committed, and no candidate could offer it. Under a sole member it is.
+  const term = told.reduce((latest, other) => Math.max(latest, other.term), state.term);
+  // An entry that only a learner holds is not committed, and no candidate could offer it, so learners' reports are
+  // ignored. If the configuration has a single member, such an entry is committed, and they count.
   const voters = new Set(configurationsAround(state, configuration).flatMap(({ members }) => members));
-  const binding = told.filter(({ node }) => voters.has(node) || configuration.members.length === 1);
-  const furthest = furthestOf(state, binding);
+  const bindingReports = told.filter(({ node }) => voters.has(node) || configuration.members.length === 1);
+  const furthest = furthestOf(state, bindingReports);
   const { lastIndex, lastTerm } = furthest;
   const end = withConfiguration({ lastIndex, lastTerm }, furthest.configuration);
   const mustReach = isAtLeastAsAdvanced(lastOf(state), furthest) ? null : end;

@@ -11,17 +11,17 @@ export function majorityOf(count: number): number {
   return Math.floor(count / 2) + 1;
 }
 
-/** How many of `count` members may fail while the others still make a majority. */
+/** How many of `count` members may fail while the remaining members still make a majority. */
 export function survives(count: number): number {
   return count - majorityOf(count);
 }
 
-/** §5.4.1: the log with the later last term is the more up-to-date one; of equal terms, the longer one. */
+/** §5.4.1: the log with the later last term is more up-to-date. If the last terms are equal, the longer log is. */
 export function isAtLeastAsAdvanced(a: LogPosition, b: LogPosition): boolean {
   return a.lastTerm > b.lastTerm || (a.lastTerm === b.lastTerm && a.lastIndex >= b.lastIndex);
 }
 
-/** The entry at an index; undefined where the log has none, or has it in its checkpoint only. */
+/** The entry at an index; undefined if the log has no such entry, or if a checkpoint has replaced it. */
 export function entryAt<Held extends HeldEntry>({ log, checkpoint }: RaftState<Held>, index: number): Held | undefined {
   return log[index - checkpoint.index - 1];
 }
@@ -37,22 +37,22 @@ export function heldIndex({ log, checkpoint }: RaftState): number {
 }
 
 /**
- * Every step asks how far a log is verified and stored. One that is longer than this is walked once, and not each time.
+ * Every step asks how far a log is verified and stored. For a log with more entries than this, the answer is cached.
  */
 const shortLogMax = 32;
 
 function walkedOnceIfLong(walk: (log: readonly HeldEntry[]) => number): (log: readonly HeldEntry[]) => number {
-  const remembered = memoizeByIdentity(walk);
-  return (log) => (log.length > shortLogMax ? remembered(log) : walk(log));
+  const cachedWalk = memoizeByIdentity(walk);
+  return (log) => (log.length > shortLogMax ? cachedWalk(log) : walk(log));
 }
 
-const verifiedEntries = walkedOnceIfLong((log) => {
+const countVerifiedEntries = walkedOnceIfLong((log) => {
   let count = 0;
   while (count < log.length && log[count]!.verified) count += 1;
   return count;
 });
 
-const storedEntries = walkedOnceIfLong((log) => {
+const countStoredEntries = walkedOnceIfLong((log) => {
   let count = 0;
   while (count < log.length && log[count]!.stored) count += 1;
   return count;
@@ -60,7 +60,7 @@ const storedEntries = walkedOnceIfLong((log) => {
 
 /** The last index up to which every entry is verified. */
 export function verifiedIndex({ checkpoint, log }: RaftState): number {
-  return checkpoint.index + verifiedEntries(log);
+  return checkpoint.index + countVerifiedEntries(log);
 }
 
 /** Whether the checkpoint that the log begins after is on disk. */
@@ -68,14 +68,14 @@ export function checkpointIsStored({ checkpoint, savingCheckpoint }: RaftState):
   return savingCheckpoint === null || savingCheckpoint.checkpoint.index > checkpoint.index;
 }
 
-/** The last index up to which everything is verified and on disk; 0 while the log's beginning is not. */
+/** The last index up to which everything is verified and on disk; 0 while the log's checkpoint is not on disk. */
 export function storedIndex(state: RaftState): number {
-  return checkpointIsStored(state) ? state.checkpoint.index + storedEntries(state.log) : 0;
+  return checkpointIsStored(state) ? state.checkpoint.index + countStoredEntries(state.log) : 0;
 }
 
 /**
- * The last log position that a member campaigns with and compares candidates to. Entries that it has not verified are
- * not part of it: they are like frames that have not arrived.
+ * The last log position that a member campaigns with and compares candidates to. Unverified entries do not count: they
+ * are like frames that have not arrived.
  */
 export function lastOf(state: RaftState): LogPosition {
   const lastIndex = verifiedIndex(state);
@@ -89,11 +89,11 @@ export function lastStoredOf(state: RaftState): LogPosition {
 }
 
 /**
- * `lastStoredOf`, as if the checkpoint were on disk. One that is still being saved has replaced entries that this member
- * acknowledged. It is committed, so every later leader reaches it.
+ * Like `lastStoredOf`, but as if the checkpoint were on disk. A checkpoint that is still being saved has replaced
+ * entries that this member acknowledged. The checkpoint is committed, so every later leader reaches it.
  */
 export function lastPromisedOf(state: RaftState): LogPosition {
-  const lastIndex = state.checkpoint.index + storedEntries(state.log);
+  const lastIndex = state.checkpoint.index + countStoredEntries(state.log);
   return { lastIndex, lastTerm: termAt(state, lastIndex) ?? 0 };
 }
 
@@ -104,34 +104,34 @@ export function voteIsStored({ voteStored, voteSequence }: RaftState): boolean {
 
 /**
  * Whether this member waits for its disk before it can promise more: for its term and vote, an entry, or the checkpoint
- * that its log begins with. Checkpoints of its own and removals only free disk space.
+ * that its log begins with. It does not wait for its own checkpoints or for removals, which only free disk space.
  */
 export function awaitsDisk(state: RaftState): boolean {
   if (!voteIsStored(state) || !checkpointIsStored(state)) return true;
   const { log } = state;
-  for (let place = storedEntries(log); place < log.length; place += 1) {
+  for (let place = countStoredEntries(log); place < log.length; place += 1) {
     if (log[place]!.verified && !log[place]!.stored) return true;
   }
   return false;
 }
 
 /**
- * Up to where this member promises, in its term, to hold the log of the term's leader: verified, on
- * disk, known to agree, and with the term itself on disk.
+ * The index up to which this member promises to hold the log of its term's leader. Those entries are verified, on disk
+ * and known to agree, and the term itself is on disk.
  */
 export function acknowledgedIndex(state: RaftState): number {
   if (!voteIsStored(state) || state.standing === 'returning') return 0;
-  const stored = storedIndex(state);
-  return state.standing === 'leader' ? stored : Math.min(state.agreedIndex, stored);
+  const lastStoredIndex = storedIndex(state);
+  return state.standing === 'leader' ? lastStoredIndex : Math.min(state.agreedIndex, lastStoredIndex);
 }
 
 /** The first unverified entry; undefined if there is none. */
 export function firstUnverified<Held extends HeldEntry>(state: RaftState<Held>): Held | undefined {
-  const place = verifiedEntries(state.log);
+  const place = countVerifiedEntries(state.log);
   return place < state.log.length ? state.log[place] : undefined;
 }
 
-/** The other members with one of them changed. */
+/** Copies `followers` with some fields of one follower changed. */
 export function withFollower(
   followers: readonly Follower[],
   node: string,

@@ -26,11 +26,12 @@ export type Profile = {
   readonly unbondingBlocks: number;
 };
 
-/** A block that is not final yet, or only just. `slot` is the number of the last slot that had a use for it. */
+/** A block that is not final yet, or has only just become final. `slot` is the last slot that needed the block. */
 export type HeldBlock = { readonly block: Block; readonly slot: number; readonly executed: Executed | null };
 
 /**
- * The first proposal of a view, with its leader's verified signature. `body` is about the signatures inside its block.
+ * The first proposal of a view, with its leader's verified signature. `body` says how far the signatures inside its
+ * block have been checked.
  */
 export type Proposal = { readonly ballot: Ballot; readonly body: 'unchecked' | 'checking' | 'valid' | 'invalid' };
 
@@ -55,8 +56,8 @@ export type Stored =
   | { readonly what: 'handover'; readonly record: Omit<HandoverRecord, 'ref'> };
 
 /**
- * A record on its way to the disk. `announces` is observed, and `finalSlot` counts, once it and all before it are
- * there.
+ * A record on its way to the disk. Once this record and all earlier records are saved, the events in `announces` are
+ * observed and `finalSlot` takes effect.
  */
 export type Write = Stored & {
   readonly id: number;
@@ -78,49 +79,51 @@ export type Archive = {
   readonly handovers: readonly HandoverRecord[];
 };
 
-/** What another validator says of itself. */
+/** What another validator, the claimant, has reported about its progress. */
 export type Claim = {
   readonly height: number;
   /** The slot number that this validator has to reach before the claimant counts for its greeting. */
   readonly slot: number | null;
-  /** Requests in a row that it left unanswered. */
+  /** How many requests in a row the claimant has left unanswered. */
   readonly failures: number;
   readonly isAsked: boolean;
-  /** Once it has claimed a height that lies an unbonding period ahead: the tick until which it may prove that. */
+  /** If the claimant has claimed a height an unbonding period ahead: the tick until which it may prove that height. */
   readonly provesUntil: number | null;
 };
 
 export type Sync = {
   readonly claims: ByNode<Claim>;
-  /** The request under way, and the tick at which it has failed. */
+  /** The request under way, and the tick at which it times out. */
   readonly request: { readonly peer: NodeId; readonly untilTick: number } | null;
   /**
-   * The greatest height that was claimed at the last tick. Less than a few blocks behind, a validator first waits for
-   * consensus.
+   * The greatest height that had been claimed at the last tick. A validator that is only a few blocks behind first
+   * waits for consensus.
    */
   readonly overdueHeight: number;
   /** Whether every validator has answered, or has had a period to do so. */
   readonly hasListened: boolean;
-  /** The tick at which its tip last moved. */
+  /** The tick at which this validator's tip last moved. */
   readonly movedTick: number;
   readonly isExpired: boolean;
-  /** A checkpoint ahead of the tip, for which it needs a snapshot. */
+  /** A checkpoint ahead of the tip, for which this validator needs a snapshot. */
   readonly checkpoint: Checkpoint | null;
 };
 
 export type ValidatorContext = {
   readonly profile: Profile;
-  /** The newest final block that it has executed, and the proof of that; null at the genesis. */
+  /**
+   * The ledger after the newest final block that was executed. `head` proves that block, and is null at the genesis.
+   */
   tip: Ledger;
   head: Head | null;
   isHalted: boolean;
 
-  // Of the epoch `tip.set.epoch`.
+  // Consensus in the epoch `tip.set.epoch`.
   voter: Voter;
-  /** Its index among the members; −1 where it only follows. */
+  /** This validator's index among the members; −1 if it only follows the chain. */
   seat: number;
   quorum: number;
-  /** The view for which its timers run. */
+  /** The view for which the timers are running. */
   timedView: number;
   /** Whether the leader's wait for transactions is over. */
   hasWaited: boolean;
@@ -133,18 +136,19 @@ export type ValidatorContext = {
 
   // Signing.
   signer: Signer;
-  /** Whether it has caught up with a quorum since its start, or since it lost its log. */
+  /** Whether this validator has caught up with a quorum since it started, or since it lost its log. */
   isGreeted: boolean;
   toSign: readonly Ballot[];
   unlogged: readonly Certificate[];
   /** Nothing is signed while the vault changes the signer, nor after a failed write until the next tick. */
   isSigningPaused: boolean;
-  /** What the log held at the start, of epochs that it has yet to enter. */
+  /** The entries that the log held at the start for epochs that this validator has yet to enter. */
   log: readonly LogEntry[];
 
   blocks: { readonly [digest: Digest]: HeldBlock };
-  /** What it has asked peers for a moment ago, and the blocks that it would take. */
+  /** What this validator has recently requested from peers. */
   asked: readonly string[];
+  /** The blocks that this validator would accept from peers. */
   wantedBlocks: readonly Digest[];
   mempool: Mempool;
   evidence: readonly Evidence[];
@@ -152,17 +156,21 @@ export type ValidatorContext = {
   archive: Archive;
   writes: readonly Write[];
   nextWrite: number;
-  /** Of what is on the disk, that which one step could not observe. */
+  /** Events that are already on the disk, but were too many for one step to observe. */
   announcements: readonly LedgerEvent[];
   sync: Sync;
 
-  /** Status periods since the start. */
+  /** The number of status periods since the start. */
   tick: number;
   /** The tick of each validator's latest vote, late ones included. */
   heard: ByNode<number>;
-  /** In this period: by peer, the cost of its requests; by id, the transactions that were passed on again. */
+  /**
+   * Budgets used in this period: the cost of each peer's requests, and by id the transactions that were passed on
+   * again.
+   */
   spent: { readonly [account: string]: number };
-  /** By peer, the tick until which it is ignored; the epoch and last tick of its subscription. */
+  /** The tick until which each peer is ignored. */
   muted: ByNode<number>;
+  /** The subscribed peers, each with the epoch and the last tick of its subscription. */
   followers: ByNode<{ readonly epoch: number; readonly untilTick: number }>;
 };

@@ -31,7 +31,9 @@ const probeTimeoutUs: Micros = 5_000_000;
 const attemptsPerMember = 4;
 /** A leader that has handed over does not stand for election for this many time-outs, so that another member wins. */
 const electionTimeoutsToAbstain = 5;
-/** A bypassed member may serve again early, to make room for bypassing another one, but not before this time. */
+/**
+ * A bypassed member may serve again early, so that another member can be bypassed, but not before this time has passed.
+ */
 const bypassedUsMin: Micros = 20_000_000;
 
 // What a member does when it gets the requests of another member's node.
@@ -57,10 +59,11 @@ function trackAndReportStray(step: AggregatorStep, node: NodeId, round: number):
   if (agreement.leader === null) return;
   const member = takesPart(ledger, node) ? membersOfWorker(context, node)?.server : agreement.leader;
   if (member === undefined || member === agreement.self) return;
-  const found = findRow(strays, node);
-  const known = found !== undefined && nowUs - found.latestUs < forgottenAfterUs ? found : undefined;
-  const sinceUs = known?.member === member && known.round === round ? known.sinceUs : nowUs;
-  const waitUs = known?.waitUs ?? strandedAfterUs + estimateModelTransferUs(context);
+  const storedStray = findRow(strays, node);
+  const recentStray =
+    storedStray !== undefined && nowUs - storedStray.latestUs < forgottenAfterUs ? storedStray : undefined;
+  const sinceUs = recentStray?.member === member && recentStray.round === round ? recentStray.sinceUs : nowUs;
+  const waitUs = recentStray?.waitUs ?? strandedAfterUs + estimateModelTransferUs(context);
   const isStranded = nowUs - sinceUs >= waitUs;
   const wait = isStranded ? { sinceUs: nowUs, waitUs: 2 * waitUs } : { sinceUs, waitUs };
   step.set({ strays: putRow(strays, { node, member, round, latestUs: nowUs, ...wait }) });
@@ -74,7 +77,7 @@ function estimateModelTransferUs({ ledger, workers }: AggregatorContext): Micros
 
 // What a member does when a node cannot reach it.
 
-/** Another member reports that a node cannot reach this one. Probes that node, unless a probe is under way. */
+/** Probes a node that another member has reported as unable to reach this member, unless a probe is under way. */
 function probeStrandedNode(step: AggregatorStep, { from, message }: EventOf<'NodeStranded'>): void {
   if (!acceptMember(step, from)) return;
   const { node } = message;
@@ -87,7 +90,9 @@ function endProbe(step: AggregatorStep, { from }: EventOf<'ReachConfirmed'>): vo
   if (from === step.state.probe?.node) step.set({ probe: null });
 }
 
-/** If the probed node has not answered in time, this member is cut off from it, and hands its duties to the others. */
+/**
+ * If the probed node has not answered in time, this member is cut off from it, and hands its duties to other members.
+ */
 export function handOverIfProbeUnanswered(step: AggregatorStep): void {
   const { probe } = step.state;
   if (!probe || step.mono - probe.sentUs < probeTimeoutUs) return;
@@ -96,7 +101,7 @@ export function handOverIfProbeUnanswered(step: AggregatorStep): void {
   else handOverLead(step);
 }
 
-/** Hands this member's workers and its lead to the others, unless too many members have just done the same. */
+/** Hands this member's workers and its lead to the other members, unless too many members have just done the same. */
 export function handOverWorkersAndLead(step: AggregatorStep): void {
   const { self, members } = step.state.agreement;
   if (!bypassMember(step, self)) return;
@@ -111,7 +116,7 @@ function handOverLead(step: AggregatorStep): void {
   applyRaftOutcome(step, giveUpLead(agreement, 'unreachable'));
 }
 
-// What every member does when another one declines to serve workers.
+// What every member does when another member declines to serve workers.
 
 function bypassDecliningMember(step: AggregatorStep, { from }: EventOf<'ServingDeclined'>): void {
   if (acceptMember(step, from)) bypassMember(step, from);
@@ -119,8 +124,8 @@ function bypassDecliningMember(step: AggregatorStep, { from }: EventOf<'ServingD
 
 /** Whether at least half of the members would still serve workers if this node were bypassed. */
 export function hasRoomToBypass(step: AggregatorStep, node: NodeId): boolean {
-  const others = bypassedMembers(step).filter((member) => member.node !== node);
-  return others.length < Math.floor(step.state.agreement.members.length / 2);
+  const otherBypassed = bypassedMembers(step).filter((member) => member.node !== node);
+  return otherBypassed.length < Math.floor(step.state.agreement.members.length / 2);
 }
 
 /**
@@ -128,17 +133,17 @@ export function hasRoomToBypass(step: AggregatorStep, node: NodeId): boolean {
  * member that has been bypassed longest serves again.
  */
 export function bypassMember(step: AggregatorStep, node: NodeId): boolean {
-  const before = step.state;
-  const others = bypassedMembers(step).filter((member) => member.node !== node);
+  const contextBefore = step.state;
+  const otherBypassed = bypassedMembers(step).filter((member) => member.node !== node);
   if (!hasRoomToBypass(step, node)) {
-    const oldest = others.shift();
+    const oldest = otherBypassed.shift();
     if (oldest === undefined || step.mono - oldest.sinceUs < bypassedUsMin) return false;
   }
-  step.set({ bypassed: [...others, { node, sinceUs: step.mono }] });
-  if (!leads(before)) return true;
+  step.set({ bypassed: [...otherBypassed, { node, sinceUs: step.mono }] });
+  if (!leads(contextBefore)) return true;
   step.observe('aggregator-bypassed', { aggregator: node });
   republishServing(step);
-  reassignWorkers(step, before);
+  reassignWorkers(step, contextBefore);
   openNextRound(step);
   return true;
 }

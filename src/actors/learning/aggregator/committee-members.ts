@@ -25,12 +25,13 @@ type TrainingRun = {
 
 /** An aggregator's Raft state before it has read its disk. */
 export function initialRaftState({ self, incarnation, config }: StartInput): RoundCommitState {
-  const { aggregator: declared = [] } = config['known'] as { readonly [role: string]: readonly NodeId[] };
-  const { committee: founders = declared, firstIncarnation } = (config['trainingRun'] ?? {}) as TrainingRun;
-  // `life` is 0 only at a member's first start, when an empty disk is expected. Later it means that records were lost.
+  const { aggregator: declaredAggregators = [] } = config['known'] as { readonly [role: string]: readonly NodeId[] };
+  const { committee: founders = declaredAggregators, firstIncarnation } = (config['trainingRun'] ?? {}) as TrainingRun;
+  // `life` is 0 only at a member's first start, when an empty disk is expected. At a later start, an empty disk means
+  // that records were lost.
   const life = incarnation === firstIncarnation ? 0 : incarnation;
   // A scenario may ask for a quorum above the majority. The founders keep that margin.
-  const beyondMajority = committeeOptionsOf(config).quorum - majorityOf(declared.length);
+  const beyondMajority = committeeOptionsOf(config).quorum - majorityOf(declaredAggregators.length);
   const quorum = Math.min(founders.length, majorityOf(founders.length) + beyondMajority);
   return { ...firstMember(self, founders, life), quorum };
 }
@@ -49,14 +50,17 @@ export function requestMembersOfRoster(
 }
 
 /**
- * The committed membership and those that are proposed, each with its quorum; null while the member recovers its
+ * The committed configuration and the proposed configurations, each with its quorum; null while the member recovers its
  * records.
  */
 export function committeeViewOf(agreement: RoundCommitState): CommitteeMembership | null {
   if (agreement.standing === 'returning') return null;
   const { commitIndex } = agreement;
-  const uncommitted = entriesAfter(agreement, commitIndex, heldIndex(agreement));
-  const all = [configurationAt(agreement, commitIndex), ...uncommitted.flatMap((entry) => entry.configuration ?? [])];
-  const configurations = all.map(({ members }) => ({ members, quorum: quorumAmong(agreement, members) }));
+  const uncommittedEntries = entriesAfter(agreement, commitIndex, heldIndex(agreement));
+  const logConfigurations = [
+    configurationAt(agreement, commitIndex),
+    ...uncommittedEntries.flatMap((entry) => entry.configuration ?? []),
+  ];
+  const configurations = logConfigurations.map(({ members }) => ({ members, quorum: quorumAmong(agreement, members) }));
   return { commitIndex, configurations };
 }

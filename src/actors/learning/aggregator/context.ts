@@ -83,7 +83,7 @@ export type PartSum = {
   readonly counted: readonly NodeId[];
   readonly refused: readonly { readonly worker: NodeId; readonly reason: string; readonly detail?: string }[];
 };
-/** The results of the leader's tasks for a round: the merge, and those of assessing.ts. */
+/** The results of the leader's tasks for a round: the merge, and the tasks of assessing.ts. */
 export type MergeResult = ServerState & {
   readonly weights: BlobRef;
   readonly total?: BlobRef;
@@ -104,7 +104,9 @@ export type SecureSumState = {
   readonly exposed?: number;
   /** The number of workers that were invited to the sum. The quorum is a fraction of this number. */
   readonly invited: number;
-  /** The step of the protocol that is under way; null before the first. The next fields track its requests. */
+  /**
+   * The step of the protocol that is under way; null before the first step. The next fields track that step's requests.
+   */
   readonly serving: Serving | null;
   readonly answers: Bodies;
   readonly declined: { readonly [worker: NodeId]: string };
@@ -114,7 +116,7 @@ export type SecureSumState = {
   /** Set once enough workers have answered a step, which shows that the exchange of keys has succeeded. */
   readonly hadKeys?: true;
 };
-/** Names one selection of workers. A round has further draws if the workers of the first are too few. */
+/** Names one selection of workers. A round has further draws if the first draw yields too few workers. */
 export type DrawOfRound = { readonly round: number; readonly draw: number };
 /** The draw that a leader began last. `requests` is how often it had requested the round's parts by then. */
 export type PendingDraw = {
@@ -158,7 +160,9 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly agreement: RoundCommitState;
   /** The committed state, as far as this member has applied it. */
   readonly ledger: CheckpointState;
-  /** The last leader that this member has heard of; null if there was none yet, or if it was this member itself. */
+  /**
+   * The last leader that this member has heard of; null if it has heard of no leader, or if it was the leader itself.
+   */
   readonly ledBy: NodeId | null;
 
   // As a member.
@@ -166,13 +170,13 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly workers: NodeTable<ServedWorker>;
   /** The term and version of the list of serving members from which `workers` was computed. */
   readonly dividedBy: { readonly term: number; readonly version: number };
-  /** The round that this member collects for; 0 while none is open. */
+  /** The round whose updates this member collects; 0 while no round is open. */
   readonly openRound: number;
   /** The last round that this member opened without observing `round-opened`, since it neither served nor led. */
   readonly unobservedRound?: number | null;
   /** The part that was offered last; null before the first. */
   readonly offered: OfferedPart | null;
-  /** Every part that this member offered for the open round, since the leader may have merged an earlier one. */
+  /** Every part that this member offered for the open round, since the leader may have merged an earlier offer. */
   readonly offers: readonly { readonly round: number; readonly samples: number; readonly fingerprint: number }[];
   /** The leader's newest request for a part, which this member answers even if some updates are missing. */
   readonly requested: { readonly term: number; readonly round: number; readonly attempt: number };
@@ -199,9 +203,12 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   /** The newest claim of each worker whose witness this member is (removing.ts). */
   readonly claims: NodeTable<WitnessClaim>;
   readonly proofs: NodeTable<EquivocationProof>;
-  /** The entry that is being recomputed; null while none is. */
+  /** The entry that is being recomputed, or null. */
   readonly verifying: { readonly index: number; readonly term: number; readonly key: string } | null;
-  /** The checkpoints whose lists of workers a task is writing to a blob, and reading from one (list-tasks.ts). */
+  /**
+   * `writing` is the checkpoint whose list of workers a task is writing to a blob. `reading` is the checkpoint whose
+   * list a task is reading (list-tasks.ts).
+   */
   readonly writing?: ListedCheckpoint | null;
   readonly reading?: ListedCheckpoint | null;
   /**
@@ -221,7 +228,9 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   // Only once a node has failed to reach a member (bypassing-members.ts).
   /** The nodes that keep asking this member, although another member should answer them. */
   readonly strays?: RosterTree<Stray>;
-  /** The node that this member is probing, because another member has reported that it cannot reach this one. */
+  /**
+   * The node that this member is probing, because another member has reported that the node cannot reach this member.
+   */
   readonly probe?: { readonly node: NodeId; readonly sentUs: Micros } | null;
   /** The bypassed members, oldest first. */
   readonly bypassed?: readonly BypassedMember[];
@@ -248,7 +257,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly requests: number;
   /** Whether the open round has timed out. */
   readonly overdue: boolean;
-  /** The parts whose merge is under way; null while none is. */
+  /** The merge that is under way, with its parts, or null. */
   readonly merging: {
     readonly key: string;
     readonly parts: readonly OfferedPart[];
@@ -258,7 +267,7 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   } | null;
   /** The clients that have subscribed to reports of the rounds and of the end. They are not Raft's followers. */
   readonly followers: readonly NodeId[];
-  /** The round whose model is being evaluated; 0 while none is. */
+  /** The round whose model is being evaluated; 0 while no evaluation runs. */
   readonly evaluating: number;
   /** The newest round whose evaluation has ended, with a result or with a lasting failure. */
   readonly evaluated: number;

@@ -1,6 +1,6 @@
 /**
  * Finds what an attack replaces in a message of a user's own roles: each `Tensors` and `Packed`, and the first field
- * that is a plain `Vector`. If no field is one, the attack replaces each nested, optional or nullable `Vector`.
+ * that is a plain `Vector`. If there is no such field, the attack replaces each nested, optional or nullable `Vector`.
  */
 import type { IssuedCommand } from '../../../authoring/actors/define.ts';
 import { unknownName } from '../../../authoring/actors/handlers/mistakes.ts';
@@ -16,11 +16,11 @@ import { replaceStored, tensorKindKey, type Path, type Stored } from '../../../m
 import { isPackedRef } from '../../../ml/own-jobs/packed.ts';
 import { Vector } from '../../../protocols/learning/own-roles/vector.ts';
 
-/** Where the messages of one kind have their numbers. */
+/** Which fields of a kind of message hold the numbers that an attack forges. */
 export type AttackedFields = {
-  /** The first field that is a plain `Vector`; null if there is none. */
+  /** The first field that is a plain `Vector`, or null. */
   readonly field: string | null;
-  /** Set if more than that field is forged. It names the fields whose vectors are forged beside the tensors. */
+  /** Set if more than `field` is forged. It names the fields whose vectors are forged in addition to the tensors. */
   readonly vectorFields?: readonly string[];
 };
 
@@ -28,14 +28,17 @@ export type AttackedFields = {
 export type AttackedMessage = AttackedFields & {
   readonly kind: string;
   readonly isModel: boolean;
-  /** The fields whose vectors attacks leave as they are. It is left out if there are none. */
+  /** The fields whose vectors attacks leave unchanged. Left out if there are no such fields. */
   readonly spared?: readonly string[];
 };
 
 /** What an attack replaces in one message: its vector, or several parts if its kind has `vectorFields`. */
 export type Sent = Vector | MessageParts;
 
-/** Reads from a protocol where a kind of message has its numbers. Throws if it has none. */
+/**
+ * Reads from a protocol which fields of a kind of message hold numbers to forge. Throws if the message has no vector or
+ * tensors.
+ */
 export function findAttacked(
   { name, fields: { messages } }: Protocol,
   kind: string,
@@ -45,28 +48,28 @@ export function findAttacked(
     throw unknownName(`the protocol "${name}" has no message`, kind, Object.keys(messages));
   }
   const schemas = messages[kind]!;
-  const withVectors = Object.keys(schemas).filter((one) =>
-    listSchemas(schemas[one]!.ast).some(({ annotations }) => annotations?.[tensorKindKey] === 'vector'),
+  const fieldsWithVectors = Object.keys(schemas).filter((fieldName) =>
+    listSchemas(schemas[fieldName]!.ast).some(({ annotations }) => annotations?.[tensorKindKey] === 'vector'),
   );
   const hasTensors = Object.values(schemas).some(({ ast }) => findBlobSize(ast)?.statesOwnSize !== undefined);
-  if (withVectors.length === 0 && !hasTensors) {
+  if (fieldsWithVectors.length === 0 && !hasTensors) {
     const remedy = 'give it a field that is a Vector, Tensors or Packed, such as update: Vector';
     throw new Error(`learning() names the message ${kind}, which has no vector: ${remedy}`);
   }
 
-  const field = withVectors.find((one) => schemas[one] === Vector) ?? null;
-  if (field === null) return { kind, field, isModel, vectorFields: withVectors };
+  const field = fieldsWithVectors.find((fieldName) => schemas[fieldName] === Vector) ?? null;
+  if (field === null) return { kind, field, isModel, vectorFields: fieldsWithVectors };
   // Forging the further vectors too would change the runs of roles that were written for version 0.4.0.
-  const spared = withVectors.filter((one) => one !== field);
+  const spared = fieldsWithVectors.filter((fieldName) => fieldName !== field);
   return { kind, field, isModel, ...(hasTensors && { vectorFields: [field] }), ...(spared.length > 0 && { spared }) };
 }
 
-/** Tells the user of the vectors that an attack leaves honest, because the result could pass for robustness. */
+/** Warns the user of the vectors that an attack leaves honest, because the result could be mistaken for robustness. */
 export function warnOfSparedVectors({ kind, field, spared }: AttackedMessage): void {
   if (spared === undefined) return;
-  const others = spared.join(' and ');
+  const sparedNames = spared.join(' and ');
   warnOnce(
-    `among the vectors of the message ${kind}, attacks forge only ${field}, and leave ${others} honest: ` +
+    `among the vectors of the message ${kind}, attacks forge only ${field}, and leave ${sparedNames} honest: ` +
       `to have all of them forged, put them into a struct, as in vectors: Schema.Struct({ ${field}: Vector, … })`,
   );
 }
@@ -81,12 +84,12 @@ export function findAttackedMessage(
 
 /** Each `Vector`, `Tensors` and `Packed` in a value. */
 export function listStored(value: Value): Stored[] {
-  const found: Stored[] = [];
-  replaceStored(value, (stored) => found.push(stored));
-  return found;
+  const storedValues: Stored[] = [];
+  replaceStored(value, (stored) => storedValues.push(stored));
+  return storedValues;
 }
 
-/** The blob of a `Vector`, or of a `Packed` that was made of one; undefined for any other value. */
+/** The blob of a `Vector`, or of a `Packed` that was made from a `Vector`; undefined for any other value. */
 export function findVectorBlob(value: Value): BlobRef | undefined {
   if (isPackedRef(value)) return value.tensors === undefined ? value.packedValues : undefined;
   return isBlobRef(value) ? value : undefined;

@@ -20,7 +20,7 @@ export type OverheardMessage = MessageRound & {
 type Vectors = Readonly<Record<NodeId, Sent | null>>;
 
 type HeardExchange = MessageRound & {
-  /** By sender, its latest vector. */
+  /** The latest vector of each sender. */
   readonly bySender: Vectors;
   /** By receiver and then by sender. */
   readonly byReceiver: Readonly<Record<NodeId, Vectors>>;
@@ -28,7 +28,7 @@ type HeardExchange = MessageRound & {
 
 /** The vectors that one attacker has overheard. */
 export type OverheardVectors = {
-  /** In the order of their rounds. */
+  /** An exchange holds the messages of one kind and round. The exchanges are sorted by round. */
   readonly exchanges: readonly HeardExchange[];
   /** The nodes for which the attacker has waited in vain. It waits for such a node again once that node has sent. */
   readonly absent: readonly NodeId[];
@@ -40,38 +40,40 @@ export const nothingOverheard: OverheardVectors = { exchanges: [], absent: [] };
 /** In a decentralised training, distant nodes may be this many rounds ahead of the attacker's neighbours. */
 const exchangesMax = 64;
 
-const isSame = (a: MessageRound, b: MessageRound): boolean => a.kind === b.kind && a.round === b.round;
+const isSameExchange = (a: MessageRound, b: MessageRound): boolean => a.kind === b.kind && a.round === b.round;
 
 /** Adds a message. Exchanges before `roundMin` are forgotten, so that their vectors can be freed. */
 export function addMessage(
   { exchanges, absent }: OverheardVectors,
-  heard: OverheardMessage,
+  message: OverheardMessage,
   roundMin: number,
 ): OverheardVectors {
-  const { kind, round, from, to, vector } = heard;
-  const { bySender = {}, byReceiver = {} } = exchanges.find((one) => isSame(one, heard)) ?? {};
-  const changed = {
+  const { kind, round, from, to, vector } = message;
+  const { bySender = {}, byReceiver = {} } = exchanges.find((candidate) => isSameExchange(candidate, message)) ?? {};
+  const updatedExchange = {
     kind,
     round,
     bySender: { ...bySender, [from]: vector },
     byReceiver: { ...byReceiver, [to]: { ...byReceiver[to], [from]: vector } },
   };
-  const others = exchanges.filter((one) => !isSame(one, heard) && one.round >= roundMin);
+  const otherExchanges = exchanges.filter(
+    (candidate) => !isSameExchange(candidate, message) && candidate.round >= roundMin,
+  );
   return {
-    exchanges: [...others, changed].sort((a, b) => a.round - b.round).slice(-exchangesMax),
+    exchanges: [...otherExchanges, updatedExchange].sort((a, b) => a.round - b.round).slice(-exchangesMax),
     absent: absent.filter((node) => node !== from),
   };
 }
 
-/** Those of `nodes` that have not sent in an exchange, and for which the attacker still waits. */
+/** Lists the `nodes` that have not sent in an exchange, and for which the attacker still waits. */
 export function listAwaitedSenders(
   { exchanges, absent }: OverheardVectors,
   exchange: MessageRound,
   nodes: readonly NodeId[],
 ): NodeId[] {
-  const { bySender = {} } = exchanges.find((one) => isSame(one, exchange)) ?? {};
-  const isAbsent = new Set(absent);
-  return nodes.filter((node) => !Object.hasOwn(bySender, node) && !isAbsent.has(node));
+  const { bySender = {} } = exchanges.find((candidate) => isSameExchange(candidate, exchange)) ?? {};
+  const absentNodes = new Set(absent);
+  return nodes.filter((node) => !Object.hasOwn(bySender, node) && !absentNodes.has(node));
 }
 
 /** What one receiver merges. Both lists are in id order, and `liars` includes the attacker. */
@@ -85,20 +87,26 @@ const honestMin = 2;
 
 /** What the node `to` gets in an exchange in which the attacker `self` sends to it. */
 export function findInputs({ exchanges }: OverheardVectors, exchange: MessageRound, self: NodeId, to: NodeId): Inputs {
-  const { bySender = {}, byReceiver = {} } = exchanges.find((one) => isSame(one, exchange)) ?? {};
-  const sent = { ...byReceiver[to] };
-  // A peer merges its own vector too. It does not send that to itself, but it sends it to others.
+  const { bySender = {}, byReceiver = {} } = exchanges.find((candidate) => isSameExchange(candidate, exchange)) ?? {};
+  const vectorsBySender = { ...byReceiver[to] };
+  // A peer merges its own vector too. It sends no message to itself, so the vector that it sent to other nodes is used.
   const isPeer = parseNodeId(to)?.role === parseNodeId(self)?.role;
-  if (isPeer && Object.hasOwn(bySender, to)) sent[to] = bySender[to]!;
+  if (isPeer && Object.hasOwn(bySender, to)) vectorsBySender[to] = bySender[to]!;
 
-  const liars = inIdOrder([self, ...Object.keys(sent).filter((node) => sent[node] === null)]);
-  // In an asynchronous protocol, few others work on the same round. Their latest earlier vectors then stand in.
-  if (Object.values(sent).filter((vector) => vector !== null).length < honestMin) {
-    const earlier = exchanges.filter(({ kind, round }) => kind === exchange.kind && round < exchange.round);
-    for (const [from, vector] of earlier.toReversed().flatMap((one) => Object.entries(one.byReceiver[to] ?? {}))) {
-      if (vector !== null && !Object.hasOwn(sent, from) && !Object.hasOwn(bySender, from)) sent[from] = vector;
+  const liars = inIdOrder([self, ...Object.keys(vectorsBySender).filter((node) => vectorsBySender[node] === null)]);
+  // In an asynchronous protocol, few nodes work on the same round. Their latest vectors of earlier rounds are then
+  // used.
+  if (Object.values(vectorsBySender).filter((vector) => vector !== null).length < honestMin) {
+    const earlierExchanges = exchanges.filter(({ kind, round }) => kind === exchange.kind && round < exchange.round);
+    for (const [from, vector] of earlierExchanges
+      .toReversed()
+      .flatMap((candidate) => Object.entries(candidate.byReceiver[to] ?? {}))) {
+      if (vector !== null && !Object.hasOwn(vectorsBySender, from) && !Object.hasOwn(bySender, from))
+        vectorsBySender[from] = vector;
     }
   }
-  const honest = inIdOrder(Object.keys(sent)).flatMap((from) => (sent[from] ? [{ from, vector: sent[from] }] : []));
+  const honest = inIdOrder(Object.keys(vectorsBySender)).flatMap((from) =>
+    vectorsBySender[from] ? [{ from, vector: vectorsBySender[from] }] : [],
+  );
   return { honest, liars };
 }

@@ -1,7 +1,7 @@
 /**
  * Tracks which nodes are ready for a training, have declined it, or are silent.
  *
- * Each node reports to the registrar (see queue.ts) alone, so the other nodes do not learn why it has declined.
+ * Each node reports only to the registrar (see queue.ts), so other nodes do not learn its reason for declining.
  */
 import * as Schema from 'effect/Schema';
 import { compareNodeIds, type NodeId } from '../../../kernel/ids.ts';
@@ -20,10 +20,13 @@ import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
 /** What a node tells the registrar: that it has loaded a training, or its reason for declining the training. */
 export const LoadReport = Schema.Struct({
   number: Schema.Int,
-  /** Earlier releases send none. */
+  /** The id of the training. Earlier releases do not send it. */
   id: Schema.optionalKey(Schema.String),
   reason: Schema.NullOr(Schema.String),
-  /** How many peers the loaded training can do without. The registrar's own peer may have failed to load it. */
+  /**
+   * How many peers may be absent from the loaded training. Peers report it, because the registrar's own peer may have
+   * failed to load the training.
+   */
   absentMax: Schema.optionalKey(Schema.Int),
   /** Sent by a peer that has the last model. */
   result: Schema.optionalKey(PlayResult),
@@ -33,7 +36,7 @@ export type LoadReport = typeof LoadReport.Type;
 /** What the registrar has last heard from a node. */
 export type Attendee = {
   readonly heardAt: Micros;
-  /** The training of the node's latest report. */
+  /** The number of the training in the node's latest report. */
   readonly number: number | null;
   /** For whom the node's actor waited at that time. */
   readonly waiting: string | null;
@@ -41,7 +44,7 @@ export type Attendee = {
   readonly result?: PlayResult;
 };
 
-/** In microseconds. Stewards are also watched between trainings, where no options give a period. */
+/** In microseconds. The limit is fixed, because stewards are also watched between trainings, when no options apply. */
 const silenceRule = { silentFrom: 15_000_000 };
 
 /** How many declines are kept; the oldest are dropped first. */
@@ -49,7 +52,7 @@ const declinesMax = 2_000;
 
 const shorten = (text: string | null): string | null => text && printable(abridged(text, reasonLengthMax));
 
-/** The registrar may sign a peer's result, so it keeps only the known fields. */
+/** Keeps only the known fields of a peer's result, because the registrar may sign it. */
 function cleanResult({ how, round, reason, files }: PlayResult): PlayResult {
   return {
     how,
@@ -59,7 +62,7 @@ function cleanResult({ how, round, reason, files }: PlayResult): PlayResult {
   };
 }
 
-/** The time at which a node will count as silent, unless a message from it comes first. */
+/** The time at which a node will count as silent, unless it sends a message first. */
 export const silentAt = ({ state }: QueueStep, node: NodeId): Micros =>
   (state.attendees[node]?.heardAt ?? 0) + silenceRule.silentFrom;
 
@@ -68,39 +71,47 @@ export const isNodeSilent = ({ state, mono }: QueueStep, node: NodeId): boolean 
   judgeSilence(silenceRule, mono - (state.attendees[node]?.heardAt ?? 0)) === 'silent';
 
 /** Notes that a node is alive, with its report and for whom its actor waits. */
-export function hearNode(step: QueueStep, node: NodeId, given: LoadReport | null, waiting: string | null): void {
+export function hearNode(
+  step: QueueStep,
+  node: NodeId,
+  receivedReport: LoadReport | null,
+  waiting: string | null,
+): void {
   const { attendees, list } = step.state;
-  const id = given === null ? undefined : list.trainings[given.number - 1]?.id;
+  const id = receivedReport === null ? undefined : list.trainings[receivedReport.number - 1]?.id;
   // A report counts only if the list has the same training under that number.
-  const isOfListed = id !== undefined && (given!.id ?? id) === id;
-  const report = isOfListed ? given : null;
+  const isAboutListedTraining = id !== undefined && (receivedReport!.id ?? id) === id;
+  const report = isAboutListedTraining ? receivedReport : null;
   const number = report?.number ?? attendees[node]?.number ?? null;
   const { result, absentMax } = report ?? attendees[node] ?? {};
-  const ofPeer = { ...(result && { result: cleanResult(result) }), ...(absentMax !== undefined && { absentMax }) };
-  const attendee = { heardAt: step.mono, number, waiting: shorten(waiting), ...ofPeer };
+  const peerFields = { ...(result && { result: cleanResult(result) }), ...(absentMax !== undefined && { absentMax }) };
+  const attendee = { heardAt: step.mono, number, waiting: shorten(waiting), ...peerFields };
   step.set({ attendees: { ...attendees, [node]: attendee } });
   if (report !== null) saveDecline(step, node, report.number, shorten(report.reason));
 }
 
-/** A `reason` of null takes an earlier decline back. */
+/** Saves why a node declines a training. A `reason` of null withdraws an earlier decline. */
 function saveDecline(step: QueueStep, node: NodeId, number: number, reason: string | null): void {
-  const earlier = step.state.declines.find((decline) => decline.node === node && decline.number === number);
-  if ((earlier?.reason ?? null) === reason) return;
+  const previousDecline = step.state.declines.find((decline) => decline.node === node && decline.number === number);
+  if ((previousDecline?.reason ?? null) === reason) return;
 
-  const others = step.state.declines.filter((decline) => decline !== earlier);
-  const declines = (reason === null ? others : [...others, { number, node, reason }]).slice(-declinesMax);
+  const otherDeclines = step.state.declines.filter((decline) => decline !== previousDecline);
+  const declines = (reason === null ? otherDeclines : [...otherDeclines, { number, node, reason }]).slice(-declinesMax);
   step.set({ declines });
   step.store(declinesRecord, declines, ['declinesSaved']);
 }
 
-/** A merge of two lists has given this number to another training, so the reports about it no longer count. */
+/** Forgets the reports about a number, because a merge of two lists has given that number to another training. */
 export function forgetReports(step: QueueStep, number: number): void {
   for (const { node } of declinesOf(step, number)) saveDecline(step, node, number, null);
 
-  const attendees = Object.entries(step.state.attendees).map(([node, heard]) => [node, { ...heard, number: null }]);
-  const own = step.state.report?.number === number ? null : step.state.report;
-  step.set({ attendees: Object.fromEntries(attendees), report: own });
-  hearNode(step, step.state.config.node, own, null);
+  const attendees = Object.entries(step.state.attendees).map(([node, attendee]) => [
+    node,
+    { ...attendee, number: null },
+  ]);
+  const ownReport = step.state.report?.number === number ? null : step.state.report;
+  step.set({ attendees: Object.fromEntries(attendees), report: ownReport });
+  hearNode(step, step.state.config.node, ownReport, null);
 }
 
 function warnIfDeclinesUnsaved(step: QueueStep, failure: string | null): void {
@@ -113,8 +124,8 @@ export function declinesOf({ state }: QueueStep, number: number): Decline[] {
 }
 
 /** Makes the report of the steward's own node. */
-export function reportOwn(step: QueueStep, { number, reason, ...ofPeer }: LoadReport): void {
-  const report = { number, reason, id: step.state.list.trainings[number - 1]!.id, ...ofPeer };
+export function reportOwn(step: QueueStep, { number, reason, ...peerFields }: LoadReport): void {
+  const report = { number, reason, id: step.state.list.trainings[number - 1]!.id, ...peerFields };
   if (reason !== null) observeOwn(step, 'queue-declined', { number, reason });
   step.set({ report, isReportNew: true });
   hearNode(step, step.state.config.node, report, null);

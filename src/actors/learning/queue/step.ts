@@ -22,7 +22,7 @@ import type { TrainingTurn } from './turn.ts';
 
 export interface QueueState {
   list: SignedList;
-  /** Proposed changes of the list, in order. The first one is under way. */
+  /** Proposed changes of the list, in order. The first change is under way. */
   listChanges: readonly ListChange[];
   /** The registrar decides nothing before this time, because its disk has failed. */
   decideAt: Micros;
@@ -45,7 +45,10 @@ export interface QueueState {
   isReportNew: boolean;
   /** At the registrar: the latest news from each node, since the registrar's last start. */
   attendees: Readonly<Record<NodeId, Attendee>>;
-  /** Why nodes have declined trainings. The registrar knows the reasons of all nodes, and a follower only its own. */
+  /**
+   * Why nodes have declined trainings. The registrar knows the reasons of all nodes, and a follower only its own
+   * reasons.
+   */
   declines: readonly Decline[];
   /** In a training among peers: the result of this steward's own node, once that has finished. */
   ownResult?: OwnResult;
@@ -65,8 +68,8 @@ export const followsTrainings = (id: NodeId, { roles }: SignedRoster): boolean =
 
 /** The members that may have the list or the files of a training, beginning with the registrar. */
 export function trainingSourcesOf(step: QueueStep): NodeId[] {
-  const others = otherMembers(step).filter((id) => followsTrainings(id, step.state.roster!));
-  return step.isRegistrar ? others : [step.state.config.registrar, ...others];
+  const otherSources = otherMembers(step).filter((id) => followsTrainings(id, step.state.roster!));
+  return step.isRegistrar ? otherSources : [step.state.config.registrar, ...otherSources];
 }
 
 /** Observes something about the steward's own node. */

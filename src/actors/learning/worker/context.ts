@@ -45,7 +45,8 @@ export type StoredShard = {
 };
 
 /** The digest of the shard on a worker's disk, which an aggregator therefore need not send again. */
-export const heldDigestOf = (held: StoredShard | null): string | null => held?.sealed?.of ?? held?.shard?.blob ?? null;
+export const heldDigestOf = (storedShard: StoredShard | null): string | null =>
+  storedShard?.sealed?.of ?? storedShard?.shard?.blob ?? null;
 
 /**
  * What a worker carries from round to round: the state of its local training, such as personal layers or control
@@ -98,13 +99,13 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly leaveAfterRound: number | null;
   /** The aggregator that serves this worker: it gets the heartbeats and the updates. */
   readonly aggregator: NodeId | null;
-  /** Aggregators that have failed to answer since the last answer from any. */
+  /** The aggregators that have failed to answer since the worker last got an answer from any aggregator. */
   readonly avoided: readonly NodeId[];
   /** Redirects that were followed in the present attempt. */
   readonly redirects: number;
   /** A second aggregator, which receives the digest of the update. */
   readonly witness: NodeId | null;
-  /** The worker's shard; null until it is given one. For the quadratic model, a shard has no data. */
+  /** The worker's shard; null until it has received a shard. For the quadratic model, a shard has no data. */
   readonly held: StoredShard | null;
   /** Attempts of the current request, from 1; the count continues from seeking an aggregator through joining. */
   readonly attempt: number;
@@ -130,17 +131,17 @@ export interface WorkerContext extends WithPresence, HostSettings {
   readonly failure: string | null;
   /** The transfer of the update, while the worker waits for a receipt. */
   readonly submitted: (Transfer & { readonly to: NodeId }) | null;
-  /** How long updates take to reach the aggregator; null until one has been measured. */
+  /** How long updates take to reach the aggregator; null until a transfer has been measured. */
   readonly pace: TransferPace | null;
   /** The number of heartbeats that the worker has sent since it last heard from an aggregator. */
   readonly unheard: number;
-  /** Whether the worker is about to ask another aggregator which one serves it, because its own is silent. */
+  /** Whether the worker's aggregator is silent, so that the worker is about to ask another aggregator who serves it. */
   readonly wondering: boolean;
   /** The newest round in which the worker's update was acknowledged. */
   readonly answered: number;
-  /** The number of heartbeats sent so far, which is also the sequence number of the last one. */
+  /** The number of heartbeats sent so far, which is also the sequence number of the last heartbeat. */
   readonly heartbeats: number;
-  /** The last round that the worker refused after a restart, because its disk knows a later one. */
+  /** The last round that the worker refused after a restart, because its disk has a later round. */
   readonly refusedRound?: number;
   /** The last report of the worker's device; only with `selection.devices`. */
   readonly device?: DeviceReport;
@@ -169,7 +170,7 @@ export type ShardHeld = { readonly type: 'ShardHeld' };
 /** The fields that any answer of an aggregator resets. Spread them last, because V8 is slow to add fields to a copy. */
 export const resetOnAnswer = { unheard: 0, wondering: false, avoided: [], redirects: 0 } as const;
 
-/** The aggregator that serves a worker which has found one. */
+/** The aggregator that serves a worker. Call it only once the worker has found an aggregator. */
 export const aggregatorOf = ({ aggregator }: WorkerContext): NodeId =>
   present(aggregator, 'the aggregator of a worker');
 
@@ -181,7 +182,7 @@ export function firstWorkerContext(input: StartInput): WorkerContext {
   const kept = resumedStateOf(input.config, presence.self) as WorkerState | undefined;
   return {
     // A worker that rests silently does not announce itself to the bootstraps, because it would have to keep repeating
-    // that. No node needs to look it up there.
+    // the announcement. No node needs to look the worker up there.
     presence: restsSilently(options) ? { ...presence, isUnlisted: true } : presence,
     options,
     leaveAfterRound,

@@ -33,7 +33,7 @@ type Observations = PrivateTrainingData & Record<string, ValueMap>;
 
 /**
  * `CopyingStep` shares one merger among all roles. V8 copies fastest where it meets few shapes, so workers have their
- * own.
+ * own merger.
  */
 const merger = new Merger();
 

@@ -15,11 +15,11 @@ export type WorkLease = {
   readonly slashed: bigint;
   /** `running`, the outcome, or `undone` for a paid lease that a conviction has voided. */
   readonly outcome: string;
-  /** In words: why it was audited, a planted error, the findings, and disputes. */
+  /** In words: why the lease was audited, any planted error, the findings, and disputes. */
   readonly checks: readonly string[];
 };
 
-/** What a lease of data has beside its summary as a job. */
+/** The fields of a data lease that its summary as a job lacks. */
 export type LeaseOfData = {
   readonly job: string;
   readonly name: string;
@@ -34,7 +34,7 @@ export type OfferedProduct = {
   readonly owner: string;
   readonly purpose: string;
   readonly price: bigint;
-  /** Its size and limits in words. Events do not report them. */
+  /** The product's size and limits in words. Events do not report them. */
   readonly details?: string;
 };
 
@@ -50,7 +50,10 @@ export interface Overview {
   readonly products: readonly OfferedProduct[];
   readonly members: readonly MemberSummary[];
   readonly balances: Balances;
-  /** By account. The events of a run give the score after its last change, without the decay since then. */
+  /**
+   * The reputation of each account. The events of a run give the score after its last change, without the decay since
+   * then.
+   */
   readonly reputations: ReadonlyMap<string, number>;
 }
 

@@ -1,6 +1,7 @@
 /**
- * The state of the part `work`. Peers appear in it by their public keys, so that a name that is reused inherits
- * nothing.
+ * The state of a peer's part `work`, which does federated training among peers: as a worker that trains for other
+ * peers, and as a coordinator that runs the rounds. Peers appear in the state by their public keys, so that a new peer
+ * with a reused name inherits nothing.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { StartInput } from '../../../kernel/contract.ts';
@@ -29,7 +30,10 @@ export type WorkTable<Entry> = { readonly [key: string]: Entry };
 /** What to do with a result, as a plain value (continuations.ts). */
 export type Continuation = { readonly name: string; readonly data: Value };
 
-/** Bundles and packets get their bytes only once there is a session, whose key they need. */
+/**
+ * A request as it waits to be sent. Bundles and packets get their bytes only once there is a session, because they need
+ * its key.
+ */
 export type Question =
   | Exclude<RequestBody, { kind: 'Deploy' | 'Packet' }>
   | { readonly kind: 'Deploy'; readonly source: BundleSource }
@@ -38,7 +42,7 @@ export type Question =
 export type PendingRequest = {
   readonly key: string;
   readonly question: Question;
-  /** Null while it waits for a session. */
+  /** Null while the request waits for a session. */
   readonly sentAt: Micros | null;
   readonly deadline: Micros;
   readonly next: Continuation;
@@ -67,7 +71,9 @@ export type CurvePoint = {
 /** The id of the owner's operation, or a worker's key with the id of its request. */
 export type Submitter = string | { readonly key: string; readonly id: string };
 
-/** `code` identifies the installation that built the model. */
+/**
+ * The last model that a worker trained. For a model from a bundle, `code` identifies the installed code that built it.
+ */
 type ReceivedModel = Pick<HeldModel, 'round' | 'weights'> & {
   readonly settings: Order;
   readonly coordinator: string;
@@ -80,25 +86,31 @@ export type Installation = BundleCode & { readonly source: string | null };
 /** How far the first peer of a scenario has sent its bundle. */
 export type Deployment = {
   readonly isSending: boolean;
-  /** The keys of the workers that have it. */
+  /** The keys of the workers that have the bundle. */
   readonly delivered: readonly string[];
   /** When the training may begin; null until every worker has been tried once. */
   readonly readyAt: Micros | null;
 };
 
 export type WorkState = {
-  /** The part then does nothing, so that it overwrites none. */
+  /**
+   * Whether the disk holds records in the format of a later version of Orrery. The part then stays idle, so as not to
+   * overwrite them.
+   */
   readonly hasLaterRecords: boolean;
+  /** The counter in the last id that `newId` made. */
   readonly serial: number;
   readonly requests: WorkTable<PendingRequest>;
   /** Tasks and saves under way. */
   readonly awaited: WorkTable<Continuation>;
   readonly timers: WorkTable<{ readonly at: Micros; readonly next: Continuation }>;
+  /** The calls of `gather` (continuations.ts) that still wait for replies. A missing reply is null. */
   readonly gatherings: WorkTable<{ readonly replies: readonly (ReplyBody | null)[]; readonly next: Continuation }>;
   readonly ratings: WorkTable<Rating>;
   readonly log: readonly string[];
 
   // As a worker.
+  /** The keys of the peers that the owner has authorized. */
   readonly authorized: readonly string[];
   /** By `KEY/NAME`. */
   readonly bundles: WorkTable<OpenedBundle>;
@@ -108,7 +120,7 @@ export type WorkState = {
   readonly callBackUntil: WorkTable<Micros>;
   readonly trainingFor: readonly string[];
   readonly done: { readonly rounds: number; readonly samples: number; readonly loss: number | null };
-  /** The last model that it trained, with the key of its coordinator. */
+  /** The last model that this node trained, with the key of its coordinator. */
   readonly received: ReceivedModel | null;
 
   // As a coordinator.
@@ -122,12 +134,13 @@ export type WorkState = {
   /** Workers that rounds do not wait for, with the reason. */
   readonly absent: WorkTable<string>;
   /**
-   * Why the last attempt of a peer failed, until one succeeds. A worker that answers a probe is no longer absent, but
-   * may fail again. This node's own entry is about a merge.
+   * Why each peer's last attempt failed. An entry stays until an attempt succeeds, even if the worker has answered a
+   * probe and is no longer absent. The entry under this node's own key says why its last merge failed.
    */
   readonly failures?: WorkTable<string>;
   /** Submitted gradients for the next round. */
   readonly submitted: readonly (Update & { readonly submitter: Submitter })[];
+  /** Why the training has stopped or cannot begin, for the owner; null if nothing is wrong. */
   readonly problem: string | null;
 
   /** The least time that a request waits, where the scenario or its carrier sets one. */
@@ -141,7 +154,10 @@ export type WorkState = {
   /** By the name of the model. Set once the owner has installed a bundle. */
   readonly installed?: WorkTable<Installation>;
   readonly workload: (PreparedWorkload & { readonly peers: readonly string[] }) | null;
-  /** Whether the workload has installed its bundle, or is doing so. It installs once, so that a withdrawal lasts. */
+  /**
+   * Whether the workload has installed its bundle, or is doing so. It installs only once, so that a bundle which the
+   * owner withdraws is not installed again.
+   */
   readonly hasWorkloadInstalled?: boolean;
   readonly deployment?: Deployment;
 };
@@ -186,7 +202,7 @@ export function initialState({ config }: StartInput): WorkState {
   };
 }
 
-/** Why this node, without its bundles, does not train the model of these settings; undefined if it does. */
+/** Why this node refuses the model of these settings, ignoring installed bundles; undefined if it accepts the model. */
 export const whyModelIsRefused = ({ state }: WorkNode, settings: Settings): string | undefined =>
   whyNotAllowed(state.allowed ?? {}, orderedModelOf(settings), settings.built);
 
@@ -211,18 +227,19 @@ export function take<Name extends TableName>(
   table: Name,
   key: string,
 ): WorkState[Name][string] | undefined {
-  const { [key]: entry, ...others } = node.state[table] as WorkTable<unknown>;
-  if (entry !== undefined) change(node, { [table]: others });
+  const { [key]: entry, ...otherEntries } = node.state[table] as WorkTable<unknown>;
+  if (entry !== undefined) change(node, { [table]: otherEntries });
   return entry as WorkState[Name][string] | undefined;
 }
 
 /** Notes why the attempt of a peer has failed. Null stands for a success. */
 export function noteAttempt(node: WorkNode, key: string, failure: string | null): void {
-  const { [key]: before = null, ...others } = node.state.failures ?? {};
-  if (failure !== before) change(node, { failures: failure === null ? others : { ...others, [key]: failure } });
+  const { [key]: previousFailure = null, ...otherFailures } = node.state.failures ?? {};
+  if (failure !== previousFailure)
+    change(node, { failures: failure === null ? otherFailures : { ...otherFailures, [key]: failure } });
 }
 
-/** The entries whose keys begin with `prefix`, without it, in the order of the keys. */
+/** The entries whose keys begin with `prefix`, sorted by key. The prefix is removed from the keys. */
 export function entriesOf<Entry>(table: WorkTable<Entry>, prefix = ''): [key: string, entry: Entry][] {
   return Object.keys(table)
     .filter((key) => key.startsWith(prefix))

@@ -90,14 +90,14 @@ type OneOrMore<Item> = Item | readonly Item[];
 /** The result is `void` or `undefined`, and not `void` alone, which would accept a promise or a new context too. */
 type Action<T extends ChartTypes, Event> = (step: ChartStep<T>, event: Event) => void | undefined;
 
-type Given<T extends ChartTypes, Event> = { readonly context: ContextIn<T>; readonly event: Event };
+type ContextAndEvent<T extends ChartTypes, Event> = { readonly context: ContextIn<T>; readonly event: Event };
 
 /** A sibling of the state, a state within a sibling, a child (`.child`), or the state with an `id` (`#id`). */
 type Target<Sibling extends string> = Sibling | `${Sibling}.${string}` | `.${string}` | `#${string}`;
 
 interface Transition<T extends ChartTypes, Event, Sibling extends string> {
   readonly target?: Target<Sibling>;
-  readonly guard?: (given: Given<T, Event>) => boolean;
+  readonly guard?: (given: ContextAndEvent<T, Event>) => boolean;
   readonly actions?: OneOrMore<Action<T, Event>>;
   /** Whether a transition to its own state leaves and enters that state, which starts its timers again. */
   readonly reenter?: boolean;
@@ -144,13 +144,16 @@ export interface ChartDeclarations<
 > {
   /** What the role speaks: one protocol, or a list. */
   readonly protocol: P;
-  /** Roles whose nodes it finds in `known`. */
+  /** The roles whose nodes this role finds in `known`. */
   readonly knows?: readonly Known[];
   /** What a scenario may set under the role's name. */
   readonly options?: Options;
   /** The values with which every start begins, or a function that makes them. A crash loses the context. */
   readonly context?: Context | ((node: NoInfer<NodeFacts<P, Options, Known>>) => Context);
-  /** The records that it saves, each with the value that `restored` has while the disk has none, or `records()`. */
+  /**
+   * The records that the role saves. Each has the value that `restored` has while the disk lacks the record, or
+   * `records()`.
+   */
   readonly disk?: Disk;
 }
 
@@ -161,19 +164,19 @@ export interface ChartBehaviour<T extends ChartTypes, State extends string, Dela
     Partial<Pick<RoleDefinition, 'about' | 'concludes' | 'tasks' | 'ticks' | 'adversaries'>> {
   readonly properties?: readonly Property[];
   /** By name, a delay for `after`: a text such as `'100ms'`, or microseconds, as a `Duration` option holds them. */
-  readonly delays?: { readonly [Name in Delay]: (given: Given<T, AnyEvent>) => number | DurationText };
+  readonly delays?: { readonly [Name in Delay]: (given: ContextAndEvent<T, AnyEvent>) => number | DurationText };
   readonly type?: 'parallel';
   readonly initial?: NoInfer<State>;
   // `NoInfer` around the whole state would hide from its actions the context that a function makes.
   readonly states: { readonly [Name in State]: ChartStateConfig<T, NoInfer<State>, NoInfer<Delay>> };
 }
 
-/** The context itself, for one that is given as a function. */
-type Returned<Context> = Context extends (...given: never[]) => infer Result ? Extract<Result, object> : Context;
+/** The type of the context, also if the context is given as a function. */
+type ContextType<Context> = Context extends (...given: never[]) => infer Result ? Extract<Result, object> : Context;
 
 type TypesIn<Source> = {
   protocol: DeclaredPart<Source, 'protocol', Protocols, Protocol>;
-  context: Returned<DeclaredPart<Source, 'context', object, None>>;
+  context: ContextType<DeclaredPart<Source, 'context', object, None>>;
   disk: DeclaredPart<Source, 'disk', object, None>;
   options: DeclaredPart<Source, 'options', SchemaFields, None>;
   known: DeclaredPart<Source, 'knows', readonly string[], []>[number];

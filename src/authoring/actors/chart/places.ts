@@ -1,9 +1,9 @@
 /**
  * What a chart consists of: its states, transitions, guards and timers, each under a stable name.
  *
- * Coverage counts those that a run exercised, and mutation alters them one by one. A name says where an element is and
- * what it is (`lead.here.collecting → lead.here.merging on always if roundIsComplete`), so that adding a transition
- * renames no other. Nothing here runs a chart.
+ * Coverage counts the elements that a run exercised, and mutation alters them one by one. A name says where an element
+ * is and what it is (`lead.here.collecting → lead.here.merging on always if roundIsComplete`), so that adding a
+ * transition renames no other transition. Nothing here runs a chart.
  */
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate';
 import { present } from '../../../kernel/assert.ts';
@@ -12,17 +12,17 @@ import type { JobPurpose, JobTransition } from '../jobs.ts';
 /** One transition of a chart, taken from one state on one event under one guard. */
 export interface TransitionPlace {
   readonly name: string;
-  /** The name of its source state. */
+  /** The name of the transition's source state. */
   readonly source: string;
   /** The readable name of the event: a type, `always`, or `after` and the delay. */
   readonly event: string;
-  /** States that it leads to; empty where it stays. */
+  /** The states that the transition leads to; empty if it stays in its state. */
   readonly targets: readonly string[];
-  /** The timer that triggers it, by name; null for any other. */
+  /** The name of the timer that triggers the transition; null if no timer does. */
   readonly timer: string | null;
-  /** The name of its guard; null without one. */
+  /** The name of the transition's guard; null if it has no guard. */
   readonly guard: string | null;
-  /** States that are entered with it: its targets, their ancestors, and the initial states inside them. */
+  /** The states that the transition enters: its targets, their ancestors, and the initial states inside them. */
   readonly enters: readonly string[];
   /** Present if the transition was added for jobs, and not written by the role's author. */
   readonly jobPurpose?: JobPurpose;
@@ -39,7 +39,7 @@ export interface TimerPlace {
 }
 
 export interface ChartPlaces {
-  /** All states but the root, a region before what is in it: `lead`, `lead.here`, `lead.here.collecting`. */
+  /** All states except the root, each before the states inside it: `lead`, `lead.here`, `lead.here.collecting`. */
   readonly states: readonly string[];
   /** States that are active after a start. */
   readonly first: readonly string[];
@@ -55,21 +55,23 @@ const stateName = ({ path }: AnyStateNode): string => (path.length === 0 ? rootN
 /** The places of a machine, in the order of its chart. */
 export function listChartPlaces({ root }: AnyStateMachine): ChartPlaces {
   const nodes = descendantsOf(root);
-  const given = new Map<string, number>();
-  const unique = (name: string): string => {
-    const count = (given.get(name) ?? 0) + 1;
-    given.set(name, count);
+  const countsByName = new Map<string, number>();
+  const makeUnique = (name: string): string => {
+    const count = (countsByName.get(name) ?? 0) + 1;
+    countsByName.set(name, count);
     return count === 1 ? name : `${name} #${count}`;
   };
   return {
     states: nodes.filter((node) => node !== root).map(stateName),
     first: namesWithin(root),
-    transitions: nodes.flatMap((node) => definitionsOf(node).map((definition) => placeOf(definition, node, unique))),
+    transitions: nodes.flatMap((node) =>
+      definitionsOf(node).map((definition) => placeOf(definition, node, makeUnique)),
+    ),
     timers: nodes.flatMap((node) => timersOf(node)),
   };
 }
 
-/** The state of a name. Throws where there is none. */
+/** The state with this name. Throws if there is no such state. */
 export function stateNodeOf({ root }: AnyStateMachine, name: string): AnyStateNode {
   return present(
     descendantsOf(root).find((node) => stateName(node) === name),
@@ -85,7 +87,7 @@ function childrenOf({ states }: AnyStateNode): AnyStateNode[] {
   return Object.values(states) as AnyStateNode[];
 }
 
-/** The transitions of one state: on events first, then those of its timers, then those without an event. */
+/** The transitions of one state: first on events, then on timers, then without an event. */
 function definitionsOf(node: AnyStateNode): AnyTransitionDefinition[] {
   return [...[...node.transitions.values()].flat(), ...(node.always ?? [])] as AnyTransitionDefinition[];
 }
@@ -93,17 +95,17 @@ function definitionsOf(node: AnyStateNode): AnyTransitionDefinition[] {
 function placeOf(
   definition: AnyTransitionDefinition,
   node: AnyStateNode,
-  unique: (name: string) => string,
+  makeUnique: (name: string) => string,
 ): TransitionPlace {
   const source = stateName(node);
   const event = eventName(definition.eventType, node);
   const targets = (definition.target ?? []) as readonly AnyStateNode[];
   const guard = definition.guard === undefined ? null : guardName(definition.guard);
-  const where = targets.length === 0 ? source : `${source} → ${targets.map(stateName).join(' + ')}`;
+  const route = targets.length === 0 ? source : `${source} → ${targets.map(stateName).join(' + ')}`;
   const { jobPurpose } = (definition.meta ?? {}) as Partial<JobTransition['meta']>;
   return {
     ...(jobPurpose && { jobPurpose }),
-    name: unique(`${where} on ${event}${guard === null ? '' : ` if ${guard}`}`),
+    name: makeUnique(`${route} on ${event}${guard === null ? '' : ` if ${guard}`}`),
     source,
     event,
     guard,
@@ -140,12 +142,12 @@ function ancestorsOf(node: AnyStateNode): string[] {
 
 /** The state itself, and the states that are entered with it by default. */
 function namesWithin(node: AnyStateNode): string[] {
-  const own = node.parent === undefined ? [] : [stateName(node)];
-  if (node.type === 'parallel') return [...own, ...childrenOf(node).flatMap(namesWithin)];
-  if (node.type !== 'compound') return own;
-  const begins = ((node.initial as { readonly target?: readonly AnyStateNode[] }).target ??
+  const ownName = node.parent === undefined ? [] : [stateName(node)];
+  if (node.type === 'parallel') return [...ownName, ...childrenOf(node).flatMap(namesWithin)];
+  if (node.type !== 'compound') return ownName;
+  const initialStates = ((node.initial as { readonly target?: readonly AnyStateNode[] }).target ??
     []) as readonly AnyStateNode[];
-  return [...own, ...begins.flatMap(namesWithin)];
+  return [...ownName, ...initialStates.flatMap(namesWithin)];
 }
 
 const timerName = (event: string, source: string): string => `${event} at ${source}`;

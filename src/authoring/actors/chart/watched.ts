@@ -11,11 +11,11 @@ import { listChartPlaces, type ChartPlaces } from './places.ts';
 
 /** The stepper of a chart reports its steps to this. */
 export interface ChartWatch {
-  /** The chart was started: it entered its first states. */
+  /** The chart has started and entered its first states. */
   started(): void;
   /** One microstep took these transitions, xstate's own objects. */
   took(transitions: readonly object[]): void;
-  /** It asked for a save under this key. */
+  /** The chart has asked for a save under this key. */
   saved(key: string): void;
   /** An enabled buggify point was passed. */
   passed(point: string, fires: boolean): void;
@@ -27,9 +27,9 @@ export interface WatchedRole extends RoleDefinition {
 }
 
 type GuardArguments = { readonly context: unknown; readonly event: unknown };
-type PlainGuard = (given: GuardArguments, parameters: unknown) => boolean;
+type PlainGuard = (guardArguments: GuardArguments, parameters: unknown) => boolean;
 /** A composite guard (and, or, not), as xstate 5.33.3 resolves it. */
-type MadeGuard = { readonly check: (snapshot: unknown, given: GuardArguments, self: unknown) => boolean };
+type CompositeGuard = { readonly check: (snapshot: unknown, guardArguments: GuardArguments, self: unknown) => boolean };
 
 /**
  * A watched guard's own function, and where its answers are marked. With these, host/stepper/guards.ts marks an answer
@@ -45,14 +45,14 @@ export interface GuardMarks {
 export class ChartMarks implements ChartWatch {
   readonly places: ChartPlaces;
   readonly #indexOf = new Map<object, number>();
-  /** By transition: 1 for taken. */
+  /** For each transition: 1 if it was taken. */
   taken: Uint8Array;
-  /** By transition: 1 for a guard that was seen true, 2 for one that was seen false, 3 for both. */
+  /** For each transition: 1 if its guard was seen to be true, 2 if false, and 3 if both. */
   answers: Uint8Array;
   starts = 0;
-  /** How often each enabled buggify point fired; 0 for one that was reached but never fired. */
+  /** How often each enabled buggify point fired; 0 for a point that was reached but never fired. */
   readonly points = new Map<string, number>();
-  /** First words of the keys of its saves, such as `vote` and `log`. */
+  /** The first words of the keys that the chart has saved, such as `vote` and `log`. */
   readonly saves = new Set<string>();
 
   constructor(places: ChartPlaces) {
@@ -96,7 +96,7 @@ export function kindOfKey(key: string): string {
   return /^[A-Za-z]+/u.exec(key)?.[0] ?? key;
 }
 
-/** The role with a chart of its own that is watched. */
+/** Copies a role, and watches the chart of the copy. */
 export function watchRole(role: RoleDefinition): WatchedRole {
   const machine = role.machine.provide({});
   const watch = new ChartMarks(listChartPlaces(machine));
@@ -106,7 +106,7 @@ export function watchRole(role: RoleDefinition): WatchedRole {
   return Object.freeze({ ...defineRole({ ...role, machine }), watch });
 }
 
-/** Puts a listener in place of a transition's guard; it answers as the guard does. */
+/** Replaces a transition's guard with a listener, which records the guard's answer and returns it. */
 function listenToGuard(
   machine: AnyStateMachine,
   definition: AnyTransitionDefinition,
@@ -116,32 +116,35 @@ function listenToGuard(
   const { guard } = definition;
   if (guard === undefined) return;
   const parametersOf = parameterReaderOf(guard);
-  const guards = machine.implementations.guards as Readonly<Record<string, PlainGuard | MadeGuard>>;
-  const resolved =
+  const guards = machine.implementations.guards as Readonly<Record<string, PlainGuard | CompositeGuard>>;
+  const resolvedGuard =
     typeof guard === 'function'
-      ? (guard as PlainGuard | MadeGuard)
+      ? (guard as PlainGuard | CompositeGuard)
       : guards[typeof guard === 'string' ? guard : guard.type];
   // xstate itself reports an unknown guard when it evaluates it.
-  if (resolved === undefined) return;
+  if (resolvedGuard === undefined) return;
   const listen = (answer: boolean): boolean => {
     watch.answers[index]! |= answer ? 1 : 2;
     return answer;
   };
-  const watched = definition as { guard?: unknown };
-  if ('check' in resolved) {
+  const mutableTransition = definition as { guard?: unknown };
+  if ('check' in resolvedGuard) {
     // A function with a `check` is given the snapshot, which composite guards need.
-    const check = (snapshot: unknown, given: GuardArguments): boolean =>
-      listen(resolved.check(snapshot, given, resolved));
-    watched.guard = Object.assign(() => false, { check });
+    const check = (snapshot: unknown, guardArguments: GuardArguments): boolean =>
+      listen(resolvedGuard.check(snapshot, guardArguments, resolvedGuard));
+    mutableTransition.guard = Object.assign(() => false, { check });
   } else {
-    const listener = (given: GuardArguments): boolean => listen(resolved(given, parametersOf(given)));
-    const marks: GuardMarks = { condition: resolved, answers: watch.answers, index };
-    watched.guard = typeof guard === 'object' ? listener : Object.assign(listener, { marks });
+    const listener = (guardArguments: GuardArguments): boolean =>
+      listen(resolvedGuard(guardArguments, parametersOf(guardArguments)));
+    const marks: GuardMarks = { condition: resolvedGuard, answers: watch.answers, index };
+    mutableTransition.guard = typeof guard === 'object' ? listener : Object.assign(listener, { marks });
   }
 }
 
 /** What a guard is given besides context and event: the parameters that its transition names. */
-function parameterReaderOf(guard: unknown): (given: GuardArguments) => unknown {
+function parameterReaderOf(guard: unknown): (guardArguments: GuardArguments) => unknown {
   const { params } = (typeof guard === 'object' ? guard : {}) as { readonly params?: unknown };
-  return typeof params === 'function' ? (given) => (params as (given: GuardArguments) => unknown)(given) : () => params;
+  return typeof params === 'function'
+    ? (guardArguments) => (params as (guardArguments: GuardArguments) => unknown)(guardArguments)
+    : () => params;
 }

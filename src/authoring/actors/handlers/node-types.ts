@@ -94,7 +94,7 @@ export interface RoleNode<T extends RoleTypes> extends Speaker<T['messages'], T[
   /** The nodes of each role that `knows` names, in id order. */
   readonly known: Readonly<Record<T['known'], readonly NodeId[]>>;
   readonly options: T['options'];
-  /** The state as it is now. What it gives is read-only, and does not follow later changes. */
+  /** The state as it is now. The value is read-only, and does not follow later changes. */
   readonly state: Frozen<T['state']>;
   /** The state as values that this step may change in place: `draft.term += 1`, `draft.log.push(entry)`. */
   readonly draft: T['state'];
@@ -114,8 +114,8 @@ export interface RoleNode<T extends RoleTypes> extends Speaker<T['messages'], T[
   ): void;
   cancel(timer: TimerName<T>): void;
   /**
-   * Writes several records, all or none: a Map or a list of pairs, in which null removes. Without changes it
-   * waits for the saves under way, and what waits for it is dropped if one of those fails.
+   * Writes several records, all or none: a Map or a list of pairs, in which null removes a record. With no changes, it
+   * waits for the saves under way, and what waits for it is dropped if any of those saves fails.
    */
   save(changes: RecordPairs<T['disk']>): AfterSave<T['messages'], T['observations'], AnyResult<T>>;
   /** Writes the fields of an object as records, all or none. Null removes. */
@@ -154,7 +154,7 @@ export interface RoleNode<T extends RoleTypes> extends Speaker<T['messages'], T[
   random(): number;
   /** The node's wall clock, with its skew and jumps. */
   now(): Micros;
-  /** The time since this start. Timers count it, and it never jumps. */
+  /** The time since this start. Timers use this clock, and it never jumps. */
   mono(): Micros;
   /**
    * Ends the node's work: no handler runs again, but saves under way complete. The role has to say `concludes: true`.

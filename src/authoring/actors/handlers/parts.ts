@@ -32,7 +32,10 @@ export const hostEvents = [
   'rosterChanged',
 ] as const;
 
-/** `session` is that under which the message was sealed. `signed` is the frame of a signed kind, with its signature. */
+/**
+ * `session` is the session under which the message was sealed. `signed` is the frame of a signed kind, with its
+ * signature.
+ */
 type Sender = { readonly from: NodeId; readonly session?: string; readonly signed?: SignedFrame };
 
 /** An operation that a node's owner or a scenario can call. */
@@ -130,9 +133,9 @@ export interface RoleParts<
 > extends Partial<
   Pick<RoleDefinition, 'about' | 'concludes' | 'tasks' | 'ticks' | 'adversaries' | 'acts' | 'ciphers'>
 > {
-  /** What it speaks: one protocol, or a list. */
+  /** What the role speaks: one protocol, or a list. */
   readonly protocol: P;
-  /** Roles whose nodes it finds in `known`. */
+  /** The roles whose nodes this role finds in `known`. */
   readonly knows?: readonly Known[];
   /**
    * What a scenario may set under the role's name. Handlers find it in `options`, beside the options of the protocol.
@@ -140,7 +143,10 @@ export interface RoleParts<
   readonly options?: Options;
   /** The values with which every start begins. A crash loses the state. */
   readonly state?: State;
-  /** The records that it saves, each with the value that `start` gets while the disk has none, or `records()`. */
+  /**
+   * The records that the role saves. Each has the value that `start` gets while the disk lacks the record, or
+   * `records()`.
+   */
   readonly disk?: Disk;
   /** Promises that no handler changes bytes in place, which saves copying them. */
   readonly immutable?: boolean;
@@ -163,9 +169,9 @@ export interface RoleParts<
       Record<string, (state: RoleNode<T>['state'], node: Pick<RoleNode<T>, 'self' | 'known' | 'options'>) => boolean>
     >
   >;
-  /** What its owner or a scenario can call. */
+  /** The operations that a node's owner or a scenario can call. */
   readonly operations?: Operations;
-  /** By operation, what runs when it is called. This handler or a later one ends `node.call`. */
+  /** The handler of each operation. This handler or a later handler ends `node.call`. */
   readonly serve?: NoInfer<Servers<T, Operations>>;
   /** Runs when the node is told to leave the network. Its messages are still sent, and its saves complete. */
   readonly leave?: NoInfer<(node: RoleNode<T>) => Nothing>;

@@ -15,12 +15,12 @@ export interface NodeAtStart {
   /** The node's records, and the blobs that they name. */
   readonly records: ValueMap;
   readonly blobs: BlobStore;
-  /** The last result of `NodeProvenance.stored`; undefined in a new folder, and in one of an earlier Orrery. */
+  /** The last result of `NodeProvenance.stored`; undefined in a new folder, and in a folder of an earlier Orrery. */
   readonly stored: Value | undefined;
 }
 
 export interface NodeProvenance {
-  /** The section with which the node runs. It is adapted to the records where they need that. */
+  /** The section with which the node runs, adapted to the node's records if necessary. */
   readonly section: ValueMap;
   readonly warnings: readonly string[];
   /** Whether a peer has stated other privacy settings since the node began. */
@@ -28,13 +28,13 @@ export interface NodeProvenance {
   stored(): Value;
   /** What the node tells its peers. */
   statement(): Value;
-  /** Takes a peer's statement, before any of its messages. A peer of an earlier Orrery makes none. */
+  /** Takes a peer's statement, before any of that peer's messages. A peer of an earlier Orrery makes no statement. */
   hear(peer: NodeId, statement: Value | undefined): Hearing;
-  /** The node reported the model of a round, by the name of its blob. */
+  /** Notes that the node has reported the model of a round, by the name of its blob. */
   advance(round: number, model: string): void;
-  /** Undefined for weights of another model. */
+  /** The model file for these weights; undefined if they belong to another model. */
   modelFile(model: string, weights: Uint8Array): Uint8Array | undefined;
-  /** Whether a model file in the node's folder is of the training that the node continues. */
+  /** Whether a model file in the node's folder belongs to the training that the node continues. */
   continues(file: Uint8Array): boolean;
 }
 
@@ -45,5 +45,5 @@ export interface Hearing {
   readonly isNews?: boolean;
 }
 
-/** Gives the reason if the node must not start on these records. */
+/** Returns the node's provenance, or the reason why the node must not start on these records. */
 export type OpenProvenance = (node: NodeAtStart) => NodeProvenance | string;

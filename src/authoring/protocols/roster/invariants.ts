@@ -30,26 +30,26 @@ export type PlainFact = Readonly<Pick<Fact, keyof Fact>>;
 export const hasLostRecords = (observation: Observation): boolean =>
   isKind(observation, 'world-restored') && (observation.data.backup !== undefined || observation.data.lost.length > 0);
 
-type Adopted = RosterData['roster-adopted'];
-type Adoption = { readonly roster: Adopted; readonly fact: PlainFact };
+type AdoptedRoster = RosterData['roster-adopted'];
+type Adoption = { readonly roster: AdoptedRoster; readonly fact: PlainFact };
 
-/** What `later` takes back of `earlier`; undefined if nothing. */
-function findLoss(later: Adopted, earlier: Adopted): string | undefined {
+/** What `earlier` has and `later` has lost; undefined if nothing is lost. */
+function findLoss(later: AdoptedRoster, earlier: AdoptedRoster): string | undefined {
   if (later.version < earlier.version) return `version ${earlier.version}`;
-  // A new key of the registrar overrides what the old one has signed.
+  // A new key of the registrar overrides what the old key has signed.
   if (keyNumberAt(later.version) > keyNumberAt(earlier.version)) return undefined;
 
-  const revived = earlier.removed.find((id) => !later.removed.includes(id));
-  if (revived !== undefined) return `the removal of ${revived}`;
+  const revivedId = earlier.removed.find((id) => !later.removed.includes(id));
+  if (revivedId !== undefined) return `the removal of ${revivedId}`;
 
-  const staying = Object.keys(earlier.keys).filter((id) => !later.removed.includes(id));
-  const [unknown] = staying.filter((id) => !(id in later.keys)).sort();
-  return unknown && `the member ${unknown}`;
+  const remainingIds = Object.keys(earlier.keys).filter((id) => !later.removed.includes(id));
+  const [lostMemberId] = remainingIds.filter((id) => !(id in later.keys)).sort();
+  return lostMemberId && `the member ${lostMemberId}`;
 }
 
 /**
- * A steward that has lost its records may begin again with an older roster, and no other may follow it there. After a
- * restart, a follower may also lack a roster that its disk had refused.
+ * A steward that has lost its records may begin again with an older roster, but no other steward may go back to that
+ * roster. After a restart, a follower may also lack a roster that its disk had refused.
  */
 const neverRollsBack: Property<Record<'held' | 'saved', Record<NodeId, Adoption>>> = property({
   name: 'a roster never rolls back',
@@ -66,15 +66,15 @@ const neverRollsBack: Property<Record<'held' | 'saved', Record<NodeId, Adoption>
 
     const roster = observation.data;
     const fact = factOf(observation, `${roster.node} adopted version ${roster.version}`);
-    const earlier = held[node] ?? saved[node];
+    const previousAdoption = held[node] ?? saved[node];
     held[node] = { roster, fact };
     if (roster.isSaved || node === registrarSteward) saved[node] = held[node];
-    if (earlier === undefined) return irrelevant;
+    if (previousAdoption === undefined) return irrelevant;
 
-    const loss = findLoss(roster, earlier.roster);
+    const loss = findLoss(roster, previousAdoption.roster);
     return loss === undefined
       ? satisfied
-      : violated(`the roster of ${roster.node} has lost ${loss}`, earlier.fact, fact);
+      : violated(`the roster of ${roster.node} has lost ${loss}`, previousAdoption.fact, fact);
   },
 });
 
@@ -107,8 +107,9 @@ const oneKeyPerInvitation: Property<Admissions & { signed: string[] }> = propert
       if (id === data.node) continue;
       const key = data.keys[id]!;
       const fact = factOf(observation, `version ${data.version} gives ${id} the key ${key.slice(0, 8)}`);
-      const first = (state.keys[id] ??= { key, fact });
-      if (first.key !== key) return violated(`the invitation of ${id} admitted two keys`, first.fact, fact);
+      const firstAdmission = (state.keys[id] ??= { key, fact });
+      if (firstAdmission.key !== key)
+        return violated(`the invitation of ${id} admitted two keys`, firstAdmission.fact, fact);
       if (!state.signed.includes(`${id} ${key}`)) state.signed.push(`${id} ${key}`);
     }
     return irrelevant;
@@ -118,16 +119,16 @@ const oneKeyPerInvitation: Property<Admissions & { signed: string[] }> = propert
 type Secrecy = {
   /** The removals that the registrar has signed. */
   removals: Record<NodeId, PlainFact>;
-  /** By node, the removals in its steward's roster. */
+  /** For each node, the removals in its steward's roster. */
   known: Record<NodeId, readonly NodeId[]>;
-  /** By document, the nodes that were removed before the registrar signed it. */
+  /** For each document, the nodes that were removed before the registrar signed that document. */
   barred: Record<string, readonly NodeId[]>;
   newestVersion: number;
-  /** Whether the registrar has lost a version of the roster, so that one number may name two. */
+  /** Whether the registrar has lost a version of the roster, so that one version number may name two rosters. */
   hasForked: boolean;
 };
 
-/** Notes a document that the registrar signs, and judges one that a follower gets. */
+/** Notes a document that the registrar signs, and judges a document that a follower gets. */
 function judgeDocument(state: Secrecy, observation: Observation, holder: NodeId, document: string): PropertyOutcome {
   if (observation.node === registrarSteward) state.barred[document] ??= Object.keys(state.removals);
 
@@ -180,14 +181,17 @@ type Signers = {
   registrar: NodeId;
   /** The registrar's keys, in the order in which a steward has first adopted them. */
   keys: string[];
-  /** By steward: the index of the latest of them that it has adopted, now and on its disk. */
+  /**
+   * For each steward, the index in `keys` of the latest key that it has adopted: in memory (`held`), and on its disk
+   * (`saved`).
+   */
   held: Record<NodeId, { index: number; fact: PlainFact }>;
   saved: Signers['held'];
 };
 
 /**
- * A steward that has adopted the registrar's new key takes nothing under an earlier one. One that has lost its records
- * may, until it has caught up again.
+ * A steward that has adopted the registrar's new key accepts nothing signed with an earlier key. A steward that has
+ * lost its records may do so, until it has caught up again.
  */
 const replacedKeyIsRefused: Property<Signers> = property({
   name: 'a replaced key of the registrar is refused',
@@ -203,9 +207,9 @@ const replacedKeyIsRefused: Property<Signers> = property({
       return irrelevant;
     }
 
-    const known = held[steward] ?? saved[steward];
-    const what = `version ${data.version} of the ${kind === 'roster-adopted' ? 'roster' : data.name}`;
-    const fact = factOf(observation, `${data.node} adopted ${what}`);
+    const previousKey = held[steward] ?? saved[steward];
+    const documentName = `version ${data.version} of the ${kind === 'roster-adopted' ? 'roster' : data.name}`;
+    const fact = factOf(observation, `${data.node} adopted ${documentName}`);
     let index = keyNumberAt(data.version);
     if (kind === 'roster-adopted') {
       if (steward === registrarSteward) state.registrar = data.node;
@@ -216,14 +220,14 @@ const replacedKeyIsRefused: Property<Signers> = property({
       held[steward] = { index, fact };
       if (data.isSaved) saved[steward] = held[steward];
     }
-    if (known === undefined || known.index <= 0) return irrelevant;
-    return index >= known.index
+    if (previousKey === undefined || previousKey.index <= 0) return irrelevant;
+    return index >= previousKey.index
       ? satisfied
-      : violated(`${data.node} took ${what} under a replaced key`, known.fact, fact);
+      : violated(`${data.node} took ${documentName} under a replaced key`, previousKey.fact, fact);
   },
 });
 
-/** The simulator checks this after each change. A fault that lasts, or a machine that stays down, excuses a lag. */
+/** The simulator checks this after each change. A lag is excused while a fault lasts or a machine stays down. */
 const catchesUp: Property<null> = property({
   name: 'the network recovers after faults',
   kind: 'always',

@@ -12,18 +12,20 @@ import type { SignedRoster } from './signed-roster.ts';
 
 /** A steward's configuration, under the key `steward`. */
 export type StewardConfig = {
-  /** The node beside it. */
+  /** The node that this steward manages. */
   readonly node: NodeId;
   readonly registrar: NodeId;
-  /** The node that it follows: the registrar, or for a carrier, a passenger of its machine. */
+  /** The node that this steward follows: the registrar, or for a carrier, a passenger on its machine. */
   readonly upstream: NodeId;
-  /** The build of Orrery, where all nodes need the same. It is null in a network that sends its sites no scenario. */
+  /**
+   * The build of Orrery, if all nodes need the same build. It is null in a network that sends its sites no scenario.
+   */
   readonly build: string | null;
-  /** The `route` of the invitations that it writes. */
+  /** The `route` of the invitations that this steward writes. */
   readonly route?: CarrierRoute;
 };
 
-/** The operation that the supervisor calls after each start of a steward, before any other. */
+/** The operation that the supervisor calls after each start of a steward, before any other operation. */
 export const openOperation = { name: 'steward.open', privateFields: ['secret'] } as const;
 
 export type OpenInput = {
@@ -34,7 +36,10 @@ export type OpenInput = {
    * the replacement of that key, and stays because traces contain it.
    */
   readonly networkKey: string;
-  /** The roster that the node was deployed with; null for a site that has yet to join. A newer saved one counts. */
+  /**
+   * The roster that the node was deployed with; null for a site that has yet to join. A newer saved roster overrides
+   * it.
+   */
   readonly roster: SignedRoster | null;
   /** Whether the node has never run before. */
   readonly isNew: boolean;
@@ -44,9 +49,9 @@ export type OpenInput = {
 export const rosterRecord = 'roster';
 
 export interface RosterOrders {
-  /** Lets the node talk to these members only, and gives its actor `rosterChanged`. The node is one of them. */
+  /** Lets the node talk only to this roster's members, which include the node, and sends its actor `rosterChanged`. */
   'roster/admit'(input: { readonly roster: SignedRoster }): null;
-  /** The node was removed: stops it for good. */
+  /** Stops the node permanently, because it was removed. */
   'roster/leave'(input: null): null;
 }
 

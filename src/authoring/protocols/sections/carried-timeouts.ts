@@ -5,7 +5,7 @@
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Micros } from '../../../kernel/time.ts';
 
-/** What defaults allow for where the real line is unknown. The latency is that of one way. */
+/** The line that default time-outs assume if the real line is unknown. The latency is one-way. */
 export const slowestLine = { bandwidthBitsPerSecond: 100_000, latencyUs: 600_000 } as const;
 
 /** The most that an unknown line adds to a wait in which a slow peer cannot be told from a dead one. */
@@ -16,7 +16,7 @@ export interface TimedTransfer {
   /** As the plural subject of a sentence: `models of 9,000 bytes for 3 workers`. */
   readonly what: string;
   readonly bytes: number;
-  /** The size of its largest message. */
+  /** The size of the transfer's largest message. */
   readonly largestBytes: number;
   /** What the protocol itself adds to the time-out for this transfer. */
   readonly allowanceUs?: Micros;
@@ -34,21 +34,21 @@ export interface TransferInput {
 
 /** A time-out or period whose default is raised where messages between some roles are carried, or slow. */
 export interface CarriedTimeout {
-  /** Its path in the section, with dots. */
+  /** The time-out's path in the section, with dots. */
   readonly key: string;
-  /** Its path in the prepared section, if that differs. */
+  /** The time-out's path in the prepared section, if that differs from `key`. */
   readonly preparedKey?: string;
-  /** Set for an optional key in whole seconds: its value where it is left out. */
+  /** For an optional key in whole seconds: the value that applies if the key is left out. */
   readonly defaultSeconds?: number;
   /** The role that waits. */
   readonly from: string;
-  /** The roles that it waits for; all that it may talk to, if left out. */
+  /** The roles that `from` waits for; by default all roles that it may talk to. */
   readonly to?: readonly string[];
   /** How many round trips to all peers the default allows. */
   readonly roundTrips: number;
-  /** Whether it may begin to run while the carrier still starts. */
+  /** Whether the time-out may begin to run while the carrier is still starting. */
   readonly includesStart?: boolean;
-  /** Set where only some prepared sections use it. */
+  /** Whether a prepared section uses this time-out. Set only if some sections do not. */
   readonly isUsed?: (section: ValueMap) => boolean;
   readonly transfer?: (input: TransferInput) => TimedTransfer;
   /** How many times the default allows that transfer; 3 if left out. */
@@ -69,8 +69,10 @@ export interface CarriedTimeout {
    * is unknown. That can be hours, so a role grants it only to peers that show signs of life.
    */
   readonly graceKey?: string;
-  /** Another key of the section. Where a scenario states that one, this entry does not apply. */
+  /** Another key of the section. If a scenario states that key, this entry does not apply. */
   readonly unlessStated?: string;
-  /** How a scenario is answered that states less than one round trip plus the transfer. Left out for a period. */
+  /**
+   * What happens if a scenario states a time-out shorter than one round trip plus the transfer. Left out for a period.
+   */
   readonly ifTooShort?: 'refusal' | 'warning';
 }

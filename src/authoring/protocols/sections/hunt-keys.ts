@@ -1,11 +1,11 @@
 /** What a section tells a hunt: the keys that it may vary, and the failures that it should accept. Types only. */
 import type { ValueMap } from '../../../kernel/codec.ts';
 
-/** A key of a section whose whole number seeds something that the run's own seed leaves alone. */
+/** A key of a section whose value is a seed for something that does not depend on the run's own seed. */
 export interface SeedKey {
-  /** What it decides, such as `the order of replies`. */
+  /** What the key decides, such as `the order of replies`. */
   readonly decides: string;
-  /** Whether it decides that in a run with this decoded section; by default it does. */
+  /** Whether the key has an effect in a run with this decoded section; by default it has. */
   readonly isUsed?: (section: ValueMap) => boolean;
 }
 
@@ -15,8 +15,10 @@ export interface KnownFailure {
   readonly expectation?: string;
   /** One text or several, which the failure's message must all contain. */
   readonly message?: string | readonly string[];
-  /** Why it is accepted. */
+  /** Why the failure is accepted. */
   readonly because: string;
-  /** Whether the run cannot go on after it, so that goals which it then misses are no further failures. */
+  /**
+   * Whether the run cannot go on after this failure. Goals that the run then misses do not count as further failures.
+   */
   readonly endsRun?: boolean;
 }

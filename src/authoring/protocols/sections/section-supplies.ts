@@ -23,7 +23,7 @@ export interface SummaryUse {
   readonly callsProgram: boolean;
   /** Whether the node takes the summary even if its own files or program differ. */
   readonly isBinding?: boolean;
-  /** The options of the prepared section whose blobs it reads. */
+  /** The options of the prepared section whose blobs the node reads. */
   readonly blobsUnder: readonly string[];
   /** The key of the section whose value another party's summary contradicts, if any. Throws `SectionRefused`. */
   readonly contradictedKey?: (prepared: ValueMap, counts: Readonly<Record<string, number>>) => string | undefined;
@@ -33,8 +33,8 @@ export interface SummaryUse {
 export type ShareUse = Pick<SummaryUse, 'callsProgram' | 'blobsUnder'>;
 
 /**
- * How `orrery deploy` gives each node a summary of its own. A node gets its entry of the prepared `ofNodes`, and only
- * the blobs that its use names. That also holds for a user's role and for an adversary.
+ * How `orrery deploy` gives each node its own summary. A node gets its entry of the prepared `ofNodes`, and only the
+ * blobs that its `ShareUse` names. That also holds for a user's role and for an adversary.
  */
 export interface DeployedShares {
   useOf(node: string): ShareUse;
@@ -47,7 +47,10 @@ export interface ProgramDefinition {
   /** The key of the section that holds the command. */
   readonly key: string;
   readonly command: string;
-  /** Set if tasks bring every program along (`PackedProgram`). `command` then describes those, and is never started. */
+  /**
+   * Set if tasks bring every program along (`PackedProgram`). `command` then only describes those programs, and is
+   * never started.
+   */
   readonly isPacked?: boolean;
   /** The wall-clock limit of one call. */
   readonly timeoutMs: number;
@@ -56,16 +59,20 @@ export interface ProgramDefinition {
   readonly processes: number;
   /** Whether each simulated node has a process of its own from the start of each run. */
   readonly isOfEachNode?: boolean;
-  /** Whether a simulated node goes on with the shared processes after a kill, instead of getting a new one. */
+  /** Whether a simulated node keeps using the shared processes after a kill, instead of getting a new process. */
   readonly staysShared?: boolean;
   /**
-   * Whether it is the code under test, and must give the same answers in every process. `--twice` and hunts then ask it
-   * again, and so may the variants of a run that this user has made (scenario/subprocesses/own-runs.ts).
+   * Whether the program is the code under test, and must give the same answers in every process. `--twice` and hunts
+   * then ask the program again, and so may the variants of a run that this user has made
+   * (scenario/subprocesses/own-runs.ts).
    */
   readonly isRepeatable?: boolean;
-  /** The folder of the Python project that it runs. The command then finds that project's Python in ORRERY_PYTHON. */
+  /**
+   * The folder of the Python project that the program runs. The command then finds that project's Python in
+   * ORRERY_PYTHON.
+   */
   readonly pythonProject?: string;
-  /** What a run folder keeps of its replies; by their size if left out. */
+  /** Which of the program's replies a run folder keeps. If left out, their size decides. */
   readonly keeps?: KeptAnswers | undefined;
   /** Set where the program reads a site for each node of a role. In a run, `folder` has those sites. */
   readonly sites?: {
@@ -82,7 +89,10 @@ export interface ProgramDefinition {
     input: DataFiles & { readonly counts?: Readonly<Record<string, number>> },
     prepared?: ValueMap,
   ): ProgramRequest | undefined;
-  /** Further keys that name code which the program of this node loads. Without a summary, it loads all. */
+  /**
+   * Further keys that name code which the program of this node loads. Without a summary, the program loads all the
+   * code.
+   */
   readonly otherCode?: (
     node: string,
     hasSummary: boolean,

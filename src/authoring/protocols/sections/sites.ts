@@ -3,23 +3,23 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 
 /**
- * How a run treats sites of which none has a policy. With `protected` they follow the default one, as deployed sites
- * always do. `strict` is the way of Orrery 0.1, which had no policies, and refused a site for one value that does not
- * fit. `lenient` is the same, but reads such a site as `protected` does.
+ * How a run treats its sites if no site has a policy. With `protected` they follow the default policy, as deployed
+ * sites always do. `strict` is the behaviour of Orrery 0.1, which had no policies, and refused a site for a single
+ * value that does not fit. `lenient` is like `strict`, but reads such a site as `protected` does.
  */
 export type SiteRules = 'protected' | 'lenient' | 'strict';
 
-/** What is said to the site's owner alone. A note may begin with `warning: `. */
-interface Noted {
+/** What only the site's owner is told. A note may begin with `warning: `. */
+interface WithNotes {
   readonly notes: readonly string[];
 }
 
-/** `options` are added to the node's section. Other nodes may hear `refused`. */
-export type SiteRead = Noted & ({ readonly options: ValueMap } | { readonly refused: string });
+/** `options` are added to the node's section. Other nodes may be told the reason in `refused`. */
+export type SiteRead = WithNotes & ({ readonly options: ValueMap } | { readonly refused: string });
 
 /** What a site's owner has written and installed. */
 export interface SiteOwner {
-  /** Its policy.yaml, decoded; undefined if it has none. */
+  /** The site's policy.yaml, decoded; undefined if the site has no such file. */
   readonly written: ValueMap | undefined;
   /** The node key `trainer`. */
   readonly installed: readonly string[];
@@ -39,7 +39,7 @@ export interface SiteDefinition {
   readonly simulatedPolicies: readonly string[];
   /** Applies the owner's policy to a prepared section, before any data are read or a program is started. */
   readonly admit: (prepared: ValueMap, owner: SiteOwner) => SiteRead;
-  /** The options with which a node only tells the others why it takes no part. */
+  /** The options with which a node does nothing but tell the other nodes why it takes no part. */
   readonly refusing: (reason: string) => ValueMap;
   /** Left out where the section's program reads the site. */
   readonly data?: {
@@ -48,6 +48,8 @@ export interface SiteDefinition {
     /** `prepared` has the options of `admit`. */
     readonly read: (prepared: ValueMap, bytes: Uint8Array, ports: SitePorts) => SiteRead;
   };
-  /** Why the node's program, by the head of its first reply, does not fit a section that was prepared elsewhere. */
+  /**
+   * Why the node's program does not fit a section that was prepared elsewhere, judging by the head of its first reply.
+   */
   readonly whyOtherProgram: (prepared: ValueMap, head: Readonly<Record<string, unknown>>) => string | undefined;
 }

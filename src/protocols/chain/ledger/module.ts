@@ -24,9 +24,9 @@ type Counts = PrepareInput['counts'];
 export interface ModuleTypes {
   /** The action of a transaction that calls the module. */
   readonly action: { readonly type: string };
-  /** Its optional keys in the section `ledger`. */
+  /** The module's optional keys in the section `ledger`. */
   readonly options: Record<never, never>;
-  /** Its optional keys in the plan of a genesis. */
+  /** The module's optional keys in the plan of a genesis. */
   readonly plan: Record<never, never>;
   /** Rules that the builder of a block may replace, to plant a fault. */
   readonly rules: unknown;
@@ -35,40 +35,43 @@ export interface ModuleTypes {
 export interface ModuleDeclaration<Types extends ModuleTypes = ModuleTypes> {
   readonly actionType: Types['action']['type'];
   readonly actionSchema: Schema.Top;
-  /** The part of `actionSchema` that version 1 of the node API describes in blocks; by default all. */
+  /** The part of `actionSchema` that version 1 of the node API describes in blocks; by default the whole schema. */
   readonly frozenActionSchema?: Schema.Top;
-  /** The first part of the keys of its entries. */
+  /** The first segment of the keys of the module's entries in the state. */
   readonly keyKind: string;
-  /** The fields and the description of each kind of event that it emits. */
+  /** The fields of each kind of event that the module emits. `eventWords` has the description of each kind. */
   readonly eventFields: Readonly<Record<string, Schema.Struct.Fields>>;
   readonly eventWords: Readonly<Record<string, string>>;
-  /** Its parameters that proposals may change, by the names that proposals give them. */
+  /** The module's parameters that proposals may change, by the names that proposals use. */
   readonly governed?: Readonly<Record<string, GovernedField>>;
-  /** The signatures that a call needs beside its sender's. */
+  /** The signatures that a call needs in addition to the sender's signature. */
   signatureChecks?(chain: Digest, from: string, action: Types['action']): SignatureCheck[];
 }
 
 export interface LedgerModule<Types extends ModuleTypes = ModuleTypes> extends ModuleDeclaration<Types> {
-  /** Its name in a sentence: "the market". */
+  /** The module's name as it appears in a sentence, such as "the market". */
   readonly title: string;
   readonly options?: ModuleOptions<Types>;
-  /** Properties of its events that any scenario with a ledger may expect. */
+  /** Properties of the module's events, which any scenario with a ledger may name under `expect`. */
   readonly phrases?: readonly Property[];
   /** The roles whose nodes get `ledger.balance` in the genesis. */
   fundedRoles?(options: Types['options']): readonly string[];
   /** The roles that strangers may take on an open chain. */
   openRoles?(options: Types['options']): readonly string[];
-  /** Its first entries. `origin` tells one chain from another. */
+  /** The module's entries in the genesis state. `origin` distinguishes one chain from another. */
   genesis?(plan: Types['plan'], origin: Digest): readonly (readonly [string, Value])[];
-  /** Executes a call. The ledger takes back the writes and events of a refused one. */
+  /** Executes a call. If the call is refused, the ledger undoes its writes and events. */
   call(draft: Draft, sender: Sender, action: Types['action']): Refusal;
   /** Whether a call may enlarge a full state. The module must then bound that growth itself. */
   ignoresStateLimit?(action: Types['action']): boolean;
   /** Runs after the transactions of every block, and cannot fail. */
   endBlock?(draft: Draft): void;
-  /** At an election with `ledger.turns`: the useful work since the last call. One module at most has any. */
+  /**
+   * Called at an election with `ledger.turns`. Returns the useful work since the last call. At most one module may have
+   * such work.
+   */
   takeWork?(draft: Draft): UsefulWork | undefined;
-  /** The tokens that one of its entries locks, for the audit of the supply. */
+  /** The tokens that an entry of this module locks, for the audit of the supply. */
   lockedIn?(key: string, value: Value): readonly Unsigned[];
 }
 
@@ -77,13 +80,13 @@ export interface ModuleOptions<Types extends ModuleTypes> {
   readonly fields: Schema.Struct.Fields;
   plan(options: Types['options']): Types['plan'];
   check?(options: Types['options']): void;
-  /** The nodes that the genesis is made for, where they are not those of the scenario. */
+  /** The numbers of nodes that the genesis is made for, if they differ from the scenario's. */
   genesisCounts?(options: Types['options'], counts: Counts): Counts | undefined;
   advise?(options: Types['options'], counts: Counts): readonly string[];
   /** Why a network with these options must not be deployed. */
   undeployable?(options: Types['options']): string | undefined;
   /** Whether `takeWork` may find work. */
   creditsWork?(options: Types['options']): boolean;
-  /** Whether it has deadlines that faster blocks would shorten. */
+  /** Whether the module has deadlines that faster blocks would shorten. */
   needsSteadyBlocks?(options: Types['options']): boolean;
 }

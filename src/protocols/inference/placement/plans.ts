@@ -1,9 +1,9 @@
 /**
  * Which server holds which span. Every server keeps a whole plan, and all rank plans by one potential.
  *
- * A server replaces its plan only by one that ranks strictly higher, whether it found that plan or heard it. The order
- * is total and plans are finite, so while the members stay the same its plan changes finitely often, no matter what
- * others send or when. Servers with the same members end with the same plan, the highest that any of them held.
+ * A server adopts a plan, found or received, only if it ranks strictly higher than its current plan. The order is total
+ * and there are finitely many plans. So while the members stay the same, a server's plan changes finitely often, no
+ * matter what it receives or when. Servers with the same members end with the highest plan that any of them held.
  *
  * In Petals (Borzunov et al. 2023) each server moves alone on what it last heard, so two can move to the same gap and
  * back for ever. Here two proposals are two whole plans, and one of them wins.
@@ -17,9 +17,12 @@ export type Member = Figures & {
   readonly server: NodeId;
   readonly memoryBytes: number;
   readonly fixed: { readonly span: Span | null } | null;
-  /** False if it is doubted, or if its device declines or leaves. */
+  /** False if the server is doubted, or if its device declines work or is leaving. */
   readonly isReliable: boolean;
-  /** These two guide the search, and do not affect the order of plans. A metered server moves only to fill a hole. */
+  /**
+   * These two fields guide the search, and do not affect the order of plans. A metered server moves only to fill a
+   * hole: a layer with too few holders for requests to find a route.
+   */
   readonly isMetered: boolean;
   readonly serving: Span | null;
 };
@@ -38,16 +41,24 @@ export type Planning = {
 export type Spans = readonly (Span | null)[];
 
 /**
- * Compared from the left: the layers with a holder; with one, two and three reliable holders; with two and three of any
- * kind; the servers with a span; the tokens per second of the slowest layer. A false doubt thus never costs a layer its
- * only holder.
+ * The rank of a plan, compared term by term from the left. The first seven terms count:
+ * - the layers with a holder;
+ * - the layers with at least one, two and three reliable holders;
+ * - the layers with at least two and three holders of any kind;
+ * - the servers with a span.
+ *
+ * The last term is the tokens per second of the slowest layer. Because holders of any kind come first, a false doubt
+ * never costs a layer its only holder.
  */
 type Potential = readonly number[];
 const countTerms = 7;
-/** The first terms, which fall short if requests find no route. */
+/** How many leading terms of a potential show holes. */
 const holeTermsOf = ({ needsTwo }: Planning): number => (needsTwo === true ? 3 : 2);
 
-/** By layer: its holders, its reliable holders, and their tokens per second together. */
+/**
+ * For each layer: its holders, its reliable holders, and their total tokens per second. `busy` counts the servers with
+ * a span.
+ */
 type Tally = { holders: number[]; reliable: number[]; rates: number[]; busy: number };
 
 const rateOf = (costs: LayerCosts, member: Member, span: Span): number => 1e6 / stepUs(costs, member, span);
@@ -55,11 +66,11 @@ const rateOf = (costs: LayerCosts, member: Member, span: Span): number => 1e6 / 
 function tallyOf({ costs, members }: Planning, spans: Spans): Tally {
   const zeros = (): number[] => Array.from({ length: costs.count }, () => 0);
   const tally = { holders: zeros(), reliable: zeros(), rates: zeros(), busy: 0 };
-  for (const [index, span] of spans.entries()) if (span !== null) add(tally, costs, members[index]!, span);
+  for (const [index, span] of spans.entries()) if (span !== null) addToTally(tally, costs, members[index]!, span);
   return tally;
 }
 
-function add(tally: Tally, costs: LayerCosts, member: Member, span: Span): Tally {
+function addToTally(tally: Tally, costs: LayerCosts, member: Member, span: Span): Tally {
   const rate = rateOf(costs, member, span);
   for (let layer = span.from; layer < span.to; layer += 1) {
     tally.holders[layer]! += 1;
@@ -94,12 +105,14 @@ function comparePotentials(a: Potential, b: Potential, terms = a.length): number
   return 0;
 }
 
-function isWorthMoving(after: Potential, before: Potential, margin: number): boolean {
-  const counts = comparePotentials(after, before, countTerms);
-  return counts > 0 || (counts === 0 && after[countTerms]! > before[countTerms]! * (1 + margin + 1e-9));
+function isWorthMoving(potentialAfter: Potential, potentialBefore: Potential, margin: number): boolean {
+  const counts = comparePotentials(potentialAfter, potentialBefore, countTerms);
+  return (
+    counts > 0 || (counts === 0 && potentialAfter[countTerms]! > potentialBefore[countTerms]! * (1 + margin + 1e-9))
+  );
 }
 
-/** What any plan, also a hostile one, means for these members. */
+/** The span that a plan gives each member. The plan may be hostile, so an invalid or oversized span becomes null. */
 function spansOf({ costs, members }: Planning, plan: Plan): Spans {
   return members.map(({ server, fixed, memoryBytes }) => {
     const span = (fixed === null ? plan.find((hop) => hop.server === server) : fixed.span) ?? null;
@@ -108,7 +121,7 @@ function spansOf({ costs, members }: Planning, plan: Plan): Spans {
   });
 }
 
-/** The spans that fit and lie in no longer one that does. */
+/** The spans that fit into this memory, and that are not part of a longer span that fits. */
 function longestSpans(costs: LayerCosts, memoryBytes: number): Span[] {
   const spans: Span[] = [];
   for (let from = 0; from < costs.count; from += 1) {
@@ -118,43 +131,52 @@ function longestSpans(costs: LayerCosts, memoryBytes: number): Span[] {
   return spans;
 }
 
-/** The best move of one of the `movers`. Among equals it fetches the fewest layers, and then helps the slowest ones. */
+/**
+ * The best move of any of the `movers`. Ties go to the move that fetches the fewest layers, and then to the move that
+ * helps the slowest layers.
+ */
 function bestMove(planning: Planning, spans: Spans, movers: readonly number[]): Spans | null {
   const { costs, members, replicas, margin } = planning;
   const holeTerms = holeTermsOf(planning);
-  const before = potentialOf(planning, spans);
+  const potentialBefore = potentialOf(planning, spans);
   let best: { spans: Spans; rank: Potential } | null = null;
   for (const index of movers) {
     const member = members[index]!;
     const { holders, reliable, rates, busy } = tallyOf(planning, spans.with(index, null));
     for (const span of longestSpans(costs, member.memoryBytes)) {
-      const tally = add(
+      const tally = addToTally(
         { holders: [...holders], reliable: [...reliable], rates: [...rates], busy },
         costs,
         member,
         span,
       );
-      const after = potentialOfTally(tally, replicas);
+      const potentialAfter = potentialOfTally(tally, replicas);
       const isImprovement = member.isMetered
-        ? comparePotentials(after, before, holeTerms) > 0
-        : isWorthMoving(after, before, margin);
+        ? comparePotentials(potentialAfter, potentialBefore, holeTerms) > 0
+        : isWorthMoving(potentialAfter, potentialBefore, margin);
       if (!isImprovement) continue;
-      const fetched = lengthOf(span) - lengthOf(overlapOf(span, member.serving));
+      const layersToFetch = lengthOf(span) - lengthOf(overlapOf(span, member.serving));
       const slowness = tally.rates.reduce((sum, rate) => sum + (rate > 0 ? 1 / rate : 0), 0);
-      const rank = [...after.slice(0, countTerms), -Number(member.isMetered), after[countTerms]!, -fetched, -slowness];
+      const rank = [
+        ...potentialAfter.slice(0, countTerms),
+        -Number(member.isMetered),
+        potentialAfter[countTerms]!,
+        -layersToFetch,
+        -slowness,
+      ];
       if (best === null || comparePotentials(rank, best.rank) > 0) best = { spans: spans.with(index, span), rank };
     }
   }
   return best?.spans ?? null;
 }
 
-/** Places the idle servers, largest first, and then makes the best move until none is worth it. */
+/** Places the idle servers, largest first, and then repeats the best move until no move is worthwhile. */
 function climb(planning: Planning, start: Spans): Spans {
   const { members } = planning;
   const movers = [...members.keys()].filter((index) => members[index]!.fixed === null);
-  const idle = movers.filter((index) => start[index] === null && !members[index]!.isMetered);
+  const idleMovers = movers.filter((index) => start[index] === null && !members[index]!.isMetered);
   let spans = start;
-  for (const index of idle.sort((a, b) => members[b]!.memoryBytes - members[a]!.memoryBytes)) {
+  for (const index of idleMovers.sort((a, b) => members[b]!.memoryBytes - members[a]!.memoryBytes)) {
     spans = bestMove(planning, spans, [index]) ?? spans;
   }
   for (let next = bestMove(planning, spans, movers); next !== null; next = bestMove(planning, spans, movers)) {
@@ -164,30 +186,37 @@ function climb(planning: Planning, start: Spans): Spans {
 }
 
 /**
- * Single moves come first, because they disturb least. All servers are placed afresh only at the start, or if a hole
- * remains.
+ * Improves a plan. Single moves come first, because they disturb least. All servers are placed afresh only at the
+ * start, or if a hole remains.
  */
 function improve(planning: Planning, spans: Spans): Spans {
   const { costs, members, margin } = planning;
   const isFirst = members.every(({ fixed }, index) => fixed !== null || spans[index] === null);
   const holeTerms = holeTermsOf(planning);
   let best = climb(planning, spans);
-  const tried = new Set<number>();
+  const triedCounts = new Set<number>();
   for (const admits of [
-    (one: Member) => one.isReliable && !one.isMetered,
-    (one: Member) => one.isReliable,
+    (member: Member) => member.isReliable && !member.isMetered,
+    (member: Member) => member.isReliable,
     () => true,
   ]) {
-    const before = potentialOf(planning, best);
-    const admitted = members.filter(admits).length;
-    if (tried.has(admitted) || (before[holeTerms - 1] === costs.count && (!isFirst || tried.size > 0))) continue;
-    tried.add(admitted);
-    const tiled = tile(planning, spans, admits);
-    if (tiled === null) continue;
-    const fresh = climb(planning, tiled);
-    const after = potentialOf(planning, fresh);
-    if (comparePotentials(after, before, holeTerms) > 0 || (isFirst && isWorthMoving(after, before, margin))) {
-      best = fresh;
+    const potentialBefore = potentialOf(planning, best);
+    const admittedCount = members.filter(admits).length;
+    if (
+      triedCounts.has(admittedCount) ||
+      (potentialBefore[holeTerms - 1] === costs.count && (!isFirst || triedCounts.size > 0))
+    )
+      continue;
+    triedCounts.add(admittedCount);
+    const tiledSpans = tile(planning, spans, admits);
+    if (tiledSpans === null) continue;
+    const freshSpans = climb(planning, tiledSpans);
+    const potentialAfter = potentialOf(planning, freshSpans);
+    if (
+      comparePotentials(potentialAfter, potentialBefore, holeTerms) > 0 ||
+      (isFirst && isWorthMoving(potentialAfter, potentialBefore, margin))
+    ) {
+      best = freshSpans;
     }
   }
   return best;
@@ -214,22 +243,25 @@ type PlanInWords = { readonly plan: string; readonly potential: Potential };
 export const comparePlans = (a: PlanInWords, b: PlanInWords): number =>
   comparePotentials(a.potential, b.potential) || compareText(b.plan, a.plan);
 
-/** The highest of some plans, of which there is at least one. */
+/** The highest of these plans. The list must not be empty. */
 export function highestPlan(planning: Planning, plans: readonly Plan[]): RankedPlan {
-  const distinct = [...new Map(plans.map((plan) => [planText(plan), plan])).values()];
+  const distinctPlans = [...new Map(plans.map((plan) => [planText(plan), plan])).values()];
   const isHigher = (a: RankedPlan, b: RankedPlan): boolean =>
     comparePlans({ ...a, plan: planText(a.plan) }, { ...b, plan: planText(b.plan) }) > 0;
-  return distinct
+  return distinctPlans
     .map((plan) => toRankedPlan(planning, spansOf(planning, plan)))
-    .reduce((best, one) => (isHigher(one, best) ? one : best));
+    .reduce((best, candidate) => (isHigher(candidate, best) ? candidate : best));
 }
 
-/** The highest of a server's own plan and those that it heard, improved as far as moves are worth it. */
+/**
+ * Takes the highest of a server's own plan and the plans that it has received, and improves it while moves are
+ * worthwhile.
+ */
 export function nextPlan(planning: Planning, plans: readonly Plan[]): RankedPlan {
   return toRankedPlan(planning, improve(planning, spansOf(planning, highestPlan(planning, plans).plan)));
 }
 
 export function plannedSpan(plan: Plan, server: NodeId): Span | null {
-  const hop = plan.find((one) => one.server === server);
+  const hop = plan.find((candidate) => candidate.server === server);
   return hop === undefined ? null : { from: hop.from, to: hop.to };
 }

@@ -1,4 +1,7 @@
-/** What a layer server keeps of placement. Nothing is saved: a server that restarts measures and fetches again. */
+/**
+ * A layer server's state for the placement of layers. Nothing is saved: a server that restarts measures its speed and
+ * fetches its weights again.
+ */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { DeviceReading } from '../../../kernel/node/device.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -11,7 +14,7 @@ import type { PlacementStep, Watch, WatchSetup } from './view.ts';
 
 export type PlacementSetup = WatchSetup & {
   readonly incarnation: number;
-  /** The clients that get the server's first offer unasked, because they may not know this server. */
+  /** The clients that get the server's first offer without asking, because they may not know this server. */
   readonly clients: readonly NodeId[];
   readonly hasAllWeights: boolean;
   /** For how many tokens each block keeps keys and values. */
@@ -32,47 +35,48 @@ export type Upload = {
 export type Placement = Watch & {
   readonly setup: PlacementSetup;
   readonly beats: number;
-  /** The beat in which each node last asked. These nodes hear of changes. */
+  /** The beat in which each node last asked for this server's offer. These nodes are notified of changes. */
   readonly listeners: Readonly<Record<NodeId, number>>;
-  /** The latest that it announced; null until it knows its speed and its device. */
+  /** The latest offer that this server announced; null until it knows its speed and its device. */
   readonly offer: Offer | null;
 
   readonly reading: DeviceReading | null;
   readonly device: DeviceReport;
-  /** This amount never rises. */
+  /** The memory that this server offers, which never rises. */
   readonly memoryBytes: number;
   readonly flopsPerSecond: number | null;
   readonly bitsPerSecond: number | null;
   readonly roundTripUs: Micros | null;
 
   readonly plan: Plan;
-  /** All that the order of plans depends on, as text, and how often that has changed. */
+  /** `members` is everything that the order of plans depends on, as text. `epoch` counts how often it has changed. */
   readonly members: string;
   readonly epoch: number;
   readonly hasGathered: boolean;
-  /** All that its last search for a better plan depended on, except the plan, as text. */
+  /** Everything that the last search for a better plan depended on, except the plan itself, as text. */
   readonly searched: string;
-  /** By server: the changes of its figures that are not yet forgotten, and its new offers in this beat. */
+  /** For each server, the changes of its figures that are not yet forgotten. */
   readonly penalties: Readonly<Record<NodeId, number>>;
+  /** For each server, how many new offers it has made in this beat. */
   readonly offersInBeat: Readonly<Record<NodeId, number>>;
-  /** Since which beat each server, this one included, has not served its planned span. */
+  /** The beat since which each server, including this server, has not served its planned span. */
   readonly lateSince: Readonly<Record<NodeId, number>>;
-  /** What it last said was lacking. */
+  /** The shortage that this server reported last. */
   readonly shortage: string | null;
 
   readonly serving: Span | null;
-  /** The weights that it has. The references keep the blobs in the node's store. */
+  /** The pieces of weights that this server has. The references keep the blobs in the node's store. */
   readonly pieces: Readonly<Record<string, BlobRef>>;
-  /** The task under way: the two measurements of speed, or the loading of `span`. */
+  /** The task under way: either of the two measurements of speed, or the loading of `span`. */
   readonly task: { readonly key: string; readonly startedAt: Micros; readonly span: Span | null } | null;
   readonly tasksBegun: number;
   readonly isWarm: boolean;
-  /** After a failure of the device it begins no task before this beat. */
+  /** After a failure of its device, this server begins no task before this beat. */
   readonly restsUntil: number;
 
-  /** By holder. */
+  /** The fetch under way from each holder of weights. */
   readonly fetches: Readonly<Record<NodeId, Fetch>>;
-  /** How often each holder has failed it since its last blob, and the last beat in which it did. */
+  /** For each holder, how many fetches have failed since its last blob arrived, and the beat of the last failure. */
   readonly failures: Readonly<Record<NodeId, { readonly count: number; readonly beat: number }>>;
   readonly uploads: readonly Upload[];
   readonly givenBytes: Readonly<Record<NodeId, number>>;

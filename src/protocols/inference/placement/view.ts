@@ -1,6 +1,6 @@
 /**
- * What a client or a server knows of the servers. It asks each for its offer once a period, which also measures the
- * round trip.
+ * What a client or a server knows of the servers. The node asks each server for its offer once per period (a beat),
+ * which also measures the round trip.
  */
 import type { ComputeCommand, RecordCommand, RejectCommand, SendCommand } from '../../../kernel/contract.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
@@ -22,12 +22,13 @@ import { isSameSpan, memoryOf, overlapOf, type LayerCosts, type Span } from './s
 import { missedServers } from './unreached.ts';
 import { doubtWords } from './words.ts';
 
+/** What a node knows of one live server. */
 export type Sighting = {
   readonly offer: Offer;
   /** Null until the server has answered a question. */
   readonly roundTripUs: Micros | null;
   readonly silentBeats: number;
-  /** When it said that it lacks a span which its offer still has. */
+  /** Set if the server has said that it lacks a span which its offer still contains. */
   readonly denial?: { readonly span: Span; readonly at: Micros };
 };
 
@@ -36,7 +37,7 @@ export type View = Readonly<Record<NodeId, Sighting>>;
 
 export type WatchSetup = {
   readonly self: NodeId;
-  /** The servers of its configuration. It also takes offers from others. */
+  /** The servers in the node's configuration. The node also accepts offers from other servers. */
   readonly servers: readonly NodeId[];
   readonly manifest: Manifest;
   readonly options: PlacementOptions;
@@ -46,11 +47,11 @@ export type WatchSetup = {
 export type Watch = {
   readonly setup: WatchSetup;
   readonly view: View;
-  /** At most one about each server. */
+  /** At most one doubt about each server. */
   readonly doubts: readonly Doubt[];
-  /** When the module needs the input `beat`. */
+  /** The time at which the module needs the next input `beat`. */
   readonly beatAt: Micros;
-  /** Only at a client: for how many beats it has missed each server whose layers it needs. */
+  /** Only at a client: for how many beats each server whose layers the client needs has been missing. */
   readonly missedBeats?: Readonly<Record<NodeId, number>>;
 };
 
@@ -58,7 +59,7 @@ export type PlacementCommand = SendCommand | ComputeCommand | RecordCommand | Re
 export type Stepped<State> = { readonly state: State; readonly commands: readonly PlacementCommand[] };
 
 export type WatchInput =
-  /** Waits count beats, so a node that was paused does not take all others for dead. */
+  /** Waits are counted in beats, so that a node that was paused does not consider all other nodes dead. */
   | { readonly type: 'beat' }
   | { readonly type: 'linkUp' | 'linkDown'; readonly peer: NodeId }
   | { readonly type: 'message'; readonly from: NodeId; readonly message: PlacementMessage };
@@ -76,24 +77,24 @@ export const without = <Item>(map: Readonly<Record<string, Item>>, key: string):
 export const serversOf = (view: View): NodeId[] => inIdOrder(Object.keys(view));
 
 export const isDoubted = ({ doubts }: Watch, server: NodeId, { incarnation }: Offer): boolean =>
-  doubts.some((one) => one.server === server && one.incarnation === incarnation);
+  doubts.some((entry) => entry.server === server && entry.incarnation === incarnation);
 
-function ask(step: PlacementStep, server: NodeId): void {
+function askForOffer(step: PlacementStep, server: NodeId): void {
   step.send(server, { kind: 'LayersAsked', sentAt: step.mono, doubts: step.state.doubts });
 }
 
 export function askAll(step: PlacementStep): void {
   const { setup, view } = step.state;
   for (const server of inIdOrder(new Set([...setup.servers, ...Object.keys(view)]))) {
-    if (server !== setup.self) ask(step, server);
+    if (server !== setup.self) askForOffer(step, server);
   }
 }
 
 /** Notes a doubt about the server that made `offer`, and returns whether it is new. */
 export function addDoubt(step: PlacementStep, server: NodeId, offer: Offer, reason: DoubtReason, by: NodeId): boolean {
   if (isDoubted(step.state, server, offer)) return false;
-  const others = step.state.doubts.filter((one) => one.server !== server).slice(1 - serversMax);
-  step.set({ doubts: [...others, { server, incarnation: offer.incarnation, reason }] });
+  const otherDoubts = step.state.doubts.filter((entry) => entry.server !== server).slice(1 - serversMax);
+  step.set({ doubts: [...otherDoubts, { server, incarnation: offer.incarnation, reason }] });
   step.observe('layers-doubted', { server, reason, by, words: doubtWords(server, offer, reason, by) });
   return true;
 }
@@ -114,28 +115,30 @@ const isOffered = ({ serving }: Offer, span: Span): boolean => isSameSpan(overla
 function hearOffer(step: PlacementStep, from: NodeId, { offer, askedAt }: LayersOffered): void {
   const refusal = refusalOf(step.state, from, offer);
   if (refusal !== null) return step.reject(refusal, from);
-  const before = step.state.view[from];
-  let roundTripUs = before?.roundTripUs ?? null;
+  const previous = step.state.view[from];
+  let roundTripUs = previous?.roundTripUs ?? null;
   if (askedAt !== null && askedAt <= step.mono) {
-    // A slow answer may have waited for a connection or behind weights, so only a fast one counts in full.
+    // A slow answer may have waited for a connection or behind weights. So a lower sample replaces the estimate, while
+    // a higher sample raises it only by a quarter of the difference.
     const sampleUs = Math.min(roundTripUsMax, step.mono - askedAt);
     roundTripUs = Math.round(Math.min(sampleUs, (3 * (roundTripUs ?? sampleUs) + sampleUs) / 4));
   }
-  const isKnown = before?.offer.incarnation === offer.incarnation && before.offer.revision === offer.revision;
-  const denial = before?.denial !== undefined && isOffered(offer, before.denial.span) ? { denial: before.denial } : {};
+  const isSameOffer = previous?.offer.incarnation === offer.incarnation && previous.offer.revision === offer.revision;
+  const denial =
+    previous?.denial !== undefined && isOffered(offer, previous.denial.span) ? { denial: previous.denial } : {};
   step.set({
     view: {
       ...step.state.view,
-      [from]: { offer: isKnown ? before.offer : offer, roundTripUs, silentBeats: 0, ...denial },
+      [from]: { offer: isSameOffer ? previous.offer : offer, roundTripUs, silentBeats: 0, ...denial },
     },
   });
   // The offer of a server that has just moved may come a little after its denial.
   const isDenied = denial.denial !== undefined && step.mono - denial.denial.at > step.state.setup.options.askEvery / 2;
   if (isDenied && addDoubt(step, from, offer, 'refuses', step.state.setup.self)) askAll(step);
-  if (before === undefined && roundTripUs === null) ask(step, from);
+  if (previous === undefined && roundTripUs === null) askForOffer(step, from);
 }
 
-function lose(step: PlacementStep, server: NodeId): void {
+function loseServer(step: PlacementStep, server: NodeId): void {
   if (!(server in step.state.view)) return;
   step.set({ view: without(step.state.view, server) });
   step.observe('layer-server-lost', { server });
@@ -145,40 +148,42 @@ function lose(step: PlacementStep, server: NodeId): void {
 export function watch(step: PlacementStep, input: WatchInput): void {
   const { setup, view } = step.state;
   if (input.type === 'beat') {
-    const aged = Object.entries(view).map(
-      ([server, one]) => [server, { ...one, silentBeats: one.silentBeats + 1 }] as const,
+    const agedSightings = Object.entries(view).map(
+      ([server, sighting]) => [server, { ...sighting, silentBeats: sighting.silentBeats + 1 }] as const,
     );
-    step.set({ view: Object.fromEntries(aged), beatAt: step.mono + setup.options.askEvery });
+    step.set({ view: Object.fromEntries(agedSightings), beatAt: step.mono + setup.options.askEvery });
     askAll(step);
-    for (const server of serversOf(view)) if (view[server]!.silentBeats >= silentBeatsMax) lose(step, server);
+    for (const server of serversOf(view)) if (view[server]!.silentBeats >= silentBeatsMax) loseServer(step, server);
   } else if (input.type === 'message') {
     if (input.message.kind === 'LayersOffered') hearOffer(step, input.from, input.message);
   } else if (input.type === 'linkDown') {
-    lose(step, input.peer);
+    loseServer(step, input.peer);
   } else if (setup.servers.includes(input.peer) && !(input.peer in view)) {
-    ask(step, input.peer);
+    askForOffer(step, input.peer);
   }
 }
 
 export const startWatch = (setup: WatchSetup): Watch => ({ setup, view: {}, doubts: [], beatAt: 0 });
 
-/** By then the servers have planned without one that is dead. */
+/** After this many beats, the servers have made a plan without a dead server. */
 const missedBeatsMax = 2 * silentBeatsMax;
 
 function reportMissed(step: PlacementStep): void {
-  const { setup, view, missedBeats: before } = step.state;
-  const missed = missedServers(
+  const { setup, view, missedBeats: previousMissedBeats } = step.state;
+  const missingServers = missedServers(
     setup.servers,
     new Map(Object.entries(view).map(([server, { offer }]) => [server, offer])),
   );
-  if (missed.length === 0 && before === undefined) return;
-  const missedBeats = Object.fromEntries(missed.map((server) => [server, (before?.[server] ?? 0) + 1]));
+  if (missingServers.length === 0 && previousMissedBeats === undefined) return;
+  const missedBeats = Object.fromEntries(
+    missingServers.map((server) => [server, (previousMissedBeats?.[server] ?? 0) + 1]),
+  );
   step.set({ missedBeats });
-  const doubts = missed
+  const doubts = missingServers
     .filter((server) => missedBeats[server]! % missedBeatsMax === 0)
     .map((server): Doubt => ({ server, incarnation: 0, reason: 'unreachable' }));
   if (doubts.length === 0) return;
-  // These doubts have a frame of their own, because a server of an older release rejects it.
+  // These doubts are sent in a separate frame, because a server of an older release rejects that frame.
   for (const server of serversOf(view)) step.send(server, { kind: 'LayersAsked', sentAt: step.mono, doubts });
 }
 
@@ -191,7 +196,8 @@ export function stepWatch(state: Watch, input: WatchInput, now: Micros): Stepped
 }
 
 /**
- * A client tells the servers that one of them does not serve what it announces. They then cover its layers with others.
+ * A client tells the servers that `server` does not serve what it announces. They then assign its layers to other
+ * servers.
  */
 export function doubt(state: Watch, server: NodeId, reason: DoubtReason, now: Micros): Stepped<Watch> {
   const step = new PlacementStep(state, { mono: now });
@@ -200,7 +206,7 @@ export function doubt(state: Watch, server: NodeId, reason: DoubtReason, now: Mi
   return step;
 }
 
-/** A server says that it does not hold a span. It is doubted if it goes on to offer that span. */
+/** Notes that a server denies holding a span. The server is doubted if it continues to offer that span. */
 export function noteDenial(state: Watch, server: NodeId, { from, to }: Span, now: Micros): Watch {
   const sighting = state.view[server];
   if (sighting === undefined || !isOffered(sighting.offer, { from, to })) return state;

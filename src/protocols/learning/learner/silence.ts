@@ -1,17 +1,20 @@
 /**
  * Judges a site by how long no message has come from it. Federated rounds, swarms, FedBuff and gossip share this rule.
  *
- * A site is *heard* while its latest message is recent. It then becomes *silent*, and the others go on without it if
- * they can. Later it becomes *absent*, and the others stop if they cannot go on without it.
+ * A site is *heard* while its latest message is recent. It then becomes *silent*, and the other nodes go on without it
+ * if they can. Later it becomes *absent*, and the other nodes stop if they cannot go on without it.
  */
 import type { Micros } from '../../../kernel/time.ts';
 import { isSuspect, type HeartbeatStatistics, type SuspicionOptions } from '../membership/suspicion.ts';
 
-/** After how long a site is silent, and absent, in the watcher's unit: microseconds, or the periods of its timer. */
+/**
+ * After how long a site counts as silent, and as absent. The unit is the watcher's: microseconds, or periods of its
+ * timer.
+ */
 export interface SilenceRule {
   readonly silentFrom?: number;
   readonly absentFrom?: number;
-  /** A site is also silent once its own pulse makes the silence so unlikely. */
+  /** With this, a site also counts as silent once the silence is improbable, given the intervals of its heartbeats. */
   readonly suspicion?: SuspicionOptions;
 }
 

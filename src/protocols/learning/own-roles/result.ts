@@ -19,8 +19,8 @@ import type { JobFailure, LearningData, ModelEvaluated } from './observations.ts
 import { listRuleWarnings, ruleAppliedKind } from './rule-use.ts';
 import type { PreparedTraining } from './section.ts';
 
-type OfLearner = Pick<PreparedTraining, 'share' | 'samples'>;
-type Section = ValueMap & PreparedTraining & { readonly ofNodes: Readonly<Record<NodeId, OfLearner>> };
+type LearnerData = Pick<PreparedTraining, 'share' | 'samples'>;
+type Section = ValueMap & PreparedTraining & { readonly ofNodes: Readonly<Record<NodeId, LearnerData>> };
 type Delivery = TestScores & { readonly round: number };
 
 const { isKind } = observing<LearningData>();
@@ -32,14 +32,14 @@ class OwnRolesWatch implements ResultWatch {
   readonly #lineage: VectorLineage | undefined;
   /** The models of the highest round, by their SHA-256. Each node of a decentralised training may deliver its own. */
   readonly #deliveries = new Map<string, Delivery>();
-  readonly #named = new Map<string, ModelEvaluated>();
+  readonly #evaluationsByModelName = new Map<string, ModelEvaluated>();
   /** By the name of a job, its first failure that a role has handled, and how many there were. */
   readonly #failures = new Map<string, { readonly first: string; count: number }>();
   readonly #compressionUse = new CompressionUse();
   readonly #losses: DealtLosses;
   #round = 0;
   #isRuleApplied = false;
-  /** Whether a job has failed that may have been applying the rule. The rule may then be the cause. */
+  /** Whether a job that may apply the aggregation rule has failed. The rule then does not count as unused. */
   #mayRuleHaveFailed = false;
 
   constructor(section: ValueMap, edition: number) {
@@ -64,15 +64,19 @@ class OwnRolesWatch implements ResultWatch {
     }
     if (!observation.honest) return;
     if (isKind(observation, 'job-failed')) this.#noteFailure(observation.node, observation.data);
-    // The verdict itself tells of a failure that no role handles.
+    // A failure that no role handles needs no warning, because the verdict reports it.
     if (isKind(observation, 'job-abandoned')) this.#failures.delete(observation.data.job);
     if (isKind(observation, 'round-evaluated')) this.#noteDelivery(observation.data.weights, observation.data);
-    if (isKind(observation, 'model-evaluated')) this.#noteNamed(observation.data);
+    if (isKind(observation, 'model-evaluated')) this.#noteNamedModel(observation.data);
   }
 
-  /** A role's handler for merges of too few updates also takes the failures of its own jobs, which would hide their bugs. */
+  /**
+   * Counts the failures of jobs that may run the user's code, for a warning. A role's failure handler is meant for
+   * merges of too few updates, but also receives these failures, and would otherwise hide bugs.
+   */
   #noteFailure(node: NodeId, { job, round, reason }: JobFailure): void {
     const names = this.#section.ownJobs?.names ?? [];
+    // These two built-in jobs may score the model with a predictor from the user's file of jobs.
     const mayBePredictor = names.length > 0 && (job === 'deliver' || job === 'evaluate');
     if (!names.includes(job) && !mayBePredictor) return;
     const failures = this.#failures.get(job) ?? { first: `at ${node} in round ${round}: ${reason}`, count: 0 };
@@ -87,23 +91,24 @@ class OwnRolesWatch implements ResultWatch {
     if (delivery.round === this.#round) this.#deliveries.set(model, delivery);
   }
 
-  #noteNamed(model: ModelEvaluated): void {
-    if (model.round >= (this.#named.get(model.name)?.round ?? 0)) this.#named.set(model.name, model);
+  #noteNamedModel(model: ModelEvaluated): void {
+    if (model.round >= (this.#evaluationsByModelName.get(model.name)?.round ?? 0))
+      this.#evaluationsByModelName.set(model.name, model);
   }
 
-  end(model: string | null, latest: DeliveredResult['measures'], read: BlobReader): DeliveredResult {
+  end(model: string | null, latestMeasures: DeliveredResult['measures'], read: BlobReader): DeliveredResult {
     const result = {
-      ...this.#makeDeliveredResult(model, latest, read),
+      ...this.#makeDeliveredResult(model, latestMeasures, read),
       ...this.#readRowList(read),
       ...this.#findUnusedRule(),
     };
-    const ofFailures = Array.from(
+    const failureWarnings = Array.from(
       this.#failures,
       ([job, { first, count }]) =>
         `warning: the job ${job} failed ${counted(count, 'time')}, first ${first.replace(/\.$/u, '')}.`,
     );
     const warnings = [
-      ...ofFailures,
+      ...failureWarnings,
       ...listRuleWarnings(this.#section, this.#isRuleApplied),
       ...this.#compressionUse.listWarnings(this.#section.compression),
     ];
@@ -116,29 +121,35 @@ class OwnRolesWatch implements ResultWatch {
     return { unusedRule: rule.name === 'file' ? rule.file : rule.name };
   }
 
-  /** Reads the list of which node got which row. A deployed node does not have the list, and so gives none. */
+  /** Reads the list of which node got which row. The result of a deployed node has no such list. */
   #readRowList(read: BlobReader): Pick<DeliveredResult, 'rowList'> {
     const pieces = this.#section.modelProvenance?.rowList?.map(({ blob }) => read(blob));
     return pieces?.every((piece) => piece !== undefined) ? { rowList: pieces } : {};
   }
 
-  #makeDeliveredResult(model: string | null, latest: DeliveredResult['measures'], read: BlobReader): DeliveredResult {
+  #makeDeliveredResult(
+    model: string | null,
+    latestMeasures: DeliveredResult['measures'],
+    read: BlobReader,
+  ): DeliveredResult {
     const delivery = model === null ? undefined : this.#deliveries.get(model);
-    const measured = delivery === undefined ? { measures: latest } : replaceScores(latest, delivery);
-    const ofModel = delivery && this.#describe(model!, delivery, read);
-    const models = this.#listNamed();
-    if (ofModel === undefined && models.length === 0) {
+    const measuredResult =
+      delivery === undefined ? { measures: latestMeasures } : replaceScores(latestMeasures, delivery);
+    const modelResult = delivery && this.#describeModel(model!, delivery, read);
+    const models = this.#listNamedModels();
+    if (modelResult === undefined && models.length === 0) {
       const warnings = ['warning: the run has no model, because no honest node has delivered round 1 or a later one.'];
-      return { ...measured, ...(model === null && { warnings }) };
+      return { ...measuredResult, ...(model === null && { warnings }) };
     }
 
-    const round = models.reduce((highest, named) => Math.max(highest, named.round), 0);
-    const result: TrainingResult = { format: 1, round, ...ofModel, ...(models.length > 0 && { models }) };
-    return { ...addNamedMeasures(measured, result), stated: { document: result, lines: listBriefLines(result) } };
+    // The round of the main model, if there is one, overrides this.
+    const round = models.reduce((highest, namedModel) => Math.max(highest, namedModel.round), 0);
+    const result: TrainingResult = { format: 1, round, ...modelResult, ...(models.length > 0 && { models }) };
+    return { ...addNamedMeasures(measuredResult, result), stated: { document: result, lines: listBriefLines(result) } };
   }
 
   /** Undefined for the quadratic model, which has no rows, and for a model that no node has kept. */
-  #describe(model: string, delivery: Delivery, read: BlobReader): TrainingResult | undefined {
+  #describeModel(model: string, delivery: Delivery, read: BlobReader): TrainingResult | undefined {
     const section = this.#section;
     const weights = read(model);
     if (weights === undefined || section.test === null) return undefined;
@@ -163,14 +174,14 @@ class OwnRolesWatch implements ResultWatch {
     return contributions && [...contributions, ...withoutRows];
   }
 
-  #listNamed(): NonNullable<TrainingResult['models']> {
-    const models = [...this.#named.values()].sort((a, b) => compareText(a.name, b.name));
-    return models.map(({ name, round, isPersonal, samples, accuracy, loss }) => ({
-      name,
-      round,
-      ...(isPersonal && { isPersonal, samples }),
-      ...((samples > 0 || (!isPersonal && this.#section.sites === undefined)) && defined({ accuracy, loss })),
-    }));
+  #listNamedModels(): NonNullable<TrainingResult['models']> {
+    const models = [...this.#evaluationsByModelName.values()].sort((a, b) => compareText(a.name, b.name));
+    return models.map(({ name, round, isPersonal, samples, accuracy, loss }) => {
+      // The scores of a personal model, or of a model at a site, mean nothing if no rows were scored.
+      const needsRows = isPersonal || this.#section.sites !== undefined;
+      const hasScores = samples > 0 || !needsRows;
+      return { name, round, ...(isPersonal && { isPersonal, samples }), ...(hasScores && defined({ accuracy, loss })) };
+    });
   }
 }
 

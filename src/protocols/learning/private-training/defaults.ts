@@ -5,7 +5,7 @@
  * Noise moves each weight in a random walk, whose length grows with the rate and falls with a site's persons. The key
  * `privacy.drift` bounds that length. A coordinator does not know the sites' sizes when it prepares a training, so each
  * site lowers its own rate. It uses only its count of persons, which DP-SGD does not hide. So the rate reveals nothing,
- * needs no message, and no site's claim can change that of another.
+ * needs no message, and no site's claim can change another site's rate.
  */
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -30,10 +30,16 @@ type RawOptions = RawPrivateOptions & {
   readonly optimizer?: string;
 };
 
-/** With a smaller norm, the rows of a rare class are clipped so much that the model underrates that class. */
-const usualClip = 4;
-/** Each step takes all persons. Sampling would give more steps, but no less noise in all. */
-const usualSteps = 60;
+/**
+ * The default clipping norm. With a smaller norm, the rows of a rare class are clipped so much that the model
+ * underrates that class.
+ */
+const defaultClip = 4;
+/**
+ * The default number of steps, each of which takes all persons. Sampling would give more steps, but no less total
+ * noise.
+ */
+const defaultSteps = 60;
 
 /** The highest rate, which large sites take, and the drift. A linear classifier is the least harmed by noise. */
 const stepSizes = {
@@ -70,25 +76,26 @@ export function withPrivateDefaults(
   const raw = section as RawOptions;
   if (!isEnabled('rateFollowsNoise', input.draws) || !isPrivateTable(raw)) return section;
   const isWritten = (...path: readonly string[]): boolean => input.isWritten([key, ...path]);
-  const given = raw.privacy!;
-  if (given.mechanism === 'dp-fedavg') {
-    const choosesClip = isWritten('privacy', 'clip') || given.adaptiveClip !== undefined;
-    return choosesClip ? section : { ...section, privacy: { drift: dpFedAvgDrift, ...given } };
+  const givenPrivacy = raw.privacy!;
+  if (givenPrivacy.mechanism === 'dp-fedavg') {
+    const choosesClip = isWritten('privacy', 'clip') || givenPrivacy.adaptiveClip !== undefined;
+    return choosesClip ? section : { ...section, privacy: { drift: dpFedAvgDrift, ...givenPrivacy } };
   }
 
   const isTuned = raw.rate !== 'auto' || (isWritten('optimizer') && raw.optimizer !== 'sgd');
   if (isTuned) return section;
 
   const { rate, drift } = chooseStepSizes(raw);
-  const clip = isWritten('privacy', 'clip') ? given.clip : usualClip;
-  const privacy = { samplingRate: 1, drift, ...given, clip };
-  const rounds = isWritten('rounds') ? Number(section['rounds']) : fitRoundsToLine(usualSteps, section, input);
-  const localEpochs = Math.ceil(usualSteps / rounds);
+  const clip = isWritten('privacy', 'clip') ? givenPrivacy.clip : defaultClip;
+  const privacy = { samplingRate: 1, drift, ...givenPrivacy, clip };
+  const rounds = isWritten('rounds') ? Number(section['rounds']) : fitRoundsToLine(defaultSteps, section, input);
+  const localEpochs = Math.ceil(defaultSteps / rounds);
   const steps = Math.round(localEpochs / Math.max(privacy.samplingRate, 0.01));
   const momentum = isWritten('momentum') ? Number(section['momentum']) : 0;
   const isInRounds = key === 'training';
   // A smaller norm shortens the gradients, and a momentum lengthens the steps.
-  const fitted = (rate * Math.max(1, usualClip / clip)) / gainOfMomentum(momentum, isInRounds ? steps : steps * rounds);
+  const fittedRate =
+    (rate * Math.max(1, defaultClip / clip)) / gainOfMomentum(momentum, isInRounds ? steps : steps * rounds);
 
   const defaults = Object.entries({
     rounds,
@@ -98,7 +105,12 @@ export function withPrivateDefaults(
     ...(isInRounds ? { localEpochs } : { localSteps: steps }),
     ...privateDefaults?.(section, { isWritten, siteCount: input.nodes?.get(role)?.length ?? 0 }),
   }).filter(([name]) => !isWritten(name));
-  return { ...section, ...Object.fromEntries(defaults), rate: Math.min(1_000, Number(fitted.toPrecision(3))), privacy };
+  return {
+    ...section,
+    ...Object.fromEntries(defaults),
+    rate: Math.min(1_000, Number(fittedRate.toPrecision(3))),
+    privacy,
+  };
 }
 
 /** Warns of a private training on tables whose steps ignore its noise, as before edition 6. */
@@ -106,19 +118,21 @@ export function adviseOnNoisySteps(raw: RawOptions): string[] {
   const { privacy } = raw;
   if (!isPrivateTable(raw) || privacy!.drift !== undefined) return [];
   if (privacy!.mechanism === 'dp-sgd') {
-    const found = 'training.rate is auto and ignores the noise, so the model may diverge where sites have few persons.';
+    const finding =
+      'training.rate is auto and ignores the noise, so the model may diverge where sites have few persons.';
     return raw.rate === 'auto' && (raw.optimizer ?? 'sgd') === 'sgd'
-      ? [`${found} From edition: 6 on, it follows the noise.`]
+      ? [`${finding} From edition: 6 on, it follows the noise.`]
       : [];
   }
-  const found = 'training.privacy.clip is 1, and with fewer than some hundred sites its noise makes the model diverge.';
+  const finding =
+    'training.privacy.clip is 1, and with fewer than some hundred sites its noise makes the model diverge.';
   const isDefault = privacy!.clip === 1 && privacy!.adaptiveClip === undefined;
-  return isDefault ? [`${found} From edition: 6 on, it follows the noise if it is left out.`] : [];
+  return isDefault ? [`${finding} From edition: 6 on, it follows the noise if it is left out.`] : [];
 }
 
 // The drift.
 
-/** How the workers of a training step. A momentum is kept for `momentumSteps`. */
+/** How the workers of a training take their steps. A momentum is kept for `momentumSteps` steps. */
 interface Stepping {
   readonly rounds: number;
   readonly rateSchedule?: Schedule | undefined;
@@ -153,8 +167,9 @@ export function computeClipOfDrift(drift: number, noiseMultiplier: number, expec
 // Too few persons.
 
 /**
- * A training needs so many times the deviation of its noise in persons outside of the most common class. They count as
- * at most `minorityMax` of all persons, and as that share where it is unknown or there are no classes.
+ * A training needs `signalMin` times the deviation of its noise in persons outside of the most common class. These
+ * persons count as at most the share `minorityMax` of all persons, and as exactly that share if their number is unknown
+ * or there are no classes.
  */
 const signalMin = 20;
 const minorityMax = 0.2;
@@ -173,10 +188,10 @@ function noiseInPersons(privacy: PrivacyOptions, trainings: number, sites: numbe
 
 const roundUp = (count: number): number => 10 * Math.ceil(count / 10);
 
-/** A site that holds out the usual 20% trains on this many persons for each one whom it scores. */
+/** A site that holds out the usual 20% trains on this many persons for each person that it scores. */
 const trainedPerScored = 4;
 
-/** Warns of a model that may be worse than a guess. `noised` is what the sites have reported of it. */
+/** Warns of a model that may be worse than a guess. `noised` is what the sites have reported about the model. */
 export function warnOfFewPersons(
   section: PreparedPrivateTraining,
   noised: NoisedPool | undefined,
@@ -184,13 +199,13 @@ export function warnOfFewPersons(
 ): string[] {
   const { privacy, rounds, plannedTrainings = rounds } = section;
   if (privacy === undefined || privacy.mock === true) return [];
-  const lead = `There are too few persons for ε = ${privacy.epsilon}, so the model may be worse than a guess`;
+  const headline = `There are too few persons for ε = ${privacy.epsilon}, so the model may be worse than a guess`;
 
   if (privacy.mechanism === 'dp-fedavg') {
-    const needed = (signalMin * privacy.noiseMultiplier) / Math.sqrt(rounds);
-    if (privacy.drift === undefined || privacy.expected! >= needed) return [];
-    const found = `dp-fedavg treats a whole site as one person, and needs about ${roundUp(needed)} sites in a round`;
-    return [`${lead}: ${found}. Set ${key}.privacy.mechanism to dp-sgd.`];
+    const neededCount = (signalMin * privacy.noiseMultiplier) / Math.sqrt(rounds);
+    if (privacy.drift === undefined || privacy.expected! >= neededCount) return [];
+    const finding = `dp-fedavg treats a whole site as one person, and needs about ${roundUp(neededCount)} sites in a round`;
+    return [`${headline}: ${finding}. Set ${key}.privacy.mechanism to dp-sgd.`];
   }
 
   if (noised === undefined) return [];
@@ -198,24 +213,24 @@ export function warnOfFewPersons(
   // Under masks, sites state only how many persons they have scored.
   const trainedPersons = noised.trainedPersons ?? (scores && trainedPerScored * scores.persons);
   if (trainedPersons === undefined) return [];
-  const ofEstimate = noised.trainedPersons === undefined ? ' (estimated from the held-out persons)' : '';
-  const needed = signalMin * noiseInPersons(privacy, plannedTrainings, sites);
+  const estimateNote = noised.trainedPersons === undefined ? ' (estimated from the held-out persons)' : '';
+  const neededCount = signalMin * noiseInPersons(privacy, plannedTrainings, sites);
   const remedy = `Add persons, or raise ${key}.privacy.epsilon.`;
-  if (trainedPersons * minorityMax < needed) {
-    const found = `${counted(sites, 'site')} would need about ${roundUp(needed / minorityMax)}, and trained on ${trainedPersons}${ofEstimate}`;
-    return [`${lead}: ${found}. ${remedy}`];
+  if (trainedPersons * minorityMax < neededCount) {
+    const finding = `${counted(sites, 'site')} would need about ${roundUp(neededCount / minorityMax)}, and trained on ${trainedPersons}${estimateNote}`;
+    return [`${headline}: ${finding}. ${remedy}`];
   }
 
   const minority = scores && estimateMinority(scores);
-  if (minority === undefined || trainedPersons * (minority.share - minority.deviation) >= needed) return [];
-  const found = `of the ${trainedPersons} in training${ofEstimate}, only about ${Math.ceil(100 * minority.share)}% are outside of the most common class`;
-  return [`${lead}: ${found}. ${remedy}`];
+  if (minority === undefined || trainedPersons * (minority.share - minority.deviation) >= neededCount) return [];
+  const finding = `of the ${trainedPersons} in training${estimateNote}, only about ${Math.ceil(100 * minority.share)}% are outside of the most common class`;
+  return [`${headline}: ${finding}. ${remedy}`];
 }
 
 /** Where sites report no count of trained persons, the result can only say how many persons they need. */
 export function noteNeededPersons(section: PreparedPrivateTraining, sites: number): string | undefined {
   const { privacy, rounds, plannedTrainings = rounds } = section;
   if (privacy?.mechanism !== 'dp-sgd' || privacy.drift === undefined || privacy.mock === true) return undefined;
-  const needed = roundUp((signalMin * noiseInPersons(privacy, plannedTrainings, sites)) / minorityMax);
-  return `With too few persons for this ε, fewer than about ${needed} at all sites together, the model may be worse than a guess.`;
+  const neededCount = roundUp((signalMin * noiseInPersons(privacy, plannedTrainings, sites)) / minorityMax);
+  return `With too few persons for this ε, fewer than about ${neededCount} at all sites together, the model may be worse than a guess.`;
 }

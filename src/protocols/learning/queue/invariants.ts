@@ -12,16 +12,17 @@ import type { QueueData } from './observations.ts';
 const { property } = observing<QueueData>();
 
 type Plays = {
-  /** By steward and number: the training that it has played or seen end, as far as its records tell. */
+  /** By steward and number: the training that the steward has run or has seen end, as far as its records show. */
   remembered: Record<NodeId, Record<number, { id: string; hasEnded: boolean; fact: PlainFact }>>;
-  /** By steward and id: the first play, also if the steward has lost its records since. */
+  /** By steward and id: the first time that the steward ran the training. The entry survives a loss of records. */
   played: Record<string, PlainFact>;
   hasRegistrarLost: boolean;
 };
 
 /**
- * A node plays one training under a number, never after its end, and begins it as new only once. A steward that has lost
- * its records may enter a training again. It may take it for new only if the registrar has lost its records too.
+ * A node runs only one training under a number, never after that training's end, and begins it as new only once. A
+ * steward that has lost its records may enter a training again. It may treat that training as new only if the registrar
+ * has lost its records too.
  */
 const runsOnce: Property<Plays> = property({
   name: 'a training runs once',
@@ -46,22 +47,23 @@ const runsOnce: Property<Plays> = property({
     }
 
     const fact = factOf(observation, `${node} played training ${number}`);
-    const known = remembered[number];
-    const first = state.played[`${steward} ${id}`];
+    const rememberedTraining = remembered[number];
+    const firstPlay = state.played[`${steward} ${id}`];
     remembered[number] ??= { id, hasEnded: false, fact };
     state.played[`${steward} ${id}`] ??= fact;
-    if (known?.hasEnded === true) return violated(`${node} played training ${number} after its end`, known.fact, fact);
-    if (known !== undefined && known.id !== id) {
-      return violated(`${node} played two trainings as ${number}`, known.fact, fact);
+    if (rememberedTraining?.hasEnded === true)
+      return violated(`${node} played training ${number} after its end`, rememberedTraining.fact, fact);
+    if (rememberedTraining !== undefined && rememberedTraining.id !== id) {
+      return violated(`${node} played two trainings as ${number}`, rememberedTraining.fact, fact);
     }
 
-    const isExcused = known === undefined && state.hasRegistrarLost;
-    if (first === undefined || !observation.data.hasNeverRun || isExcused) return satisfied;
-    return violated(`${node} began training ${number} as new for a second time`, first, fact);
+    const isExcused = rememberedTraining === undefined && state.hasRegistrarLost;
+    if (firstPlay === undefined || !observation.data.hasNeverRun || isExcused) return satisfied;
+    return violated(`${node} began training ${number} as new for a second time`, firstPlay, fact);
   },
 });
 
-/** Each charge adds to all earlier ones of a site, in whichever training. No fault excuses anything. */
+/** Each charge adds to all of the site's earlier charges, across trainings. This must hold under every fault. */
 const spentOnce: Property<Record<NodeId, { steps: number; fact: PlainFact }>> = property({
   name: 'no budget is spent twice',
   kind: 'always',
@@ -69,15 +71,20 @@ const spentOnce: Property<Record<NodeId, { steps: number; fact: PlainFact }>> = 
   start: () => ({}),
   observe(accounts, observation) {
     const { node, data } = observation;
-    const earlier = accounts[node];
+    const previousAccount = accounts[node];
     const fact = factOf(observation, `a charge brought the account of ${node} to ${data.steps} steps`);
     accounts[node] = { steps: data.steps, fact };
-    if (earlier === undefined) return irrelevant;
-    return data.steps > earlier.steps ? satisfied : violated(`${node} has forgotten a charge`, earlier.fact, fact);
+    if (previousAccount === undefined) return irrelevant;
+    return data.steps > previousAccount.steps
+      ? satisfied
+      : violated(`${node} has forgotten a charge`, previousAccount.fact, fact);
   },
 });
 
-/** A site that needs its owner's approval starts its actor only in a training of an approved id. No fault excuses it. */
+/**
+ * A site that needs its owner's approval starts its actor only in a training whose id was approved. This must hold
+ * under every fault.
+ */
 const trainsOnlyIfApproved: Property<Record<string, { isApproved: boolean; fact: PlainFact }>> = property({
   name: 'no site trains without approval',
   kind: 'always',
@@ -96,10 +103,12 @@ const trainsOnlyIfApproved: Property<Record<string, { isApproved: boolean; fact:
     if (needsApproval !== true) return irrelevant;
 
     const answer = answers[`${node} ${String(id)}`];
-    const began = `${node} began training ${Number(number)}`;
-    const fact = factOf(observation, began);
-    if (answer === undefined) return violated(`${began} before its owner had answered`, fact);
-    return answer.isApproved ? satisfied : violated(`${began}, which its owner had declined`, answer.fact, fact);
+    const beginningText = `${node} began training ${Number(number)}`;
+    const fact = factOf(observation, beginningText);
+    if (answer === undefined) return violated(`${beginningText} before its owner had answered`, fact);
+    return answer.isApproved
+      ? satisfied
+      : violated(`${beginningText}, which its owner had declined`, answer.fact, fact);
   },
 });
 

@@ -14,13 +14,13 @@ export const listFormat = 1;
 
 const TrainingEntry = Schema.Struct({
   ...trainingFields,
-  /** Frames, signatures and masks are bound to it. */
+  /** Frames, signatures and masks are bound to this id. */
   id: Schema.String,
   scenario: TrainingFile,
   summary: Schema.NullOr(TrainingFile),
   /**
-   * The nodes that a running training does not wait for: those that decline it and, in a network without a client,
-   * those that were not ready when it began.
+   * The nodes that a running training does not wait for: the nodes that decline it and, in a network without a client,
+   * the nodes that were not ready when it began.
    */
   decliners: Schema.Array(Schema.String),
 });
@@ -35,13 +35,13 @@ const SignedList = Schema.Struct({
 });
 export type SignedList = typeof SignedList.Type;
 
-/** The list before the registrar has signed one. */
+/** The list before the registrar has signed any version. */
 export const emptyList: SignedList = { format: listFormat, version: 0, trainings: [], signature: '' };
 
 /** What the registrar's signature of the list covers. */
 export const documentOfList = (version: number, body: Trainings): Document => ({ kind: 'trainings', version, body });
 
-/** Whether nodes may have played it. That holds for every ended training, although some never ran. */
+/** Whether nodes may have run this training. That holds for every ended training, although some of them never ran. */
 export const mayHaveRun = ({ state }: TrainingEntry): boolean => state !== 'queued' && state !== 'preparing';
 
 /** The files from which a node loads a training. */
@@ -52,7 +52,7 @@ export const trainingFilesOf = ({ scenario, summary }: TrainingEntry): TrainingF
 export const currentTrainingOf = ({ trainings }: SignedList): TrainingEntry | undefined =>
   trainings.find((training) => !hasTrainingEnded(training));
 
-/** The number of the current training, or else of the next one to be submitted. */
+/** The number of the current training, or else the number that the next submitted training will get. */
 export const currentTrainingNumberOf = (list: SignedList): number =>
   currentTrainingOf(list)?.number ?? list.trainings.length + 1;
 
@@ -84,66 +84,71 @@ export function checkList(value: unknown, key: string, verify: VerifySignature, 
   return { list: { format, version, trainings, signature } };
 }
 
-/** How far a training has come. Of two ends, one with results counts for more. */
+/** A rank of how far a training has come. An ended training ranks higher if it has result files. */
 function progressOf(training: TrainingEntry): number {
   if (!hasTrainingEnded(training)) return trainingStates.indexOf(training.state);
   return trainingStates.length + Math.sign(training.files.length);
 }
 
-const isSameTraining = (one: TrainingEntry, other: TrainingEntry): boolean =>
-  one.id === other.id && one.scenario.sha256 === other.scenario.sha256;
+const isSameTraining = (a: TrainingEntry, b: TrainingEntry): boolean =>
+  a.id === b.id && a.scenario.sha256 === b.scenario.sha256;
 
-/** The first training of `earlier` that `later` loses or takes back; undefined if `later` continues it. */
+/** The first training of `earlier` that `later` lacks or sets back; undefined if `later` continues `earlier`. */
 export function findRolledBack(later: Trainings, earlier: Trainings): TrainingEntry | undefined {
   return earlier.find((training, index) => {
-    const next = later[index];
-    if (next === undefined) return true;
-    if (isSameTraining(next, training)) return progressOf(next) < progressOf(training);
+    const laterTraining = later[index];
+    if (laterTraining === undefined) return true;
+    if (isSameTraining(laterTraining, training)) return progressOf(laterTraining) < progressOf(training);
 
     // Only `mergeTrainings` gives a number to another training.
     const hasMoved = later.some((other) => isSameTraining(other, training) && hasTrainingEnded(other));
-    return !hasMoved || (mayHaveRun(training) && !hasTrainingEnded(next));
+    return !hasMoved || (mayHaveRun(training) && !hasTrainingEnded(laterTraining));
   });
 }
 
 /** The first training of `later` that is open although it has ended in `earlier`. */
 export const findReopened = (later: Trainings, earlier: Trainings): TrainingEntry | undefined =>
   later.find(
-    (one) => !hasTrainingEnded(one) && earlier.some((other) => other.id === one.id && hasTrainingEnded(other)),
+    (training) =>
+      !hasTrainingEnded(training) && earlier.some((other) => other.id === training.id && hasTrainingEnded(other)),
   );
 
-/** `name`, with `number` added until no other training has it. */
-export function freeName(name: string, number: number, taken: readonly string[]): string {
-  return taken.includes(name) ? freeName(`${name}-${number}`, number, taken) : name;
+/** Appends `number` to `name` until the result is not among `takenNames`. */
+export function freeName(name: string, number: number, takenNames: readonly string[]): string {
+  return takenNames.includes(name) ? freeName(`${name}-${number}`, number, takenNames) : name;
 }
 
 /**
- * Merges two lists that have diverged, because the registrar signed one before and one after a restore from a backup.
+ * Merges two lists that have diverged, because the registrar signed one list before a restore from a backup and the
+ * other list after it.
  *
- * If both gave one number to different trainings, the training that has come further keeps it. The other moves to the
- * end of the list, and fails unless it has ended. If the moved training may have been played, the one that keeps the
- * number fails too, unless it has ended, so that no node trains twice under one number.
+ * If both lists gave a number to different trainings, the training that has come further keeps the number. The other
+ * training moves to the end of the list, and fails unless it has ended. If the moved training may have run, the
+ * training that keeps the number fails too, unless it has ended, so that no node trains twice under one number.
  */
-export function mergeTrainings(own: Trainings, other: Trainings): TrainingEntry[] {
-  const all = [...other, ...own];
+export function mergeTrainings(ownTrainings: Trainings, otherTrainings: Trainings): TrainingEntry[] {
+  const allTrainings = [...otherTrainings, ...ownTrainings];
   const merged: TrainingEntry[] = [];
   const append = (training: TrainingEntry): void => {
     const number = merged.length + 1;
-    const taken = merged.map(({ name }) => name);
-    merged.push({ ...training, number, name: freeName(training.name, number, taken) });
+    const takenNames = merged.map(({ name }) => name);
+    merged.push({ ...training, number, name: freeName(training.name, number, takenNames) });
   };
 
   // An earlier merge may have moved a training in one of the lists.
-  const hasMoved = ({ id, number }: TrainingEntry): boolean => all.some((one) => one.id === id && one.number > number);
-  for (let index = 0; index < Math.max(own.length, other.length); index += 1) {
-    const rivals = [other[index], own[index]].filter((training) => training !== undefined);
+  const hasMoved = ({ id, number }: TrainingEntry): boolean =>
+    allTrainings.some((entry) => entry.id === id && entry.number > number);
+  for (let index = 0; index < Math.max(ownTrainings.length, otherTrainings.length); index += 1) {
+    const rivals = [otherTrainings[index], ownTrainings[index]].filter((training) => training !== undefined);
     const [furthest] = rivals.filter((rival) => !hasMoved(rival)).sort((a, b) => progressOf(b) - progressOf(a));
     // If both rivals have moved, an entry with an unused id fills their number.
-    const kept = furthest ?? asEnded({ ...rivals[0]!, id: `${rivals[0]!.id}-${index + 1}` });
-    append(rivals.some((rival) => rival.id !== kept.id && mayHaveRun(rival)) ? asEnded(kept) : kept);
+    const keptTraining = furthest ?? asEnded({ ...rivals[0]!, id: `${rivals[0]!.id}-${index + 1}` });
+    append(
+      rivals.some((rival) => rival.id !== keptTraining.id && mayHaveRun(rival)) ? asEnded(keptTraining) : keptTraining,
+    );
   }
 
-  for (const training of all) {
+  for (const training of allTrainings) {
     if (!merged.some(({ id }) => id === training.id)) append(asEnded(training));
   }
   return merged;

@@ -16,7 +16,7 @@ import { TrainingFile, trainingFields, type trainingQueueOperations } from '../t
 import type { TrainingEntry } from './list.ts';
 import type { CommitteeView } from './rules.ts';
 
-/** The records of the signed list, and of the `Decline`s that the steward knows. */
+/** The keys of the records that hold the signed list, and the `Decline`s that the steward knows. */
 export const listRecord = 'trainings';
 export const declinesRecord = 'declines';
 
@@ -31,9 +31,9 @@ export type SubmittedTraining = Pick<TrainingEntry, 'name' | 'scenario' | 'summa
 /** Why a node cannot load a training, in words for the registrar. */
 export type LoadRefusal = { readonly refusal: string };
 
-type OfTraining = { readonly training: TrainingEntry };
+type TrainingInput = { readonly training: TrainingEntry };
 
-/** No training leaves as many files as this. */
+/** A bound on the result files of a training, which no training reaches. */
 const resultFilesMax = 8;
 
 /**
@@ -48,7 +48,10 @@ export const PlayResult = Schema.Struct({
 });
 export type PlayResult = typeof PlayResult.Type;
 
-/** The record of a peer's latest result, with the id of its training. A backup has neither this nor the files. */
+/**
+ * The key of the record of a peer's latest result, with the id of its training. Backups contain neither this record nor
+ * the result's files.
+ */
 export const resultRecord = 'result';
 export type OwnResult = { readonly id: string; readonly result: PlayResult };
 
@@ -58,60 +61,65 @@ export type PlayEnd = { readonly how: 'interrupted' | 'crashed' } | PlayResult;
 /** What the supervisor sees of the actor that runs in a training. */
 export type Inspection = {
   readonly round: number | null;
-  /** For whom the actor has waited for some seconds. */
+  /** For whom the actor is waiting, once the wait has lasted some seconds. */
   readonly waiting: string | null;
   readonly committee: CommitteeView | null;
 };
 
-/** Every order is answered, also one that `queue/enter` has interrupted. */
+/** Every order is answered, even if `queue/enter` has interrupted it. */
 export interface QueueOrders extends RosterOrders {
   /**
-   * At the registrar: stores the deployed scenario for training 1. It always gets the same id, so a registrar that has
-   * lost its list makes one that its peers' lists continue.
+   * At the registrar: stores the deployed scenario for training 1. That training always gets the same id, so a
+   * registrar that has lost its list makes a new list which its peers' lists continue.
    */
   'queue/store-deployed'(input: null): SubmittedTraining & { readonly id: string };
-  /** At the registrar: checks and stores a scenario, for these `nodes`. The owner's folders have the `takenNames`. */
+  /**
+   * At the registrar: checks and stores a scenario for these `nodes`. `takenNames` are the names of the owner's
+   * folders.
+   */
   'queue/store'(
     input: (typeof trainingQueueOperations)['training.submit']['input']['Type'] & { readonly nodes: readonly NodeId[] },
   ):
     | { readonly submission: SubmittedTraining; readonly takenNames: readonly string[] }
     | { readonly declined: DeclinedProposal };
   /** At the registrar: checks that the inputs are still there, and makes the summary if there is none. */
-  'queue/summarize'(input: OfTraining): Pick<TrainingEntry, 'summary'> | LoadRefusal;
+  'queue/summarize'(input: TrainingInput): Pick<TrainingEntry, 'summary'> | LoadRefusal;
   /**
    * Moves the node to training `number`: interrupts all loading and playing, and deletes the records of an earlier
-   * training, but not the vault. Gives the number of the training that the records belong to, which is higher than
+   * training, but not the vault. Returns the number of the training that the records belong to, which is above
    * `number` if the steward's list is out of date.
    */
   'queue/enter'(input: { readonly number: number; readonly hasNeverRun: boolean }): number;
-  /** Gets the missing inputs from the first of the `peers` that has them. Gives whether all are there. */
-  'queue/download'(input: OfTraining & { readonly peers: readonly NodeId[] }): boolean;
+  /** Downloads the missing inputs from the first of the `peers` that has them. Returns whether all inputs are there. */
+  'queue/download'(input: TrainingInput & { readonly peers: readonly NodeId[] }): boolean;
   /**
-   * Loads the scenario with the node's data, and gives the nodes with which it begins. If it `needsApproval`, the owner
-   * has been asked, and the steward must not play before it has loaded the training again.
+   * Loads the scenario with the node's data, and returns the nodes with which the training begins. `needsApproval`
+   * means that the owner has been asked, and that the steward must load the training again before playing it.
    */
   'queue/load'(
-    input: OfTraining,
+    input: TrainingInput,
   ):
     | { readonly nodes: readonly NodeId[]; readonly absentMax?: number }
     | { readonly needsApproval: true }
     | LoadRefusal;
   /** Waits until the owner has approved or declined the training. */
-  'queue/await-owner'(input: OfTraining): null;
-  /** Runs the node's actor in the loaded training, until that ends. Its frames count in no other training. */
-  'queue/play'(input: OfTraining & { readonly hasNeverRun: boolean }): PlayEnd;
-  /** Gives the playing actor `rosterChanged` with the nodes that now decline its training, also after its restarts. */
+  'queue/await-owner'(input: TrainingInput): null;
+  /** Runs the node's actor until the loaded training ends. The actor's frames are valid in no other training. */
+  'queue/play'(input: TrainingInput & { readonly hasNeverRun: boolean }): PlayEnd;
+  /**
+   * Sends the playing actor `rosterChanged` with the nodes that now decline the training, and again after each restart.
+   */
   'queue/tell-decliners'(input: Pick<TrainingEntry, 'decliners'>): null;
-  /** At the registrar: has the playing actor stop the training after its round. */
+  /** At the registrar: makes the playing actor stop the training after the current round. */
   'queue/stop'(input: null): null;
   /** Looks at the playing actor. */
   'queue/inspect'(input: null): Inspection;
   /**
-   * Completes the results of an ended training from the `peers`, unless the node `keepsOwn`. Gives whether the owner has
-   * them now.
+   * Fetches the missing results of an ended training from the `peers`, unless `keepsOwn` is set. Returns whether the
+   * owner now has the results.
    */
-  'queue/deliver'(input: OfTraining & { readonly peers: readonly NodeId[]; readonly keepsOwn?: true }): boolean;
-  /** Deletes all inputs but these. */
+  'queue/deliver'(input: TrainingInput & { readonly peers: readonly NodeId[]; readonly keepsOwn?: true }): boolean;
+  /** Deletes all input files except `kept`. */
   'queue/prune'(input: { readonly kept: readonly TrainingFile[] }): null;
 }
 

@@ -1,6 +1,7 @@
 /**
  * The results that belong to one site, and that no other node gets: its model with its personal layers, and its
- * comparison with a model of its own rows alone. A live site writes them into its folder, and a run into one for each.
+ * comparison with a model of its own rows alone. A live site writes them into its folder, and a run writes them into
+ * one folder per site.
  */
 import type { BlobReader } from '../../../authoring/protocols/results/result.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -17,8 +18,8 @@ import { isKind, roundFigure, siteFileNames, tabulateComparisons } from '../trai
 import type { StrategyOptions } from '../training/strategy.ts';
 
 /**
- * The whole model with a site's personal layers. It states no terms of privacy, since no artifact describes it, and it
- * must not pass for the file that one does.
+ * The whole model with a site's personal layers. The file states no terms of privacy, because no artifact describes it,
+ * and it must not be mistaken for the file that the artifact describes.
  */
 export function makePersonalModelFile(section: ValueMap, shared: Uint8Array, values: Uint8Array): Uint8Array {
   const trained = asTrainedSection(section);
@@ -33,7 +34,7 @@ const verdicts: Readonly<Record<ComparedFigures['joining'], string>> = {
   unclear: 'Joining made no clear difference',
 };
 
-const ofUnfinished = 'The model alone was still improving, so a longer training might do better.';
+const unfinishedNote = 'The model alone was still improving, so a longer training might do better.';
 
 /** Describes a comparison to the site's owner. */
 export function describeComparison(comparison: Comparison): string {
@@ -43,10 +44,10 @@ export function describeComparison(comparison: Comparison): string {
   const { samples, figures, joining, isUnfinished } = comparison;
   const { federated, personal, alone } = figures;
   const [joinedLoss, aloneLoss] = [personal ?? federated, alone].map(({ loss = Infinity }) => roundFigure(loss));
-  const joined = `${joinedLoss} with the federated model${personal ? ' and its personal layers' : ''}`;
-  const losses = `the loss is ${joined}, and ${aloneLoss} with a model of its own rows alone`;
+  const joinedLossText = `${joinedLoss} with the federated model${personal ? ' and its personal layers' : ''}`;
+  const losses = `the loss is ${joinedLossText}, and ${aloneLoss} with a model of its own rows alone`;
   const sentence = `${verdicts[joining]}: on this site's ${counted(samples, 'held-out row')}, ${losses}.`;
-  return isUnfinished ? `${sentence} ${ofUnfinished}` : sentence;
+  return isUnfinished ? `${sentence} ${unfinishedNote}` : sentence;
 }
 
 /** The content of a site's comparison.json. */
@@ -55,7 +56,7 @@ export function makeComparisonFile(comparison: Comparison): Uint8Array {
   return new TextEncoder().encode(`${JSON.stringify(document, null, 2)}\n`);
 }
 
-/** The sites whose comparisons a terminal shows. */
+/** The most sites whose comparisons a terminal shows. */
 const shownSitesMax = 10;
 
 /** Collects the results of each site of a run from its observations. */
@@ -105,32 +106,45 @@ export class SiteResultsWatch {
 
   /** The comparisons as lines of a terminal. */
   listLines(): string[] {
-    const all = inIdOrder([...this.#comparisons.keys()]).map((site) => [site, this.#comparisons.get(site)!] as const);
-    const compared = all.filter(([, comparison]) => !('whyNot' in comparison));
-    const reasons = all.flatMap(([site, one]) => ('whyNot' in one ? [{ site, whyNot: printable(one.whyNot) }] : []));
-    const missing = [...Map.groupBy(reasons, ({ whyNot }) => whyNot)].slice(0, shownSitesMax).map(([whyNot, alike]) => {
-      const others = alike.length > 1 ? ` (and ${counted(alike.length - 1, 'other site')})` : '';
-      return `${alike[0]!.site}${others} has no comparison with a model of its own rows alone, because ${whyNot}.`;
-    });
-    if (compared.length === 0) return missing;
+    const allComparisons = inIdOrder([...this.#comparisons.keys()]).map(
+      (site) => [site, this.#comparisons.get(site)!] as const,
+    );
+    const completeComparisons = allComparisons.filter(([, comparison]) => !('whyNot' in comparison));
+    const reasons = allComparisons.flatMap(([site, entry]) =>
+      'whyNot' in entry ? [{ site, whyNot: printable(entry.whyNot) }] : [],
+    );
+    const missingLines = [...Map.groupBy(reasons, ({ whyNot }) => whyNot)]
+      .slice(0, shownSitesMax)
+      .map(([whyNot, sitesWithReason]) => {
+        const otherSitesText =
+          sitesWithReason.length > 1 ? ` (and ${counted(sitesWithReason.length - 1, 'other site')})` : '';
+        return `${sitesWithReason[0]!.site}${otherSitesText} has no comparison with a model of its own rows alone, because ${whyNot}.`;
+      });
+    if (completeComparisons.length === 0) return missingLines;
 
-    const unfinished = compared.filter(([, one]) => 'isUnfinished' in one).map(([site]) => site);
+    const unfinishedSites = completeComparisons.filter(([, entry]) => 'isUnfinished' in entry).map(([site]) => site);
     return [
       'What only each site sees, beside a model of its own rows alone:',
-      ...alignedLines(tabulateComparisons(compared.slice(0, shownSitesMax))),
-      ...(compared.length > shownSitesMax ? [`and ${counted(compared.length - shownSitesMax, 'more site')}`] : []),
-      ...(unfinished.length > 0 ? [`${unfinished.slice(0, shownSitesMax).join(', ')}: ${ofUnfinished}`] : []),
-      ...missing,
+      ...alignedLines(tabulateComparisons(completeComparisons.slice(0, shownSitesMax))),
+      ...(completeComparisons.length > shownSitesMax
+        ? [`and ${counted(completeComparisons.length - shownSitesMax, 'more site')}`]
+        : []),
+      ...(unfinishedSites.length > 0
+        ? [`${unfinishedSites.slice(0, shownSitesMax).join(', ')}: ${unfinishedNote}`]
+        : []),
+      ...missingLines,
       ...this.#suggestSiteFeature(),
     ];
   }
 
   #suggestSiteFeature(): string[] {
-    const hasLoser = [...this.#comparisons.values()].some((one) => 'joining' in one && one.joining === 'did not pay');
+    const hasSiteThatLost = [...this.#comparisons.values()].some(
+      (entry) => 'joining' in entry && entry.joining === 'did not pay',
+    );
     const encoding = parseEncoding(asTrainedSection(this.#section).modelProvenance?.encoding);
-    const isPossible =
+    const canAddSiteFeature =
       Boolean(encoding?.columns) && encoding?.kind !== 'text' && this.#section['secureAggregation'] === undefined;
-    if (!hasLoser || !isPossible || encoding?.siteColumn !== undefined) return [];
+    if (!hasSiteThatLost || !canAddSiteFeature || encoding?.siteColumn !== undefined) return [];
     return [
       'Where joining did not pay, the sites may differ in a way that no column shows: try sites.asFeature: true. ' +
         'A site with only one class wins alone by always answering that class.',
@@ -138,7 +152,10 @@ export class SiteResultsWatch {
   }
 }
 
-/** Whether a comparison takes the place of an earlier one. A restarted site may lack one that it has made before. */
+/**
+ * Whether a comparison replaces an earlier comparison. A restarted site may no longer have a comparison that it has
+ * made, and its `whyNot` for the same weights must not erase that comparison.
+ */
 export function replacesComparison(later: Comparison, earlier: Partial<Comparison> | undefined): boolean {
   return !('whyNot' in later) || earlier?.weights !== later.weights || 'whyNot' in earlier;
 }

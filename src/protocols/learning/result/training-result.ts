@@ -27,11 +27,11 @@ import { listWarnings } from './warnings.ts';
 
 const { optionalKey: optional, Finite, Int } = Schema;
 
-/** Each figure states its `samples`, because a policy may keep some figures at a site. */
+/** The metrics of a model. Each metric states its `samples`, because a policy may keep some metrics at a site. */
 export type ResultFigures = typeof ResultFigures.Type;
 const ResultFigures = Schema.Struct({
   round: Int,
-  /** 0 if the rows are those of the node that ordered the training. */
+  /** The number of sites that have scored the model; 0 if the rows belong to the node that ordered the training. */
   sites: Int,
   samples: Finite,
   /** What `samples` counts, if not rows. */
@@ -39,12 +39,12 @@ const ResultFigures = Schema.Struct({
   loss: optional(Finite),
   /** R² for a regression. */
   accuracy: optional(Finite),
-  /** Of a noised score: the noise stays within this in 19 of 20 trainings. */
+  /** For a noised score: the noise stays within this margin in 19 of 20 trainings. */
   accuracyMargin: optional(Finite),
   isRegression: optional(Schema.Boolean),
-  /** Set for a model of text: whether it learns a label of each text, or each next token, as a language model does. */
+  /** Set for a model of text: whether it learns a label for each text, or each next token, as a language model does. */
   ofText: optional(Schema.Literals(['labels', 'tokens'])),
-  /** The figures that a scenario names `metrics.NAME`. A trainer's own are means over the sites. */
+  /** The metrics that a scenario names `metrics.NAME`. A trainer's own metrics are means over the sites. */
   metrics: optional(Schema.Record(Schema.String, Finite)),
   /** The score of always predicting the most common `class`, or the mean. */
   trivial: optional(
@@ -54,14 +54,14 @@ const ResultFigures = Schema.Struct({
       class: optional(Schema.String),
       /** As `accuracyMargin`, but larger, because the counts of classes get more noise. */
       margin: optional(Finite),
-      /** Of a rare outcome: the cross-entropy of always predicting the shares of the classes. */
+      /** For a rare outcome: the cross-entropy of always predicting the shares of the classes. */
       loss: optional(Finite),
     }),
   ),
   classes: optional(
     Schema.Array(Schema.Struct({ class: Schema.String, samples: Finite, recall: Finite, precision: optional(Finite) })),
   ),
-  /** The rest is of a model with two classes. The AUC describes the `samples` of the curves. */
+  /** The remaining fields describe a model with two classes. The AUC covers the `samples` of the curves. */
   auc: optional(Finite),
   /** Left out if the groups of scores place the AUC within 0.005. */
   aucMargin: optional(Finite),
@@ -79,7 +79,9 @@ const SiteResult = Schema.Struct({
   reason: optional(Schema.String),
 });
 
-/** A personal model is scored on the `samples` rows that its learner holds out, and any other on the test rows. */
+/**
+ * A personal model is scored on the `samples` rows that its learner holds out, and any other model on the test rows.
+ */
 const NamedModel = Schema.Struct({
   name: Schema.String,
   round: Int,
@@ -120,7 +122,7 @@ export const TrainingResult = Schema.Struct({
   note: optional(Schema.String),
   /** The ε of a simulated lease, as a sentence. */
   privacy: optional(Schema.String),
-  /** Whether the weights differ from the first ones. */
+  /** Whether the weights differ from the first weights. */
   hasMoved: optional(Schema.Boolean),
   sites: optional(Schema.Array(SiteResult)),
   /** The further models that a user's own roles have delivered. */
@@ -154,16 +156,16 @@ export function readReceived(data: unknown): Received {
 export interface ResultWay {
   /** The key of the way's section in a scenario, such as `training`. */
   readonly key: string;
-  /** Whether its sites end with different models. */
+  /** Whether the sites end with different models. */
   readonly hasOwnModels?: (section: ValueMap) => boolean;
-  /** Whether only its result can tell of a stop, because a node that has stopped may go on again. */
+  /** Whether only the result can report a stop, because a node that has stopped may continue later. */
   readonly warnsOfStop?: boolean;
-  /** How it weighs the updates from a dealt data set, if not by their rows. */
+  /** How the updates from a dealt data set are weighed, if not by their rows. */
   readonly weighUpdates?: (section: ValueMap) => WeighUpdates;
 }
 
 /**
- * Makes the result of a received model. `section` is the prepared one. `observed` holds the losses that only a run
+ * Makes the result of a received model. `section` is the prepared section. `observed` holds the losses that only a run
  * knows, because it sees every round.
  */
 export function makeResult(
@@ -181,7 +183,7 @@ export function makeResult(
   const details = defined({ resumedRounds, bestRound, stopped, evaluation, note, hasMoved: lineage?.hasMoved, sites });
   const result = { format: 1, round, ...details } as const;
 
-  const general = listWarnings(result, {
+  const generalWarnings = listWarnings(result, {
     lostTensors: asTrainedSection(section).modelProvenance?.lostTensors ?? [],
     key: way.key,
     warnsOfStop: way.warnsOfStop === true,
@@ -189,11 +191,11 @@ export function makeResult(
     isDealt: section['sites'] === undefined,
     isMasked: section['secureAggregation'] !== undefined,
   });
-  const ofNoise = warnOfFewPersons(section as ValueMap & PreparedPrivateTraining, received.noised, way.key);
+  const noiseWarnings = warnOfFewPersons(section as ValueMap & PreparedPrivateTraining, received.noised, way.key);
   const history = { ...readHistory(received), ...observed };
-  const ofOverfitting = warnOfOverfitting(result, history, section, way.key);
-  const ofConvergence = warnOfConvergence(result, received.earlier, section, way.key);
-  const warnings = [...ofNoise, ...general, ...ofOverfitting, ...ofConvergence];
+  const overfittingWarnings = warnOfOverfitting(result, history, section, way.key);
+  const convergenceWarnings = warnOfConvergence(result, received.earlier, section, way.key);
+  const warnings = [...noiseWarnings, ...generalWarnings, ...overfittingWarnings, ...convergenceWarnings];
   return warnings.length === 0 ? result : { ...result, warnings };
 }
 
@@ -205,7 +207,7 @@ function readHistory({ earlier, evaluation }: Received): LossHistory {
   return { lowest: earlier?.lowest ?? earlier, trainingLoss: evaluation?.metrics?.['train.loss'] };
 }
 
-/** A masked training always has a selection, which may be of all sites. */
+/** Whether rounds use only some of the sites. A masked training always has a selection, which may include all sites. */
 function selectsSites({ selection, privacy }: ValueMap): boolean {
   const { mechanism, samplingRate } = (privacy ?? {}) as ValueMap;
   const selectsAll = selection === undefined || (selection as ValueMap)['fraction'] === 1;
@@ -226,7 +228,7 @@ const listOutputs = (section: ValueMap): readonly string[] =>
   parseEncoding(asTrainedSection(section).modelProvenance?.encoding)?.outputs ?? [];
 
 /**
- * Estimates the model's scores from noised ones. Undefined if no site has given any, or if their noise hides the score.
+ * Estimates the model's scores from the noised scores. Undefined if no site has sent a score, or if the noise hides it.
  */
 const estimateNoised = ({ noised }: Received, section: ValueMap): EstimatedScores | undefined =>
   noised?.scores && estimateScores([noised.scores], listOutputs(section));
@@ -236,8 +238,8 @@ function makeFigures(received: Received, section: ValueMap, way: ResultWay): Res
   // A training that stops may have evaluated only an earlier model.
   if (evaluation?.round !== round) return undefined;
   if (noisesMetrics(section)) {
-    const estimated = estimateNoised(received, section);
-    return estimated && { ...estimated.scores, round, sites: evaluation.sites };
+    const estimate = estimateNoised(received, section);
+    return estimate && { ...estimate.scores, round, sites: evaluation.sites };
   }
 
   const figures = { ...evaluation };
@@ -249,11 +251,14 @@ function makeFigures(received: Received, section: ValueMap, way: ResultWay): Res
   if (sums === undefined) return figures;
 
   const model = section['model'] as ScoredModel;
-  const ofSums = readSums(sums, { model, names: listOutputs(section), samples: figures.samples });
-  return addMarginToMetrics({ ...figures, ...ofSums });
+  const figuresFromSums = readSums(sums, { model, names: listOutputs(section), samples: figures.samples });
+  return addMarginToMetrics({ ...figures, ...figuresFromSums });
 }
 
-/** The perplexity follows from the loss on all rows, because a mean of the sites' own perplexities would be too high. */
+/**
+ * Adds the metrics of a text model. The perplexity is computed from the loss on all rows, because a mean of the sites'
+ * own perplexities would be too high.
+ */
 function addTextFigures(figures: ResultFigures, section: ValueMap): ResultFigures {
   const { kind, predicts } = parseEncoding(asTrainedSection(section).modelProvenance?.encoding) ?? {};
   if (kind !== 'text') return figures;
@@ -267,14 +272,14 @@ function addTextFigures(figures: ResultFigures, section: ValueMap): ResultFigure
 type ScoredModel = { readonly name: string; readonly loss?: unknown };
 
 /** What sums describe: a model, the `names` of its classes, and the number of rows behind its accuracy and loss. */
-type Scored = { readonly model: ScoredModel; readonly names: readonly string[]; readonly samples: number };
+type SumsSubject = { readonly model: ScoredModel; readonly names: readonly string[]; readonly samples: number };
 
-/** The loss of a user's own code may be any function. */
+/** Whether the model's loss is known to be the cross-entropy. The loss of a user's own code may be any function. */
 const hasCrossEntropy = ({ name, loss }: ScoredModel): boolean =>
   name === 'layers' ? loss === 'cross-entropy' : ['softmax', 'mlp', 'cnn'].includes(name);
 
 /** The figures that follow from sums, such as the trivial score, the recall by class and the AUC. */
-export function readSums(sums: HeldOutSums, { model, names, samples: allRows }: Scored): Partial<ResultFigures> {
+export function readSums(sums: HeldOutSums, { model, names, samples: allRows }: SumsSubject): Partial<ResultFigures> {
   const { isRegression, classRows, recall, targets, scoreGroups } = sums;
   if (isRegression) return { isRegression, ...(targets && { trivial: { accuracy: 0, samples: targets.rows } }) };
 
@@ -296,9 +301,9 @@ export function readSums(sums: HeldOutSums, { model, names, samples: allRows }: 
 }
 
 function scoreMostCommon(classRows: readonly number[], nameOf: (label: number) => string) {
-  const most = Math.max(...classRows);
+  const largestClassRows = Math.max(...classRows);
   const samples = addUp(classRows);
-  return { accuracy: most / samples, samples, class: nameOf(classRows.indexOf(most)) };
+  return { accuracy: largestClassRows / samples, samples, class: nameOf(classRows.indexOf(largestClassRows)) };
 }
 
 /** The nodes that train, where the section names them. */
@@ -335,16 +340,16 @@ function writeNote(
   way: ResultWay,
   figures: ResultFigures | undefined,
 ): string | undefined {
-  const ofChoice = noteOnChosenRound(received.bestRound, section);
-  if (section['sites'] === undefined) return ofChoice;
-  const ofFigures = noisesMetrics(section) ? noteOnNoise(received, section) : noteOnFigures(section, way, figures);
+  const choiceNote = noteOnChosenRound(received.bestRound, section);
+  if (section['sites'] === undefined) return choiceNote;
+  const figuresNote = noisesMetrics(section) ? noteOnNoise(received, section) : noteOnFigures(section, way, figures);
   const sites = listExpectedSites(section).length;
   const isUncounted = received.noised?.trainedPersons === undefined && sites > 0;
-  const ofPersons = isUncounted ? noteNeededPersons(section as ValueMap & PreparedPrivateTraining, sites) : undefined;
+  const personsNote = isUncounted ? noteNeededPersons(section as ValueMap & PreparedPrivateTraining, sites) : undefined;
   const notes = [
-    ofChoice ?? [],
-    ofFigures ?? [],
-    ofPersons ?? [],
+    choiceNote ?? [],
+    figuresNote ?? [],
+    personsNote ?? [],
     noteOnCurves(section, figures) ?? [],
     noteOnMasks(section) ?? [],
   ].flat();
@@ -352,23 +357,23 @@ function writeNote(
 }
 
 function noteOnNoise(received: Received, section: ValueMap): string {
-  const ofSites = "Each site's exact figures are in its log, in the lines site-evaluated.";
-  const estimated = estimateNoised(received, section);
-  if (estimated !== undefined) {
+  const logNote = "Each site's exact figures are in its log, in the lines site-evaluated.";
+  const estimate = estimateNoised(received, section);
+  if (estimate !== undefined) {
     const gap = ', but with a gap at a site that has neither a person column nor a test file, as the artifact says';
-    const ofEpsilon = `The training's ε covers the score${received.isByPerson === true ? '' : gap}.`;
-    const ofMargin = `The model's score has noise of ±${estimated.margin.toFixed(3)}`;
-    const ofNoise = `${ofMargin}, and each margin holds in 19 of 20 trainings. ${ofEpsilon}`;
-    const ofClipping = ' Persons with extreme targets or errors weigh less in the score than in an exact R².';
-    return `${ofNoise}${estimated.scores.isRegression === true ? ofClipping : ''} ${ofSites}`;
+    const epsilonNote = `The training's ε covers the score${received.isByPerson === true ? '' : gap}.`;
+    const marginClause = `The model's score has noise of ±${estimate.margin.toFixed(3)}`;
+    const noiseNote = `${marginClause}, and each margin holds in 19 of 20 trainings. ${epsilonNote}`;
+    const clippingNote = ' Persons with extreme targets or errors weigh less in the score than in an exact R².';
+    return `${noiseNote}${estimate.scores.isRegression === true ? clippingNote : ''} ${logNote}`;
   }
-  if (received.noised?.scores !== undefined) return `Noise hides the score on so few held-out persons. ${ofSites}`;
+  if (received.noised?.scores !== undefined) return `Noise hides the score on so few held-out persons. ${logNote}`;
   if (received.round < Number(section['rounds'])) {
-    return `Sites score only the model of the last round, which this training did not reach. ${ofSites}`;
+    return `Sites score only the model of the last round, which this training did not reach. ${logNote}`;
   }
-  const ofTrainer = section['trainer'] === undefined ? '' : 'a trainer that gives its outputs (predict), ';
-  const needs = `${ofTrainer}held-out persons, and a policy that allows accuracy (for R², also trivial)`;
-  return `No site has scored the model. That needs ${needs}. ${ofSites}`;
+  const trainerRequirement = section['trainer'] === undefined ? '' : 'a trainer that gives its outputs (predict), ';
+  const requirements = `${trainerRequirement}held-out persons, and a policy that allows accuracy (for R², also trivial)`;
+  return `No site has scored the model. That needs ${requirements}. ${logNote}`;
 }
 
 /** Says why the AUC and the calibration of two classes lack some of the evaluated rows. */
@@ -376,15 +381,16 @@ function noteOnCurves(section: ValueMap, figures: ResultFigures | undefined): st
   if (figures === undefined || figures.sites === 0 || figures.isRegression === true) return undefined;
   if (!hasAllFigures(section) || listOutputs(section).length !== 2) return undefined;
   if (!sharesMetrics(section)) return 'The ε does not cover AUC and calibration, so they stay at the sites.';
-  const covered = figures.curves?.samples ?? 0;
-  if (covered === figures.samples) return undefined;
+  const coveredRows = figures.curves?.samples ?? 0;
+  if (coveredRows === figures.samples) return undefined;
 
   if (figures.round < Number(section['rounds']) && section['earlyStopping'] === undefined) {
     return 'There is no AUC of all rows, because sites send their scores only in the last planned round.';
   }
-  const ofTrainer = section['trainer'] === undefined ? '' : 'a trainer that gives its outputs (predict), and ';
-  const ofPolicy = "each site's policy to allow both (auc and calibration under metrics, and groupMin in each class)";
-  return `AUC and calibration cover ${covered} of ${figures.samples} rows. They need ${ofTrainer}${ofPolicy}.`;
+  const trainerRequirement = section['trainer'] === undefined ? '' : 'a trainer that gives its outputs (predict), and ';
+  const policyRequirement =
+    "each site's policy to allow both (auc and calibration under metrics, and groupMin in each class)";
+  return `AUC and calibration cover ${coveredRows} of ${figures.samples} rows. They need ${trainerRequirement}${policyRequirement}.`;
 }
 
 function noteOnMasks(section: ValueMap): string | undefined {
@@ -394,10 +400,11 @@ function noteOnMasks(section: ValueMap): string | undefined {
     return `${doubt}: ${why}. Each owner finds such rounds in the site's log, in the lines failure-hidden.`;
   }
   if (!hasFullResult(section) || section['secureAggregation'] === undefined) return undefined;
-  const ofShares = "Masks hide each site's share. Where a site hides a failed training, that round counts for it too.";
-  if (!noisesMetrics(section)) return ofShares;
-  const ofScores = "A site's score tells aggregators how many persons it holds out, and so about how large it is";
-  return `${ofShares} ${ofScores}: siteMetrics: local keeps that at the site.`;
+  const sharesNote =
+    "Masks hide each site's share. Where a site hides a failed training, that round counts for it too.";
+  if (!noisesMetrics(section)) return sharesNote;
+  const scoresNote = "A site's score tells aggregators how many persons it holds out, and so about how large it is";
+  return `${sharesNote} ${scoresNote}: siteMetrics: local keeps that at the site.`;
 }
 
 function noteOnFigures(section: ValueMap, way: ResultWay, figures: ResultFigures | undefined): string | undefined {
@@ -409,23 +416,23 @@ function noteOnFigures(section: ValueMap, way: ResultWay, figures: ResultFigures
   }
   if (figures === undefined || figures.sites === 0) return undefined;
 
-  const ofMean = `${siteMeanNames.accuracy} is a mean of the sites' own scores, not this model's score on all rows.`;
-  if (listMisnamed(section, way).length > 0) return `${ofMean} For that, write ${key}.result: full.`;
+  const meanNote = `${siteMeanNames.accuracy} is a mean of the sites' own scores, not this model's score on all rows.`;
+  if (listMisnamed(section, way).length > 0) return `${meanNote} For that, write ${key}.result: full.`;
   if (!hasFullResult(section) || figures.ofText === 'tokens') return undefined;
   if ((section['sites'] as ValueMap)['format'] === null && figures.isRegression !== true) {
     const mean = "The accuracy is the mean of the sites' own, by their rows. For an R², that is not the R² of all rows";
     return figures.accuracy === undefined ? undefined : `${mean}: let evaluate return score_regression(y, predicted).`;
   }
 
-  const ofTrainer = section['trainer'] === undefined ? '' : 'a trainer that gives its outputs (predict), and ';
-  const needs = `${ofTrainer}each site's policy to allow`;
+  const trainerRequirement = section['trainer'] === undefined ? '' : 'a trainer that gives its outputs (predict), and ';
+  const requirements = `${trainerRequirement}each site's policy to allow`;
   if (figures.isRegression === true) {
     return siteMeanNames.accuracy in (figures.metrics ?? {}) && figures.accuracy === undefined
-      ? `${ofMean} That needs ${needs} trivial.`
+      ? `${meanNote} That needs ${requirements} trivial.`
       : undefined;
   }
-  const covered = addUp((figures.classes ?? []).map(({ samples }) => samples));
-  if (covered === figures.samples) return undefined;
-  const remedy = `It needs ${needs} it (metrics, and groupMin in each class).`;
-  return `Recall covers ${covered} of ${figures.samples} rows. ${remedy}`;
+  const coveredRows = addUp((figures.classes ?? []).map(({ samples }) => samples));
+  if (coveredRows === figures.samples) return undefined;
+  const remedy = `It needs ${requirements} it (metrics, and groupMin in each class).`;
+  return `Recall covers ${coveredRows} of ${figures.samples} rows. ${remedy}`;
 }

@@ -1,7 +1,8 @@
 /**
  * What a scenario may set about checkpoints, and how a training continues from the folder of an earlier run.
  *
- * A folder without a checkpoint, such as one of the first version, gives its model and the last round of its measures.
+ * From a folder without a checkpoint, as the first version wrote them, a training takes the model and the last round of
+ * the measures.
  */
 import * as Schema from 'effect/Schema';
 import { between, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
@@ -65,7 +66,7 @@ function refuse(message: string): never {
   throw new SectionRefused(message, ['resume']);
 }
 
-/** The prepared section with what it continues from, which takes the place of `start`. Throws `SectionRefused`. */
+/** Adds to the prepared section the state from which it continues, which replaces `start`. Throws `SectionRefused`. */
 export function withResumed(prepared: ValueMap, input: PrepareInput): ValueMap {
   const options = prepared as unknown as TrainingConfig;
   const { resume, rounds } = options;
@@ -81,27 +82,30 @@ export function withResumed(prepared: ValueMap, input: PrepareInput): ValueMap {
 
 function fromCheckpoint(folder: string, options: TrainingConfig, input: PrepareInput): Continuation {
   const name = resumePathsIn(folder).checkpoint;
-  const instead = 'training.start takes the model.safetensors of that run alone';
-  const read = parseCheckpointFile(input.files.get(name)!);
-  if (typeof read === 'string') refuse(`${name} ${read}; ${instead}`);
-  const { round, weights, modelBefore, carried, strategy, bestModel } = read.checkpoint;
-  const workers = keepUsableState(read.checkpoint.workers, options);
-  const start = writeWeightsOfFile(name, read.modelFile, options, input);
+  const alternative = 'training.start takes the model.safetensors of that run alone';
+  const parsedFile = parseCheckpointFile(input.files.get(name)!);
+  if (typeof parsedFile === 'string') refuse(`${name} ${parsedFile}; ${alternative}`);
+  const { round, weights, modelBefore, carried, strategy, bestModel } = parsedFile.checkpoint;
+  const workers = keepUsableState(parsedFile.checkpoint.workers, options);
+  const start = writeWeightsOfFile(name, parsedFile.modelFile, options, input);
   // `write` stores a blob and returns its hash, which must match the name in the checkpoint. It gets a copy of the
   // bytes, because floats are read in place and must be aligned.
-  if (start.blob !== weights || read.blobs.some((blob) => input.write(new Uint8Array(blob.bytes)).blob !== blob.name)) {
-    refuse(`${name} is damaged: its content does not match its checksums; ${instead}`);
+  if (
+    start.blob !== weights ||
+    parsedFile.blobs.some((blob) => input.write(new Uint8Array(blob.bytes)).blob !== blob.name)
+  ) {
+    refuse(`${name} is damaged: its content does not match its checksums; ${alternative}`);
   }
-  const state = read.blobs.find((blob) => blob.name === (carried as CarriedState).state?.blob);
+  const state = parsedFile.blobs.find((blob) => blob.name === (carried as CarriedState).state?.blob);
   if (state !== undefined && holdsMemory(state.bytes) && options.aggregate.name !== 'file') {
-    const found = `the memory of a rule of your own, and the scenario has the rule ${options.aggregate.name}`;
-    refuse(`${name} holds ${found}; ${instead}`);
+    const mismatch = `the memory of a rule of your own, and the scenario has the rule ${options.aggregate.name}`;
+    refuse(`${name} holds ${mismatch}; ${alternative}`);
   }
   const hasWorkers = Object.keys(workers).length > 0;
-  const wanted = describeStrategy(options);
-  if ((hasWorkers || 'state' in carried || 'broadcast' in carried) && strategy !== wanted) {
+  const scenarioStrategy = describeStrategy(options);
+  if ((hasWorkers || 'state' in carried || 'broadcast' in carried) && strategy !== scenarioStrategy) {
     refuse(
-      `${name} holds the state of ${printable(strategy.slice(0, 300))}, and the scenario has ${wanted}; ${instead}`,
+      `${name} holds the state of ${printable(strategy.slice(0, 300))}, and the scenario has ${scenarioStrategy}; ${alternative}`,
     );
   }
   // `history` is what Oort's selection knows of the workers. It is dropped unless this training uses Oort too, because
@@ -110,10 +114,17 @@ function fromCheckpoint(folder: string, options: TrainingConfig, input: PrepareI
   const resumed = { round, modelBefore, carried: options.selection?.by === 'oort' ? carried : withoutHistory };
   // Early stopping's best model is kept if it has the size of this model, so that later checkpoints can include it.
   // With sites and early stopping, it also goes into `resumed`: the sites receive it unless a later round is better.
-  const best = bestModel?.bytes === start.bytes && { modelProvenance: { ...options.modelProvenance, bestModel } };
+  const bestModelFields = bestModel?.bytes === start.bytes && {
+    modelProvenance: { ...options.modelProvenance, bestModel },
+  };
   const bestRound = options.sites && options.earlyStopping && (carried as CarriedState).best?.round;
-  const forSites = best && bestRound !== undefined && { best: { round: bestRound, weights: bestModel } };
-  return { start, resumed: { ...resumed, ...forSites }, ...best, ...(hasWorkers ? { resumedWorkers: workers } : {}) };
+  const bestForSites = bestModelFields && bestRound !== undefined && { best: { round: bestRound, weights: bestModel } };
+  return {
+    start,
+    resumed: { ...resumed, ...bestForSites },
+    ...bestModelFields,
+    ...(hasWorkers ? { resumedWorkers: workers } : {}),
+  };
 }
 
 /**
@@ -124,19 +135,19 @@ function keepUsableState(
   workers: TrainingCheckpoint['workers'],
   options: TrainingConfig,
 ): TrainingCheckpoint['workers'] {
-  const isPlain = options.privacy === undefined;
-  const takesResidual = isPlain && options.compression?.errorFeedback === true;
-  const takesMomentum = isPlain && Boolean(options.workerMomentum);
+  const hasNoPrivacy = options.privacy === undefined;
+  const takesResidual = hasNoPrivacy && options.compression?.errorFeedback === true;
+  const takesMomentum = hasNoPrivacy && Boolean(options.workerMomentum);
   const states = Object.entries(workers).map(([worker, state]) => {
-    const { residual, momentum, ...others } = state;
-    const kept = {
-      ...others,
+    const { residual, momentum, ...otherState } = state;
+    const keptState = {
+      ...otherState,
       ...(takesResidual && residual !== undefined && { residual }),
       ...(takesMomentum && momentum !== undefined && { momentum }),
     };
-    return [worker, kept] as const;
+    return [worker, keptState] as const;
   });
-  return Object.fromEntries(states.filter(([, kept]) => takesResidual || Object.keys(kept).length > 0));
+  return Object.fromEntries(states.filter(([, keptState]) => takesResidual || Object.keys(keptState).length > 0));
 }
 
 function fromModel(folder: string, options: TrainingConfig, input: PrepareInput): Continuation {

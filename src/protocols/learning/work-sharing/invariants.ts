@@ -24,7 +24,7 @@ type Cohort = WorkSharingData['workers-selected'];
 /** The newest selections of workers. A round's selections are numbered by `draw`, and later ones add replacements. */
 type Cohorts = { cohorts?: readonly Cohort[] };
 
-/** A leader that was cut off may propose a round that the others closed a while ago. */
+/** A leader that was cut off may propose a round that the other members closed a while ago. */
 const cohortsKept = 16;
 
 /** The workers of the draw that an observation names. */
@@ -40,37 +40,40 @@ function noteCohort(
   return irrelevant;
 }
 
-type Sent = { round: number; update: string };
-type Counted = Cohorts & {
+type SentUpdate = { round: number; update: string };
+type CountingState = Cohorts & {
   /**
-   * Byzantine nodes: their observations do not count, since such a node may report an update other than the one it
-   * sent.
+   * The Byzantine nodes. Their observations do not count, since such a node may report a different update than it sent.
    */
   liars: { [node: string]: boolean };
   admitted: { [worker: string]: boolean };
   /** The newest updates that each worker sent. */
-  sent: { [worker: string]: readonly Sent[] };
+  sent: { [worker: string]: readonly SentUpdate[] };
 };
 
-/** A worker that is told of a round again may send again; more than these few are never asked for. */
+/**
+ * How many updates of each worker are remembered. A worker may send again when a round is announced again, but older
+ * updates are never requested.
+ */
 const sentKept = 4;
 
-function checkCounted(state: Counted, observation: ObservationOfKind<WorkSharingData, 'round-proposed'>) {
+function checkCounted(state: CountingState, observation: ObservationOfKind<WorkSharingData, 'round-proposed'>) {
   const { round, updates } = observation.data;
   const { node } = observation;
-  const seen = new Set<string>();
+  const countedWorkers = new Set<string>();
   const cohort = cohortOf(state, observation);
-  const selected = cohort === undefined ? undefined : new Set(cohort);
+  const selectedWorkers = cohort === undefined ? undefined : new Set(cohort);
   for (const { worker, update } of updates) {
     const fact = () => factOf(observation, `${node} counted ${update} of ${worker} in round ${round}`);
     if (state.admitted[worker] !== true) {
       return violated(`${node} counted an update of ${worker}, which was not admitted`, fact());
     }
-    if (selected?.has(worker) === false) {
+    if (selectedWorkers?.has(worker) === false) {
       return violated(`${node} counted an update of ${worker}, which was not selected`, fact());
     }
-    if (seen.has(worker)) return violated(`${node} counted two updates of ${worker} in round ${round}`, fact());
-    seen.add(worker);
+    if (countedWorkers.has(worker))
+      return violated(`${node} counted two updates of ${worker} in round ${round}`, fact());
+    countedWorkers.add(worker);
     if (state.liars[worker] === true) continue;
     const wasSent = (state.sent[worker] ?? []).some((sent) => sent.round === round && sent.update === update);
     if (!wasSent) return violated(`${node} counted an update that ${worker} never sent for round ${round}`, fact());
@@ -78,7 +81,7 @@ function checkCounted(state: Counted, observation: ObservationOfKind<WorkSharing
   return satisfied;
 }
 
-export const countedUpdatesWereSent: Property<Counted> = property({
+export const countedUpdatesWereSent: Property<CountingState> = property({
   name: 'every counted update was sent for that round by an admitted worker, once',
   kind: 'always',
   watches: ['world-adversary-started', 'worker-admitted', 'workers-selected', 'update-sent', 'round-proposed'],
@@ -103,56 +106,59 @@ export const countedUpdatesWereSent: Property<Counted> = property({
   },
 });
 
-type Awaited = Cohorts & {
+type AwaitingState = Cohorts & {
   /**
    * The newest round that may be open anywhere: the one after the newest that any member has reported as committed.
    * `round-opened` alone is not enough, because a member that serves no worker opens a round without an observation,
    * and offers its part.
    */
   round: number;
-  /** The first round in which a worker is waited for; 0 once it is excused, −1 once it takes no part. */
+  /** The first round in which each worker is awaited; 0 once the worker is excused, and −1 once it takes no part. */
   awaitedFrom: { [worker: string]: number };
-  /** The members that suspect a worker. While the lead changes, two may serve it, and only one may hear from it. */
+  /**
+   * The members that suspect each worker. While the leader changes, two members may serve a worker that only one of
+   * them hears.
+   */
   suspectedBy?: { [worker: string]: string[] };
 };
 
 /** Observations after which a worker is not waited for. */
-const excuses = new Set(['equivocation-proved', 'share-empty']);
-/** Observations after which it takes no part, until it is admitted again. */
-const departures = new Set(['worker-removed', 'worker-left', 'site-refused']);
+const excuseKinds = new Set(['equivocation-proved', 'share-empty']);
+/** Observations after which a worker takes no part, until it is admitted again. */
+const departureKinds = new Set(['worker-removed', 'worker-left', 'site-refused']);
 
 /**
- * Observations after which a worker is waited for from the next round on: this one may be closing, or goes on without
- * it.
+ * Observations after which a worker is awaited from the next round on. The open round may already be closing, or goes
+ * on without the worker.
  */
-const returns = new Set(['worker-returned', 'update-refused']);
+const returnKinds = new Set(['worker-returned', 'update-refused']);
 
-function awaitFromNextRound(state: Awaited, worker: string): void {
+function awaitFromNextRound(state: AwaitingState, worker: string): void {
   if ((state.awaitedFrom[worker] ?? 0) > 0) state.awaitedFrom[worker] = state.round + 1;
 }
 
 /** Ends one member's suspicion of these workers. */
-function endSuspicion(state: Awaited, member: string, workers: readonly string[]): void {
+function endSuspicion(state: AwaitingState, member: string, workers: readonly string[]): void {
   const { suspectedBy = {} } = state;
   for (const worker of workers) {
     const members = suspectedBy[worker] ?? [];
     if (!members.includes(member)) continue;
-    const others = members.filter((other) => other !== member);
-    if (others.length === 0) delete suspectedBy[worker];
-    else suspectedBy[worker] = others;
+    const otherMembers = members.filter((other) => other !== member);
+    if (otherMembers.length === 0) delete suspectedBy[worker];
+    else suspectedBy[worker] = otherMembers;
     awaitFromNextRound(state, worker);
   }
 }
 
-function noteWorker(state: Awaited, { node, kind, data }: Observation): void {
+function noteWorker(state: AwaitingState, { node, kind, data }: Observation): void {
   const worker = String(data.worker);
-  const known = state.awaitedFrom[worker];
+  const awaitedFrom = state.awaitedFrom[worker];
   if (kind === 'worker-returned' || kind === 'worker-removed') endSuspicion(state, node, [worker]);
   if (kind === 'worker-suspected') ((state.suspectedBy ??= {})[worker] ??= []).push(node);
-  else if (departures.has(kind)) state.awaitedFrom[worker] = -1;
-  else if (excuses.has(kind)) state.awaitedFrom[worker] = 0;
-  else if (returns.has(kind)) awaitFromNextRound(state, worker);
-  else if (known === undefined || known === -1) state.awaitedFrom[worker] = state.round + 1;
+  else if (departureKinds.has(kind)) state.awaitedFrom[worker] = -1;
+  else if (excuseKinds.has(kind)) state.awaitedFrom[worker] = 0;
+  else if (returnKinds.has(kind)) awaitFromNextRound(state, worker);
+  else if (awaitedFrom === undefined || awaitedFrom === -1) state.awaitedFrom[worker] = state.round + 1;
 }
 
 /**
@@ -165,7 +171,7 @@ function noteWorker(state: Awaited, { node, kind, data }: Observation): void {
  *
  * A member's suspicion lasts until that member hears from the worker, takes it over again, removes it or is killed.
  */
-export const completeRoundsCountAll: Property<Awaited> = {
+export const completeRoundsCountAll: Property<AwaitingState> = {
   name: 'a round that closes before its time counts every worker that is not suspected',
   kind: 'always',
   watches: [
@@ -176,9 +182,9 @@ export const completeRoundsCountAll: Property<Awaited> = {
     'worker-suspected',
     'workers-taken-over',
     'world-killed',
-    ...returns,
-    ...excuses,
-    ...departures,
+    ...returnKinds,
+    ...excuseKinds,
+    ...departureKinds,
     'round-proposed',
   ],
   start: () => ({ round: 0, awaitedFrom: {} }),

@@ -25,19 +25,19 @@ import { largestModel, largestSum } from '../training/blob-sizes.ts';
 import { listedSitesMax } from '../training/contributions.ts';
 import { ShortTextSchema } from '../training/messages.ts';
 
-/** Updates that one answer may bring. */
+/** The most updates that one answer may carry. */
 export const updatesPerAnswerMax = 64;
 
-/** Updates whose utilities and durations fit into the frame of one part. */
+/** The most updates whose utilities and durations fit into the frame of one part. */
 export const trialsPerPartMax = 3_000;
-/** Larger claims are clamped to this, so that sums of them stay finite. */
+/** A larger claimed utility is clamped to this, so that sums of utilities stay finite. */
 export const utilityMax = 1e30;
 
 export type FailedWorkers = typeof FailedWorkersSchema.Type;
 const FailedWorkersSchema = Schema.Struct({
   workers: CountSchema,
   reason: ShortTextSchema,
-  /** Under `result: full`: the first of them by name. */
+  /** Under `result: full`: the names of the first of these workers. */
   sites: Schema.optionalKey(listOf(NodeIdSchema, listedSitesMax)),
 });
 
@@ -53,20 +53,20 @@ const partOffered = defineMessage(
     version: CountSchema,
     round: CountSchema,
     attempt: CountSchema,
-    /** The incarnation of the member in which it made the part; a later one knows nothing of it. */
+    /** The incarnation in which the member made the part. A later incarnation knows nothing of the part. */
     life: CountSchema,
     complete: Schema.Boolean,
     samples: CountSchema,
     /** The packed sum of a mean; null for other rules, and where nothing was counted. */
     sum: Schema.NullOr(BlobRefSchema),
     fingerprint: CountSchema,
-    /** Which updates are in it. */
+    /** The updates that the part contains. */
     counted: listOf(CountedUpdateSchema, workersPerFrameMax),
     /** `counted` as a blob, if lists are sent as blobs (round-commit/sizes.ts). `counted` itself then travels empty. */
     list: Schema.optionalKey(BlobRefSchema),
     /**
-     * How many of its workers reported that they cannot deliver, and the most common reason. Sent in a separate frame,
-     * like their reports.
+     * How many of the member's workers reported that they cannot deliver, and the most common reason. This field is
+     * sent in a separate frame, as the workers' reports are.
      */
     failed: Schema.optionalKey(FailedWorkersSchema),
     /** With selection: the draw that `complete` refers to. */
@@ -135,7 +135,7 @@ const removalRequested = defineMessage(
 export type NodeStranded = Writable<typeof nodeStranded.Type>;
 const nodeStranded = defineMessage('NodeStranded', { node: NodeIdSchema }, ['node']);
 
-/** Member to all members: I do not reach my workers; give them to others. */
+/** Member to all members: I cannot reach my workers; assign them to other members. */
 export type ServingDeclined = Writable<typeof servingDeclined.Type>;
 const servingDeclined = defineMessage('ServingDeclined', {});
 

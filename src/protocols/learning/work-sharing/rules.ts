@@ -29,42 +29,43 @@ export type TakenUpdate = {
 /** A round with its model, on the way to a worker. */
 export type RoundInTransfer = Transfer & { readonly round: number };
 
-/** A worker as the aggregator that serves it sees it. */
+/** What an aggregator knows about a worker that it serves. */
 export type ServedWorker = {
   readonly node: NodeId;
-  /** Among how many workers the data were divided for its share. */
+  /** The number of workers among which the data were divided when this worker's share was made. */
   readonly among: number;
-  /** Whether computing its shard is yet to be requested, in progress, or done. */
+  /** Whether the task that computes the worker's shard is yet to be requested, in progress, or done. */
   readonly cut: 'wanted' | 'underWay' | 'known';
   readonly shard: BlobRef | null;
-  /** Samples of its share: the most that its update may weigh. */
+  /** The number of samples in the worker's share, which is the greatest weight that its update may have. */
   readonly samples: number;
-  /** The attempt of a request to join that is to be answered once the share is known; null when none is. */
+  /** The worker's request to join, which is answered once the share is known; null if no request is waiting. */
   readonly asked: { readonly attempt: number; readonly holding: string | null } | null;
-  /** Whether it is known to have its share on disk; assumed for a worker taken over from another member. */
+  /** Whether the worker is known to have its share on disk. This is assumed after a takeover from another member. */
   readonly holds: boolean;
   readonly pulse: HeartbeatStatistics;
   readonly suspected: boolean;
-  /** Its share on the way to it; null when it was not sent, or may be sent again. */
+  /** The transfer of the share to the worker; null if the share was not sent, or may be sent again. */
   readonly given: Transfer | null;
-  /** The round that it was sent last; null when there was none, or it has forgotten. */
+  /** The last round that was sent to the worker; null if no round was sent, or if the worker has forgotten it. */
   readonly opened: RoundInTransfer | null;
-  /** The newest round that it reports knowing, and how long models take to reach it. */
+  /** The newest round that the worker has reported knowing. */
   readonly knownRound: number;
+  /** How long models take to reach the worker. */
   readonly pace: TransferPace | null;
-  /** Its update of the open round; `refused` when it sent one that cannot be counted. */
+  /** The worker's update for the open round; `refused` if it sent an update that cannot be counted. */
   readonly update: TakenUpdate | 'refused' | null;
-  /** Why no update of it counts in the open round, in words; null while one may. */
+  /** Why no update of this worker can count in the open round; null while an update still can. */
   readonly failure: string | null;
-  /** Its signed frame of the previous round; null if none arrived. */
+  /** The worker's signed frame of the previous round; null if no frame arrived. */
   readonly previous: SignedFrame | null;
-  /** The reason for its pending removal, until that is committed; null if none is pending. */
+  /** Why the worker is being removed, until the removal is committed; null if no removal is pending. */
   readonly leaving: 'left' | 'emptyShare' | 'equivocation' | null;
-  /** Only where workers are selected: whether the open round goes on without it. */
+  /** Only with selection: whether the open round goes on without this worker. */
   readonly resting?: boolean;
-  /** Only with `resting: silent`: whether it was told to send no heartbeats, so that its silence means nothing. */
+  /** Only with `resting: silent`: whether the worker was told to send no heartbeats, so that silence is no failure. */
   readonly isExcused?: boolean;
-  /** Only with `resting: silent`: when it was last asked to send heartbeats again. */
+  /** Only with `resting: silent`: when the worker was last asked to send heartbeats again. */
   readonly calledUs?: number;
 };
 
@@ -77,7 +78,7 @@ export function membersFor(worker: NodeId, serving: readonly NodeId[]): readonly
   return orderAmong(serving)(worker).slice();
 }
 
-/** Tells whether a member is the witness of a worker, which is the second of its `membersFor`. */
+/** Returns a test of whether `member` is a worker's witness, which is the second of the worker's `membersFor`. */
 export function isWitnessOf(member: NodeId, serving: readonly NodeId[]): (worker: NodeId) => boolean {
   const orderOf = orderAmong(serving);
   return (worker) => orderOf(worker)[1] === member;
@@ -95,24 +96,27 @@ function rankMembers(worker: NodeId, serving: readonly NodeId[]): readonly NodeI
 
 /** Rankings are cached per member list: every member looks up every worker, and its own workers in each round. */
 const listsRememberedMax = 32;
-const orderAmongNamed = memoizeByText(listsRememberedMax, (names) => {
+const orderAmongListed = memoizeByText(listsRememberedMax, (names) => {
   const serving = JSON.parse(names) as readonly NodeId[];
   return memoizeByText(limits.nodesMax, (worker) => rankMembers(worker, serving));
 });
 
-let latest = { serving: [] as readonly NodeId[], orderOf: orderAmongNamed('[]') };
+let lastLookup = { serving: [] as readonly NodeId[], orderOf: orderAmongListed('[]') };
 
 /**
  * Compares lists by content, since a caller may have mutated one. Usually the list is the same as in the previous call.
  */
 function orderAmong(serving: readonly NodeId[]): (worker: NodeId) => readonly NodeId[] {
-  if (serving.length !== latest.serving.length || serving.some((member, place) => member !== latest.serving[place])) {
-    latest = { serving: [...serving], orderOf: orderAmongNamed(JSON.stringify(serving)) };
+  if (
+    serving.length !== lastLookup.serving.length ||
+    serving.some((member, place) => member !== lastLookup.serving[place])
+  ) {
+    lastLookup = { serving: [...serving], orderOf: orderAmongListed(JSON.stringify(serving)) };
   }
-  return latest.orderOf;
+  return lastLookup.orderOf;
 }
 
-/** The workers, of those that take part, which `member` serves. */
+/** Lists the `workers` that `member` serves, in id order. */
 export function workersOf(member: NodeId, workers: readonly NodeId[], serving: readonly NodeId[]): readonly NodeId[] {
   const orderOf = orderAmong(serving);
   return inIdOrder(workers.filter((worker) => orderOf(worker)[0] === member));
@@ -158,8 +162,8 @@ export function faultOfUpdate(
 }
 
 function isRepeated({ frame }: TakenUpdate, message: Pick<UpdateSubmitted, 'update' | 'samples'>): boolean {
-  const first = statementOf(frame);
-  return first?.digest === message.update.blob && first.samples === message.samples;
+  const firstStatement = statementOf(frame);
+  return firstStatement?.digest === message.update.blob && firstStatement.samples === message.samples;
 }
 
 /** Whether an update is counted although something may be wrong with it. */
@@ -183,10 +187,11 @@ export type UpdateStatement = {
 /** The statement of a signed frame; undefined when it makes none, or when its message is malformed. */
 export function statementOf({ from, message }: SignedFrame): UpdateStatement | undefined {
   const accepted = trainingMessages.find(({ kind }) => kind === message.kind)?.accepts(message) === true;
-  const said = message as UpdateSubmitted | UpdateClaimed;
-  if (!accepted || (said.kind !== 'UpdateClaimed' && said.kind !== 'UpdateSubmitted')) return undefined;
-  const digest = said.kind === 'UpdateClaimed' ? said.digest : said.update.blob;
-  return { worker: from, round: said.round, digest, samples: said.samples };
+  const signedMessage = message as UpdateSubmitted | UpdateClaimed;
+  if (!accepted || (signedMessage.kind !== 'UpdateClaimed' && signedMessage.kind !== 'UpdateSubmitted'))
+    return undefined;
+  const digest = signedMessage.kind === 'UpdateClaimed' ? signedMessage.digest : signedMessage.update.blob;
+  return { worker: from, round: signedMessage.round, digest, samples: signedMessage.samples };
 }
 
 /**
@@ -203,7 +208,7 @@ export function areEquivocal(first: SignedFrame, second: SignedFrame): boolean {
   return a.digest !== b.digest || a.samples !== b.samples;
 }
 
-/** The parts that count now: of serving members, in this version of their list and for this round. */
+/** Keeps the parts that count now: those that serving members made for this term, list version and round. */
 export function partsNow<Part extends Pick<PartOffered, 'term' | 'version' | 'round'> & { readonly node: NodeId }>(
   parts: readonly Part[],
   now: { readonly term: number; readonly version: number; readonly round: number; readonly serving: readonly NodeId[] },
@@ -218,8 +223,8 @@ export function partsNow<Part extends Pick<PartOffered, 'term' | 'version' | 'ro
 const kindOfFailure = (reason: string): string => reason.split(':', 1)[0]!;
 
 /**
- * The number of a member's workers that cannot deliver, with a reason of the most common kind; undefined if there are
- * none.
+ * Counts a member's workers that cannot deliver, and gives a reason of the most common kind; undefined if no worker has
+ * failed.
  */
 export function failedAmong(workers: readonly Pick<ServedWorker, 'failure'>[]): FailedWorkers | undefined {
   const reasons = workers.map(({ failure }) => failure).filter((failure) => failure !== null);
@@ -233,17 +238,16 @@ function mostCommon(failed: readonly FailedWorkers[]): string {
   for (const { workers, reason } of failed) {
     counts.set(kindOfFailure(reason), (counts.get(kindOfFailure(reason)) ?? 0) + workers);
   }
-  const most = Math.max(...counts.values());
-  return failed.find(({ reason }) => counts.get(kindOfFailure(reason)) === most)!.reason;
+  const highestCount = Math.max(...counts.values());
+  return failed.find(({ reason }) => counts.get(kindOfFailure(reason)) === highestCount)!.reason;
 }
 
 /**
- * Why a round can never close, where too many workers cannot deliver for a quorum of the others; undefined while it
- * can.
+ * Why a round can never close, because too few workers can deliver to form a quorum; undefined if it can close.
  *
  * A task that refuses its input always does, so waiting changes nothing. Byzantine workers that claim a failure have
- * the same effect as silent ones: where the others are a quorum, the round closes without them. And more workers must
- * report a failure than may be Byzantine (`byzantine`).
+ * the same effect as silent workers: if the remaining workers are a quorum, the round closes without them. More workers
+ * must report a failure than may be Byzantine (`byzantine`).
  */
 export function whyNoQuorum(
   failed: readonly FailedWorkers[],
@@ -260,16 +264,16 @@ export function whyNoQuorum(
     readonly canServe: (updates: number) => boolean;
   },
 ): string | undefined {
-  const unable = Math.min(
+  const unableCount = Math.min(
     admitted,
     failed.reduce((sum, { workers }) => sum + workers, 0),
   );
-  const able = admitted - unable;
-  if (unable <= byzantine || (hasQuorum(able, admitted, share) && canServe(able))) return undefined;
-  return toShortText(`${unable} of ${admitted} workers cannot train: ${mostCommon(failed)}`);
+  const ableCount = admitted - unableCount;
+  if (unableCount <= byzantine || (hasQuorum(ableCount, admitted, share) && canServe(ableCount))) return undefined;
+  return toShortText(`${unableCount} of ${admitted} workers cannot train: ${mostCommon(failed)}`);
 }
 
-/** Whether updates of this many workers close a round among those admitted. */
+/** Whether `counted` updates reach the quorum, which is the fraction `share` of the `admitted` workers. */
 export function hasQuorum(counted: number, admitted: number, share: number): boolean {
   return counted >= countQuorum(share, admitted);
 }

@@ -23,28 +23,31 @@ export const dataLeaseLimits = {
 const fitsMessage = (text: string): boolean =>
   text.isWellFormed() && new TextEncoder().encode(text).length <= dataLeaseLimits.aboutLength;
 
-/** What an owner says of its product. The ledger cannot check it. */
+/** What an owner says about its product. The ledger cannot check these statements. */
 export const listingFields = {
-  /** The `dataProduct` of its consents. */
+  /** The `dataProduct` that the product's consents name. */
   name: Name,
   node: NodeIdSchema,
   purpose: Name,
   /** The price of one round. */
   price: AmountSchema,
-  /** The most ε of one lease, in thousandths. The owner enforces it. */
+  /** The largest ε of one lease, in thousandths. The owner enforces it. */
   epsilonMaxMilli: CountSchema,
   /**
    * The fewest rounds of a lease. A lease's ε is spread over its rounds and each round is paid, so this sets the lowest
    * price at which a requester gets `epsilonMaxMilli`.
    */
   roundsMin: between(1, dataLeaseLimits.rounds),
-  /** For readers: its columns, classes and installed models. */
+  /** A description for readers, of the product's columns, classes and installed models. */
   about: Schema.String.check(Schema.isMaxLength(dataLeaseLimits.aboutLength), Schema.makeFilter(fitsMessage)),
   /** The time for each move of either party: accepting, delivering a round, and confirming it. */
   turnBlocks: between(1, dataLeaseLimits.turnBlocks),
-  /** The SHA-256 of the file that lists the hashes of its consents. */
+  /** The SHA-256 of the file that lists the hashes of the product's consents. */
   manifests: DigestSchema,
-  /** `inputs` are the dimensions of one row. An owner that hides its number of `rows` states that of its persons. */
+  /**
+   * `inputs` are the dimensions of one row. An owner that hides its number of rows puts its number of persons in
+   * `rows`.
+   */
   shape: Schema.Struct({
     persons: CountSchema,
     rows: CountSchema,

@@ -1,7 +1,7 @@
 /**
- * The profit accounts of a market's participants, folded from observations: the ledger's events say what they were paid
- * and charged, and they say themselves what their work cost. Amounts are floating-point numbers, since no validator has
- * to agree on them.
+ * The profit accounts of a market's participants, folded from observations. The ledger's events say what participants
+ * were paid and charged, and the participants report what their work cost. Amounts are floating-point numbers, since no
+ * validator has to agree on them.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -13,9 +13,9 @@ import type { Side, Strategy } from './strategies.ts';
 
 export type Effort = 'training' | 'opening' | 'check' | 'dispute' | 'ticket';
 
-/** What participants observe of themselves. */
+/** What participants observe about themselves. */
 export type Reports = {
-  /** Before the account's first transaction. All accounts of one participant give the same `name`. */
+  /** Observed before the account's first transaction. All accounts of one participant give the same `name`. */
   'participant-declared': {
     name: NodeId;
     account: string;
@@ -25,7 +25,7 @@ export type Reports = {
     interestPpm: number;
   };
   'effort-spent': { account: string; on: Effort; gas: number; cost: number };
-  /** Before the call that commits or confirms the work. */
+  /** Observed before the call that commits or confirms the work. */
   'work-falsified': { account: string; job: Digest; lease: number };
 };
 
@@ -38,24 +38,25 @@ export const reportWords: Readonly<Record<keyof Reports, string>> = {
 };
 
 type Sums = {
-  /** What the market paid it. */
+  /** What the market has paid the participant. */
   readonly earned: number;
-  /** Base fees, slashes, forfeited deposits, and what its escrows paid out. */
+  /** Base fees, slashes, forfeited deposits, and what the participant's escrows have paid out. */
   readonly charged: number;
   readonly fees: number;
   readonly effort: number;
-  /** What the true work of its jobs is worth to a sponsor. */
+  /** For a sponsor: the worth of the true work in its jobs. */
   readonly received: number;
-  /** Its stakes, escrows and deposits, and the sum of each change of them times its height. */
+  /** The participant's stakes, escrows and deposits. */
   readonly held: number;
+  /** The sum of each change of `held` times the height of that change, from which the interest is computed. */
   readonly heldSince: number;
-  /** Transfers from other accounts, less those to others. */
+  /** Incoming transfers less outgoing transfers. */
   readonly transferred: number;
-  /** By how much its free balances have changed. */
+  /** The change of the participant's free balances. */
   readonly gained: number;
   /**
-   * The leases that it falsified, what they paid it, and what it was slashed for fraud, less the bounties that its ring
-   * won back.
+   * `cheats` counts the leases that the participant falsified, and `spoils` is what they paid. `slashed` is what it
+   * lost for fraud, less the bounties that its colluders won back.
    */
   readonly cheats: number;
   readonly spoils: number;
@@ -64,7 +65,10 @@ type Sums = {
 
 type Account = Omit<Reports['participant-declared'], 'account'> & Sums;
 
-/** `cheaters` are those of its current lease, and `spoiltBy` is the first false lease on which its model rests. */
+/**
+ * `cheaters` are the accounts that falsified the job's current lease. `spoiltBy` is the first false lease on which the
+ * job's model rests.
+ */
 type OpenJob = {
   readonly pay: number;
   readonly lease: number;
@@ -73,7 +77,10 @@ type OpenJob = {
   readonly wasSpoilt: boolean;
 };
 
-/** `book` replaces the entries of these maps, and changes no entry. `booked` has the next index of each height. */
+/**
+ * `book` replaces the entries of these maps, and never mutates an entry. `booked` has, for each height, the index of
+ * the next event to book.
+ */
 export type Profits = {
   height: number;
   booked: { [height: string]: number };
@@ -82,7 +89,10 @@ export type Profits = {
   jobs: { [job: Digest]: OpenJob };
   /** The account of the latest charge, from which a bounty comes. */
   charged: string;
-  /** The jobs that ended with false work in their model, those that convictions rid of it, and the undone steps. */
+  /**
+   * `spoiltJobs` ended with false work in their model, and convictions removed such work from `savedJobs`.
+   * `redoneSteps` counts the steps that convictions have undone.
+   */
   spoiltJobs: number;
   savedJobs: number;
   redoneSteps: number;
@@ -121,15 +131,15 @@ export const tokensOf = (amount: Unsigned): number => (typeof amount === 'number
 export const ownerOf = ({ accounts, owners }: Profits, account: string): Account | undefined =>
   accounts[owners[account] ?? ''];
 
-function add(profits: Profits, account: string, changes: Partial<Sums>): void {
-  const before = ownerOf(profits, account);
-  if (before === undefined) return;
-  const after = { ...before };
-  for (const name of Object.keys(changes) as (keyof Sums)[]) after[name] += changes[name]!;
-  profits.accounts[before.name] = after;
+function addToSums(profits: Profits, account: string, changes: Partial<Sums>): void {
+  const owner = ownerOf(profits, account);
+  if (owner === undefined) return;
+  const updatedOwner = { ...owner };
+  for (const name of Object.keys(changes) as (keyof Sums)[]) updatedOwner[name] += changes[name]!;
+  profits.accounts[owner.name] = updatedOwner;
 }
 
-const holding = (held: number, height: number): Partial<Sums> => ({ held, heldSince: held * height });
+const lockChange = (held: number, height: number): Partial<Sums> => ({ held, heldSince: held * height });
 
 type Bookings = {
   [Kind in keyof (Events & Reports)]?: (data: (Events & Reports)[Kind] & { height: number }, profits: Profits) => void;
@@ -140,56 +150,59 @@ const bookings: Bookings = {
     profits.owners[account] = name;
     profits.accounts[name] ??= { name, side, strategy, worth, interestPpm, ...noSums };
   },
-  'effort-spent': ({ account, cost }, profits) => add(profits, account, { effort: cost }),
+  'effort-spent': ({ account, cost }, profits) => addToSums(profits, account, { effort: cost }),
   'work-falsified'({ account, job, lease }, profits) {
     const before = profits.jobs[job] ?? noJob;
     const cheaters = before.lease === lease ? before.cheaters : [];
     if (cheaters.includes(account)) return;
     profits.jobs[job] = { ...before, lease, cheaters: [...cheaters, account] };
-    add(profits, account, { cheats: 1 });
+    addToSums(profits, account, { cheats: 1 });
   },
   'transaction-finalized'({ from, fee, to, amount }, profits) {
-    const sent = to === null ? 0 : tokensOf(amount ?? 0);
-    add(profits, from, { fees: tokensOf(fee), transferred: -sent });
-    if (to !== null) add(profits, to, { transferred: sent });
+    const sentTokens = to === null ? 0 : tokensOf(amount ?? 0);
+    addToSums(profits, from, { fees: tokensOf(fee), transferred: -sentTokens });
+    if (to !== null) addToSums(profits, to, { transferred: sentTokens });
   },
   'balance-changed': ({ account, before, balance }, profits) =>
-    add(profits, account, { gained: tokensOf(balance) - tokensOf(before) }),
-  'member-joined': ({ account, stake, height }, profits) => add(profits, account, holding(tokensOf(stake), height)),
-  'member-staked': ({ account, amount, height }, profits) => add(profits, account, holding(tokensOf(amount), height)),
+    addToSums(profits, account, { gained: tokensOf(balance) - tokensOf(before) }),
+  'member-joined': ({ account, stake, height }, profits) =>
+    addToSums(profits, account, lockChange(tokensOf(stake), height)),
+  'member-staked': ({ account, amount, height }, profits) =>
+    addToSums(profits, account, lockChange(tokensOf(amount), height)),
   'member-withdrew': ({ account, amount, height }, profits) =>
-    add(profits, account, holding(-tokensOf(amount), height)),
-  'lock-opened': ({ account, amount, height }, profits) => add(profits, account, holding(tokensOf(amount), height)),
+    addToSums(profits, account, lockChange(-tokensOf(amount), height)),
+  'lock-opened': ({ account, amount, height }, profits) =>
+    addToSums(profits, account, lockChange(tokensOf(amount), height)),
   'lock-ended'({ account, purpose, returned, spent, height }, profits) {
     // A forfeited deposit is also reported as a charge.
     const charged = purpose === 'escrow' ? tokensOf(spent) : 0;
-    add(profits, account, { ...holding(-tokensOf(returned) - tokensOf(spent), height), charged });
+    addToSums(profits, account, { ...lockChange(-tokensOf(returned) - tokensOf(spent), height), charged });
   },
   'market-paid'({ account, amount, job, for: earning }, profits) {
     const isFalse =
       (earning === 'work' || earning === 'audit') && profits.jobs[job ?? '']?.cheaters.includes(account) === true;
-    add(profits, account, { earned: tokensOf(amount), spoils: isFalse ? tokensOf(amount) : 0 });
-    const isInRing = [account, profits.charged].every((one) => ownerOf(profits, one)?.strategy === 'colluding');
-    if (earning === 'bounty' && isInRing) add(profits, profits.charged, { slashed: -tokensOf(amount) });
+    addToSums(profits, account, { earned: tokensOf(amount), spoils: isFalse ? tokensOf(amount) : 0 });
+    const isInRing = [account, profits.charged].every((party) => ownerOf(profits, party)?.strategy === 'colluding');
+    if (earning === 'bounty' && isInRing) addToSums(profits, profits.charged, { slashed: -tokensOf(amount) });
   },
   'market-charged'({ account, amount, for: charge, height }, profits) {
-    const ofStake = charge === 'baseFee' || charge === 'deposit' ? 0 : tokensOf(amount);
+    const takenFromStake = charge === 'baseFee' || charge === 'deposit' ? 0 : tokensOf(amount);
     profits.charged = account;
-    add(profits, account, {
+    addToSums(profits, account, {
       charged: tokensOf(amount),
-      slashed: charge === 'silence' ? 0 : ofStake,
-      ...holding(-ofStake, height),
+      slashed: charge === 'silence' ? 0 : takenFromStake,
+      ...lockChange(-takenFromStake, height),
     });
   },
   'lease-ended'({ job, lease, outcome, pay }, profits) {
     const before = profits.jobs[job] ?? noJob;
-    const spoils = outcome === 'paid' && before.lease === lease && before.cheaters.length > 0;
+    const spoilsJob = outcome === 'paid' && before.lease === lease && before.cheaters.length > 0;
     profits.jobs[job] = {
       ...before,
       pay: before.pay + tokensOf(pay),
       cheaters: before.lease > lease ? before.cheaters : [],
-      spoiltBy: before.spoiltBy ?? (spoils ? lease : null),
-      wasSpoilt: before.wasSpoilt || spoils,
+      spoiltBy: before.spoiltBy ?? (spoilsJob ? lease : null),
+      wasSpoilt: before.wasSpoilt || spoilsJob,
     };
   },
   'job-rewound'({ job, lease, worker, steps, pay, repaid, height }, profits) {
@@ -197,15 +210,15 @@ const bookings: Bookings = {
     const spoiltBy = before.spoiltBy !== null && before.spoiltBy < lease ? before.spoiltBy : null;
     profits.jobs[job] = { ...before, pay: before.pay - tokensOf(pay), spoiltBy };
     profits.redoneSteps += steps;
-    const lost = tokensOf(repaid);
-    add(profits, worker, { charged: lost, slashed: lost, ...holding(-lost, height) });
+    const repaidTokens = tokensOf(repaid);
+    addToSums(profits, worker, { charged: repaidTokens, slashed: repaidTokens, ...lockChange(-repaidTokens, height) });
   },
   'job-closed'({ job, sponsor }, profits) {
     const { pay, spoiltBy, wasSpoilt } = profits.jobs[job] ?? noJob;
     const isSpoilt = spoiltBy !== null;
     if (isSpoilt) profits.spoiltJobs += 1;
     else if (wasSpoilt) profits.savedJobs += 1;
-    add(profits, sponsor, { received: isSpoilt ? 0 : pay * (ownerOf(profits, sponsor)?.worth ?? 0) });
+    addToSums(profits, sponsor, { received: isSpoilt ? 0 : pay * (ownerOf(profits, sponsor)?.worth ?? 0) });
     delete profits.jobs[job];
   },
 };
@@ -213,8 +226,8 @@ const bookings: Bookings = {
 export const bookedKinds: readonly string[] = Object.keys(bookings);
 
 /**
- * Every validator reports a block's events in their order. This is true for the first report of one, and for what is no
- * such event.
+ * Every validator reports a block's events in their order. Returns true for the first report of an event, and for any
+ * observation that is no event of a block.
  */
 export function isFirstReport(booked: Profits['booked'], { height, index }: ValueMap): boolean {
   if (typeof height !== 'number' || typeof index !== 'number') return true;
@@ -231,14 +244,17 @@ export function book(profits: Profits, kind: string, data: ValueMap): boolean {
   return true;
 }
 
-/** `discrepancy` is what its balances and locked tokens have gained beyond the bookings, and is 0 between blocks. */
+/**
+ * `discrepancy` is what the participant's balances and locked tokens have gained beyond the bookings. It is 0 between
+ * blocks.
+ */
 export type Statement = Omit<Account, 'worth' | 'interestPpm' | 'heldSince' | 'transferred' | 'gained'> & {
   readonly interest: number;
   readonly profit: number;
   readonly discrepancy: number;
 };
 
-/** In the order of the names. */
+/** The statement of each participant, in the order of their names. */
 export function statementsOf({ accounts, height }: Profits): Statement[] {
   return Object.keys(accounts)
     .sort()
@@ -261,7 +277,7 @@ const meanSums = ['earned', 'received', 'charged', 'fees', 'effort', 'interest',
 export function perHead(statements: readonly Statement[]): StrategyStatement[] {
   return Array.from(Map.groupBy(statements, ({ side, strategy }) => `${side} ${strategy}`).values(), (group) => {
     const means = Object.fromEntries(
-      meanSums.map((name) => [name, group.reduce((sum, one) => sum + one[name], 0) / group.length]),
+      meanSums.map((name) => [name, group.reduce((sum, statement) => sum + statement[name], 0) / group.length]),
     );
     return { side: group[0]!.side, strategy: group[0]!.strategy, heads: group.length, ...means } as StrategyStatement;
   });

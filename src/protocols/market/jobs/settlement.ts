@@ -1,4 +1,7 @@
-/** How a lease ends: it is paid by its steps, or its worker loses stake. Either way the rest of the job passes on. */
+/**
+ * How a lease ends: its worker is paid by its steps, or loses stake. The rest of the job is then queued for another
+ * lease.
+ */
 import type { Unsigned } from '../../../kernel/numbers/integers.ts';
 import { least, minus, plus, shareOf } from '../../chain/ledger/amounts.ts';
 import { moveReputation } from '../../chain/ledger/reputation.ts';
@@ -13,7 +16,7 @@ import { closeJob, enqueue, passedOver } from './jobs.ts';
 
 export type Leased = MarketJob & { readonly lease: Lease };
 
-/** One lease multiplies a measured speed by this at most. */
+/** The largest factor by which one lease can raise a measured speed. */
 const speedGrowthMax = 4;
 
 export function withoutWitness<Job extends MarketJob>(books: Books, job: Job): Job {
@@ -43,17 +46,23 @@ function endLease(books: Books, job: Leased, outcome: LeaseOutcome, pay: Unsigne
   return { ...withoutWitness(books, job), lease: null };
 }
 
-/** The time of a short lease is mostly that of its transactions, so it only gives a lower bound. */
-function measuredSpeed({ parameters }: Books, { lease, terms }: Leased, before: number): number {
+/**
+ * A worker's speed after a lease. A short lease spends most of its time on transactions, so it gives only a lower
+ * bound.
+ */
+function measuredSpeed({ parameters }: Books, { lease, terms }: Leased, previousSpeed: number): number {
   const { blocks } = lease.commitment!;
   const speed = Math.max(1, Number(BigInt(lease.steps * terms.stepGas) / BigInt(Math.max(1, blocks))));
-  return Math.min(speedGrowthMax * before, 2 * blocks <= parameters.leaseBlocks ? Math.max(before, speed) : speed);
+  return Math.min(
+    speedGrowthMax * previousSpeed,
+    2 * blocks <= parameters.leaseBlocks ? Math.max(previousSpeed, speed) : speed,
+  );
 }
 
-export function payLease(books: Books, reviewed: Leased): void {
+export function payLease(books: Books, reviewedJob: Leased): void {
   const { draft, parameters, height } = books;
-  const { id, lease } = reviewed;
-  const job = { ...books.moveJob(reviewed, 'accepted', height), lease };
+  const { id, lease } = reviewedJob;
+  const job = { ...books.moveJob(reviewedJob, 'accepted', height), lease };
   const { worker, pay, seats, steps, result, node } = lease;
   const { speed, paid } = books.member(worker);
   books.changeMember(worker, { speed: measuredSpeed(books, job, speed), paid: paid + 1 });
@@ -67,7 +76,7 @@ export function payLease(books: Books, reviewed: Leased): void {
   const auditPay = auditPayFor(pay, parameters);
   for (const { account } of auditors) books.pay(account, 'audit', auditPay, id);
   const cost = plus(pay, shareOf(auditPay, auditors.length, 1));
-  const after = rewound(books, {
+  const updatedJob = rewound(books, {
     ...withLeaseNoted(books, endLease(books, job, 'paid', pay, 0), lease),
     done: job.done + steps,
     artifact: result!,
@@ -75,12 +84,13 @@ export function payLease(books: Books, reviewed: Leased): void {
     escrow: minus(job.escrow, cost),
     spent: plus(job.spent, cost),
   });
-  if (after.done === after.steps) closeJob(books, after, 'settled', 'done');
-  else enqueue(books, after);
+  if (updatedJob.done === updatedJob.steps) closeJob(books, updatedJob, 'settled', 'done');
+  else enqueue(books, updatedJob);
 }
 
 /**
- * A worker that avoids its audit loses as much as one that fails it. `winner` is the challenger that gets the bounty.
+ * Ends a lease without pay. A worker that avoids its audit loses as much as a worker that fails it. `winner` is the
+ * challenger that gets the bounty.
  */
 export function dropLease(
   books: Books,
@@ -97,13 +107,16 @@ export function dropLease(
     outcome === 'void' ? 0 : outcome === 'silent' ? least(stake, shareOf(pay, parameters.silenceBps)) : stake;
   books.remove(undrawnKey, id);
   if (commitment === null) books.changeMember(worker, { speed: Math.ceil(books.member(worker).speed / 2) });
-  const ended = passedOver({ ...endLease(books, job, outcome, 0, slashed), failures: job.failures + 1 }, worker);
+  const jobWithoutLease = passedOver(
+    { ...endLease(books, job, outcome, 0, slashed), failures: job.failures + 1 },
+    worker,
+  );
   books.slash(worker, outcome === 'silent' ? 'silence' : 'fraud', slashed, id, winner, accusersOf(job.lease));
   if (outcome !== 'void') books.setStanding(worker, outcome === 'refuted' ? 'banned' : 'paused');
   const isConvicted = outcome !== 'void' && outcome !== 'silent';
   // A worker that may only have been down can return, but begins its probation again.
   if (isConvicted) books.changeMember(worker, { paid: 0 });
-  const after = rewound(books, isConvicted ? convict(books, ended, worker) : ended);
-  if (after.failures >= parameters.failuresMax) closeJob(books, after, 'failed', 'tooManyFailures');
-  else enqueue(books, after);
+  const updatedJob = rewound(books, isConvicted ? convict(books, jobWithoutLease, worker) : jobWithoutLease);
+  if (updatedJob.failures >= parameters.failuresMax) closeJob(books, updatedJob, 'failed', 'tooManyFailures');
+  else enqueue(books, updatedJob);
 }

@@ -1,4 +1,4 @@
-/** What the owner of a requester can ask of it: the input and the result of each operation. */
+/** The operations that a requester's owner can call, with the input and the result of each. */
 import * as Schema from 'effect/Schema';
 import { between, CountSchema, DigestSchema, listOf } from '../../../authoring/protocols/define.ts';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
@@ -14,7 +14,7 @@ import { roundsMax, shardsMax } from './shards.ts';
 
 const { NullOr: orNull, optionalKey: optional, String: Text, Struct: struct } = Schema;
 
-/** As hexadecimal digits, a piece fits the body of a request. */
+/** The largest piece of an upload. In hexadecimal digits, such a piece still fits the body of a request. */
 export const pieceBytesMax = 120 * 1024;
 /**
  * The most bytes in all uploads that a requester holds. A table has twice the bytes of its batches, and its test rows.
@@ -23,7 +23,7 @@ export const uploadBytesMax = 160 * 1024 * 1024;
 
 export type PostInput = typeof PostSchema.Type;
 const PostSchema = struct({
-  /** By default it follows from the other fields, so that a repetition finds its job. */
+  /** By default the name is derived from the other fields, so that a repeated post finds its job. */
   name: optional(Name),
   table: optional(Name),
   upload: optional(DigestSchema),
@@ -44,8 +44,9 @@ const PostSchema = struct({
 });
 
 /**
- * `status` is the ledger's, or `posting` before the draft, `refused` without one, `ending` while the last model is
- * fetched, or `unknown` if the ledger deleted the job unseen.
+ * `status` is the job's status in the ledger, or else `posting` before the draft exists, `refused` if no draft was
+ * made, `ending` while the last model is fetched, or `unknown` if the ledger deleted the job before the requester saw
+ * its end.
  */
 export type JobSummary = typeof JobSummarySchema.Type;
 const JobSummarySchema = struct({
@@ -64,8 +65,8 @@ const JobSummarySchema = struct({
   endedAt: orNull(CountSchema),
   accuracy: orNull(Schema.Finite),
   /**
-   * Set for a job on several providers. `pieces` are its ledger jobs so far, and its model is the mean of the
-   * `averaged` ones.
+   * Set for a job on several providers. `pieces` are its ledger jobs so far, and its model is the mean of the models of
+   * the `averaged` pieces.
    */
   sharding: optional(
     struct({
@@ -77,7 +78,7 @@ const JobSummarySchema = struct({
   ),
 });
 
-/** What a post was accepted with. `layers` is null for a contract of the owner's. */
+/** The terms with which a post was accepted. `layers` is null if the owner has supplied the contract. */
 export type Quote = typeof QuoteSchema.Type;
 const QuoteSchema = struct({
   layers: orNull(Schema.Array(Text)),
@@ -87,7 +88,7 @@ const QuoteSchema = struct({
   burned: AmountSchema,
 });
 
-/** `encoding` is that of ml/data/encoding, as JSON. */
+/** The form of a model. `encoding` is an encoding of ml/data/encoding, as JSON. */
 export type Form = typeof FormSchema.Type;
 export const FormSchema = struct({
   layers: Schema.Array(Text),
@@ -98,8 +99,8 @@ export const FormSchema = struct({
   encoding: orNull(Text),
 });
 
-/** A job's name, its id, or the first six or more digits of that. */
-const ofJob = struct({ job: Name });
+/** A job's name, its id, or the first six or more digits of its id. */
+const jobInput = struct({ job: Name });
 
 /** A reason for declining is a word, a colon and a sentence. */
 export const requesterOperations = {
@@ -122,7 +123,7 @@ export const requesterOperations = {
       ...JobSummarySchema.fields,
       isNew: Schema.Boolean,
       quote: orNull(QuoteSchema),
-      /** Only a requester with this tuning states it, for a post that it has just taken. */
+      /** Only a requester with this tuning states it, for a post that it has just accepted. */
       tuning: optional(Schema.Literal('matched')),
     }),
   },
@@ -135,14 +136,14 @@ export const requesterOperations = {
   'market.cancel': {
     about: 'Ends a job, and refunds the rest of its escrow. A lease that runs is first finished and paid.',
     changes: true,
-    input: ofJob,
+    input: jobInput,
     result: JobSummarySchema,
   },
   'market.model': {
     about:
       "The last state of an ended job or of an averaged `piece` of it, and its layers. It needs the owner's token.",
     changes: true,
-    input: struct({ ...ofJob.fields, piece: optional(DigestSchema) }),
+    input: struct({ ...jobInput.fields, piece: optional(DigestSchema) }),
     result: struct({
       ...JobSummarySchema.fields,
       state: Schema.Uint8Array,
@@ -152,18 +153,21 @@ export const requesterOperations = {
   },
 } as const;
 
-/** The name of a post, and the digest of what it asks for. Its limits do not make it another job. */
+/**
+ * The name of a post, and the digest of what it asks for. `queue` and `baseFeeMax` do not count, so changing them does
+ * not make another job.
+ */
 export function identifyPost(input: PostInput): { readonly name: string; readonly asked: string } {
-  const { name, queue: _queue, baseFeeMax: _baseFeeMax, ...wanted } = input;
-  const asked = digestOf('market-post', wanted);
+  const { name, queue: _queue, baseFeeMax: _baseFeeMax, ...identifyingFields } = input;
+  const asked = digestOf('market-post', identifyingFields);
   return { name: name ?? `job-${asked.slice(0, 10)}`, asked };
 }
 
 /** The jobs that a name, an id or the beginning of an id stands for. The id of a piece stands for its job. */
 export function jobsCalled(text: string, jobs: readonly JobSummary[]): JobSummary[] {
-  const named = jobs.filter(({ name }) => name === text);
-  if (named.length > 0 || text.length < 6) return named;
+  const jobsWithName = jobs.filter(({ name }) => name === text);
+  if (jobsWithName.length > 0 || text.length < 6) return jobsWithName;
 
-  const isMeant = ({ job }: { readonly job: string }): boolean => job.startsWith(text.toLowerCase());
-  return jobs.filter((job) => isMeant(job) || job.sharding?.pieces.some(isMeant));
+  const hasMatchingId = ({ job }: { readonly job: string }): boolean => job.startsWith(text.toLowerCase());
+  return jobs.filter((job) => hasMatchingId(job) || job.sharding?.pieces.some(hasMatchingId));
 }

@@ -1,8 +1,8 @@
 /**
- * Peers tell seeds their addresses, and ask them for those of others.
+ * Peers tell seeds their addresses, and ask seeds for the addresses of other peers.
  *
  *     peer → seed  AddressOffered      peer → seed  AddressWanted
- *     seed → peer  AddressChallenged   seed → peer  AddressFound, if it has one
+ *     seed → peer  AddressChallenged   seed → peer  AddressFound, if the address is known
  *     peer → seed  AddressProved
  *
  * A peer's X25519 key cannot sign, so it is proved to each seed, and a seeker cannot check what a seed says. A found

@@ -11,11 +11,11 @@ export type Plan = {
   readonly spans: readonly Span[];
   /** The wait for an answer, during which every member can send and receive one phase's bytes twice. */
   readonly stepUs: Micros;
-  /** From the beginning: when a reducer stops waiting for the ring or, in a butterfly, for senders. */
+  /** The time from the start until a reducer stops waiting for the ring or, in a butterfly, for senders. */
   readonly sendersUs: Micros;
-  /** From the beginning: when a member asks reducers for results that the ring did not bring. */
+  /** The time from the start until a member asks reducers for results that the ring did not bring. */
   readonly ringUs: Micros;
-  /** From the beginning: when a member stops waiting for reducers. */
+  /** The time from the start until a member stops waiting for reducers. */
   readonly reducersUs: Micros;
   readonly slowestBitsPerSecond: number;
 };
@@ -27,7 +27,10 @@ export const transferUs = (bytes: number, bitsPerSecond: number): Micros =>
 export const bytesOfSpan = ({ compression }: AllReduceSettings, span: Span): number =>
   span.length === 0 ? 0 : partBytes(compression, span);
 
-/** Bounds what a false claim wins of the vector, and adds to the deadlines. A group of two has no such bound. */
+/**
+ * Clamps each claimed rate to a range around the median. This bounds how much of the vector a false claim can win, and
+ * how much it can add to the deadlines. In a group of two there is no such bound.
+ */
 function believedRates(members: readonly Member[]): number[] {
   const median = members.map(({ bitsPerSecond }) => bitsPerSecond).toSorted((a, b) => a - b)[members.length >>> 1]!;
   return members.map(({ bitsPerSecond }) => Math.min(4 * median, Math.max(median / 64, bitsPerSecond)));
@@ -39,39 +42,43 @@ const rotateLeft = <Item>(items: readonly Item[], first: number): Item[] => [
 ];
 
 /**
- * A reducer feeds back its error best while it keeps its coordinates, so they then move only once in this many rounds.
+ * Error feedback works best while a reducer keeps its coordinates. With it, the parts move only once in this many
+ * rounds.
  */
 const roundsInPlace = 16;
 
 function spansOf({ length, untrained }: AllReduceSettings, shares: readonly number[]): Span[] {
   const total = shares.reduce((sum, share) => sum + share, 0);
   let offset = 0;
-  let before = 0;
+  let cumulativeShare = 0;
   return shares.map((share) => {
-    before += share;
-    const span = { offset, length: Math.round(length * (before / total)) - offset };
+    cumulativeShare += share;
+    const span = { offset, length: Math.round(length * (cumulativeShare / total)) - offset };
     offset += span.length;
     return spanOf(span, untrained);
   });
 }
 
 /**
- * Parts follow bandwidth in a butterfly. In a ring they are equal: a member sends the vector twice, less its own part
- * and its successor's, so a smaller part would give a slow member more to send.
- * They move on with `round`, so that a reducer that stays silent does not keep the same weights from ever learning.
+ * In a butterfly, the sizes of the parts follow bandwidth. In a ring they are equal: a member sends the vector twice,
+ * less its own part and its successor's, so a smaller part would give a slow member more to send.
+ *
+ * The parts rotate with `round`, so that a silent reducer does not block the same weights in every round.
  */
 export function planOf(settings: AllReduceSettings, members: readonly Member[], round: number): Plan {
   const { topology, slackUs } = settings;
   const rates = believedRates(members);
-  const first = Math.floor(round / (settings.compression?.errorFeedback ? roundsInPlace : 1)) % members.length;
+  const firstPlace = Math.floor(round / (settings.compression?.errorFeedback ? roundsInPlace : 1)) % members.length;
   const spans = rotateLeft(
-    spansOf(settings, rotateLeft(topology === 'ring' ? rates.map(() => 1) : rates, first)),
-    members.length - first,
+    spansOf(settings, rotateLeft(topology === 'ring' ? rates.map(() => 1) : rates, firstPlace)),
+    members.length - firstPlace,
   );
   const bytes = spans.map((span) => bytesOfSpan(settings, span));
   const total = bytes.reduce((sum, part) => sum + part, 0);
   const busiestUs = Math.max(
-    ...bytes.map((own, place) => transferUs(Math.max(total - own, (members.length - 1) * own), rates[place]!)),
+    ...bytes.map((ownBytes, place) =>
+      transferUs(Math.max(total - ownBytes, (members.length - 1) * ownBytes), rates[place]!),
+    ),
   );
   const stepUs = slackUs + busiestUs;
   // A lap has time to skip two silent members, and an eighth of the slack for each hop.

@@ -9,29 +9,29 @@ import type { Difference } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
 import type { ModelGossiped, WholeModelWanted } from './protocol.ts';
 
-/** Differences that wait for the next mix. A neighbour that sends more is asked for its whole model. */
+/** The most differences that may wait for the next mix. A neighbour that sends more is asked for its whole model. */
 const differencesMax = 32;
 
 export type Link = {
   readonly node: NodeId;
-  /** The round of its last message; 0 before the first. */
+  /** The round of the neighbour's last message; 0 before the first message. */
   readonly round: number;
   readonly isLate: boolean;
-  /** Whether the neighbour has sent a malformed model, and no mix has accepted one from it since. */
+  /** Whether the neighbour has sent a malformed model, and no mix has accepted a model from it since. */
   readonly isSuspect: boolean;
-  /** By its last message, it hears none of its neighbours. */
+  /** Whether the neighbour said in its last message that it hears none of its own neighbours. */
   readonly isAlone: boolean;
-  /** The name of `copy` plus `differences`; null where the node has no copy. */
+  /** The name of the model that `copy` plus `differences` give; null if this node has no copy. */
   readonly name: string | null;
-  /** Null for the first weights. */
+  /** This node's copy of the neighbour's model; null for the first weights. */
   readonly copy: BlobRef | null;
   readonly differences: readonly Difference[];
   /** Whether the mix under way gives the next `copy`. */
   readonly isInMix: boolean;
   readonly wantsWhole: boolean;
-  /** At sites: its count of rows, once it has trained. */
+  /** In a training at sites: the neighbour's number of rows, once it has trained. */
   readonly samples?: number;
-  /** Under `result: full`: which sites are in its model. */
+  /** Under `result: full`: the sites that have contributed to the neighbour's model. */
   readonly contributions?: Contributions;
 };
 
@@ -69,34 +69,35 @@ function faultOfLengths(
   { model, compression }: GossipOptions,
   { whole, difference }: ModelGossiped,
 ): string | undefined {
-  const plain = updateBytes({ model });
-  if (whole !== null && whole.bytes !== plain) return `its model has ${whole.bytes} bytes, but ${plain} are expected`;
+  const wholeBytes = updateBytes({ model });
+  if (whole !== null && whole.bytes !== wholeBytes)
+    return `its model has ${whole.bytes} bytes, but ${wholeBytes} are expected`;
   if (compression === null) {
     return whole === null || difference !== null ? 'it sent no whole model, but compression is off' : undefined;
   }
-  const packed = updateBytes({ model, compression });
-  return difference === null || difference.bytes === packed
+  const packedBytes = updateBytes({ model, compression });
+  return difference === null || difference.bytes === packedBytes
     ? undefined
-    : `its difference has ${difference.bytes} bytes, not ${packed}`;
+    : `its difference has ${difference.bytes} bytes, not ${packedBytes}`;
 }
 
 /** Takes a neighbour's model into its link. Even a refused message ends the wait for its sender. */
-export function hearModel(step: ReceiverStep, before: Link, message: ModelGossiped): Link {
+export function hearModel(step: ReceiverStep, previousLink: Link, message: ModelGossiped): Link {
   const { options, round } = step.state;
   const { sites } = options;
   const { samples, contributions } = message;
   const link = {
-    ...before,
+    ...previousLink,
     ...(sites && samples !== undefined && { samples }),
     ...(contributions && { contributions }),
     round: message.round,
-    isLate: before.isLate && message.round < round - 1,
+    isLate: previousLink.isLate && message.round < round - 1,
     isAlone: message.alone === true,
   };
   const fault = faultOfLengths(options, message);
   if (fault !== undefined) return refuseModel(step, link, 'gossipWrongLength', fault);
-  const ofCount = sites && link.samples !== undefined ? faultOfCount(link.samples, sites) : undefined;
-  if (ofCount !== undefined) return refuseModel(step, link, 'gossipMalformed', ofCount);
+  const countFault = sites && link.samples !== undefined ? faultOfCount(link.samples, sites) : undefined;
+  if (countFault !== undefined) return refuseModel(step, link, 'gossipMalformed', countFault);
   const { name, whole, difference } = message;
   const differences = difference === null ? [] : [{ packed: difference, round: message.round }];
   const age = round - message.round;
@@ -116,16 +117,16 @@ export function hearModel(step: ReceiverStep, before: Link, message: ModelGossip
 
 /**
  * The neighbours whose rounds and models count. A node that is cut off waits for no message, and so runs far ahead with
- * a model of its own data only. It is heeded only where there is no other neighbour.
+ * a model of only its own data. Such a node counts only if every other neighbour is late.
  */
 export function heededOf(links: readonly Link[]): readonly Link[] {
-  const joined = links.filter(({ isAlone }) => !isAlone);
-  return joined.some(({ isLate }) => !isLate) ? joined : links;
+  const connectedLinks = links.filter(({ isAlone }) => !isAlone);
+  return connectedLinks.some(({ isLate }) => !isLate) ? connectedLinks : links;
 }
 
 /**
- * The highest round that an honest neighbour has reached: `byzantine` of the claims may be false, and a suspect's is
- * ignored.
+ * The highest round that an honest neighbour has reached. `byzantine` of the claimed rounds may be false, and the
+ * claims of suspects are ignored.
  */
 export function roundOfNeighbours({ rule, rounds }: GossipOptions, links: readonly Link[]): number {
   const claims = links.filter(({ isSuspect }) => !isSuspect).map(({ round }) => round);

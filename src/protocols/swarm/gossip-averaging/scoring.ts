@@ -20,13 +20,16 @@ import { changeSite, hasSafelyEnded, isAbsent, isExcluded, isSilent, siteOf, typ
 
 type LastModel = { readonly round: number; readonly weights: BlobRef };
 
-/** A restart loses all of it, and the statuses ask again. */
+/** The state of scoring. A restart loses it, and the owners' statuses then ask for scores again. */
 export type Scoring = {
   /** By scorer: how often that scorer was sent this site's model. */
   readonly copies: Readonly<Record<NodeId, number>>;
-  /** By scorer: the metrics that it has measured of this site's model. */
+  /** By scorer: the metrics that the scorer has measured for this site's model. */
   readonly scores: ReportsBySite;
-  /** By owner: that site's last model, with the metrics that this site has measured of it; null until then. */
+  /**
+   * By owner: that site's last model, and the metrics that this site has measured for it. `report` is null until they
+   * are measured.
+   */
   readonly taken: Readonly<Record<NodeId, LastModel & { readonly report: SiteReport | null }>>;
 };
 
@@ -39,16 +42,16 @@ function change(step: GossipStep, changes: Partial<Scoring>): void {
   changeSite(step, { scoring: { ...siteOf(step.state).scoring!, ...changes } });
 }
 
-/** A site whose training fails gets no model to keep, but its held-out rows count. */
+/** Whether a site scores models. A site whose training fails keeps no model, but its held-out rows still count. */
 export const canScore = (site: Pick<OtherSite, 'leftOut'>): boolean =>
   !isExcluded(site) || site.leftOut!.evaluates === true;
 
 // The owner of a model
 
 function lacksScore(learner: Learner, scorer: NodeId): boolean {
-  const { scoring, isDelivered, evaluation, others } = siteOf(learner);
+  const { scoring, isDelivered, evaluation, others: otherModels } = siteOf(learner);
   if (scoring === undefined || isDelivered || learner.round === 0 || evaluation?.round === learner.round) return false;
-  return !(scorer in scoring.scores) && others.some((other) => other.site === scorer && canScore(other));
+  return !(scorer in scoring.scores) && otherModels.some((other) => other.site === scorer && canScore(other));
 }
 
 /** The field of a status that asks its receiver for a score. Only a saved model is final. */
@@ -57,7 +60,10 @@ export function askForScore(learner: Learner, scorer: NodeId): { readonly copies
   return { copiesToScore: siteOf(learner).scoring!.copies[scorer] ?? 0 };
 }
 
-/** Whether a score may still come. A site that has ended seems silent while its line carries its own model. */
+/**
+ * Whether a score may still arrive. A site that has ended gets more time, because it seems silent while its link
+ * carries its own model.
+ */
 export function awaitsScores(learner: Learner): boolean {
   const isAlive = (other: OtherSite): boolean =>
     other.hasEnded ? !isAbsent(learner.options, other) : !isSilent(learner.options, other);
@@ -76,14 +82,14 @@ export function offerModel(step: GossipStep, to: NodeId, copies: number): void {
   step.send(to, { kind: 'LastModelOffered', round, weights: weights! });
 }
 
-/** Keeps another site's figures of this site's last model. */
+/** Keeps the metrics that another site has measured for this site's last model. */
 export function takeScore(step: GossipStep, from: NodeId, { round, weights, report }: ModelReport): void {
   const { state } = step;
   if (!lacksScore(state, from) || round !== state.round || weights !== state.weights?.blob) return;
   change(step, { scores: addSiteReport(siteOf(state).scoring!.scores, from, { round, report }, state.options.sites!) });
 }
 
-/** The figures of this site's last model, and beside them those that the sites found of their own models. */
+/** Pools the metrics of this site's last model, and adds the metrics that the sites measured for their own models. */
 export function poolScores(learner: Learner): PooledEvaluation | undefined {
   const { self, round } = learner;
   const { scoring, reports } = siteOf(learner);
@@ -91,18 +97,23 @@ export function poolScores(learner: Learner): PooledEvaluation | undefined {
 
   const scores = { ...scoring.scores, [self]: reports[self] ?? [] };
   const pooled = poolReports(scores, { round });
-  // Noise would hide how the sites' own models differ from this one.
+  // With noise, the comparison is left out: the noise would hide how the sites' own models differ from this site's.
   if (pooled?.noised !== undefined) return pooled;
 
-  // The two pools are compared, so they need the same rows. A site without a last model counts with this one.
-  const atHome = Object.entries(scores).map(([site, ofThisModel]) => {
-    const isScore = (one: ModelReport): boolean => one.round === round && one.report.test !== undefined;
-    const ofOwnModel = reports[site] ?? [];
-    return [site, ofThisModel.some(isScore) && ofOwnModel.some(isScore) ? ofOwnModel : ofThisModel] as const;
+  // The two pools are compared, so they need the same rows. A site without a last model of its own counts with its
+  // score of this site's model.
+  const ownModelEntries = Object.entries(scores).map(([site, reportsOnThisModel]) => {
+    const isScore = (candidate: ModelReport): boolean =>
+      candidate.round === round && candidate.report.test !== undefined;
+    const reportsOnOwnModel = reports[site] ?? [];
+    return [
+      site,
+      reportsOnThisModel.some(isScore) && reportsOnOwnModel.some(isScore) ? reportsOnOwnModel : reportsOnThisModel,
+    ] as const;
   });
-  const ofOwnModels = poolReports(Object.fromEntries(atHome), { round });
-  if (pooled === undefined || ofOwnModels === undefined) return pooled;
-  return { ...pooled, means: [...pooled.means, ...asOwnFigures(ofOwnModels).means] };
+  const pooledOwnModels = poolReports(Object.fromEntries(ownModelEntries), { round });
+  if (pooled === undefined || pooledOwnModels === undefined) return pooled;
+  return { ...pooled, means: [...pooled.means, ...asOwnFigures(pooledOwnModels).means] };
 }
 
 // The scorer
@@ -117,35 +128,38 @@ export function answerOwner(step: GossipStep, owner: NodeId, round: number, copi
   const site = siteOf(step.state);
   if (site.scoring === undefined || !canScore(site)) return;
 
-  const taken = site.scoring.taken[owner];
-  if (taken === undefined || taken.round < round) step.send(owner, { kind: 'LastModelWanted', copies });
-  else if (taken.report !== null) sendScore(step, owner, taken, taken.report);
+  const ownersModel = site.scoring.taken[owner];
+  if (ownersModel === undefined || ownersModel.round < round) step.send(owner, { kind: 'LastModelWanted', copies });
+  else if (ownersModel.report !== null) sendScore(step, owner, ownersModel, ownersModel.report);
 }
 
-/** Scores at most one model of a site for each round, since every score is a release. */
+/** Scores at most one model of a site for each round, since every score releases information about this site's rows. */
 export function scoreModel(step: GossipStep, owner: NodeId, { round, weights }: LastModel): void {
   const site = siteOf(step.state);
   const isAsked = site.others.some((other) => other.site === owner && other.wantsScore === true);
   if (site.scoring === undefined || !canScore(site) || !isAsked || round > step.state.options.rounds) return;
-  const earlier = site.scoring.taken[owner];
-  if (earlier !== undefined && (earlier.round >= round || earlier.report === null)) return;
+  const previousModel = site.scoring.taken[owner];
+  if (previousModel !== undefined && (previousModel.round >= round || previousModel.report === null)) return;
 
   const model = { round, weights };
   if (!requestEvaluation(step, keyPrefix + owner, { ...model, owner })) return sendScore(step, owner, model, {});
   change(step, { taken: { ...site.scoring.taken, [owner]: { ...model, report: null } } });
 }
 
-type Ended = { readonly key: string; readonly task: string } & ({ result: Value } | { reason: string });
+type TaskOutcome = { readonly key: string; readonly task: string } & ({ result: Value } | { reason: string });
 
-/** Sends the figures that may leave. After a failure of the device, the owner's next status begins it all again. */
-export function finishScoring(step: GossipStep, ended: Ended): void {
-  const owner = ended.key.slice(keyPrefix.length);
-  const { [owner]: model, ...others } = siteOf(step.state).scoring!.taken;
-  if ('result' in ended) {
-    return sendScore(step, owner, model!, finishEvaluation(step, { ...model!, to: owner, owner }, ended.result));
+/**
+ * Sends the owner the metrics that may leave this site. After a failure of the device, the owner's next status restarts
+ * the scoring.
+ */
+export function finishScoring(step: GossipStep, outcome: TaskOutcome): void {
+  const owner = outcome.key.slice(keyPrefix.length);
+  const { [owner]: model, ...otherModels } = siteOf(step.state).scoring!.taken;
+  if ('result' in outcome) {
+    return sendScore(step, owner, model!, finishEvaluation(step, { ...model!, to: owner, owner }, outcome.result));
   }
 
-  step.issue(taskFailed(ended.task, ended.reason, model!.round));
-  if (ended.reason === deviceFailed) change(step, { taken: others });
+  step.issue(taskFailed(outcome.task, outcome.reason, model!.round));
+  if (outcome.reason === deviceFailed) change(step, { taken: otherModels });
   else sendScore(step, owner, model!, {});
 }

@@ -26,7 +26,7 @@ import type { GossipOptions } from './options.ts';
 import type { ModelGossiped } from './protocol.ts';
 import type { Scoring } from './scoring.ts';
 
-/** What this site knows of another, from the latest status that the other has sent. */
+/** What this site knows of another site, from the latest status that the other site has sent. */
 export type OtherSite = {
   readonly site: NodeId;
   readonly hasSpoken: boolean;
@@ -34,7 +34,7 @@ export type OtherSite = {
   readonly round: number;
   readonly leftOut: LeftOutReason | null;
   readonly hasEnded: boolean;
-  /** Set while the other site asks this one to score the other's last model. */
+  /** Set while the other site asks this site to score its last model. */
   readonly wantsScore?: true;
 };
 
@@ -58,15 +58,15 @@ export type SiteState = {
   readonly early: readonly { readonly from: NodeId; readonly message: ModelGossiped }[];
   /** The metrics of this site's latest evaluation that may be sent to other sites. */
   readonly figures: ModelReport | null;
-  /** The model of that evaluation, until its metrics have been pooled with those of the neighbours. */
+  /** The model of that evaluation, until its metrics have been pooled with the neighbours' metrics. */
   readonly unpooled: { readonly round: number; readonly weights: BlobRef } | null;
-  /** The latest metrics of each site, including this one. */
+  /** The latest metrics of each site, including this site. */
   readonly reports: ReportsBySite;
   /** The pooled metrics with which this site has delivered its last model. */
   readonly evaluation: PooledEvaluation | null;
   /** Why the site ends before its last round. */
   readonly stopped: string | null;
-  /** The round of the model on its disk. */
+  /** The round of the model on this site's disk. */
   readonly savedRound: number;
   readonly isDelivered: boolean;
   /** Under `result: full`: how much each site has contributed to this site's model. */
@@ -75,7 +75,7 @@ export type SiteState = {
   readonly countsInMix?: Readonly<Record<NodeId, Contributions>>;
   /** The progress of scoring each other's last models. Only under `result: full`, if metrics may leave sites. */
   readonly scoring?: Scoring;
-  /** Under `figures: all`: the pooled metrics of earlier rounds, with which those of the last model are compared. */
+  /** Under `figures: all`: the pooled metrics of earlier rounds, with which the last model's metrics are compared. */
   readonly earlier?: EarlierFigures;
 };
 
@@ -90,14 +90,14 @@ export function startSite(learner: Learner, config: ValueMap): Learner {
   const { local } = startLearner(config, options);
   if (local === undefined) return learner;
 
-  const firstOf = (site: NodeId): OtherSite => {
+  const initialEntryOf = (site: NodeId): OtherSite => {
     const silentBeats = isExpected(config, options, site) ? 0 : silenceRuleOf(options).absentFrom;
     return { site, hasSpoken: false, silentBeats, round: 0, leftOut: null, hasEnded: false };
   };
   const site: SiteState = {
     others: learnersOf(options)
       .filter((node) => node !== self)
-      .map(firstOf),
+      .map(initialEntryOf),
     leftOut: null,
     samples: null,
     stepsHeard: 0,
@@ -179,7 +179,10 @@ export function siteFieldsOf({
   };
 }
 
-/** The numbers of rows by which a mix weighs the sites' models. A robust rule gets none: it counts each model once. */
+/**
+ * The numbers of rows by which a mix weighs the sites' models. A robust rule gets no rows, as it counts each model
+ * once.
+ */
 export function rowsOf(learner: Learner): Pick<MixInput, 'rows'> {
   const { options, links } = learner;
   if (options.sites === undefined || options.rule.name !== 'average' || options.rule.preAggregate !== undefined) {

@@ -1,6 +1,6 @@
 /**
- * How a peer, as a leader, gathers the requests of others for a group. seeking.ts has the side that asks. It works
- * whether or not the peer is ready itself, so a slow leader delays no group.
+ * How a peer, as a leader, gathers other peers' requests for a group. seeking.ts has the side that asks. A peer leads
+ * whether or not it is ready itself, so a slow leader delays no group.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { GroupAsked } from './messages.ts';
@@ -15,15 +15,16 @@ export function hearRequest(
   { ticket, step: round, profile, silent, again }: GroupAsked,
 ): void {
   const { leader, decision, latest, expected, late, requests } = step.state;
-  const answered = decision?.requests.find((request) => request.peer === peer && request.ticket === ticket);
-  if (decision !== null && answered !== undefined) return step.send(peer, answerOf(step.setup, decision, answered));
+  const answeredRequest = decision?.requests.find((request) => request.peer === peer && request.ticket === ticket);
+  if (decision !== null && answeredRequest !== undefined)
+    return step.send(peer, answerOf(step.setup, decision, answeredRequest));
   const isHeld = requests.some((request) => request.peer === peer && request.ticket === ticket);
   if (!isHeld && leader !== step.setup.self && !silent.includes(leader)) {
     return step.send(peer, { kind: 'GroupRedirected', ticket, leader });
   }
   if (!expected.includes(peer)) {
     step.set({ expected: step.ordered([...expected, peer]) });
-    // A newcomer learns at once where the others are, and the next group waits for it.
+    // A newcomer learns at once which step the other peers have reached, and the next group waits for it.
     if (latest !== null && round <= latest.step) {
       step.set({ late: step.ordered([...late, peer]) });
       return step.send(peer, behindAnswer(ticket, latest));
@@ -34,40 +35,46 @@ export function hearRequest(
 }
 
 function holdRequest(step: MatchmakingStep, request: Request): void {
-  const before = step.state.requests;
-  const others = before.filter(({ peer }) => peer !== request.peer);
-  const requests = [...others, request].sort((a, b) => (step.precedes(a.peer, b.peer) ? -1 : 1));
+  const previousRequests = step.state.requests;
+  const otherRequests = previousRequests.filter(({ peer }) => peer !== request.peer);
+  const requests = [...otherRequests, request].sort((a, b) => (step.precedes(a.peer, b.peer) ? -1 : 1));
   step.set({ requests });
-  // Requests for other steps, and false ones, must not use up the wait of this step. But nothing puts off a group that
-  // can form.
-  const alike = peersOf(before.filter((other) => other.step === request.step));
+  // Requests for other steps, and false requests, must not use up the wait for this step, so the wait restarts. It
+  // never restarts once a group can form.
+  const peersAtSameStep = peersOf(previousRequests.filter((other) => other.step === request.step));
   const waitsAgain =
-    alike.length <= byzantineOf(step.setup) &&
-    !alike.includes(request.peer) &&
-    readyOf(step.setup, before) === undefined;
+    peersAtSameStep.length <= byzantineOf(step.setup) &&
+    !peersAtSameStep.includes(request.peer) &&
+    readyOf(step.setup, previousRequests) === undefined;
   if (waitsAgain) step.set({ closeAt: step.mono + step.setup.groupWait });
-  if (before.length === 0) offerToLead(step);
+  if (previousRequests.length === 0) offerToLead(step);
   closeIfComplete(step);
 }
 
-/** Looks for peers that may follow another leader, as they do after a partition or a restart of this one. */
+/**
+ * Offers to lead the peers that may follow another leader, as they do after a partition or after a restart of this
+ * leader.
+ */
 function offerToLead(step: MatchmakingStep): void {
   const { setup } = step;
   const { expected, latest, decision, requests, offerAt } = step.state;
   if (step.mono < offerAt) return;
   const isSettled = latest !== null && (decision === null || readyOf(setup, decision.requests) !== undefined);
-  const found = isSettled ? expected : peersOf(requests);
-  const missed = setup.peers.filter((peer) => step.precedes(setup.self, peer) && !found.includes(peer));
-  for (const peer of missed) step.send(peer, { kind: 'GroupOffered' });
-  if (missed.length > 0) step.set({ offerAt: step.mono + setup.groupWait });
+  const foundPeers = isSettled ? expected : peersOf(requests);
+  const missingPeers = setup.peers.filter((peer) => step.precedes(setup.self, peer) && !foundPeers.includes(peer));
+  for (const peer of missingPeers) step.send(peer, { kind: 'GroupOffered' });
+  if (missingPeers.length > 0) step.set({ offerAt: step.mono + setup.groupWait });
 }
 
-/** The earlier of two leaders takes over. Only the leader releases a request, so no peer is left in its list. */
+/**
+ * Handles another leader's offer: the leader that comes first in the order takes over. Only the leader releases a
+ * request, so no peer is left in its list.
+ */
 export function hearOffer(step: MatchmakingStep, leader: NodeId): void {
   if (!step.precedes(leader, step.state.leader)) return;
   step.set({ leader });
-  const released = step.state.requests.filter(({ silent }) => !silent.includes(leader));
-  for (const { peer, ticket } of released) {
+  const releasedRequests = step.state.requests.filter(({ silent }) => !silent.includes(leader));
+  for (const { peer, ticket } of releasedRequests) {
     releaseRequest(step, peer, ticket);
     step.send(peer, { kind: 'GroupRedirected', ticket, leader });
   }
@@ -81,11 +88,14 @@ export function releaseRequest(step: MatchmakingStep, peer: NodeId, ticket: stri
 
 function missingOf(step: MatchmakingStep): NodeId[] {
   const { expected, requests } = step.state;
-  const asked = new Set(peersOf(requests));
-  return expected.filter((peer) => !asked.has(peer));
+  const askers = new Set(peersOf(requests));
+  return expected.filter((peer) => !askers.has(peer));
 }
 
-/** Too few peers of one step wait for more, so that they do not search in a tight loop. */
+/**
+ * Decides early if every expected peer has asked and a group can form. If too few peers are at one step, they keep
+ * waiting, so that they do not search in a tight loop.
+ */
 function closeIfComplete(step: MatchmakingStep): void {
   const { requests } = step.state;
   if (missingOf(step).length > 0) return;
@@ -105,8 +115,13 @@ export function decideGroups(step: MatchmakingStep): void {
   };
   step.set({ requests: [], closeAt: null, decision, decisions: decisions + 1 });
   for (const request of requests) step.send(request.peer, answerOf(setup, decision, request));
-  const ready = readyOf(setup, requests);
-  if (ready === undefined) return;
+  const readyRequests = readyOf(setup, requests);
+  if (readyRequests === undefined) return;
   const expected = step.ordered([...peersOf(requests), ...late]);
-  step.set({ leader: setup.self, latest: { step: ready[0]!.step, members: peersOf(ready) }, late: [], expected });
+  step.set({
+    leader: setup.self,
+    latest: { step: readyRequests[0]!.step, members: peersOf(readyRequests) },
+    late: [],
+    expected,
+  });
 }

@@ -22,9 +22,10 @@ import type { CutInput, GivenShare } from './tasks.ts';
 /** A peer's own share of a checkpoint. */
 export type CheckpointShare = Offer & { readonly manifest: BlobRef; readonly share: BlobRef };
 
+/** A share that this peer holds, and what it knows of the checkpoint's other holders. */
 export type Held = CheckpointShare & {
   readonly isSaved: boolean;
-  /** The other holders; none after a restart, so that only a newer checkpoint can become complete. */
+  /** The other holders. The list is empty after a restart, so that only a newer checkpoint can become complete. */
   readonly others: readonly NodeId[];
   /** The other holders that have announced their share. */
   readonly confirmed: readonly NodeId[];
@@ -34,10 +35,10 @@ export type Held = CheckpointShare & {
 /** The checkpoint whose shares a peer is fetching. */
 export type Target = {
   readonly offer: Offer;
-  /** Holders that offered it and have not been asked. */
+  /** The holders that have offered this checkpoint, and have not been asked for their share. */
   readonly spare: readonly NodeId[];
   readonly awaited: readonly NodeId[];
-  /** Holders whose time has run out. Their shares still count when they come. */
+  /** The holders whose time has run out. Their shares still count if they arrive. */
   readonly late: readonly NodeId[];
   readonly isJoining: boolean;
 };
@@ -49,11 +50,11 @@ export type Search = {
   readonly ticksLeft: number;
   readonly offers: Readonly<Record<NodeId, readonly Offer[]>>;
   readonly target: Target | null;
-  /** The shares of one checkpoint. They outlast an attempt. */
+  /** The shares of one checkpoint that have arrived. They are kept across attempts. */
   readonly got: { readonly manifest: BlobRef; readonly shares: readonly GivenShare[] } | null;
   /** Peers that gave a false share or manifest, and checkpoints that gave no state. */
   readonly shunned: readonly string[];
-  /** Peers that offered a share and did not give it in time. They may only be slow, so they are still asked. */
+  /** Peers that offered a share and did not send it in time. They may only be slow, so they are still asked. */
   readonly doubted: readonly NodeId[];
 };
 
@@ -62,19 +63,22 @@ export type Checkpoints = {
   /** All other peers that may exist. */
   readonly peers: readonly NodeId[];
   readonly options: CheckpointOptions;
-  /** In the order in which they were cut. */
+  /** This peer's shares, in the order in which they were cut from their checkpoints. */
   readonly held: readonly Held[];
-  /** Shares that were offered lately. They stay in memory, so that a swarm cannot outrun a peer that fetches. */
+  /**
+   * Shares that were offered recently. They stay in memory, so that a fast swarm does not drop them while a peer is
+   * fetching.
+   */
   readonly lent: readonly (CheckpointShare & { readonly ticksLeft: number })[];
-  /** By peer, the last ids that it announced before this peer had cut them. */
+  /** For each peer, the last checkpoint ids that it announced before this peer had cut those checkpoints. */
   readonly early: Readonly<Record<NodeId, readonly string[]>>;
-  /** The cut under way, then at most one that waits. */
+  /** The checkpoint that is being cut into shares, followed by at most one checkpoint that waits. */
   readonly cuts: readonly CutInput[];
-  /** The last step of this peer, and its holders. */
+  /** This peer's last step, with the holders of that step's checkpoint. */
   readonly last: Omit<CutInput, 'state'> | null;
-  /** By peer, the shares that it was given since the last tick. */
+  /** How many shares each peer was given since the last tick. */
   readonly served: Readonly<Record<NodeId, number>>;
-  /** Whether this start found a record of a checkpoint that it could not read. */
+  /** Whether this peer found an unreadable record of a checkpoint when it started. */
   readonly wasDamaged: boolean;
   /** Numbers the requests for offers. */
   readonly request: number;
@@ -82,8 +86,8 @@ export type Checkpoints = {
 };
 
 /**
- * How a fetch ends. `none`: no complete checkpoint is known that is new enough. `lost`: one is, but too few shares are
- * left.
+ * How a fetch ends. `none`: no complete checkpoint is known that is new enough. `lost`: such a checkpoint is known, but
+ * too few of its shares are left.
  */
 export type Fetched =
   | { readonly type: 'taken'; readonly step: number; readonly state: Value }
@@ -103,8 +107,8 @@ export class CheckpointStep extends CopyingStep<Checkpoints, CheckpointMessage> 
   }
 }
 
-export const without = (nodes: readonly NodeId[], ...others: readonly NodeId[]): NodeId[] =>
-  nodes.filter((node) => !others.includes(node));
+export const without = (nodes: readonly NodeId[], ...excludedNodes: readonly NodeId[]): NodeId[] =>
+  nodes.filter((node) => !excludedNodes.includes(node));
 
 /** The ticks for which a peer waits for shares in its first attempt. */
 export const shareTicksOf = ({ shareTimeout, retryAfter }: CheckpointOptions): number =>

@@ -1,5 +1,5 @@
 /**
- * The laws of a *step*, which is the difference between a delivered model and the one before it: how much the new
+ * The laws of a *step*, which is the difference between a delivered model and the previous model: how much the new
  * trainings weigh, and whether the step still uses the state of its optimiser.
  */
 import type { NodeId } from '../../../../kernel/ids.ts';
@@ -10,11 +10,11 @@ import type { Delivery } from './history-laws.ts';
 /** What a step has added. */
 interface Step {
   readonly round: number;
-  /** The trainings that the model before it lacked. */
+  /** The trainings that the previous model lacked. */
   readonly trainings: readonly Training[];
-  /** Present if all factors are exact, and the step has one training of its own round from each of some learners. */
+  /** Present if all factors are exact, and no learner has more than one training of the step's own round. */
   readonly weights: Weights | undefined;
-  /** The total weight of the latest step, up to this one, that has counted every learner. */
+  /** The total weight of the latest step so far that has counted every learner. */
   readonly fullTotal: { readonly round: number; readonly total: number } | undefined;
   /** The latest step with the most updates so far. `steps` counts how many such steps in a row had the same total. */
   readonly fullest: { readonly round: number; readonly weights: Weights; readonly steps: number } | undefined;
@@ -23,40 +23,43 @@ interface Step {
 interface Weights {
   readonly byLearner: ReadonlyMap<NodeId, number>;
   readonly total: number;
-  /** By which factor the server's rate has changed, as last seen between two steps with as many updates. */
+  /** The factor by which the server's rate has changed, as last seen between two steps with equally many updates. */
   readonly decay: number | undefined;
-  /** Whether the rate is constant, or has twice changed by that factor. Only then can the next rate be foreseen. */
+  /** Whether the rate is constant, or has twice changed by `decay`. Only then can the next rate be predicted. */
   readonly isRegular: boolean;
 }
 
-/** What a node has last made from the state that it keeps, and in how many rounds it has used such state. */
+/** The round and incarnation of a node's last sum, and how many of its sums in a row have used state that it keeps. */
 type StateUse = { readonly round: number; readonly incarnation: number; readonly uses: number };
 
 const isClose = (a: number, b: number): boolean => Math.abs(a - b) <= tolerance * Math.max(Math.abs(a), Math.abs(b));
 
 const format = (factor: number): string => String(Number(factor.toPrecision(4)));
 
-/** By how much the factor of a learner that is in both steps has changed; undefined if there is no such learner. */
-function compareEach(weights: Weights, before: Weights): number | undefined {
-  const common = [...weights.byLearner.keys()].find((learner) => before.byLearner.has(learner));
-  return common === undefined ? undefined : weights.byLearner.get(common)! / before.byLearner.get(common)!;
+/** The ratio of a learner's factors in two steps; undefined if the steps have no learner in common. */
+function findLearnerRatio(weights: Weights, previousWeights: Weights): number | undefined {
+  const commonLearner = [...weights.byLearner.keys()].find((learner) => previousWeights.byLearner.has(learner));
+  return commonLearner === undefined
+    ? undefined
+    : weights.byLearner.get(commonLearner)! / previousWeights.byLearner.get(commonLearner)!;
 }
 
-function findFullest(round: number, weights: Weights, earlier: Step['fullest']): Step['fullest'] {
-  const surplus = weights.byLearner.size - (earlier?.weights.byLearner.size ?? 0);
-  if (surplus < 0) return earlier;
-  const isSame = surplus === 0 && isClose(weights.total, earlier!.weights.total);
-  return { round, weights, steps: isSame ? earlier!.steps + 1 : 1 };
+function findFullest(round: number, weights: Weights, previousFullest: Step['fullest']): Step['fullest'] {
+  const surplus = weights.byLearner.size - (previousFullest?.weights.byLearner.size ?? 0);
+  if (surplus < 0) return previousFullest;
+  const isSame = surplus === 0 && isClose(weights.total, previousFullest!.weights.total);
+  return { round, weights, steps: isSame ? previousFullest!.steps + 1 : 1 };
 }
 
 /**
- * A protocol may treat missing updates in many ways, so a step is compared only with earlier ones that had as many
- * updates. These may all have lacked some, and then agree in their total or in the factor of each learner.
+ * A protocol may treat missing updates in many ways, so a step is compared only with earlier steps that had equally
+ * many updates. All those steps may have lacked updates, and then agree in their total or in the factor of each
+ * learner.
  */
 function checkSteady({ role, round }: Delivery, weights: Weights | undefined, fullest: Step['fullest']): LawCheck[] {
   if (weights === undefined || fullest?.weights.byLearner.size !== weights.byLearner.size) return [];
   const supportsLaw = isClose(weights.total, fullest.weights.total);
-  if (supportsLaw || fullest.steps < 2 || isClose(compareEach(weights, fullest.weights) ?? 1, 1)) {
+  if (supportsLaw || fullest.steps < 2 || isClose(findLearnerRatio(weights, fullest.weights) ?? 1, 1)) {
     return [{ law: 'steady', role, supportsLaw }];
   }
   const updates = `the ${weights.byLearner.size} updates of round ${round} weigh ${format(weights.total)} together`;
@@ -75,10 +78,10 @@ export class StepLaws {
   readonly #declarations: Declarations;
   readonly #learnerCount: number;
   readonly #steps = new WeakMap<KnownVector, Step>();
-  /** By learner, its training of the highest round, and whether its rate has ever fallen. */
+  /** For each learner: the round and rate of its latest training, and whether its rate has ever fallen. */
   readonly #rates = new Map<NodeId, { readonly round: number; readonly rate: number; readonly hasFallen: boolean }>();
   /** The rate of the first training of the highest round. */
-  #scheduled = { round: 0, rate: 0 };
+  #scheduledRate = { round: 0, rate: 0 };
   readonly #stateUses = new Map<NodeId, StateUse>();
 
   constructor(combinations: Combinations, declarations: Declarations, learnerCount: number) {
@@ -92,16 +95,18 @@ export class StepLaws {
    * about what its author means to do after a fault.
    */
   judgeRate({ learner, round }: Pick<Training, 'learner' | 'round'>, role: string, rate: number): LawCheck[] {
-    const last = this.#rates.get(learner) ?? { round: 0, rate, hasFallen: false };
-    if (round <= last.round) return [];
-    const hasRisen = rate > last.rate && !isClose(rate, last.rate);
-    this.#rates.set(learner, { round, rate, hasFallen: last.hasFallen || rate < last.rate });
-    if (round > this.#scheduled.round) this.#scheduled = { round, rate };
-    if (!last.hasFallen) return [];
+    const previousTraining = this.#rates.get(learner) ?? { round: 0, rate, hasFallen: false };
+    if (round <= previousTraining.round) return [];
+    const hasRisen = rate > previousTraining.rate && !isClose(rate, previousTraining.rate);
+    this.#rates.set(learner, { round, rate, hasFallen: previousTraining.hasFallen || rate < previousTraining.rate });
+    if (round > this.#scheduledRate.round) this.#scheduledRate = { round, rate };
+    if (!previousTraining.hasFallen) return [];
     if (!hasRisen) {
-      return [{ law: 'rate', role, supportsLaw: round < this.#scheduled.round || rate === this.#scheduled.rate }];
+      return [
+        { law: 'rate', role, supportsLaw: round < this.#scheduledRate.round || rate === this.#scheduledRate.rate },
+      ];
     }
-    const rates = `at a rate of ${format(rate)}, and round ${last.round} at ${format(last.rate)}`;
+    const rates = `at a rate of ${format(rate)}, and round ${previousTraining.round} at ${format(previousTraining.rate)}`;
     return [checkLaw('rate', role, `${learner} trains round ${round} ${rates}`)];
   }
 
@@ -109,13 +114,13 @@ export class StepLaws {
   judgeSentSum(vector: KnownVector): LawCheck[] {
     const [[node, incarnation]] = vector.makers as unknown as [[NodeId, number]];
     const { role, round, usesState } = vector;
-    const last = this.#stateUses.get(node);
-    if (last !== undefined && round <= last.round) return [];
-    this.#stateUses.set(node, { round, incarnation, uses: usesState ? (last?.uses ?? 0) + 1 : 0 });
-    if (last === undefined) return [];
+    const previousUse = this.#stateUses.get(node);
+    if (previousUse !== undefined && round <= previousUse.round) return [];
+    this.#stateUses.set(node, { round, incarnation, uses: usesState ? (previousUse?.uses ?? 0) + 1 : 0 });
+    if (previousUse === undefined) return [];
 
     // The first state may have been lost before it was saved, which is no mistake.
-    const isLost = !usesState && last.uses > 0 && incarnation > last.incarnation;
+    const isLost = !usesState && previousUse.uses > 0 && incarnation > previousUse.incarnation;
     const sentence = `after its restart, ${node} computes round ${round} without the state of its earlier rounds`;
     return [isLost ? checkLaw('state', role, sentence) : { law: 'state', role, supportsLaw: usesState }];
   }
@@ -126,21 +131,22 @@ export class StepLaws {
     const trainings = this.#combinations.listTrainings(model, before);
     if (trainings.length === 0 || isPersonal || this.#steps.has(model)) return [];
 
-    const earlier = this.#steps.get(before);
-    const weights = this.#weigh(delivery, trainings, earlier);
+    const previousStep = this.#steps.get(before);
+    const weights = this.#weigh(delivery, trainings, previousStep);
     const isFull = weights?.byLearner.size === this.#learnerCount && trainings.length === this.#learnerCount;
-    const fullTotal = isFull ? { round, total: weights.total } : earlier?.fullTotal;
-    const fullest = weights === undefined ? earlier?.fullest : findFullest(round, weights, earlier?.fullest);
+    const fullTotal = isFull ? { round, total: weights.total } : previousStep?.fullTotal;
+    const fullest = weights === undefined ? previousStep?.fullest : findFullest(round, weights, previousStep?.fullest);
     this.#steps.set(model, { round, trainings, weights, fullTotal, fullest });
 
     const checks = [
-      ...checkSteady(delivery, weights, earlier?.fullest),
+      ...checkSteady(delivery, weights, previousStep?.fullest),
       ...this.#checkState(delivery, before),
       ...this.#checkWeighs(delivery, trainings),
     ];
-    if (weights !== undefined && earlier !== undefined) checks.push(...this.#checkMissing(delivery, weights, earlier));
-    if (isFull && earlier?.fullTotal !== undefined) {
-      const { total, round: lastRound } = earlier.fullTotal;
+    if (weights !== undefined && previousStep !== undefined)
+      checks.push(...this.#checkMissing(delivery, weights, previousStep));
+    if (isFull && previousStep?.fullTotal !== undefined) {
+      const { total, round: lastRound } = previousStep.fullTotal;
       const hasRisen = weights.total > total && !isClose(weights.total, total);
       const totals = `${format(weights.total)} together, and those of round ${lastRound} only ${format(total)}`;
       checks.push(checkLaw('rate', role, hasRisen ? `the updates of round ${round} weigh ${totals}` : undefined));
@@ -148,46 +154,60 @@ export class StepLaws {
     return checks;
   }
 
-  #weigh({ model, round }: Delivery, trainings: readonly Training[], earlier: Step | undefined): Weights | undefined {
-    const ofRound = trainings.filter((training) => training.round === round);
-    const byLearner = new Map(ofRound.map(({ learner, id }) => [learner, factorOf(model, id)]));
+  #weigh(
+    { model, round }: Delivery,
+    trainings: readonly Training[],
+    previousStep: Step | undefined,
+  ): Weights | undefined {
+    const roundTrainings = trainings.filter((training) => training.round === round);
+    const byLearner = new Map(roundTrainings.map(({ learner, id }) => [learner, factorOf(model, id)]));
     const isCut = this.#combinations.horizon > 0 && trainings[0]!.id === this.#combinations.horizon;
-    if (!model.isExact || isCut || ofRound.length === 0 || byLearner.size < ofRound.length) return undefined;
-    // Stale updates take some of the weight. The earlier rounds of a step that spans several do not.
-    if (trainings.some((training) => training.round <= (earlier?.round ?? 0))) return undefined;
+    if (!model.isExact || isCut || roundTrainings.length === 0 || byLearner.size < roundTrainings.length)
+      return undefined;
+    // A step with stale updates is not weighed, because they take some of the weight. The earlier rounds of a step that
+    // spans several rounds take no weight.
+    if (trainings.some((training) => training.round <= (previousStep?.round ?? 0))) return undefined;
 
     const total = [...byLearner.values()].reduce((sum, factor) => sum + factor, 0);
-    const before = earlier?.weights;
-    const unchanged = { byLearner, total, decay: before?.decay, isRegular: before?.isRegular ?? false };
-    if (before?.byLearner.size !== byLearner.size) return unchanged;
+    const previousWeights = previousStep?.weights;
+    const withPreviousDecay = {
+      byLearner,
+      total,
+      decay: previousWeights?.decay,
+      isRegular: previousWeights?.isRegular ?? false,
+    };
+    if (previousWeights?.byLearner.size !== byLearner.size) return withPreviousDecay;
 
-    const decay = this.#declarations.missing === 'countAsZero' ? compareEach(unchanged, before) : total / before.total;
-    if (decay === undefined) return unchanged;
-    return { byLearner, total, decay, isRegular: isClose(decay, 1) || isClose(decay, before.decay ?? 1) };
+    const decay =
+      this.#declarations.missing === 'countAsZero'
+        ? findLearnerRatio(withPreviousDecay, previousWeights)
+        : total / previousWeights.total;
+    if (decay === undefined) return withPreviousDecay;
+    return { byLearner, total, decay, isRegular: isClose(decay, 1) || isClose(decay, previousWeights.decay ?? 1) };
   }
 
-  /** With momentum, a step changes the factors that the step before it has given, and uses a vector that was kept. */
+  /** With momentum, a step changes the factors that the previous step has given, and uses a vector that was kept. */
   #checkState({ node, role, round, model }: Delivery, before: KnownVector): LawCheck[] {
-    const earlier = this.#steps.get(before);
+    const previousStep = this.#steps.get(before);
     const [incarnation, earlierIncarnation] = [model, before].map(({ makers }) => makers.get(node));
-    if (earlier === undefined || incarnation === undefined || earlierIncarnation === undefined) return [];
+    if (previousStep === undefined || incarnation === undefined || earlierIncarnation === undefined) return [];
 
-    const hasMoved = earlier.trainings.some(({ id }) => !isClose(factorOf(model, id), factorOf(before, id)));
+    const hasMoved = previousStep.trainings.some(({ id }) => !isClose(factorOf(model, id), factorOf(before, id)));
     const supportsLaw = model.usesState && hasMoved;
     if (supportsLaw || incarnation === earlierIncarnation) return [{ law: 'state', role, supportsLaw }];
-    const lack = `carries nothing of the step of round ${earlier.round}, unlike every step without faults`;
+    const lack = `carries nothing of the step of round ${previousStep.round}, unlike every step without faults`;
     return [checkLaw('state', role, `after the restart of ${node}, its step of round ${round} ${lack}`)];
   }
 
   /** Only the newest round of a step is judged, because stale updates may be discounted. */
   #checkWeighs({ role, round, model }: Delivery, trainings: readonly Training[]): LawCheck[] {
     const { weighs } = this.#declarations;
-    const newest = trainings.reduce((highest, training) => Math.max(highest, training.round), 0);
-    const ofRound = trainings.filter((training) => training.round === newest);
-    if (weighs === undefined || !model.isExact || ofRound.length < 2) return [];
+    const newestRound = trainings.reduce((highest, training) => Math.max(highest, training.round), 0);
+    const roundTrainings = trainings.filter((training) => training.round === newestRound);
+    if (weighs === undefined || !model.isExact || roundTrainings.length < 2) return [];
 
     const weigh = ({ id, rows }: Training): number => factorOf(model, id) / (weighs === 'rows' ? rows : 1);
-    const sorted = ofRound.toSorted((a, b) => weigh(a) - weigh(b));
+    const sorted = roundTrainings.toSorted((a, b) => weigh(a) - weigh(b));
     const [lightest, heaviest] = [sorted[0]!, sorted.at(-1)!];
     const unit = weighs === 'rows' ? 'a row' : 'the update';
     const sentence =
@@ -198,24 +218,24 @@ export class StepLaws {
 
   /**
    * Compares two steps with different learners. Renormalising keeps the total weight, and counting as zero keeps the
-   * weight of each learner. A step that does neither has another rate, and says nothing.
+   * weight of each learner. A step that does neither has a different rate, and is not judged.
    */
-  #checkMissing({ role, round }: Delivery, weights: Weights, earlier: Step): LawCheck[] {
+  #checkMissing({ role, round }: Delivery, weights: Weights, previousStep: Step): LawCheck[] {
     const { missing } = this.#declarations;
-    const before = earlier.weights;
-    const ofEach = before && compareEach(weights, before);
-    if (missing === undefined || before?.isRegular !== true || ofEach === undefined) return [];
+    const previousWeights = previousStep.weights;
+    const learnerRatio = previousWeights && findLearnerRatio(weights, previousWeights);
+    if (missing === undefined || previousWeights?.isRegular !== true || learnerRatio === undefined) return [];
 
-    const isKept = (ratio: number): boolean => isClose(ratio, before.decay!);
-    const keepsTotal = isKept(weights.total / before.total);
-    const keepsEach = isKept(ofEach);
+    const isKept = (ratio: number): boolean => isClose(ratio, previousWeights.decay!);
+    const keepsTotal = isKept(weights.total / previousWeights.total);
+    const keepsEach = isKept(learnerRatio);
     if (keepsTotal === keepsEach) return [];
     if (keepsTotal === (missing === 'renormalise')) return [checkLaw('missing', role, undefined)];
 
-    const tell = ({ byLearner, total }: Weights, ofRound: number): string =>
-      `the ${byLearner.size} updates of round ${ofRound} weigh ${format(total)}`;
+    const describeWeights = ({ byLearner, total }: Weights, stepRound: number): string =>
+      `the ${byLearner.size} updates of round ${stepRound} weigh ${format(total)}`;
     const conduct = keepsTotal ? 'the others make up for a missing update' : 'a missing update counts as zero';
-    const sentence = `${conduct}: together, ${tell(weights, round)}, and ${tell(before, earlier.round)}`;
+    const sentence = `${conduct}: together, ${describeWeights(weights, round)}, and ${describeWeights(previousWeights, previousStep.round)}`;
     return [checkLaw('missing', role, sentence)];
   }
 }
