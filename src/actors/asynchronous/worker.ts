@@ -110,9 +110,9 @@ function train(step: WorkerStep, { message }: EventOf<'AssignmentGiven'>): void 
   const { options, shard, turn, carried } = step.state;
   const { state } = carried;
   step.set({ assignment, version });
-  const ofStrategy = { ...(options.strategy && { strategy: options.strategy }), ...(state && { kept: { state } }) };
+  const strategyInput = { ...(options.strategy && { strategy: options.strategy }), ...(state && { kept: { state } }) };
   step.observe('assignment-taken', { assignment, version });
-  requestTraining(step, 'train', { weights, shard, round: version + 1, turn: turn + 1, input: ofStrategy });
+  requestTraining(step, 'train', { weights, shard, round: version + 1, turn: turn + 1, input: strategyInput });
 }
 
 function holdResult(step: WorkerStep, event: EventOf<'computed'>): void {

@@ -114,9 +114,9 @@ function showNodes(step: LinkStep): Pick<Resumption, 'nodes' | 'later'> {
 export function resumeServer(step: LinkStep, nowUs: Micros): void {
   const messages: StoredMessage[] = [];
   for (const message of step.state.messages) {
-    const told = resultOf(step, message);
-    queueResult(step, message, told);
-    if (told !== 'messageUnavailable') messages.push({ ...message, told });
+    const replyResult = resultOf(step, message);
+    queueResult(step, message, replyResult);
+    if (replyResult !== 'messageUnavailable') messages.push({ ...message, told: replyResult });
   }
 
   const unregistered = step.state.nodes.filter(({ status }) => status === 'unregistered').map(({ nodeId }) => nodeId);

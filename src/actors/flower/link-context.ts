@@ -11,25 +11,28 @@ import type { FlowerStep } from './step.ts';
 
 export interface LinkContext {
   readonly options: FlowerOptions;
-  /** In the order of Flower's ids. */
+  /** The registered nodes, in the order of Flower's ids. */
   readonly nodes: readonly Registration[];
   /** The messages in the order of their pushes. A message that gets its reply moves to the end. */
   readonly messages: readonly StoredMessage[];
-  /** What Python will be told at the next resumption. */
+  /** The replies that Python will be told at the next resumption. */
   readonly untold: readonly ToldReply[];
-  /** All that the ServerApp has learned: the older resumptions in blobs, and the later ones. */
+  /**
+   * Everything that the ServerApp has been told: `packs` has the older resumptions as blobs, and `history` the later
+   * resumptions.
+   */
   readonly packs: readonly BlobRef[];
   readonly history: readonly Resumption[];
   /** Python's digest of the ServerApp's inputs and outputs so far. */
   readonly digest: string;
-  /** Null while the ServerApp runs. */
+  /** What the ServerApp waits for; null while it runs. */
   readonly wait: Wait | null;
-  /** The ids that were online when that wait was fulfilled; null before. */
+  /** The ids that were online when that wait was fulfilled; null until then. */
   readonly onlineAtWaking: readonly number[] | null;
-  /** Whether a node has been shown to the app under two ids and then under one, since the app's last push. */
+  /** Whether a node has been shown to the app under two ids and then under a single id, since the app's last push. */
   readonly wasShownTwice?: boolean;
   readonly alarmAtUs: Micros | null;
-  /** The open round, the type of its last messages, and its replies without an error. */
+  /** The open round, the type of its last messages, and the number of its replies without an error. */
   readonly round: { readonly number: number; readonly type: string; readonly replies: number };
   /** In a hunt: the last round with messages, and how many batches it has had. */
   readonly batches?: { readonly round: number; readonly count: number };
@@ -38,7 +41,7 @@ export interface LinkContext {
   readonly files?: readonly ServerFile[];
   /** A result whose `saves` are not all on the disk yet. */
   readonly saving?: ServerResult | null;
-  /** When this life began. It is added to `mono`, so that the app's clock goes on after a restart. */
+  /** When this incarnation began. It is added to `mono`, so that the app's clock continues after a restart. */
   readonly startUs?: Micros;
   /** Null until the ServerApp has ended. */
   readonly end: FlowerData['flower-ended'] | null;
@@ -46,7 +49,7 @@ export interface LinkContext {
 
 export type LinkStep = FlowerStep<LinkContext>;
 
-/** SuperNodes that start with the link have registered by then. */
+/** When the ServerApp starts. The SuperNodes that start with the link have registered by then. */
 const serverStartUs: Micros = 2_000_000;
 
 /** The state before any node has registered. */
@@ -75,5 +78,5 @@ export function listOnline({ nodes }: LinkContext): Registration[] {
 
 /** The registration with one of Flower's ids. */
 export function findNode({ nodes }: LinkContext, nodeId: number): Registration | undefined {
-  return nodes.find((one) => one.nodeId === nodeId);
+  return nodes.find((registration) => registration.nodeId === nodeId);
 }

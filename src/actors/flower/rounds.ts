@@ -51,8 +51,8 @@ export function observeRules(step: LinkStep, { judged = [], sent = [], learned, 
     // Outside a hunt, Python is not told which rules are off.
     if (judgement.rule === 'movement' && step.state.options.rules?.movement === false) continue;
     const name = nodes?.map((nodeId) => nameLiveNode(step.state, nodeId)).find((one) => one !== undefined);
-    const ofNode = name === undefined ? null : `${name} ${judgement.breach}`;
-    step.observe('flower-judged', nodes === undefined ? judgement : { ...judgement, breach: ofNode });
+    const namedBreach = name === undefined ? null : `${name} ${judgement.breach}`;
+    step.observe('flower-judged', nodes === undefined ? judgement : { ...judgement, breach: namedBreach });
   }
   for (const model of sent) step.observe('flower-model-sent', model);
   if (learned !== undefined) step.observe('flower-learned', learned);

@@ -2,10 +2,10 @@
  * The gossiper: it tells its neighbours what it hears, and asks them what it has missed.
  *
  * A new rumour is passed on at once to a few neighbours, once by each node that hears it (push), until its hop limit is
- * reached. That reaches nearly all nodes. The others compare with a neighbour from time to time: the one that has heard
- * more repeats what the other lacks (pull, and push again). This is rumour mongering backed by anti-entropy (A. Demers
- * et al., "Epidemic algorithms for replicated database maintenance", PODC 1987). Only the first incarnation of a teller
- * tells rumours, because a later one does not know how many there were.
+ * reached. That reaches nearly all nodes. Each node also compares with a neighbour from time to time: the node that has
+ * heard more repeats what the other lacks (pull, and push again). This is rumour mongering backed by anti-entropy (A.
+ * Demers et al., "Epidemic algorithms for replicated database maintenance", PODC 1987). Only the first incarnation of a
+ * teller tells rumours, because a later incarnation does not know how many there were.
  */
 import { defineRole, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
 import { perhapsSooner, periodMs } from '../../authoring/actors/delays.ts';
@@ -25,7 +25,7 @@ interface GossiperContext {
   readonly self: NodeId;
   readonly options: GossipOptions;
   readonly neighbours: readonly NodeId[];
-  /** Whether it has rumours of its own. */
+  /** Whether this node tells rumours of its own. */
   readonly tells: boolean;
   readonly heard: readonly Heard[];
 }
@@ -89,8 +89,8 @@ function gossiperChart() {
 }
 
 function firstContext({ self, incarnation, config, dice }: StartInput): GossiperContext {
-  const known = config['known'] as { readonly [role: string]: readonly NodeId[] };
-  const gossipers = known['gossiper'] ?? [];
+  const knownNodes = config['known'] as { readonly [role: string]: readonly NodeId[] };
+  const gossipers = knownNodes['gossiper'] ?? [];
   const options = gossipOptionsOf(config);
   const tells = incarnation === 0 && gossipers.slice(0, options.tellers).includes(self);
   return { self, options, neighbours: drawNeighbours(dice, self, gossipers, options.neighbours), tells, heard: [] };
@@ -100,7 +100,7 @@ function begin(step: GossiperStep): void {
   step.observe('gossiper-started', {});
 }
 
-/** Tells the next rumour of its own. */
+/** Tells this node's next rumour. */
 function tell(step: GossiperStep): void {
   const { self: teller, heard, options } = step.state;
   const number = heardOf(heard, teller) + 1;
@@ -110,7 +110,7 @@ function tell(step: GossiperStep): void {
   passOn(step, { teller, number, hopsLeft: options.ttl, text });
 }
 
-/** Passes a rumour on to consecutive neighbours, beginning at a random one; to none after its last hop. */
+/** Passes a rumour on to consecutive neighbours, beginning at a random neighbour, unless it has made its last hop. */
 function passOn(step: GossiperStep, { teller, number, hopsLeft, text }: Omit<RumourPassed, 'kind'>): void {
   const { neighbours, options } = step.state;
   if (hopsLeft === 0 || neighbours.length === 0) return;
@@ -122,7 +122,7 @@ function passOn(step: GossiperStep, { teller, number, hopsLeft, text }: Omit<Rum
   }
 }
 
-/** Handles a pushed rumour. A rumour that arrives out of order is dropped, and the missing ones are requested. */
+/** Handles a pushed rumour. A rumour that arrives out of order is dropped, and the missing rumours are requested. */
 function take(step: GossiperStep, { from, message }: EventOf<'RumourPassed', GossipMessage>): void {
   const { teller, number, text } = message;
   const { heard } = step.state;
@@ -144,7 +144,7 @@ function compare(step: GossiperStep): void {
   sendCounts(step, neighbours[choose(step.dice, 'compare with', neighbours.length)]!, false);
 }
 
-/** Handles a peer's counts: sends the rumours that it lacks, and requests those missing here. */
+/** Handles a peer's counts: sends the rumours that the peer lacks, and requests the rumours that this node lacks. */
 function answer(step: GossiperStep, { from, message }: EventOf<'HeardCompared', GossipMessage>): void {
   const { heard } = step.state;
   for (const missing of missingThere(heard, message.heard)) step.send(from, { kind: 'RumoursRepeated', ...missing });
@@ -156,10 +156,10 @@ function takeMissed(step: GossiperStep, { message }: EventOf<'RumoursRepeated', 
   const { teller, first, texts } = message;
   const { heard } = step.state;
   const count = heardOf(heard, teller);
-  const further = first > count + 1 ? [] : texts.slice(count + 1 - first);
-  if (further.length === 0) return;
-  step.set({ heard: withHeard(heard, teller, further) });
-  for (const index of further.keys()) {
+  const newTexts = first > count + 1 ? [] : texts.slice(count + 1 - first);
+  if (newTexts.length === 0) return;
+  step.set({ heard: withHeard(heard, teller, newTexts) });
+  for (const index of newTexts.keys()) {
     step.observe('rumour-heard', { teller, number: count + 1 + index, by: 'comparing' });
   }
 }

@@ -1,6 +1,6 @@
 /**
- * The state of a client. It saves no request: after a restart, those of the scenario begin again and those of its owner
- * are gone.
+ * The state of a client. It saves no request: after a restart, the scenario's requests begin again, and the owner's
+ * requests are gone.
  */
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -16,7 +16,7 @@ import type { ClientReceipts } from './receipts/client.ts';
 
 export interface Request extends Transcript {
   readonly id: string;
-  /** Whether the node's owner made it. Its tokens are then in no observation. */
+  /** Whether the node's owner made the request. Its tokens then appear in no observation. */
   readonly isPrivate: boolean;
   readonly promptTokens: number;
   readonly tokensMax: number;
@@ -25,15 +25,18 @@ export interface Request extends Transcript {
   firstTokenAt: Micros | null;
   lastTokenAt: Micros;
   longestPauseUs: Micros;
-  /** When it left the queue, or last got a result. */
+  /** When the request left the queue, or last got a result. */
   advancedAt: Micros;
-  /** Servers that it has lost since its last released token. */
+  /** How many servers the request has lost since its last released token. */
   setbacks: number;
-  /** From its start or a setback to the next released token, checkers do not wait for a full window. */
+  /**
+   * True from the request's start or a setback until the next released token. Checkers then do not wait for a full
+   * window.
+   */
   isHurried: boolean;
 }
 
-/** A request of the owner that has ended, until the owner has had time to read it. */
+/** An ended request of the owner, which is kept until the owner has had time to read it. */
 export type Ended = {
   readonly id: string;
   readonly tokens: readonly number[];
@@ -53,16 +56,16 @@ export interface Client extends ClientReceipts {
   running: readonly Request[];
   waiting: readonly Request[];
   ended: readonly Ended[];
-  /** The owner's operations that wait for a token; one for each request. */
+  /** The owner's operations that wait for a token, at most one for each request. */
   readers: readonly { readonly operation: string; readonly request: string; readonly from: number }[];
   /** The tasks that turn released tokens into text. */
   decodings: readonly { readonly key: string; readonly request: string; readonly index: number }[];
-  /** How many requests and sessions it has named. */
+  /** How many names `nextName` has given to requests and sessions. */
   named: number;
   experience: Readonly<Record<NodeId, Experience & { readonly learnedAt: Micros }>>;
-  /** From a lack of room on the servers to the next end of a request, no waiting request begins. */
+  /** Whether the servers have lacked room since a request last ended. While this is true, no waiting request begins. */
   isCrowded: boolean;
-  /** The time of its latest step. */
+  /** The time of the client's latest step. */
   settledAt: Micros;
 }
 

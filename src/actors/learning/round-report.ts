@@ -171,10 +171,10 @@ class RoundsReader implements ReportReader {
       const counted = attendance === undefined ? 'finished' : `${attendance} of ${admitted ?? '?'} workers counted`;
       const state = closedUs === undefined ? 'never closed' : counted;
       // Neighbouring rounds alternate between two colours.
-      const usual = index % 2 === 0 ? 'round' : 'next round';
+      const alternatingLabel = index % 2 === 0 ? 'round' : 'next round';
       return {
         lane: 'rounds',
-        what: overdueUs === undefined ? usual : 'overdue round',
+        what: overdueUs === undefined ? alternatingLabel : 'overdue round',
         beginUs: openedUs!,
         endUs: closedUs ?? endUs,
         label: round % every === 0 ? String(round) : '',

@@ -131,12 +131,12 @@ function advance(step: ChainStep, own: Own<OwnerState>): void {
   const { state } = own;
   if (state.survey === null) return;
   const isStored = isSaved(state, offersKey) && isSaved(state, personalRowsKey);
-  const ofProducts = isStored ? idsOf(state.offers).map((id) => dueOfProduct(step, state, id)) : [];
+  const dueForProducts = isStored ? idsOf(state.offers).map((id) => dueOfProduct(step, state, id)) : [];
   const byDeadline = idsOf(state.leases).sort(
     (a, b) => state.leases[a]!.entry.deadline - state.leases[b]!.entry.deadline,
   );
   sendDueCall(step, own, [
-    ...ofProducts,
+    ...dueForProducts,
     ...byDeadline.map((id) => advanceLease(step, own, id)),
     dueOfLeaving(step, state),
   ]);

@@ -5,7 +5,7 @@ import { choose, expand, type Dice } from '../../kernel/draws.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import { decodePacket, encodePacket, packetOf, packetTypes, ttlMax } from '../../protocols/mesh/packet.ts';
 
-const ofPhones = { roles: ['phone'], tap: 'own', overhears: [], copies: 1, reads: {} } as const;
+const phoneAdversaryFields = { roles: ['phone'], tap: 'own', overhears: [], copies: 1, reads: {} } as const;
 const frameTo = (to: NodeId, bytes: Uint8Array): AdversaryCommand => send(to, { kind: 'MeshFrame', bytes });
 
 function junk(dice: Dice, purpose: string, length: number): Uint8Array {
@@ -20,7 +20,7 @@ const nextBurst: AdversaryCommand = { type: 'arm', id: burst, event: burst, dela
 const spammer = 'deadbeefdeadbeef';
 
 const flooder = defineAdversary<readonly NodeId[]>({
-  ...ofPhones,
+  ...phoneAdversaryFields,
   name: 'mesh-flooder',
   about:
     'Sends each neighbour 200 packets a second: floods to no one, first fragments that never end, and requests to sync.',
@@ -50,7 +50,7 @@ const flooder = defineAdversary<readonly NodeId[]>({
 });
 
 const forger = defineAdversary<null>({
-  ...ofPhones,
+  ...phoneAdversaryFields,
   name: 'mesh-forger',
   about: 'Sends no frame as it should be, but with a flipped bit, cut short, and with the TTL 1 and 255.',
   start: () => null,
@@ -64,7 +64,7 @@ const forger = defineAdversary<null>({
 });
 
 const droppingCourier = defineAdversary<null>({
-  ...ofPhones,
+  ...phoneAdversaryFields,
   name: 'dropping-courier',
   about: 'Accepts envelopes and their copies, and hands none over.',
   start: () => null,

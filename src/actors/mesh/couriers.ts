@@ -11,8 +11,10 @@ import { ownId, transmit, type Carried, type Neighbour, type Outgoing, type Phon
 export function store(step: PhoneStep, id: string, packet: Packet): Carried | undefined {
   const { state } = step;
   const { carries, carriesPerSender } = state.options;
-  const ofSender = state.carried.filter((one) => one.receipt === null && one.packet.sender === packet.sender);
-  if (packet.sender !== ownId(step) && ofSender.length >= carriesPerSender) return void step.reject('senderQuota');
+  const sendersEnvelopes = state.carried.filter((one) => one.receipt === null && one.packet.sender === packet.sender);
+  if (packet.sender !== ownId(step) && sendersEnvelopes.length >= carriesPerSender) {
+    return void step.reject('senderQuota');
+  }
   const spare = state.carried.length < carries ? null : state.carried.find(({ receipt }) => receipt !== null);
   if (spare === undefined) return void step.reject('poolFull');
   const lock = lockOf(letterIn(packet));

@@ -123,9 +123,9 @@ function receiveFlood(step: PhoneStep, arrival: Arrival): void {
 /** Keeps a verified post for sync, if there is room. */
 export function keepPost(step: PhoneStep, id: string, packet: Packet): boolean {
   const { state } = step;
-  const ofSender = state.posts.filter((one) => one.packet.sender === packet.sender);
-  if (ofSender.some((one) => one.id === id)) return true;
-  const hasRoom = state.posts.length < bounds.posts && ofSender.length < postsPerSenderMax;
+  const sendersPosts = state.posts.filter((one) => one.packet.sender === packet.sender);
+  if (sendersPosts.some((one) => one.id === id)) return true;
+  const hasRoom = state.posts.length < bounds.posts && sendersPosts.length < postsPerSenderMax;
   if (hasRoom) step.set({ posts: [...state.posts, { id, key: filterKey(id), packet }] });
   else step.reject('tooManyPosts');
   return hasRoom;

@@ -76,8 +76,8 @@ function restore(step: MixnetStep<Directory>, { records }: EventOf<'restored'>):
 function catchUp(step: MixnetStep<Directory>, mix: NodeId, epoch: number): void {
   const { state } = step;
   step.set({ reported: { ...state.reported, [mix]: epoch } });
-  const ofMajority = Object.values(state.reported).sort((a, b) => b - a)[Math.floor(state.mixes.length / 2)] ?? 0;
-  if (ofMajority > state.epoch) propose(step, ofMajority);
+  const majorityEpoch = Object.values(state.reported).sort((a, b) => b - a)[Math.floor(state.mixes.length / 2)] ?? 0;
+  if (majorityEpoch > state.epoch) propose(step, majorityEpoch);
 }
 
 function hear(step: MixnetStep<Directory>, { from, message }: EventOf<'MixKeysAnnounced'>): void {

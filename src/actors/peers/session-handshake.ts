@@ -250,11 +250,16 @@ function finishAnswer(
   reply: Message | null,
 ): void {
   const { link } = before;
-  const told = decoder.decode(result.read!.payload);
+  const statedAddress = decoder.decode(result.read!.payload);
   const dialable = addressOf(link) === link && isAddress(link) ? link : null;
   // Until the reply is sent the initiator has no keys, so a refusal goes in the clear.
   const stage = reply === null ? 'confirming' : 'handshake';
-  const session = step.replace(before, { ...before, stage, key, address: isPlainAddress(told) ? told : dialable });
+  const session = step.replace(before, {
+    ...before,
+    stage,
+    key,
+    address: isPlainAddress(statedAddress) ? statedAddress : dialable,
+  });
   const verdict = judgeCaller(step, session);
   if (verdict !== 'admit' && verdict !== 'defer') return refuse(step, session, verdict);
   observeBeliefs(step, session, key, result);

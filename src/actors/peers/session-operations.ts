@@ -186,8 +186,8 @@ function startExchange(step: SessionStep, input: Texts<'peer' | 'key' | 'address
   const known = contactWithKey(step, key);
   const name = input.peer ?? known?.name ?? defaultName(key);
   // In a scenario a node's name is its address.
-  const ofScenario = step.profile.known.length > 0 && input.peer !== undefined ? { address: input.peer } : undefined;
-  const route = chosenRoute(input.address, known) ?? ofScenario;
+  const scenarioRoute = step.profile.known.length > 0 && input.peer !== undefined ? { address: input.peer } : undefined;
+  const route = chosenRoute(input.address, known) ?? scenarioRoute;
   if (route === undefined && !maySearch(step)) return step.finish(id, { reason: 'noAddress' });
   addContact(step, id, 'dial', { name, key, address: null, ...route });
 }

@@ -151,8 +151,8 @@ export function listTokens(http: HttpOptions): string[] {
     .flatMap(({ headers = {} }) => Object.entries(headers))
     .filter(([name]) => /auth|token|cookie/iu.test(name));
   const sent = listPlaceholders({ body: [http.headers ?? {}, authorizations] });
-  const ofLogin = listKept(loginParts.flatMap((part) => http[part] ?? []));
-  return ['caller', ...ofLogin, ...listKept(operations).filter((name) => sent.includes(name))];
+  const keptByLogin = listKept(loginParts.flatMap((part) => http[part] ?? []));
+  return ['caller', ...keptByLogin, ...listKept(operations).filter((name) => sent.includes(name))];
 }
 
 /** How an operation deals with sessions and ids. */
@@ -243,10 +243,10 @@ export const isHeaderValue = (text: string): boolean => /^[\t -~\u0080-\u00ff]*$
 export function mistakesOfHttp(http: HttpOptions): Mistake[] {
   const names = Object.keys(http.operations);
   if (names.length === 0) return [{ path: ['operations'], message: 'is empty: write one such as get: GET /items' }];
-  const ofOperations = names.flatMap((name) => {
+  const operationMistakes = names.flatMap((name) => {
     const operation = operationIn(http, name);
     const mistakes = [...mistakesOfOperation(operation), ...mistakesOfKept(http, operation)];
     return mistakes.map(({ path, message }) => ({ path: ['operations', name, ...path], message }));
   });
-  return [...mistakesOfLogin(http), ...ofOperations];
+  return [...mistakesOfLogin(http), ...operationMistakes];
 }

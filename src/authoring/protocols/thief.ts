@@ -17,8 +17,8 @@ export type Loot = {
 
 /**
  * A message is `earlier` if the victim was done with it before the theft, and `healed` if it was written after a round
- * trip. Both must stay secret. Nothing is promised for one that was `underWay` at the theft, or `later` than it but not
- * healed.
+ * trip. Both must stay secret. Nothing is promised for a message that was `underWay` at the theft, or that is `later`
+ * than the theft but not healed.
  */
 export type TheftPeriod = 'earlier' | 'underWay' | 'later' | 'healed';
 
@@ -27,7 +27,7 @@ export type TheftAttempt = {
   readonly from: NodeId;
   /** The recipient's static key, in hexadecimal. */
   readonly toKey: string;
-  /** Names the message among those of its author. */
+  /** Names the message among its author's messages. */
   readonly what: string;
   readonly period: TheftPeriod;
   readonly read: boolean;

@@ -224,8 +224,8 @@ function adviseOnWeighting({ dataset, aggregate, weighting, buffer }: Words, sit
 function advise(words: Words, counts: PrepareInput['counts']): readonly string[] {
   const { buffer, stalenessMax, concurrency = Infinity } = words;
   const atOnce = Math.min(concurrency, counts['async-worker'] ?? 0);
-  const usual = Math.floor((atOnce - 1) / buffer);
-  const lag = `With ${atOnce} workers at a time and a buffer of ${buffer}, an update lags by about ${counted(usual, 'version')}`;
+  const typicalLag = Math.floor((atOnce - 1) / buffer);
+  const lag = `With ${atOnce} workers at a time and a buffer of ${buffer}, an update lags by about ${counted(typicalLag, 'version')}`;
   const advice = [
     ...strategyAdvice(words),
     ...aggregationAdvice({ ...words, quorum: 1 }, buffer),
@@ -233,10 +233,15 @@ function advise(words: Words, counts: PrepareInput['counts']): readonly string[]
     ...adviseOnWeighting(words, counts['async-worker'] ?? 0),
     ...adviseOnSlowSteps(words, 'asynchronous', words.rounds * words.localSteps),
   ];
-  if (usual > stalenessMax) {
+  if (typicalLag > stalenessMax) {
     advice.push(`${lag}, so asynchronous.stalenessMax ${stalenessMax} discards most: raise it, or buffer.`);
   }
-  if (usual > stableLagMax && words.serverRate === undefined && words.strategy === undefined && words.rate === 'auto') {
+  if (
+    typicalLag > stableLagMax &&
+    words.serverRate === undefined &&
+    words.strategy === undefined &&
+    words.rate === 'auto'
+  ) {
     advice.push(`${lag}, and the training may diverge: lower asynchronous.serverRate, rate or concurrency.`);
   }
   return advice;

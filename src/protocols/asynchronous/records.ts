@@ -21,7 +21,7 @@ export const updateCounts = {
 } as const;
 type UpdateCounts = Schema.Struct.Type<typeof updateCounts>;
 
-/** Copies the counts of a result or submission, and leaves out the ones that it lacks. */
+/** Copies the counts of a result or submission, and leaves out the counts that it lacks. */
 export const countsOf = ({ samples, ...spending }: UpdateCounts): UpdateCounts => ({
   ...(samples !== undefined && { samples }),
   ...spendingOf(spending),
@@ -30,7 +30,7 @@ export const countsOf = ({ samples, ...spending }: UpdateCounts): UpdateCounts =
 const SavedModel = Schema.Struct({
   version: CountSchema,
   weights: BlobRefSchema,
-  /** The weights of the version before, for rules that start from the last aggregate. */
+  /** The weights of the previous version, for rules that start from the last aggregate. */
   before: BlobOrNone,
   /** The state of the strategy. */
   state: BlobOrNone,
@@ -55,7 +55,10 @@ export const Submission = Schema.Struct({
 });
 export type Submission = typeof Submission.Type;
 
-/** `beside` is the hash of the model's tally, which no other model has. */
+/**
+ * An update in the buffer. `beside` names the model that it belongs to, by the hash of that model's tally, which is
+ * unique.
+ */
 const Entry = Schema.Struct({ ...Submission.fields, place: CountSchema, beside: Schema.String });
 export type Entry = typeof Entry.Type;
 
@@ -64,8 +67,8 @@ const Carried = Schema.Struct({ residual: BlobOrNone, state: BlobOrNone });
 export type Carried = typeof Carried.Type;
 
 /**
- * A worker's latest result. It goes on from `ifCounted` or `ifDiscarded`, so a discarded update leaves no trace in
- * later ones.
+ * A worker's latest result. The worker continues from `ifCounted` or `ifDiscarded`, so a discarded update leaves no
+ * trace in later updates.
  */
 const SavedResult = Schema.Struct({
   assignment: CountSchema,
@@ -78,20 +81,23 @@ const SavedResult = Schema.Struct({
 });
 export type SavedResult = typeof SavedResult.Type;
 
-/** How a training of sites has ended: at which `version` of so many `rounds`, with which figures, and why if early. */
+/**
+ * How a training of sites has ended: at which `version` of how many `rounds`, with which metrics, and the reason if it
+ * stopped early.
+ */
 const Ending = Schema.Struct({
   rounds: CountSchema,
   version: CountSchema,
   evaluation: Schema.optionalKey(PooledEvaluationSchema),
   stopped: Schema.optionalKey(Schema.String),
-  /** The spending of all updates that have arrived. It is saved only if it adds to the model's. */
+  /** The spending of all updates that have arrived. It is saved only if it exceeds the model's spending. */
   ...spendingFields,
   /** The model's lineage, with the reasons of the sites that were left out. */
   lineage: SavedModel.fields.lineage,
 });
 export type Ending = typeof Ending.Type;
 
-/** Two keys take turns, so that a damaged record costs one version. */
+/** Two keys alternate, so that a damaged record costs only one version. */
 export const modelKey = (version: number): string => `async-model/1/${version % 2}`;
 export const entryKey = (place: number): string => `async-entry/1/${place}`;
 export const endingKey = 'async-model/1/ending';
@@ -121,11 +127,11 @@ export function serverStateIn(
   const models: unknown[] = [records[modelKey(0)], records[modelKey(1)]];
   const model = models.filter(isModel).sort((a, b) => b.version - a.version)[0] ?? null;
   // The update that fills a buffer is saved with the model that it makes.
-  const saved = Array.from({ length: buffer - 1 }, (_, place): unknown => records[entryKey(place)]);
-  return { model, entries: saved.filter(isEntry).filter(({ beside }) => beside === nameOfModel(model)) };
+  const savedEntries = Array.from({ length: buffer - 1 }, (_, place): unknown => records[entryKey(place)]);
+  return { model, entries: savedEntries.filter(isEntry).filter(({ beside }) => beside === nameOfModel(model)) };
 }
 
-/** The result that a worker has saved in its records; null if there is none. */
+/** The result that a worker has saved in its records, or null. */
 export function resultIn(records: ValueMap): SavedResult | null {
   const result: unknown = records[resultKey];
   return isResult(result) ? result : null;

@@ -7,13 +7,13 @@
 /** What a project states about itself. */
 export interface StatedProject {
   readonly name: string | undefined;
-  /** `num-supernodes` of the default federation, or else of the first one that has it. */
+  /** `num-supernodes` of the default federation, or else of the first federation that states it. */
   readonly supernodes: number | undefined;
   /** The file of the ServerApp, from the project's folder. */
   readonly serverFile: string | undefined;
 }
 
-/** The contents of pyproject.toml, README.md and the ServerApp's file; empty for a missing one. */
+/** The contents of pyproject.toml, README.md and the ServerApp's file; empty for a missing file. */
 interface ProjectTexts {
   readonly project: string;
   readonly readme: string;
@@ -23,7 +23,7 @@ interface ProjectTexts {
 /** Flower's strategies wait for this many nodes by default. */
 const stockMinimum = 2;
 
-/** A longer dotted key is none of Flower's. */
+/** No key of Flower's is longer than this, with all its dotted parts. */
 const keyLengthMax = 300;
 
 /** Strings of several lines, other strings, comments, bare words, and punctuation. An open string is read only once. */
@@ -41,8 +41,8 @@ const minimumArgument = new RegExp(String.raw`${minimumName} ?= ?(?:(\d+) *(?=[,
 export function readProjectFile(text: string): StatedProject {
   const values = readScalars(text);
   const keys = [...values.keys()].filter((key) => key.startsWith(federations) && key.endsWith('.num-supernodes'));
-  const chosen = `${federations}${values.get(`${federations}default`)}.`;
-  const key = keys.find((one) => one.startsWith(chosen)) ?? keys[0];
+  const defaultPrefix = `${federations}${values.get(`${federations}default`)}.`;
+  const key = keys.find((candidate) => candidate.startsWith(defaultPrefix)) ?? keys[0];
 
   const count = key === undefined ? NaN : Number(values.get(key)?.replaceAll('_', ''));
   const serverModule = /^\w[\w.]*(?=:)/u.exec(values.get('tool.flwr.app.components.serverapp') ?? '')?.[0];
@@ -54,44 +54,47 @@ export function readProjectFile(text: string): StatedProject {
 }
 
 /**
- * `num-supernodes` of the default connection in the user's config.toml. `flwr run` moves it there, and leaves the
- * project's lines as comments, which count for a user who has no such number.
+ * `num-supernodes` of the default connection in the user's config.toml. `flwr run` moves the setting there, and leaves
+ * the project's lines as comments. Those comments are read if the user's config has no such number.
  */
 export function readUserNodeCount(project: string, userConfig: string): number | undefined {
   const values = readScalars(userConfig);
   const count = Number(values.get(`superlink.${values.get('superlink.default')}.options.num-supernodes`));
   if (Number.isInteger(count)) return count;
 
-  const moved = project.includes('MIGRATION NOTICE') ? project.indexOf('# [tool.flwr.federations') : -1;
-  return moved < 0 ? undefined : readProjectFile(project.slice(moved).replaceAll(/^# /gmu, '')).supernodes;
+  const commentedStart = project.includes('MIGRATION NOTICE') ? project.indexOf('# [tool.flwr.federations') : -1;
+  return commentedStart < 0
+    ? undefined
+    : readProjectFile(project.slice(commentedStart).replaceAll(/^# /gmu, '')).supernodes;
 }
 
 /**
- * The number of nodes for a project that states none: that of its README, else the minimum in its config, else `usual`.
- * It is raised to what the ServerApp's source waits for. Asking the app itself would run its `main` twice.
+ * The number of nodes for a project that states no number: the number in its README, else the minimum in its config,
+ * else `defaultCount`. It is raised to what the ServerApp's source waits for. Asking the app itself would run its
+ * `main` twice.
  */
-export function assumeNodeCount({ project, readme, server }: ProjectTexts, usual: number): number {
+export function assumeNodeCount({ project, readme, server }: ProjectTexts, defaultCount: number): number {
   const values = readScalars(project);
-  const configured = [...values].filter(([key]) => key.startsWith(runConfig) && minimumKey.test(key));
-  const passed = [...server.replaceAll(/#.*/gu, '').matchAll(minimumArgument)];
+  const minimumSettings = [...values].filter(([key]) => key.startsWith(runConfig) && minimumKey.test(key));
+  const minimumArguments = [...server.replaceAll(/#.*/gu, '').matchAll(minimumArgument)];
 
   const inReadme = Number(/num-supernodes[ =]{1,3}(\d+)/u.exec(readme)?.[1]);
-  const inConfig = largestOf(configured.map(([, count]) => count));
-  const inServer = largestOf(passed.map(([, count, key]) => count ?? values.get(runConfig + key)));
-  return Math.max(inReadme || inConfig || usual, inConfig, inServer, stockMinimum);
+  const inConfig = largestOf(minimumSettings.map(([, count]) => count));
+  const inServer = largestOf(minimumArguments.map(([, count, key]) => count ?? values.get(runConfig + key)));
+  return Math.max(inReadme || inConfig || defaultCount, inConfig, inServer, stockMinimum);
 }
 
 /** The largest of the texts that are integers, or 0. */
 function largestOf(texts: readonly (string | undefined)[]): number {
   const counts = texts.map(Number).filter(Number.isInteger);
-  return counts.reduce((most, count) => Math.max(most, count), 0);
+  return counts.reduce((largest, count) => Math.max(largest, count), 0);
 }
 
 function extendKey(key: string, rest: string): string {
   return key + rest.slice(0, keyLengthMax - key.length);
 }
 
-/** The strings and integers of a TOML text by their dotted keys, but for those in arrays. */
+/** The strings and integers of a TOML text by their dotted keys, except for values in arrays. */
 function readScalars(text: string): Map<string, string> {
   const values = new Map<string, string>();
   // The paths of the current table, and then of each inline table that is open. Each part follows a dot.

@@ -17,12 +17,15 @@ export type PythonException = {
   readonly traceback: readonly string[];
 };
 
-/** The result of either task where Python could not serve the call. */
+/** The result of either task if Python could not serve the call. */
 export type PythonFailure = {
   readonly failure: { readonly kind: string; readonly reason: string; readonly traceback: readonly string[] };
 };
 
-/** The app goes on at `untilUs`, once all `ids` have replies, or with `onChange` at any reply or change of nodes. */
+/**
+ * The app resumes at `untilUs`, or once all `ids` have replies. With `onChange`, it also resumes at any reply or change
+ * of nodes.
+ */
 export type Wait = {
   readonly untilUs?: Micros;
   readonly ids: readonly string[];
@@ -38,7 +41,10 @@ export type ServerFile<Content = BlobRef> = { readonly path: string; readonly co
 /** What a server that may be killed starts with: the files that its earlier lives have left, the oldest first. */
 export type ServerDisk = { readonly life: number; readonly files: readonly ServerFile[] };
 
-/** `after` is the `at` of the last result, which `packs` and all of `history` but its last entry have led to. */
+/**
+ * `after` is the `at` of the last result. That result followed from `packs` and from all of `history` except its last
+ * entry.
+ */
 export type ServerInput = {
   readonly settings: Settings & { readonly audit?: ValueMap };
   readonly after: string;
@@ -68,7 +74,7 @@ export type ServerResult = {
     readonly values: { readonly [name: string]: number | null };
   }[];
   readonly finite: boolean;
-  /** With `nodes`, the breach is that of each of these ids. */
+  /** With `nodes`, the breach applies to each of these ids. */
   readonly judged?: readonly (FlowerData['flower-judged'] & { readonly nodes?: readonly number[] })[];
   readonly sent?: readonly FlowerData['flower-model-sent'][];
   readonly learned?: FlowerData['flower-learned'];
@@ -85,7 +91,7 @@ export type ServerResult = {
   };
 };
 
-/** One message for a ClientApp, with the state that its last one left. */
+/** One message for a ClientApp, with the state that the app's last message left. */
 export type ClientInput = {
   readonly settings: Settings;
   readonly site: { readonly partition: number; readonly partitions: number; readonly nodeConfig: ValueMap };
@@ -117,10 +123,10 @@ export type ClientResult = {
   readonly summary?: string;
   readonly sleptUs?: Micros;
   readonly ttlUs?: Micros;
-  /** Of a client script, as in `ServerResult`. */
+  /** For a client script, `at` and `pack` are as in `ServerResult`. */
   readonly at?: string;
   readonly pack?: BlobRef;
-  /** What a client script has done whose stream has ended. */
+  /** What a client script has done after its stream has ended. */
   readonly afterClose?: 'exits' | 'reconnects';
   readonly error?: NonNullable<Reply['error']>;
   readonly exception?: PythonException;
@@ -179,7 +185,9 @@ function encodeResumption(
   return { head: { ...fields, ...position, ...head }, body: [...body, ...contents] };
 }
 
-/** If Python is at another point, as after a branch, it needs the whole history to get here. */
+/**
+ * Sends only the last resumption first. If Python is at another point, as after a branch, it gets the whole history.
+ */
 function resume(request: (isWhole: boolean) => ProgramRequest): ProgramReply | PythonFailure {
   const answer = askPython(() => request(false));
   return 'head' in answer && answer.head['unknown'] === true ? askPython(() => request(true)) : answer;
@@ -220,11 +228,11 @@ function giveMessage(input: ClientInput, context: TaskContext): ProgramReply | P
   const { settings, site, nowUs, instruction, state, hasRestarted } = input;
   const { id, nodeId: node, type, group, createdUs, ttlUs, content, turn } = instruction;
   const message = { id, type, group, createdUs, ttlUs, size: content.bytes, ...(turn !== undefined && { turn }) };
-  const shared = instruction.snapshot === undefined ? {} : { snapshot: instruction.snapshot };
+  const snapshotField = instruction.snapshot === undefined ? {} : { snapshot: instruction.snapshot };
   return askPython(() => ({
     head: {
       call: 'client',
-      ...shared,
+      ...snapshotField,
       ...settings,
       ...site,
       nowUs,
@@ -243,13 +251,18 @@ function callClient(input: ClientInput, context: TaskContext): Value {
   if ('failure' in answer) return answer;
 
   const { size, stateSize, ...head } = answer.head as ValueMap;
-  const [reply, next] = storeParts(answer.body, [Number(size), Number(stateSize)], context);
+  const [reply, nextState] = storeParts(answer.body, [Number(size), Number(stateSize)], context);
   const pack = script && packOldest(script.history, context);
-  return { ...head, ...(pack && { pack }), content: size === 0 ? null : reply!, state: stateSize === 0 ? null : next! };
+  return {
+    ...head,
+    ...(pack && { pack }),
+    content: size === 0 ? null : reply!,
+    state: stateSize === 0 ? null : nextState!,
+  };
 }
 
 const inPython = { version: 1, small: () => false, asksProgram: () => true };
-/** At the default speed of a device. */
+/** Operations per microsecond at the default speed of a device. */
 const operationsPerUs = 1_000;
 
 /** From `ServerInput` to `ServerResult` or `PythonFailure`. It takes no virtual time. */

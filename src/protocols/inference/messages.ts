@@ -38,7 +38,7 @@ export type RefusalReason = (typeof refusalReasons)[number];
 
 const session = Schema.String.check(Schema.isPattern(/^[0-9]{1,16}\.[0-9]{1,16}$/u));
 /** A client has one step of a session under way. `step` counts them from 1, so that a repeat is computed once. */
-const ofStep = { session, step: CountSchema };
+const stepFields = { session, step: CountSchema };
 
 /**
  * A span takes tokens if it begins with the embedding, and gives tokens if it ends with the head. The other list is
@@ -56,7 +56,7 @@ export type LayerStep = typeof layerStep.Type;
 const layerStep = defineMessage(
   'LayerStep',
   {
-    ...ofStep,
+    ...stepFields,
     /** The digest of the manifest. */
     model: DigestSchema,
     from: CountSchema,
@@ -77,10 +77,10 @@ const layerStep = defineMessage(
 );
 
 export type LayerStepDone = typeof layerStepDone.Type;
-const layerStepDone = defineMessage('LayerStepDone', { ...ofStep, ...payload }, ['session', 'step']);
+const layerStepDone = defineMessage('LayerStepDone', { ...stepFields, ...payload }, ['session', 'step']);
 
 export type LayerStepRefused = typeof layerStepRefused.Type;
-const layerStepRefused = defineMessage('LayerStepRefused', { ...ofStep, reason: Schema.Literals(refusalReasons) }, [
+const layerStepRefused = defineMessage('LayerStepRefused', { ...stepFields, reason: Schema.Literals(refusalReasons) }, [
   'session',
   'step',
 ]);

@@ -77,14 +77,14 @@ export const modelHooks: Pick<SectionDefinition, 'files' | 'filesOfNode' | 'summ
 /** Reads and checks the manifest of the section's model. Throws `SectionRefused` if it is missing or does not fit. */
 export function prepareModel(section: ValueMap, { files, counts, indices, write }: PrepareInput): PreparedModel {
   const words = section as ModelWords;
-  const ofModel = files.get(modelFileName(words.model, words.precision));
+  const defaultModelFile = files.get(modelFileName(words.model, words.precision));
   const stated = words.manifest === undefined ? undefined : files.get(words.manifest);
-  const file = stated ?? ofModel;
+  const file = stated ?? defaultModelFile;
   if (file === undefined) throw new SectionRefused(`the model ${words.model} was not read`, ['model']);
   const again = `write it again with \`orrery manifest ${words.model} --precision ${words.precision}\``;
   try {
     const read = readManifestFile(file, write);
-    if (read.manifest.precision !== words.precision || !equalFiles(file, ofModel ?? file)) {
+    if (read.manifest.precision !== words.precision || !equalFiles(file, defaultModelFile ?? file)) {
       throw new ModelRefused(`it is not the manifest of ${words.model} in ${words.precision}`);
     }
     const servers = indices?.[serverRole] ?? Array.from({ length: counts[serverRole] ?? 0 }, (_, index) => index);

@@ -96,8 +96,8 @@ const structWithType = <Type extends keyof Calls, Fields extends Schema.Struct.F
   Schema.Struct({ type: Schema.Literal(type), ...fields });
 
 const job = DigestSchema;
-const ofLease = { job, lease: CountSchema };
-const ofMove = { job, move: CountSchema };
+const leaseFields = { job, lease: CountSchema };
+const moveFields = { job, move: CountSchema };
 const settings = {
   stake: AmountSchema,
   slots: between(0, slotsMax),
@@ -144,24 +144,24 @@ export const FirstCallSchema = Schema.Union([
   structWithType('cancel', { job }),
   structWithType('accept', { job, offer: CountSchema }),
   structWithType('decline', { job, offer: CountSchema }),
-  structWithType('commit', { ...ofLease, root: DigestSchema }),
+  structWithType('commit', { ...leaseFields, root: DigestSchema }),
   structWithType('beacon', { round: CountSchema, secret: DigestSchema, next: DigestSchema }),
   structWithType('reveal', {
-    ...ofLease,
+    ...leaseFields,
     result: OpenedSchema,
     ends: listOf(EndsSchema, samplesMax),
     hidden: Schema.optionalKey(Schema.Struct({ root: DigestSchema, secret: DigestSchema })),
   }),
-  structWithType('attest', { ...ofLease, finding: Schema.Literals(['sound', 'unavailable']) }),
-  structWithType('approve', ofLease),
+  structWithType('attest', { ...leaseFields, finding: Schema.Literals(['sound', 'unavailable']) }),
+  structWithType('approve', leaseFields),
   structWithType('dispute', {
-    ...ofLease,
+    ...leaseFields,
     about: Schema.Union([between(0, samplesMax - 1), Schema.Literals(['lease', 'delivery'])]),
   }),
-  structWithType('split', { ...ofMove, middle: DigestSchema }),
-  structWithType('choose', { ...ofMove, half: Schema.Literals(['first', 'second']) }),
+  structWithType('split', { ...moveFields, middle: DigestSchema }),
+  structWithType('choose', { ...moveFields, half: Schema.Literals(['first', 'second']) }),
   structWithType('witness', {
-    ...ofMove,
+    ...moveFields,
     part: CountSchema,
     chunks: listOf(ChunkSchema, partBytes / chunkBytes),
     isLast: Schema.Boolean,
@@ -173,7 +173,7 @@ export const CallSchema = Schema.Union([
   ...FirstCallSchema.members,
   structWithType('join', { role: Schema.Literal('owner'), node: NodeIdSchema, ...settings, ticket }),
   structWithType('credit', { validator: DigestSchema }),
-  structWithType('show', { ...ofLease, checkpoints: listOf(DigestSchema, samplesMax + 1) }),
-  structWithType('seal', { ...ofLease, seal: DigestSchema }),
-  structWithType('unseal', { ...ofLease, root: Schema.NullOr(DigestSchema), secret: DigestSchema }),
+  structWithType('show', { ...leaseFields, checkpoints: listOf(DigestSchema, samplesMax + 1) }),
+  structWithType('seal', { ...leaseFields, seal: DigestSchema }),
+  structWithType('unseal', { ...leaseFields, root: Schema.NullOr(DigestSchema), secret: DigestSchema }),
 ]);

@@ -36,7 +36,7 @@ const JobStatus = Literals([
 ]);
 const Standing = Literals(['active', 'paused', 'left', 'banned']);
 const Subject = Literals(['segment', 'lease', 'delivery']);
-const ofLease = { job: Digest, lease: Count };
+const leaseFields = { job: Digest, lease: Count };
 
 export const marketEventFields = {
   'market-opened': Object.fromEntries(marketParameterNames.map((name) => [name, Count])) as Record<
@@ -96,7 +96,7 @@ export const marketEventFields = {
    * then, of which the stake of `worker` has `repaid` some or all.
    */
   'job-rewound': {
-    ...ofLease,
+    ...leaseFields,
     worker: Account,
     done: Count,
     artifact: Digest,
@@ -107,7 +107,7 @@ export const marketEventFields = {
   },
   'lease-offered': { job: Digest, offer: Count, worker: Account, steps: Count, speed: Count },
   'lease-begun': {
-    ...ofLease,
+    ...leaseFields,
     worker: Account,
     consent: Digest,
     artifact: Digest,
@@ -117,30 +117,34 @@ export const marketEventFields = {
     pay: Amount,
     stake: Amount,
   },
-  'lease-committed': { ...ofLease, worker: Account, root: Digest },
+  'lease-committed': { ...leaseFields, worker: Account, root: Digest },
   'beacon-opened': { round: Count, members: List(Account) },
   /** `value` is null if all members withheld their secrets. */
   'beacon-closed': { round: Count, value: NullOr(Digest), withheld: List(Account) },
   /** `candidates` counts the auditors from which it drew. */
   'challenge-drawn': {
-    ...ofLease,
+    ...leaseFields,
     round: Count,
     cause: NullOr(Literals(['rate', 'probation', 'withheldSecret'])),
     segments: List(Count),
     auditors: List(Account),
     candidates: Count,
   },
-  'checkpoints-shown': { ...ofLease, worker: Account, root: Digest },
-  'finding-sealed': { ...ofLease, auditor: Account },
+  'checkpoints-shown': { ...leaseFields, worker: Account, root: Digest },
+  'finding-sealed': { ...leaseFields, auditor: Account },
   /** `root` is null if the auditor got no data. */
-  'finding-unsealed': { ...ofLease, auditor: Account, root: NullOr(Digest) },
+  'finding-unsealed': { ...leaseFields, auditor: Account, root: NullOr(Digest) },
   /** `root` is the committed one, and `plant` the segment whose shown end was a planted error. */
-  'trial-ended': { ...ofLease, root: Digest, plant: NullOr(Count) },
-  'lease-revealed': { ...ofLease, worker: Account, result: Digest },
-  'lease-attested': { ...ofLease, auditor: Account, finding: Literals(['sound', 'unavailable', 'disputed', 'silent']) },
+  'trial-ended': { ...leaseFields, root: Digest, plant: NullOr(Count) },
+  'lease-revealed': { ...leaseFields, worker: Account, result: Digest },
+  'lease-attested': {
+    ...leaseFields,
+    auditor: Account,
+    finding: Literals(['sound', 'unavailable', 'disputed', 'silent']),
+  },
   /** `speed` is the worker's after this lease. */
   'lease-ended': {
-    ...ofLease,
+    ...leaseFields,
     worker: Account,
     outcome: Outcome,
     steps: Count,
@@ -149,13 +153,20 @@ export const marketEventFields = {
     speed: Count,
   },
   /** `validator` is null if the worker credits no member of the set. */
-  'work-credited': { ...ofLease, worker: Account, validator: NullOr(Account), gas: Count },
-  'dispute-opened': { ...ofLease, challenger: Account, subject: Subject, first: Count, steps: Count, deposit: Amount },
-  'dispute-narrowed': { ...ofLease, first: Count, steps: Count },
+  'work-credited': { ...leaseFields, worker: Account, validator: NullOr(Account), gas: Count },
+  'dispute-opened': {
+    ...leaseFields,
+    challenger: Account,
+    subject: Subject,
+    first: Count,
+    steps: Count,
+    deposit: Amount,
+  },
+  'dispute-narrowed': { ...leaseFields, first: Count, steps: Count },
   /** `found` is null for a false witness. */
-  'step-refereed': { ...ofLease, defender: Account, step: Count, claimed: Digest, found: NullOr(Digest) },
+  'step-refereed': { ...leaseFields, defender: Account, step: Count, claimed: Digest, found: NullOr(Digest) },
   'dispute-resolved': {
-    ...ofLease,
+    ...leaseFields,
     challenger: Account,
     subject: Subject,
     winner: Account,

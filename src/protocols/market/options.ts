@@ -59,8 +59,8 @@ type Written = typeof FilledSchema.Encoded;
 /** Version 1 of the rules is never named in a decoded section, so that writing it changes no genesis. */
 function withDefaultsOfRules({ rules, ...written }: Written): Written {
   if (rules === undefined || rules === 1) return written;
-  const ofRules5 = rules >= 5 && { witnessBytesMax: witnessParameterRule.usual };
-  return { rules, ...rules2Defaults, ...ofRules5, ...written };
+  const rules5Fields = rules >= 5 && { witnessBytesMax: witnessParameterRule.usual };
+  return { rules, ...rules2Defaults, ...rules5Fields, ...written };
 }
 
 export const MarketSchema = Schema.toEncoded(FilledSchema).pipe(
@@ -74,8 +74,8 @@ export function marketParametersOf(options: MarketOptions): MarketParameters {
   const common = Object.fromEntries(marketParameterNames.map((name) => [name, options[name]])) as MarketParameters;
   if (!hasRules2(options)) return common;
   const { rules, plantRateBps, fineBps } = options;
-  const ofRules5 = hasRules5(options) && { witnessBytesMax: options.witnessBytesMax };
-  return { ...common, rules, plantRateBps, fineBps, ...ofRules5 };
+  const rules5Fields = hasRules5(options) && { witnessBytesMax: options.witnessBytesMax };
+  return { ...common, rules, plantRateBps, fineBps, ...rules5Fields };
 }
 
 function checkRules(options: MarketOptions): void {

@@ -44,7 +44,7 @@ const plainAt = { receipt: 32, time: 48, text: 56 } as const;
 
 const timeBytes = (time: number): Uint8Array => writeNumber(new Uint8Array(8), 0, 8, Math.max(0, time));
 
-/** Names the recipient of an envelope to those who know its key. It changes daily. */
+/** A tag that names the recipient of an envelope to anyone who knows the recipient's key. It changes daily. */
 const tagOf = (primitives: Primitives, keys: Uint8Array, day: number): string =>
   toHex(primitives.mac('SHA256', noiseKeyIn(keys), timeBytes(day)).subarray(0, tagBytes));
 
@@ -58,7 +58,7 @@ export type Read = {
   readonly author: PeerId;
   readonly sentAtMs: number;
   readonly receipt: Uint8Array | null;
-  /** Set if an owner wrote it, and it belongs in the inbox. */
+  /** Set if an owner wrote the message, so that it belongs in the inbox. */
   readonly isOwners?: true;
 };
 
@@ -86,9 +86,11 @@ function readOf(
   const author = idOf(vault.primitives, keys);
   const opened = { message: messageOf(vault.primitives, author, sentAtMs, text), author, sentAtMs, receipt };
   if (text[0] !== ownersMark) return opened;
-  const [from, salted] = readVoucher(vault, keys, text.subarray(1));
-  if (salted.length < saltBytes || salted.length > saltBytes + ownMessageBytesMax) throw new ActRefused('malformed');
-  return { ...opened, note: { from, text: salted.slice(saltBytes) } };
+  const [from, saltedText] = readVoucher(vault, keys, text.subarray(1));
+  if (saltedText.length < saltBytes || saltedText.length > saltBytes + ownMessageBytesMax) {
+    throw new ActRefused('malformed');
+  }
+  return { ...opened, note: { from, text: saltedText.slice(saltBytes) } };
 }
 
 function handshake(vault: ActContext, lock: Uint8Array, peerKey?: Uint8Array) {
@@ -97,7 +99,7 @@ function handshake(vault: ActContext, lock: Uint8Array, peerKey?: Uint8Array) {
   return startHandshake(vault.primitives, suite, { initiator: peerKey !== undefined, prologue: lock, own, peerKey });
 }
 
-function open(vault: ActContext, letter: Uint8Array): Opened {
+function openLetter(vault: ActContext, letter: Uint8Array): Opened {
   const { state, payload } = readMessage(vault.primitives, handshake(vault, letter.subarray(0, letterAt.ephemeral)), {
     ephemeral: letter.subarray(letterAt.ephemeral, letterAt.sealedKey),
     sealedKey: letter.subarray(letterAt.sealedKey, letterAt.payload),
@@ -113,27 +115,27 @@ type Draft = { readonly to: NodeId | null; readonly text: Uint8Array; readonly n
 export type Written = { readonly message: string; readonly packet: Packet; readonly recipient: PeerId | null };
 
 /**
- * Signs a post, or seals a text for `to` and puts it into an envelope. Journals hold the text, as befits a made-up
- * workload only.
+ * Signs a post, or seals a text for `to` and puts it into an envelope. Journals hold the text, so this act suits only a
+ * made-up workload.
  */
 export const write = defineAct('mesh/write', ({ to, text, nowMs }: Draft, vault): Written => {
   const { primitives } = vault;
   const message = messageOf(primitives, ownKeys(vault).id, nowMs, text);
   if (to === null) return { message, packet: makeSignedPacket(vault, packetTypes.post, nowMs, text), recipient: null };
-  const both = publicKeysOf(vault, to);
-  const recipient = idOf(primitives, both);
+  const recipientKeys = publicKeysOf(vault, to);
+  const recipient = idOf(primitives, recipientKeys);
   const receipt = vault.random(receiptBytes);
   const lock = fromHex(shortDigest(receipt));
   const plaintext = concatBytes(signingKeyIn(ownKeys(vault).both), receipt, timeBytes(nowMs), text);
-  const sealed = writeMessage(primitives, handshake(vault, lock, noiseKeyIn(both)), plaintext, (bytes) =>
+  const noiseMessage = writeMessage(primitives, handshake(vault, lock, noiseKeyIn(recipientKeys)), plaintext, (bytes) =>
     vault.random(bytes),
   ).message;
   const content = concatBytes(
-    fromHex(tagOf(primitives, both, dayOf(nowMs))),
+    fromHex(tagOf(primitives, recipientKeys, dayOf(nowMs))),
     lock,
-    sealed.ephemeral!,
-    sealed.sealedKey!,
-    sealed.payload!,
+    noiseMessage.ephemeral!,
+    noiseMessage.sealedKey!,
+    noiseMessage.payload!,
   );
   return { message, packet: makeSignedPacket(vault, packetTypes.envelope, nowMs, content), recipient };
 });
@@ -143,21 +145,21 @@ export const checkAnnounce = defineAct(
   'mesh/check-announce',
   ({ packet, day }: { packet: Packet; day: number }, vault): string[] => {
     verify(vault, packet);
-    return [day - 1, day].map((one) => tagOf(vault.primitives, packet.payload, one));
+    return [day - 1, day].map((tagDay) => tagOf(vault.primitives, packet.payload, tagDay));
   },
 );
 
 /** Opens a post, a direct message or an envelope. Null for a genuine envelope to another phone. */
 export function openPacket(vault: ActContext, packet: Packet): Opened | null {
   const { type, timestampMs, payload } = packet;
-  if (type === packetTypes.direct) return open(vault, payload);
+  if (type === packetTypes.direct) return openLetter(vault, payload);
   verify(vault, packet);
   if (type === packetTypes.post) {
     return readOf(vault, payload.subarray(0, keysBytes), timestampMs, payload.subarray(keysBytes), null);
   }
   if (letterIn(packet).length < letterAt.payload) throw new ActRefused('malformed');
   return tagIn(packet) === tagOf(vault.primitives, ownKeys(vault).both, dayOf(timestampMs))
-    ? open(vault, letterIn(packet))
+    ? openLetter(vault, letterIn(packet))
     : null;
 }
 
@@ -165,8 +167,8 @@ export function openPacket(vault: ActContext, packet: Packet): Opened | null {
 export const read = defineAct('mesh/read', ({ packet }: { packet: Packet }, vault): Read | null => {
   const opened = openPacket(vault, packet);
   if (opened?.note === undefined) return opened;
-  const { note: _, ...shown } = opened;
-  return { ...shown, isOwners: true };
+  const { note: _, ...publicFields } = opened;
+  return { ...publicFields, isOwners: true };
 });
 
 export const meshActs = [begin, beginWithCards, saveKeys, keepCard, write, checkAnnounce, read, sealPiece, openPiece];

@@ -42,11 +42,11 @@ export const historyKinds = [
 export const emptyHistory = (): History => ({ contacts: {}, sent: {}, adversaries: [] });
 
 function noteLink(history: History, a: NodeId, b: NodeId, at: Micros): void {
-  const ofA = history.contacts[a];
-  const ofB = history.contacts[b];
-  if (ofA === undefined || ofB === undefined) return void (history.early ??= []).push([a, b]);
-  ofA.push({ peer: b, from: at, until: null });
-  ofB.push({ peer: a, from: at, until: null });
+  const contactsOfA = history.contacts[a];
+  const contactsOfB = history.contacts[b];
+  if (contactsOfA === undefined || contactsOfB === undefined) return void (history.early ??= []).push([a, b]);
+  contactsOfA.push({ peer: b, from: at, until: null });
+  contactsOfB.push({ peer: a, from: at, until: null });
 }
 
 export function note(history: History, seen: SeenObservation): void {

@@ -24,7 +24,10 @@ import {
 export const inboxMax = 256;
 /** The most messages that are being reassembled from parts. If a message is evicted, its sender sends it again. */
 export const joiningMax = 256;
-/** How many messages one `receive` gives. With their texts in hexadecimal, they fit into what a client reads. */
+/**
+ * The most messages that one `receive` returns. With their texts in hexadecimal, they still fit into what a client
+ * reads.
+ */
 export const listedMax = 64;
 
 const contentOf = (vault: ActContext, text: PrivateRef): Uint8Array => vault.get(text.private) as Uint8Array;
@@ -36,7 +39,7 @@ export const measureText = defineAct(
 
 type PrivateWrapping = Wrapping & {
   readonly content: PrivateRef;
-  /** Without it, the letter has all of the content. */
+  /** The part of the content that the letter carries; by default all of it. */
   readonly part?: { readonly index: number; readonly size: number };
 };
 
@@ -44,8 +47,8 @@ type PrivateWrapping = Wrapping & {
 export const wrapPrivate = defineAct(
   'mixnet/wrap-private',
   ({ content, part, ...wrapping }: PrivateWrapping, vault): Outgoing => {
-    const whole = contentOf(vault, content);
-    const text = part === undefined ? whole : cutPart(whole, part.index, part.size);
+    const wholeText = contentOf(vault, content);
+    const text = part === undefined ? wholeText : cutPart(wholeText, part.index, part.size);
     return wrapLetter.run({ ...wrapping, letter: { ...wrapping.letter, text } }, vault);
   },
 );
@@ -74,8 +77,8 @@ function handleAfter(handles: readonly Handle[], prefix: string, id: string): Ha
   return `${prefix}${String(place).padStart(15, '0')}/${id}`;
 }
 
-/** `held` has a 1 for each part that has arrived. */
-type Unjoined = { readonly born: number; readonly text: Uint8Array; readonly held: Uint8Array };
+/** A message that still lacks parts. `held` has a 1 for each part that has arrived. */
+type PartialMessage = { readonly born: number; readonly text: Uint8Array; readonly held: Uint8Array };
 
 type Joining = {
   readonly tag: string;
@@ -83,7 +86,7 @@ type Joining = {
   /** The id of the letter that carried the part. */
   readonly id: string;
   readonly born: number;
-  /** Messages born earlier have expired. */
+  /** Messages whose `born` is earlier than this have expired. */
   readonly oldest: number;
 };
 
@@ -99,17 +102,17 @@ function partIn(text: Uint8Array, size: number): Part {
   return part;
 }
 
-function withPart(before: Unjoined | undefined, part: Part, { born, size }: Joining): Unjoined {
-  const text = before?.text.slice() ?? new Uint8Array(part.messageBytes);
+function withPart(partialMessage: PartialMessage | undefined, part: Part, { born, size }: Joining): PartialMessage {
+  const text = partialMessage?.text.slice() ?? new Uint8Array(part.messageBytes);
   if (text.length !== part.messageBytes) throw new ActRefused('badLetter');
   text.set(part.share, startOfPart(part.index, size));
-  const held = before?.held ?? new Uint8Array(partCount(part.messageBytes, size));
+  const held = partialMessage?.held ?? new Uint8Array(partCount(part.messageBytes, size));
   return { born, text, held: held.with(part.index, 1) };
 }
 
 /**
- * `held`: parts are still missing. `stored`: this part has completed the message. `known`: the message is in the inbox
- * already, or was the last one that the owner confirmed.
+ * `held`: parts are still missing. `stored`: this part has completed the message. `known`: the message is already in
+ * the inbox, or was the last message that the owner confirmed.
  */
 export type Joined = 'held' | 'stored' | 'known';
 
@@ -120,15 +123,19 @@ export const joinPart = defineAct('mixnet/join', (joining: Joining, vault): Join
   const inbox = vault.list(inboxPrefix);
   if (vault.get(confirmedHandle) === id || inbox.some((handle) => idOf(handle) === id)) return 'known';
   for (const handle of vault.list(joiningPrefix)) {
-    if ((vault.get(handle) as Unjoined).born < joining.oldest) vault.forget(handle);
+    if ((vault.get(handle) as PartialMessage).born < joining.oldest) vault.forget(handle);
   }
-  const unjoined = vault.list(joiningPrefix);
-  const own = unjoined.find((handle) => idOf(handle) === id);
-  const message = withPart(own === undefined ? undefined : (vault.get(own) as Unjoined), part, joining);
-  if (own !== undefined) vault.forget(own);
+  const partialHandles = vault.list(joiningPrefix);
+  const partialHandle = partialHandles.find((handle) => idOf(handle) === id);
+  const message = withPart(
+    partialHandle === undefined ? undefined : (vault.get(partialHandle) as PartialMessage),
+    part,
+    joining,
+  );
+  if (partialHandle !== undefined) vault.forget(partialHandle);
   if (message.held.includes(0)) {
-    if (own === undefined && unjoined.length >= joiningMax) vault.forget(unjoined[0]!);
-    vault.put(handleAfter(unjoined, joiningPrefix, id), message, 'memory');
+    if (partialHandle === undefined && partialHandles.length >= joiningMax) vault.forget(partialHandles[0]!);
+    vault.put(handleAfter(partialHandles, joiningPrefix, id), message, 'memory');
     return 'held';
   }
   if (inbox.length >= inboxMax) throw new ActRefused('inboxFull');
@@ -138,14 +145,14 @@ export const joinPart = defineAct('mixnet/join', (joining: Joining, vault): Join
 
 export type Listed = { readonly id: string; readonly text: PrivateRef };
 
-/** Erases the message `after` and all before it, and lists the oldest of the others. */
+/** Erases the message `after` and all earlier messages, and lists the oldest remaining messages. */
 export const readInbox = defineAct('mixnet/read-inbox', ({ after }: { readonly after?: string }, vault): Listed[] => {
   const inbox = vault.list(inboxPrefix);
-  const confirmed = inbox.findIndex((handle) => idOf(handle) === after) + 1;
-  for (const handle of inbox.slice(0, confirmed)) vault.forget(handle);
-  if (confirmed > 0) vault.put(confirmedHandle, after!, 'disk');
+  const confirmedCount = inbox.findIndex((handle) => idOf(handle) === after) + 1;
+  for (const handle of inbox.slice(0, confirmedCount)) vault.forget(handle);
+  if (confirmedCount > 0) vault.put(confirmedHandle, after!, 'disk');
   return inbox
-    .slice(confirmed, confirmed + listedMax)
+    .slice(confirmedCount, confirmedCount + listedMax)
     .map((handle) => ({ id: idOf(handle), text: { private: handle } }));
 });
 

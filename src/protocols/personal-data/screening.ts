@@ -65,8 +65,9 @@ export function judgeConsents(manifests: readonly AnyConsent[], use: UndatedUse)
   const findRevoked = makeSpellingFinder(revokedBySubject.keys());
   for (const subject of verdicts.keys()) {
     const [revokedSpelling] = findRevoked(subject);
-    if (revokedSpelling !== undefined && !revokedBySubject.has(subject))
+    if (revokedSpelling !== undefined && !revokedBySubject.has(subject)) {
       verdicts.set(subject, revokedBySubject.get(revokedSpelling)!);
+    }
   }
   return verdicts;
 }

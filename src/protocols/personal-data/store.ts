@@ -236,12 +236,13 @@ export function accountsOf(vault: ActContext, node: NodeId, at: string): Account
     const stored = vault.get(personalHandles.consent(person));
     const record = vault.get(personalHandles.budget(person));
     const consent = isConsent(stored) ? stored : undefined;
-    const ofConsent = faultOfConsent(stored, subject, { dataProduct, purpose: consent?.purpose ?? '', at }) ?? 'valid';
+    const consentStatus =
+      faultOfConsent(stored, subject, { dataProduct, purpose: consent?.purpose ?? '', at }) ?? 'valid';
     const fault = faultOfBudget(vault.primitives, record, ownerOf(node, person));
     const { limit = null, charges = [] } = fault === undefined ? (record as Budget) : {};
     return {
       ...person,
-      consent: ofConsent === 'otherUse' ? 'invalidConsent' : ofConsent,
+      consent: consentStatus === 'otherUse' ? 'invalidConsent' : consentStatus,
       purpose: consent?.purpose ?? null,
       until: consent?.retention.until ?? null,
       hasKey: keyOf(vault, person) !== undefined,

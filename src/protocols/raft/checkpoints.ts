@@ -2,14 +2,14 @@
  * Checkpoints (Raft's snapshots, §7): the committed state up to an entry, which replaces the entries.
  *
  * A member periodically writes its own checkpoint, and installs the leader's when the leader has discarded entries that
- * the member lacks (Figure 13). Its own replaces the log once it is completely on disk. The leader's replaces the log
- * in memory at once, but until it is on disk the member acknowledges nothing based on it and keeps the records that it
- * makes obsolete.
+ * the member lacks (Figure 13). A member's own checkpoint replaces the log once it is completely on disk. The leader's
+ * checkpoint replaces the log in memory at once. Until that checkpoint is on disk, the member acknowledges nothing
+ * based on it, and keeps the records that it makes obsolete.
  *
  * On disk a checkpoint is a header and rows in separate records. Checkpoints alternate between two slots, and the
  * header is written once all rows are on disk. Every record carries the version and index of its checkpoint, and a
  * header is valid only with all its rows, so an interrupted write is never mistaken for a checkpoint and never damages
- * the previous one.
+ * the previous checkpoint.
  */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
@@ -62,12 +62,14 @@ export function headerRecord(checkpoint: Checkpoint, version: number, contents: 
 /** The complete checkpoints of a disk. */
 export function completeCheckpoints(records: ValueMap, contents: LogContents): readonly StoredCheckpoint[] {
   return slots.flatMap((_, slot) => {
-    const found = checkpointIn(records, slot, contents);
-    return found === undefined ? [] : [found];
+    const storedCheckpoint = checkpointIn(records, slot, contents);
+    return storedCheckpoint === undefined ? [] : [storedCheckpoint];
   });
 }
 
-/** The checkpoint of one slot, whose number is the parity of its versions; undefined unless all of it is there. */
+/**
+ * The checkpoint in one slot, whose number is the parity of its versions; undefined unless all its records are there.
+ */
 function checkpointIn(records: ValueMap, slot: number, contents: LogContents): StoredCheckpoint | undefined {
   const header = records[headerKey(slot)] as HeaderRecord | undefined;
   if (header === undefined) return undefined;
@@ -82,21 +84,21 @@ function checkpointIn(records: ValueMap, slot: number, contents: LogContents): S
   return { version, checkpoint: withConfiguration(checkpoint, header.configuration) };
 }
 
-/** The one to restore from; undefined when there is none. */
-export function newestCheckpoint(found: readonly StoredCheckpoint[]): StoredCheckpoint | undefined {
-  return [...found].sort((a, b) => b.checkpoint.index - a.checkpoint.index || b.version - a.version)[0];
+/** The checkpoint to restore from; undefined if the list is empty. */
+export function newestCheckpoint(checkpoints: readonly StoredCheckpoint[]): StoredCheckpoint | undefined {
+  return [...checkpoints].sort((a, b) => b.checkpoint.index - a.checkpoint.index || b.version - a.version)[0];
 }
 
 /**
- * Writes a checkpoint of what this member has applied. Does nothing while another is being saved, or if this one is
- * beyond the commit index or not newer than the current one.
+ * Writes a checkpoint of what this member has applied. Does nothing while another checkpoint is being saved, or if this
+ * checkpoint is beyond the commit index or not newer than the current checkpoint.
  */
 export function saveCheckpoint(step: RaftStep, checkpoint: Checkpoint): void {
   const { state } = step;
   const { index } = checkpoint;
   if (state.savingCheckpoint !== null || index <= state.checkpoint.index || index > state.commitIndex) return;
-  const configured = withConfiguration(checkpoint, changedConfigurationAt(state, index));
-  beginSaving(step, configured, null, keysOf(state.log.filter((entry) => entry.index <= index)));
+  const withMembers = withConfiguration(checkpoint, changedConfigurationAt(state, index));
+  beginSaving(step, withMembers, null, keysOf(state.log.filter((entry) => entry.index <= index)));
 }
 
 /** Replaces this member's committed state with the leader's checkpoint (Figure 13, receiver 5 to 8). */
@@ -106,17 +108,17 @@ export function installCheckpoint(step: RaftStep, checkpoint: Checkpoint, from: 
   if (index <= state.commitIndex) return;
   // Receiver 6: if the log has the checkpoint's last entry, keep the entries after it. Receiver 7: otherwise discard
   // the log.
-  const kept = termAt(state, index) === term ? state.log.filter((entry) => entry.index > index) : [];
+  const keptEntries = termAt(state, index) === term ? state.log.filter((entry) => entry.index > index) : [];
   const obsolete = keysOf(state.log.filter((entry) => entry.index <= index));
-  const replaced = state.log.filter((entry) => entry.index > index && kept.length === 0);
-  const before = state.savingCheckpoint?.obsolete ?? [];
-  change(step, { checkpoint, log: kept, commitIndex: index });
+  const discardedEntries = state.log.filter((entry) => entry.index > index && keptEntries.length === 0);
+  const alreadyObsolete = state.savingCheckpoint?.obsolete ?? [];
+  change(step, { checkpoint, log: keptEntries, commitIndex: index });
   followConfiguration(step);
-  for (const key of keysOf(replaced)) store(step, key, null);
-  beginSaving(step, checkpoint, from, [...new Set([...before, ...obsolete])].sort());
+  for (const key of keysOf(discardedEntries)) store(step, key, null);
+  beginSaving(step, checkpoint, from, [...new Set([...alreadyObsolete, ...obsolete])].sort());
 }
 
-/** The records of entries that were saved. */
+/** The keys of the records of the entries that were saved. */
 const keysOf = (entries: readonly HeldEntry[]): readonly string[] =>
   entries.filter(({ verified }) => verified).map(({ index }) => logKey(index));
 
@@ -137,20 +139,20 @@ function storeHeader(step: RaftStep, checkpoint: Checkpoint): void {
   store(step, headerKey(version), headerRecord(checkpoint, version, step.contents));
 }
 
-/** A record of a checkpoint is on disk. */
+/** Continues saving a checkpoint once one of its records is on disk. */
 export function takeCheckpointRecord(step: RaftStep, key: string): void {
   const saving = step.state.savingCheckpoint;
   if (saving === null) return;
-  if (key === headerKey(step.state.checkpointVersion + 1)) return finish(step, saving);
+  if (key === headerKey(step.state.checkpointVersion + 1)) return finishSaving(step, saving);
   const missing = saving.missing.filter((other) => other !== key);
   change(step, { savingCheckpoint: { ...saving, missing } });
   if (missing.length === 0 && saving.missing.length > 0) storeHeader(step, saving.checkpoint);
 }
 
-function finish(step: RaftStep, { checkpoint, from, obsolete }: SavingCheckpoint): void {
-  const before = acknowledgedIndex(step.state);
+function finishSaving(step: RaftStep, { checkpoint, from, obsolete }: SavingCheckpoint): void {
+  const acknowledgedBefore = acknowledgedIndex(step.state);
   const { index } = checkpoint;
-  const described = step.contents.describeCheckpoint(checkpoint);
+  const description = step.contents.describeCheckpoint(checkpoint);
   change(step, {
     checkpoint,
     log: step.state.log.filter((entry) => entry.index > index),
@@ -158,9 +160,9 @@ function finish(step: RaftStep, { checkpoint, from, obsolete }: SavingCheckpoint
     savingCheckpoint: null,
   });
   for (const key of obsolete) store(step, key, null as Value);
-  if (from === null) return note(step, 'checkpoint-saved', { index, ...described });
-  note(step, 'checkpoint-installed', { index, ...described, from });
+  if (from === null) return note(step, 'checkpoint-saved', { index, ...description });
+  note(step, 'checkpoint-installed', { index, ...description, from });
   noteReached(step);
   advanceCommit(step);
-  acknowledge(step, before);
+  acknowledge(step, acknowledgedBefore);
 }

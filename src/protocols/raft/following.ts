@@ -22,7 +22,7 @@ export function hearEntries(step: RaftStep, from: NodeId, message: EntriesAppend
   if (entries.some(({ index }, place) => index !== previousIndex + 1 + place)) {
     return refuse(step, 'malformedEntries', { from });
   }
-  const before = acknowledgedIndex(step.state);
+  const acknowledgedBefore = acknowledgedIndex(step.state);
   // Receiver 2: reply false if log doesn't contain an entry at prevLogIndex whose term matches prevLogTerm.
   if (!agreesAt(step.state, previousIndex, previousTerm)) return refuseFrame(step, from, previousIndex);
   const conflict = entries.find((entry) => conflicts(step.state, entry));
@@ -36,19 +36,19 @@ export function hearEntries(step: RaftStep, from: NodeId, message: EntriesAppend
   learnOfLeader(step, from, previousIndex + entries.length, commitIndex);
   acceptPlain(step);
   advanceCommit(step);
-  acknowledge(step, before);
+  acknowledge(step, acknowledgedBefore);
 }
 
 /** InstallSnapshot RPC. */
 export function hearCheckpoint(step: RaftStep, from: NodeId, message: CheckpointSent, nowUs: Micros): void {
   if (!follow(step, from, message, nowUs)) return;
-  const before = acknowledgedIndex(step.state);
+  const acknowledgedBefore = acknowledgedIndex(step.state);
   installCheckpoint(step, message.checkpoint, from);
   const { index } = message.checkpoint;
   learnOfLeader(step, from, index, index);
   acceptPlain(step);
   advanceCommit(step);
-  acknowledge(step, before);
+  acknowledge(step, acknowledgedBefore);
 }
 
 /** Accepts the sender as leader of its term. Returns false if that term is stale or already has another leader. */
@@ -68,14 +68,22 @@ function follow(step: RaftStep, from: NodeId, frame: EntriesAppended | Checkpoin
     });
     return false;
   }
-  // Election Safety (Figure 3) excludes it; only a member that breaks the protocol can do it.
+  // Election Safety (Figure 3) rules out a second leader in a term. Only a member that breaks the protocol can claim
+  // that.
   if (state.standing === 'leader' || (state.leader !== null && state.leader !== from)) {
     refuse(step, 'secondLeader', { from, term });
     return false;
   }
   // Rules for Servers, Candidates 3: on AppendEntries from a new leader, convert to follower.
-  const heard = step.contents.heard(state, from, frame);
-  change(step, { standing: 'follower', leader: from, heardLeaderUs: nowUs, grantedBy: [], sequence, ...heard });
+  const announcedFields = step.contents.heard(state, from, frame);
+  change(step, {
+    standing: 'follower',
+    leader: from,
+    heardLeaderUs: nowUs,
+    grantedBy: [],
+    sequence,
+    ...announcedFields,
+  });
   step.heard = true;
   return true;
 }
@@ -93,15 +101,15 @@ function refuseFrame(step: RaftStep, from: NodeId, previousIndex: number): void 
   const { state } = step;
   const { term, sequence, crashVector } = state;
   const index = Math.min(previousIndex, heldIndex(state) + 1);
-  const conflicting = termAt(state, index);
-  const first = state.log.find((entry) => entry.term === conflicting)?.index ?? index;
-  const next = Math.min(index, Math.max(first, state.commitIndex + 1));
-  say(step, from, { kind: 'EntriesAnswered', term, sequence, accepted: false, index: next, crashVector });
+  const conflictingTerm = termAt(state, index);
+  const firstIndexOfTerm = state.log.find((entry) => entry.term === conflictingTerm)?.index ?? index;
+  const retryIndex = Math.min(index, Math.max(firstIndexOfTerm, state.commitIndex + 1));
+  say(step, from, { kind: 'EntriesAnswered', term, sequence, accepted: false, index: retryIndex, crashVector });
 }
 
 function conflicts(state: RaftState, { index, term }: Entry): boolean {
-  const held = entryAt(state, index);
-  return held !== undefined && held.term !== term;
+  const heldEntry = entryAt(state, index);
+  return heldEntry !== undefined && heldEntry.term !== term;
 }
 
 /** Deletes the entries from `index` on, from memory and, where they were saved, from the disk. */
@@ -114,15 +122,17 @@ function truncateFrom(step: RaftStep, index: number): void {
 
 function takeEntries(step: RaftStep, frame: EntriesAppended): void {
   const log = [...step.state.log];
-  const { index: first } = step.state.checkpoint;
+  const { index: checkpointIndex } = step.state.checkpoint;
   for (const entry of frame.entries) {
     const { index, term } = entry;
-    if (index <= first) continue;
-    const place = index - first - 1;
-    const held = log[place];
-    const fields = withConfiguration(step.contents.received(entry, frame, held), entry.configuration);
+    if (index <= checkpointIndex) continue;
+    const place = index - checkpointIndex - 1;
+    const existingEntry = log[place];
+    const fields = withConfiguration(step.contents.received(entry, frame, existingEntry), entry.configuration);
     log[place] =
-      held === undefined ? { index, term, verified: false, stored: false, ...fields } : { ...held, ...fields };
+      existingEntry === undefined
+        ? { index, term, verified: false, stored: false, ...fields }
+        : { ...existingEntry, ...fields };
   }
   change(step, { log });
 }

@@ -67,10 +67,11 @@ function handOutTransfers({ peer }: Memory, event: InputEvent): AdversaryReactio
 }
 
 function speaksWith({ sides, sidesByView }: Memory, copy: number, peer: NodeId, message: Message): boolean {
-  const ofView = 'vote' in message && message['epoch'] === 0 ? sidesByView[(message['view'] as number) - 1] : undefined;
-  return ofView === undefined
+  const sidesOfView =
+    'vote' in message && message['epoch'] === 0 ? sidesByView[(message['view'] as number) - 1] : undefined;
+  return sidesOfView === undefined
     ? sides[copy]!.includes(peer) || !sides[1 - copy]!.includes(peer)
-    : ofView[copy]!.includes(peer);
+    : sidesOfView[copy]!.includes(peer);
 }
 
 function speak(memory: Memory, command: IssuedCommand, copy: number): AdversaryReaction<Memory> | undefined {

@@ -1,14 +1,14 @@
 /**
- * When a validator may sign. After each start it first catches up with a quorum, and lets its vault compare the votes
- * that peers hold of it with its log. A validator whose log is lost or old counts as faulty until it is past every view
- * that it may have voted in.
+ * When a validator may sign. After each start it first catches up with a quorum, and lets its vault compare its log
+ * with the votes that peers have received from it. A validator whose log is lost or old counts as faulty until it is
+ * past every view that it may have voted in.
  *
  * To vote in view v + 1 it needed a certificate of v, so a quorum had reached v. A quorum of the *other* validators
- * therefore includes an honest one that reports v or more. The validator catches up with all those reports, and signs
- * again two views later.
+ * therefore includes an honest validator that reports v or more. The validator catches up with all those reports, and
+ * signs again two views later.
  *
- * After a rewind all validators are suspended, and the votes after their backups are given up. Each waits for *all* the
- * others, because any one may hold the newest final block, and signs from the view after that block.
+ * After a rewind all validators are suspended, and the votes after their backups are given up. Each waits for *all*
+ * other validators, because any of them may hold the newest final block, and signs from the view after that block.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { ChainStatus } from '../../../protocols/chain/messages.ts';
@@ -25,7 +25,7 @@ export function statusFor(step: ValidatorStep, peer: NodeId, asks: boolean): Cha
   } = step.context;
   // Any account can register a key under the peer's name, but only the peer's own seat has votes.
   const seats = step.set.members.flatMap(({ node }, seat) => (node === peer ? [seat] : []));
-  const newest = tallies
+  const newestVote = tallies
     .toSorted((a, b) => a.view - b.view)
     .flatMap((tally) => seats.flatMap((seat) => votesOf(tally, seat)))
     .at(-1);
@@ -35,7 +35,7 @@ export function statusFor(step: ValidatorStep, peer: NodeId, asks: boolean): Cha
     epoch,
     view,
     asks,
-    yours: newest ? { ballot: newest.ballot, signature: newest.signature } : null,
+    yours: newestVote ? { ballot: newestVote.ballot, signature: newestVote.signature } : null,
   };
 }
 
@@ -70,13 +70,16 @@ const changingSigner: Continuation<null> = {
   name: 'changingSigner',
   done: (step, _, [signer]) => noteSigner(step, signer as Signer),
   refused(step) {
-    // What the vault could not write may be that its log is old. The peers have to show their votes again.
+    // The failed write may have been the vault's note that its log is old. So the peers have to show their votes again.
     step.context.isSigningPaused = true;
     greetAgain(step);
   },
 };
 
-/** Only claims that the validator has reached by certificates count, so a false one cannot make it wait for ever. */
+/**
+ * Ends the greeting once enough validators are reached. Only claims that the validator has reached by certificates
+ * count, so a false claim cannot make it wait for ever.
+ */
 export function finishGreeting(step: ValidatorStep): void {
   const { context } = step;
   const {

@@ -13,7 +13,7 @@ import { statusFor } from './greeting.ts';
 import type { ValidatorStep } from './step.ts';
 
 const wantedBlocksMax = 8;
-/** Further behind, a validator also asks for a status, which may start a sync by batches. */
+/** A validator that is more blocks behind than this also asks for a status, which may start a sync by batches. */
 const singleBlocksMax = 4;
 
 export function holdBlock(
@@ -23,14 +23,18 @@ export function holdBlock(
   slot: number,
   executed: Executed | null = null,
 ): void {
-  const before = context.blocks[digest];
-  const held = { block, slot: Math.max(slot, before?.slot ?? 0), executed: executed ?? before?.executed ?? null };
-  context.blocks = { ...context.blocks, [digest]: held };
+  const previous = context.blocks[digest];
+  const heldBlock = {
+    block,
+    slot: Math.max(slot, previous?.slot ?? 0),
+    executed: executed ?? previous?.executed ?? null,
+  };
+  context.blocks = { ...context.blocks, [digest]: heldBlock };
 }
 
 /**
- * Asks three nodes: the leader, and some of `holders`. It asks again after Δ / 2, so a leader has several tries within
- * its turn.
+ * Asks three nodes for something: the leader, and some of `holders`. The validator asks again after Δ / 2, so a leader
+ * has several tries within its turn.
  */
 export function want(
   step: ValidatorStep,
@@ -45,13 +49,15 @@ export function want(
   if (context.asked.length === 0) step.arm('ask', Math.ceil(Math.max(simplex.delta / 2, options.statusEvery / 16)));
   context.asked = [...context.asked, what];
   const isPeer = (node: NodeId): boolean => context.profile.peers.includes(node) && !(node in context.muted);
-  const chosen = [step.leaderOf(context.voter.view)].filter(isPeer);
-  while (chosen.length < 3) {
-    const next = step.pick(holders.map(({ node }) => node).filter((node) => isPeer(node) && !chosen.includes(node)));
-    if (next === undefined) break;
-    chosen.push(next);
+  const chosenPeers = [step.leaderOf(context.voter.view)].filter(isPeer);
+  while (chosenPeers.length < 3) {
+    const nextPeer = step.pick(
+      holders.map(({ node }) => node).filter((node) => isPeer(node) && !chosenPeers.includes(node)),
+    );
+    if (nextPeer === undefined) break;
+    chosenPeers.push(nextPeer);
   }
-  for (const peer of chosen) step.send(peer, message(peer));
+  for (const peer of chosenPeers) step.send(peer, message(peer));
 }
 
 function wantBlock(step: ValidatorStep, digest: Digest, distance: number): void {
@@ -73,8 +79,8 @@ function wantBlock(step: ValidatorStep, digest: Digest, distance: number): void 
 export type Branch = readonly { readonly block: Block; readonly executed: Executed }[];
 
 /**
- * The executed blocks from after the tip up to `digest`; undefined while one is missing; or why they do not extend the
- * tip.
+ * The executed blocks from after the tip up to `digest`. Undefined while a block is missing, and a reason if the blocks
+ * do not extend the tip.
  */
 export function branchTo(step: ValidatorStep, digest: Digest): Branch | string | undefined {
   const { context } = step;
@@ -90,12 +96,12 @@ export function branchTo(step: ValidatorStep, digest: Digest): Branch | string |
   }
   let parent: Ledger = context.tip;
   const branch: Branch[number][] = [];
-  for (const one of digests.toReversed()) {
-    const held = context.blocks[one]!;
-    const executed = held.executed ?? executeBlock(parent, held.block);
+  for (const branchDigest of digests.toReversed()) {
+    const entry = context.blocks[branchDigest]!;
+    const executed = entry.executed ?? executeBlock(parent, entry.block);
     if ('refusal' in executed) return executed.refusal;
-    if (held.executed === null) holdBlock(step, one, held.block, held.slot, executed);
-    branch.push({ block: held.block, executed });
+    if (entry.executed === null) holdBlock(step, branchDigest, entry.block, entry.slot, executed);
+    branch.push({ block: entry.block, executed });
     parent = executed;
   }
   return branch;
@@ -107,13 +113,16 @@ export function giveBlock(step: ValidatorStep, from: NodeId, { digest }: BlockWa
   step.send(from, block === undefined ? statusFor(step, from, false) : { kind: 'BlockFound', block });
 }
 
-/** A wanted block has a certificate, or a descendant has. So honest validators have verified the signatures in it. */
+/**
+ * Takes a requested block. It has a certificate, or a descendant has, so honest validators have verified the signatures
+ * in it.
+ */
 export function takeBlock(step: ValidatorStep, from: NodeId, { block }: BlockFound): void {
   const { context } = step;
   if (context.wantedBlocks.length === 0 || !step.affords(from, 'block')) return;
   const digest = blockDigest(block);
   if (digest === null) return step.blame(from, 'badBlock');
   if (!context.wantedBlocks.includes(digest)) return;
-  context.wantedBlocks = context.wantedBlocks.filter((one) => one !== digest);
+  context.wantedBlocks = context.wantedBlocks.filter((wantedDigest) => wantedDigest !== digest);
   holdBlock(step, digest, block, slotNumber(context.voter));
 }

@@ -124,11 +124,11 @@ export function giveHead(step: ValidatorStep, from: NodeId, { epoch, follows }: 
 export function tellFollowers(step: ValidatorStep): void {
   const { context } = step;
   const nodes = Object.keys(context.followers).sort();
-  const told = nodes.map((node) => [
+  const followerEntries = nodes.map((node) => [
     node,
     { ...context.followers[node]!, epoch: sendHead(step, node, context.followers[node]!.epoch) },
   ]);
-  context.followers = Object.fromEntries(told);
+  context.followers = Object.fromEntries(followerEntries);
 }
 
 export function proofOf({ context: { head, tip } }: ValidatorStep, key: string): Omit<ProofGiven, 'kind'> | undefined {

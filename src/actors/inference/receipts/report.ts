@@ -78,7 +78,7 @@ export class ReceiptsByServer {
         score: scores.size === 0 ? null : Math.min(...scores.values()),
         reputation: this.#reputations.get(account) ?? 0,
       }));
-    const ofLedger = rows.some(({ paid }) => paid > 0) ? ['paid', 'reputation'] : [];
-    return tableOf(['server', 'accepted', 'receipted', 'unsigned', 'forfeited', 'score', ...ofLedger], rows);
+    const ledgerColumns = rows.some(({ paid }) => paid > 0) ? ['paid', 'reputation'] : [];
+    return tableOf(['server', 'accepted', 'receipted', 'unsigned', 'forfeited', 'score', ...ledgerColumns], rows);
   }
 }

@@ -55,32 +55,32 @@ export function membersOfWorker(
 }
 
 /** Reassigns workers when the participants or the serving members have changed. */
-export function reassignWorkers(step: AggregatorStep, before: AggregatorContext): void {
+export function reassignWorkers(step: AggregatorStep, contextBefore: AggregatorContext): void {
   const { agreement, ledger, dividedBy } = step.state;
   const { bulletin, leader } = agreement;
-  // Until the new term has a leader, the list is still that of the last leader. It keeps its old term, because the next
+  // Until the new term has a leader, the list is still the last leader's list. It keeps its old term, because the next
   // leader may give its first list the same version.
   const currentList = leader === null ? dividedBy : { term: agreement.term, version: bulletin.version };
   const isSameList = dividedBy.term === currentList.term && dividedBy.version === currentList.version;
-  if (bulletin.serving.length === 0 || (isSameList && ledger.workers === before.ledger.workers)) return;
+  if (bulletin.serving.length === 0 || (isSameList && ledger.workers === contextBefore.ledger.workers)) return;
   if (isSameList && isLargeTraining(step.state)) {
-    return reassignChangedWorkers(step, changedWorkers(before.ledger, ledger));
+    return reassignChangedWorkers(step, changedWorkers(contextBefore.ledger, ledger));
   }
-  const served = workersOf(agreement.self, takingPart(ledger), bulletin.serving);
-  const rows = served.map(
+  const servedWorkers = workersOf(agreement.self, takingPart(ledger), bulletin.serving);
+  const rows = servedWorkers.map(
     (node) =>
       findWorker(step.state.workers, node) ??
-      newWorkerRow(step, node, { isNewlyAdmitted: !takesPart(before.ledger, node) }),
+      newWorkerRow(step, node, { isNewlyAdmitted: !takesPart(contextBefore.ledger, node) }),
   );
   const takenOver = rows.filter(
-    ({ node }) => findWorker(step.state.workers, node) === undefined && takesPart(before.ledger, node),
+    ({ node }) => findWorker(step.state.workers, node) === undefined && takesPart(contextBefore.ledger, node),
   );
-  const excused = listExcused(step.state.workers);
+  const excusedWorkers = listExcused(step.state.workers);
   step.set({ workers: makeNodeTable(rows), dividedBy: currentList });
-  redirectHandedOver(step, excused);
+  redirectHandedOver(step, excusedWorkers);
   if (takenOver.length > 0) step.observe('workers-taken-over', { workers: takenOver.map(({ node }) => node) });
   // A resting worker may get no round for a long time. Unless it is told of its new member, its heartbeats go to the
-  // old one, and this member suspects it.
+  // old member, and this member suspects it.
   for (const { node, resting } of takenOver) {
     if (resting === true) step.send(node, { kind: 'Redirected', to: agreement.self });
   }
@@ -90,11 +90,11 @@ export function reassignWorkers(step: AggregatorStep, before: AggregatorContext)
 const listExcused = workerFilter(({ isExcused }) => isExcused === true);
 
 /**
- * Tells silent workers that another member serves them now. That member tells them too, but it may not reach them, and
- * only their heartbeats can reveal that (bypassing-members.ts).
+ * Tells silent workers that another member serves them now. That member tells them too, but it may be unable to reach
+ * them, and only their heartbeats can reveal that (bypassing-members.ts).
  */
-function redirectHandedOver(step: AggregatorStep, excused: readonly ServedWorker[]): void {
-  for (const { node } of excused) {
+function redirectHandedOver(step: AggregatorStep, excusedWorkers: readonly ServedWorker[]): void {
+  for (const { node } of excusedWorkers) {
     if (findWorker(step.state.workers, node) !== undefined || !takesPart(step.state.ledger, node)) continue;
     step.send(node, { kind: 'Redirected', to: present(membersOfWorker(step.state, node), 'a serving member').server });
   }
@@ -102,11 +102,11 @@ function redirectHandedOver(step: AggregatorStep, excused: readonly ServedWorker
 
 /**
  * The incremental form of `reassignWorkers`: thousands of workers are admitted by hundreds of entries, each of which
- * affects only a few.
+ * affects only a few workers.
  */
-function reassignChangedWorkers(step: AggregatorStep, changed: CheckpointState['workers']): void {
+function reassignChangedWorkers(step: AggregatorStep, changedAdmissions: CheckpointState['workers']): void {
   const { agreement, ledger } = step.state;
-  const nodes = changed.map(({ worker }) => worker);
+  const nodes = changedAdmissions.map(({ worker }) => worker);
   for (const node of workersOf(agreement.self, nodes, agreement.bulletin.serving)) {
     const { workers } = step.state;
     const row = takesPart(ledger, node) ? newWorkerRow(step, node, { isNewlyAdmitted: true }) : undefined;
@@ -116,8 +116,8 @@ function reassignChangedWorkers(step: AggregatorStep, changed: CheckpointState['
 }
 
 /**
- * The row of a worker that is new to this member. A newly admitted worker lacks its shard, whereas one that is taken
- * over from another member is assumed to hold it.
+ * The row of a worker that is new to this member. A newly admitted worker lacks its shard, whereas a worker that is
+ * taken over from another member is assumed to hold it.
  */
 function newWorkerRow(
   { state: context, mono }: AggregatorStep,
@@ -186,12 +186,12 @@ function cutShardsTogether(step: AggregatorStep): void {
   if (isAnyBeingCut(workers)) return;
   const among = listMissingShards(workers).find((row) => row.among <= ledger.workers.length)?.among;
   if (among === undefined) return;
-  const next = mapRows(workers, (row): ServedWorker =>
+  const markedWorkers = mapRows(workers, (row): ServedWorker =>
     row.cut === 'wanted' && row.among === among ? { ...row, cut: 'underWay' } : row,
   );
   const attempts = step.state.attempts + 1;
-  step.set({ attempts, workers: next });
-  const owners = next.rows.filter(isBeingCut).map(({ node }) => node);
+  step.set({ attempts, workers: markedWorkers });
+  const owners = markedWorkers.rows.filter(isBeingCut).map(({ node }) => node);
   const input = { ...shardTaskFields(options), workers: workersOfPartition(ledger, among), owners };
   step.compute(cutManyTaskName, `shares-${attempts}`, input);
 }
@@ -217,7 +217,7 @@ const updateWorkersOfLastRound = workerUpdate(
 
 const listAwaited = workerFilter(isAwaitedInRound);
 
-/** Opens the round after the last committed one, unless it is open. */
+/** Opens the round after the last committed round, unless it is already open. */
 export function openNextRound(step: AggregatorStep): void {
   const context = step.state;
   const { ledger, workers, openRound } = context;
@@ -228,17 +228,17 @@ export function openNextRound(step: AggregatorStep): void {
   }
   if (ledger.model === null || countTakingPart(ledger) === 0) return;
   if (openRound !== round) {
-    const cleared = updateWorkersOfLastRound(workers, (row) => ({
+    const clearedWorkers = updateWorkersOfLastRound(workers, (row) => ({
       ...row,
       previous: signedUpdateOf(row),
       update: null,
       failure: null,
     }));
-    step.set({ openRound: round, workers: withRestingFlags(context, cleared), offered: null });
+    step.set({ openRound: round, workers: withRestingFlags(context, clearedWorkers), offered: null });
     if (countWorkers(workers) > 0 || leads(context)) step.observe('round-opened', { round });
     else step.set({ unobservedRound: round });
   } else if (context.unobservedRound === round && leads(context)) {
-    // The leader before may have died without opening this round, so that no member has observed it.
+    // The previous leader may have died without opening this round, so that no member has observed it.
     step.set({ unobservedRound: null });
     step.observe('round-opened', { round });
   }

@@ -23,10 +23,10 @@ import { findWorker, withWorker, workerFilter, workerUpdate } from './worker-tab
 
 const setOf = memoizeByIdentity((workers: readonly NodeId[]) => new Set(workers));
 
-/** Whether a selection is the newest one of the open round. A round selects again if its workers are too few. */
-export function isNewestDraw({ ledger }: AggregatorContext, known: DrawOfRound | null | undefined): boolean {
+/** Whether a draw is the newest selection of the open round. A round selects again if its workers are too few. */
+export function isNewestDraw({ ledger }: AggregatorContext, knownDraw: DrawOfRound | null | undefined): boolean {
   const selection = openSelection(ledger);
-  return selection !== undefined && known?.round === selection.round && known.draw === selection.draw;
+  return selection !== undefined && knownDraw?.round === selection.round && knownDraw.draw === selection.draw;
 }
 
 /** Whether this member knows which workers the open round waits for. */
@@ -46,22 +46,22 @@ export function withRestingFlag(context: AggregatorContext, row: ServedWorker): 
 
 const updateSelectedWorkers = workerUpdate(({ resting }) => resting !== true);
 
-/** Applies `withRestingFlag` to a table. Only the workers of the last cohort and of the present one can change. */
+/** Applies `withRestingFlag` to a table. Only the workers of the last cohort and of the present cohort can change. */
 export function withRestingFlags(
   context: AggregatorContext,
   workers: NodeTable<ServedWorker>,
 ): NodeTable<ServedWorker> {
   if (context.options.selection === undefined) return workers;
-  let marked = updateSelectedWorkers(workers, (row) => withRestingFlag(context, row));
-  if (context.cohort?.round !== context.ledger.round + 1) return marked;
+  let markedWorkers = updateSelectedWorkers(workers, (row) => withRestingFlag(context, row));
+  if (context.cohort?.round !== context.ledger.round + 1) return markedWorkers;
   for (const node of context.cohort.workers) {
-    const row = findWorker(marked, node);
-    if (row?.resting === true) marked = withWorker(marked, withRestingFlag(context, row));
+    const row = findWorker(markedWorkers, node);
+    if (row?.resting === true) markedWorkers = withWorker(markedWorkers, withRestingFlag(context, row));
   }
-  return marked;
+  return markedWorkers;
 }
 
-/** Stores the workers of a draw once their list has been read, and marks all others as resting. */
+/** Stores the workers of a draw once their list has been read, and marks all other workers as resting. */
 export function storeCohort(step: AggregatorStep, { round, draw }: DrawOfRound, workers: readonly NodeId[]): void {
   const { cohort } = step.state;
   step.set({

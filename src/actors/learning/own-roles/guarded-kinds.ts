@@ -33,8 +33,8 @@ import { addRefusals, describeOwnFailure, releaseFigures, whyNoOwnJob, withRows 
 /** The noisy steps that a training takes, and pays for. */
 function countNoisySteps({ privacy }: GuardedTraining, { localSteps, localEpochs }: TrainJob): number {
   if (privacy === undefined) return 0;
-  const ofEpochs = localEpochs && Math.max(1, Math.round(localEpochs / privacy.samplingRate));
-  return localSteps ?? ofEpochs ?? privacy.steps;
+  const stepsOfEpochs = localEpochs && Math.max(1, Math.round(localEpochs / privacy.samplingRate));
+  return localSteps ?? stepsOfEpochs ?? privacy.steps;
 }
 
 /** The node with the batch that its policy requires for this training. */

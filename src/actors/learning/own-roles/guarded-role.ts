@@ -98,8 +98,8 @@ function addSiteRecovery(own: RecoveryRule, hidden: readonly string[]): Recovery
     omits: [...(own.omits ?? []), ...workerRecovery.omits!],
     keptHandles: accountHandles,
     amend({ records, vault }, restoring) {
-      const ofRole = { records, vault: hide(vault) };
-      const amended = amend?.call(own, ofRole, restoring) ?? ofRole;
+      const visibleToRole = { records, vault: hide(vault) };
+      const amended = amend?.call(own, visibleToRole, restoring) ?? visibleToRole;
       return workerRecovery.amend!({ ...amended, vault: addHidden(amended.vault, vault) }, restoring);
     },
     ...(inAnotherNetwork && {

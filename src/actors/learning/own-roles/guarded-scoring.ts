@@ -228,8 +228,8 @@ function whyNoDelivery(training: GuardedTraining, request: DeliverJob): string |
   const { personal, predict } = request;
   if (predict === undefined) return undefined;
   const on = personal === true ? 'heldOut' : undefined;
-  const ofPolicy = predictorReadsRows(training, request) ? whyNoOwnJob(training, predict.job, on) : undefined;
-  return whyNoPredictor(training, predict.job) ?? ofPolicy;
+  const policyRefusal = predictorReadsRows(training, request) ? whyNoOwnJob(training, predict.job, on) : undefined;
+  return whyNoPredictor(training, predict.job) ?? policyRefusal;
 }
 
 /** The jobs that score at a site. */

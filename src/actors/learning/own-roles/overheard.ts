@@ -101,8 +101,9 @@ export function findInputs({ exchanges }: OverheardVectors, exchange: MessageRou
     for (const [from, vector] of earlierExchanges
       .toReversed()
       .flatMap((candidate) => Object.entries(candidate.byReceiver[to] ?? {}))) {
-      if (vector !== null && !Object.hasOwn(vectorsBySender, from) && !Object.hasOwn(bySender, from))
+      if (vector !== null && !Object.hasOwn(vectorsBySender, from) && !Object.hasOwn(bySender, from)) {
         vectorsBySender[from] = vector;
+      }
     }
   }
   const honest = inIdOrder(Object.keys(vectorsBySender)).flatMap((from) =>

@@ -57,8 +57,8 @@ export function addRefusals<Request extends JobLabel, Result>(
 /** Why a job or a predictor of the user's may not read these rows; undefined if it may. */
 export function whyNoOwnJob(training: GuardedTraining, job: string, on: RowSet | undefined): string | undefined {
   if (training.privacy !== undefined) return `the job ${job} adds no noise, and the training has privacy`;
-  const ofSite = whyNoUpdate(training);
-  if (ofSite !== undefined) return ofSite;
+  const siteRefusal = whyNoUpdate(training);
+  if (siteRefusal !== undefined) return siteRefusal;
   if (policyOf(training).jobs?.includes(job) !== true) {
     return `its policy does not allow the job ${job} (its owner can list it under jobs in policy.yaml)`;
   }

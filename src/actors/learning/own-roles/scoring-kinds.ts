@@ -22,8 +22,8 @@ export type Scored = Partial<Figures> & { readonly file?: BlobRef };
 
 /** A predictor's weights are those that it takes as `weights`. It need not have any. */
 export function findWeights({ training }: JobNode, { weights, predict }: ScoredModel): Vector {
-  const ofPredictor = predict?.given['weights'] ?? null;
-  return weights ?? (isBlobRef(ofPredictor) ? ofPredictor : training.firstWeights);
+  const predictorWeights = predict?.given['weights'] ?? null;
+  return weights ?? (isBlobRef(predictorWeights) ? predictorWeights : training.firstWeights);
 }
 
 /** The weights for a predictor's file. The first weights only stand in where a predictor has none. */

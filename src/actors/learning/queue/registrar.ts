@@ -23,7 +23,7 @@ import { awaitPeers } from './peer-results.ts';
 import { followsTrainings, type QueuePart, type QueueStep } from './step.ts';
 import { declineTurn, isIndispensable, updateTurn, withinTurn, type TrainingTurn } from './turn.ts';
 
-/** A training begins without a node that needs longer than this to load it, or to get its owner's answer. */
+/** A training begins without a node that needs longer than this to load the training, or to get its owner's answer. */
 export const loadingUsMax = 600_000_000;
 
 /** A restored registrar asks its peers this many times for the files of an announced training: for about a minute. */
@@ -52,8 +52,8 @@ function decide(
   { phase, refusal, end, failedDownloads }: TrainingTurn,
 ): void {
   const { state } = training;
-  // The registrar's own refusal fails only a training that has not begun. Failing a running one would make all nodes
-  // empty their records, although the refusing node may yet be repaired.
+  // The registrar's own refusal fails only a training that has not begun. Failing a running training would make all
+  // nodes empty their records, although the refusing node may yet be repaired.
   if (refusal !== null && isIndispensable(step, training)) return fail(step, refusal);
 
   if (state === 'queued' && phase === 'entered') {
@@ -69,7 +69,7 @@ function decide(
     updateTurn(step, { phase: 'stopping' });
     step.order('queue/stop', null);
   } else if (end !== null && 'files' in end) {
-    // Until the end is signed, the committee can tell it again after a kill.
+    // Until the end is signed, the committee can report it again after a kill.
     endWith(step, end);
   } else if (state === 'running' && workingRoleOf(step.state.roster!) === undefined) {
     followDeclines(step, training);
@@ -136,30 +136,33 @@ export function listAwaitedNodes(step: QueueStep): NodeId[] {
   const { roster, attendees } = step.state;
   const { number, nodes, loadedAt } = step.state.turn!;
   const decliners = new Set(declinesOf(step, number).map(({ node }) => node));
-  const unheard = memberOrInvitedIdsOf(roster!)
+  const unheardNodes = memberOrInvitedIdsOf(roster!)
     .filter((node) => nodes.includes(node) && followsTrainings(node, roster!))
     .filter((node) => attendees[node]?.number !== number && !decliners.has(node));
 
-  // Invited sites join hours apart, so the first training waits for each one that is not removed.
-  if (number === 1) return unheard;
+  // Invited sites join hours apart, so the first training waits for every site that is not removed.
+  if (number === 1) return unheardNodes;
 
-  // An aggregator that misses the beginning may not vote until the others vouch for it, so a majority must be there.
-  // Without a client, so must a majority of the learners: a few would spend their budgets alone.
+  // An aggregator that misses the beginning may not vote until the other aggregators vouch for it, so a majority must
+  // be there. Without a client, a majority of the learners must be there, because a few learners would spend their
+  // budgets alone.
   const committee =
     workingRoleOf(roster!) !== undefined
       ? learnersIn(roster!).filter((node) => nodes.includes(node) && !decliners.has(node))
       : nodes.filter(isAggregator);
-  const willing = memberOrInvitedIdsOf(roster!).filter((node) => committee.includes(node) && !decliners.has(node));
-  const ready = willing.filter((node) => !unheard.includes(node));
-  const awaitsMajority = 2 * ready.length <= committee.length && 2 * willing.length > committee.length;
+  const willingMembers = memberOrInvitedIdsOf(roster!).filter(
+    (node) => committee.includes(node) && !decliners.has(node),
+  );
+  const readyMembers = willingMembers.filter((node) => !unheardNodes.includes(node));
+  const awaitsMajority = 2 * readyMembers.length <= committee.length && 2 * willingMembers.length > committee.length;
   const isOverdue = (node: NodeId): boolean =>
     step.isDueElseWake(Math.min(silentAt(step, node), loadedAt + loadingUsMax));
-  return unheard.filter((node) => (awaitsMajority && committee.includes(node)) || !isOverdue(node));
+  return unheardNodes.filter((node) => (awaitsMajority && committee.includes(node)) || !isOverdue(node));
 }
 
 /**
- * The nodes that a beginning training must not wait for: those that have declined, and in a network without a client
- * (queue.ts) also those that are silent, removed or yet to join.
+ * The nodes that a beginning training must not wait for: the nodes that have declined, and in a network without a
+ * client (queue.ts) also the nodes that are silent, removed or yet to join.
  */
 function listUncounted(
   { state: { roster, attendees, turn } }: QueueStep,
@@ -178,8 +181,8 @@ function beginIfReady(step: QueueStep): void {
   const { number, nodes } = step.state.turn!;
   const decliners = declinesOf(step, number).map(({ node }) => node);
   // The highest limit counts, so that no single peer can make the training fail.
-  const limits = Object.values(step.state.attendees).flatMap((one) =>
-    one.number === number ? (one.absentMax ?? []) : [],
+  const limits = Object.values(step.state.attendees).flatMap((attendee) =>
+    attendee.number === number ? (attendee.absentMax ?? []) : [],
   );
   const absentMax = limits.length === 0 ? Infinity : Math.max(...limits);
   const failure = whyCannotBegin(nodes, decliners, step.state.roster!, absentMax);

@@ -2,7 +2,7 @@
  * How a worker joins a training, and stays in touch with the aggregator that serves it.
  *
  * The worker asks a bootstrap for the aggregators, asks one of them for a shard of the data, saves the shard, and
- * confirms that. From then on it sends heartbeats, and looks for another aggregator if its own falls silent.
+ * confirms that. From then on it sends heartbeats, and looks for another aggregator if that aggregator falls silent.
  */
 import { present } from '../../../kernel/assert.ts';
 import { choose } from '../../../kernel/draws.ts';
@@ -37,7 +37,8 @@ function chooseAggregator(step: WorkerStep, { message: { peers } }: EventOf<'Pee
 }
 
 /**
- * Switches to another aggregator. That one may be down, so `avoided` and `redirects` are not reset until it answers.
+ * Switches to another aggregator. That aggregator may be down, so `avoided` and `redirects` are not reset until it
+ * answers.
  */
 function followRedirect(step: WorkerStep, { message }: EventOf<'Redirected'>): void {
   step.set({ aggregator: message.to, unheard: 0, wondering: false, redirects: step.state.redirects + 1 });
@@ -47,10 +48,10 @@ function followRedirect(step: WorkerStep, { message }: EventOf<'Redirected'>): v
 
 /** Restores the shard from disk, so that no aggregator has to compute or send it again. */
 function restoreShard(step: WorkerStep, { records }: EventOf<'restored'>): void {
-  const held = storedShardOf(records);
-  if (held === undefined) return;
-  step.set({ held, aggregator: held.aggregator });
-  step.observe('worker-resumed', { samples: held.samples });
+  const storedShard = storedShardOf(records);
+  if (storedShard === undefined) return;
+  step.set({ held: storedShard, aggregator: storedShard.aggregator });
+  step.observe('worker-resumed', { samples: storedShard.samples });
 }
 
 function askToJoin(step: WorkerStep): void {
@@ -61,17 +62,18 @@ function askToJoin(step: WorkerStep): void {
 }
 
 /**
- * Accepts the shard in the message. With `kept`, the message carries none, because the worker has it on disk already.
+ * Accepts the shard in the message. With `kept`, the message carries no shard, because the worker already has it on
+ * disk.
  */
 function acceptShard(step: WorkerStep, { from, message }: EventOf<'JoinAccepted'>): void {
-  const earlier = step.state.held;
-  const held: StoredShard = {
+  const previousShard = step.state.held;
+  const storedShard: StoredShard = {
     aggregator: from,
-    shard: message.kept ? (earlier?.shard ?? null) : message.shard,
+    shard: message.kept ? (previousShard?.shard ?? null) : message.shard,
     samples: message.samples,
-    ...(earlier?.sealed && { sealed: earlier.sealed }),
+    ...(previousShard?.sealed && { sealed: previousShard.sealed }),
   };
-  step.set({ held, aggregator: from, ...resetOnAnswer });
+  step.set({ held: storedShard, aggregator: from, ...resetOnAnswer });
 }
 
 function saveShard(step: WorkerStep): void {
@@ -81,10 +83,10 @@ function saveShard(step: WorkerStep): void {
 
 /** Confirms that the shard is on disk. Only then may the aggregator count on this worker. */
 function confirmJoin(step: WorkerStep): void {
-  const { held, attempt, options } = step.state;
-  const assigned = present(held, 'the shard that was saved').samples;
+  const { held: storedShard, attempt, options } = step.state;
+  const assignedSamples = present(storedShard, 'the shard that was saved').samples;
   // A site has its own rows. The aggregator's number is only the most samples that the site may claim.
-  const samples = options.sites === undefined ? assigned : siteDataOf(options).samples;
+  const samples = options.sites === undefined ? assignedSamples : siteDataOf(options).samples;
   step.set({ attempt: 0, ...resetOnAnswer });
   step.observe('shard-stored', { samples });
   step.send(aggregatorOf(step.state), { kind: 'JoinConfirmed', attempt });
@@ -127,10 +129,10 @@ function sendSiteRefusal(step: WorkerStep, event: WorkerEvent): void {
 
 // Heartbeats.
 
-/** The report of the device is repeated after so many heartbeats, because a broken link or a restart loses it. */
+/** The report of the device is repeated after this many heartbeats, because a broken link or a restart loses it. */
 export const heartbeatsPerDeviceReport = 8;
 
-/** After so many submissions without a receipt, the worker concludes that it cannot reach its aggregator. */
+/** After this many submissions without a receipt, the worker concludes that it cannot reach its aggregator. */
 const submissionsUnansweredMax = 4;
 
 const nextHeartbeat = ({ heartbeats, round, answered }: WorkerContext) =>
@@ -157,8 +159,8 @@ export function reportFailure(step: WorkerStep): void {
 }
 
 /**
- * Asks a bootstrap for the aggregators, because the worker's own is silent. `probeAnotherAggregator` handles the
- * answer.
+ * Asks a bootstrap for the aggregators, because the worker's own aggregator is silent. `probeAnotherAggregator` handles
+ * the answer.
  */
 function requestAggregatorList(step: WorkerStep): void {
   step.set({ wondering: true });
@@ -171,13 +173,14 @@ function requestAggregatorList(step: WorkerStep): void {
  */
 function probeAnotherAggregator(step: WorkerStep, { message }: EventOf<'PeersFound'>): void {
   const { aggregator, submitted, round, heartbeats } = step.state;
-  const others = message.peers.filter((peer) => peer !== aggregator);
-  const other = others[choose(step.dice, 'another aggregator', Math.max(1, others.length))];
-  if (other === undefined) return;
+  const otherAggregators = message.peers.filter((peer) => peer !== aggregator);
+  const otherAggregator =
+    otherAggregators[choose(step.dice, 'another aggregator', Math.max(1, otherAggregators.length))];
+  if (otherAggregator === undefined) return;
   // A worker that cannot deliver its update claims to be a round behind, so that the other aggregator opens the round
   // for it, and takes the update.
   const isStuck = (submitted?.tries ?? 0) >= submissionsUnansweredMax;
-  step.send(other, { ...nextHeartbeat(step.state), round: isStuck ? round - 1 : round });
+  step.send(otherAggregator, { ...nextHeartbeat(step.state), round: isStuck ? round - 1 : round });
   step.set({ wondering: false, heartbeats: heartbeats + 1 });
 }
 
@@ -189,8 +192,8 @@ function pauseHeartbeats(step: WorkerStep, { from }: EventOf<'RestGranted'>): vo
 }
 
 /**
- * Answers `HeartbeatRequested` at once. A request does not show that heartbeats arrive, so a repeated one does not keep
- * the worker from looking for another aggregator.
+ * Answers `HeartbeatRequested` at once. A request does not show that heartbeats arrive, so repeated requests do not
+ * keep the worker from looking for another aggregator.
  */
 function answerHeartbeatRequest(step: WorkerStep, { from }: EventOf<'HeartbeatRequested'>): void {
   if (from !== step.state.aggregator) step.set({ aggregator: from, unheard: 0 });
@@ -207,9 +210,9 @@ export function reportDevice(step: WorkerStep): void {
 }
 
 function updateDeviceReport(step: WorkerStep, { device: reading }: EventOf<'deviceRead'>): void {
-  const { device: earlier, options } = step.state;
-  const device = reportAfter(earlier ?? fitReport, reading, options.selection?.devices ?? null);
-  if (device === earlier) return;
+  const { device: previousReport, options } = step.state;
+  const device = reportAfter(previousReport ?? fitReport, reading, options.selection?.devices ?? null);
+  if (device === previousReport) return;
   step.set({ device });
   step.observe('worker-device-changed', device);
   reportDevice(step);

@@ -71,8 +71,8 @@ export const isRowAccessAnswer = hasTicket('withdraw', 'open');
 export const isSpendingAnswer = hasTicket(countingTicket);
 export const isMaskingAnswer = hasTicket('mask');
 export const isScoreNoiseAnswer = ({ event }: WorkerArguments): boolean => isVaultAnswer(event) && answersScore(event);
-export const isSecureSumAnswer = (given: WorkerArguments): boolean =>
-  typeof ticketOf(given.event) === 'object' && !isScoreNoiseAnswer(given);
+export const isSecureSumAnswer = (guardArguments: WorkerArguments): boolean =>
+  typeof ticketOf(guardArguments.event) === 'object' && !isScoreNoiseAnswer(guardArguments);
 export const hasSecureAggregation = ({ context }: WorkerArguments): boolean =>
   context.options.secureAggregation !== undefined;
 
@@ -83,15 +83,15 @@ export const isRevocationAnswer = ({ event }: WorkerArguments): boolean =>
  * Whether the vault could not write to the disk while the worker joined or trained. A retry may succeed, unlike after
  * other refusals.
  */
-export function vaultFailedToSave(given: WorkerArguments): boolean {
+export function vaultFailedToSave(guardArguments: WorkerArguments): boolean {
   // `call` is the index of the refused call, or -1 if the disk has failed.
-  const hasDiskFailed = given.event.type === 'vaultRefused' && given.event.call < 0;
+  const hasDiskFailed = guardArguments.event.type === 'vaultRefused' && guardArguments.event.call < 0;
   return (
     hasDiskFailed &&
-    !isSecureSumAnswer(given) &&
-    !isRevocationAnswer(given) &&
-    !isSpendingAnswer(given) &&
-    !isScoreNoiseAnswer(given)
+    !isSecureSumAnswer(guardArguments) &&
+    !isRevocationAnswer(guardArguments) &&
+    !isSpendingAnswer(guardArguments) &&
+    !isScoreNoiseAnswer(guardArguments)
   );
 }
 
@@ -110,29 +110,29 @@ function restoreEnrolledRows(step: WorkerStep, { records }: EventOf<'restored'>)
  * are sealed already stay, so that another shard cannot bring other persons or fresh budgets.
  */
 export function storePrivately(step: WorkerStep): void {
-  const held = present(step.state.held, 'the shard to be saved');
-  const needsSealing = step.state.options.consent?.rows === 'dealt' && held.sealed === undefined;
-  if (needsSealing) step.vault('seal', sealingCall(learnerSiteOf(step.state), step.at, held.shard));
-  else saveWithoutPlaintext(step, held);
+  const storedShard = present(step.state.held, 'the shard to be saved');
+  const needsSealing = step.state.options.consent?.rows === 'dealt' && storedShard.sealed === undefined;
+  if (needsSealing) step.vault('seal', sealingCall(learnerSiteOf(step.state), step.at, storedShard.shard));
+  else saveWithoutPlaintext(step, storedShard);
 }
 
 function saveSealedRows(step: WorkerStep, event: VaultAnswer): void {
-  const held = present(step.state.held, 'the shard that was sealed');
+  const storedShard = present(step.state.held, 'the shard that was sealed');
   const rows = event.type === 'vaultDone' ? (event.results.at(-1) as BlobRef | null) : null;
-  saveWithoutPlaintext(step, { ...held, sealed: { rows, of: held.shard?.blob ?? null } });
+  saveWithoutPlaintext(step, { ...storedShard, sealed: { rows, of: storedShard.shard?.blob ?? null } });
 }
 
 function saveWithoutPlaintext(step: WorkerStep, stored: StoredShard): void {
-  const held = { ...stored, shard: null };
-  step.set({ held });
-  step.save(shardKey, held);
+  const storedShard = { ...stored, shard: null };
+  step.set({ held: storedShard });
+  step.save(shardKey, storedShard);
 }
 
 // A person revokes a consent while the worker runs, through the operation `privacy.revoke`.
 
 function revokeConsent(step: WorkerStep, operation: EventOf<'operation'>): void {
-  const { enrolled, held } = step.state;
-  step.issue(beginRevocation(enrolled ?? held?.sealed?.rows ?? null, operation, step.at));
+  const { enrolled, held: storedShard } = step.state;
+  step.issue(beginRevocation(enrolled ?? storedShard?.sealed?.rows ?? null, operation, step.at));
 }
 
 /**
@@ -152,12 +152,12 @@ const chargedPersonsOf = ({ opened, round }: WorkerContext): Access['paid'] =>
   opened?.round === round ? opened.paid : undefined;
 
 /**
- * The calls that add this round's steps to the vault's privacy accounting; none if an earlier attempt has added them.
+ * The calls that add this round's steps to the vault's privacy accounting; empty if an earlier attempt has added them.
  */
 function accountingCalls(context: WorkerContext): VaultCall[] {
   const { options, round } = context;
   // A site closes its accounting when it receives the finished model. Other workers are not sent that model, so they
-  // close theirs with the last round.
+  // close their accounting with the last round.
   const isFinished = options.sites === undefined && round > 1 && round === options.rounds;
   return chargedPersonsOf(context)
     ? []
@@ -230,7 +230,7 @@ export function publicFailureReason(event: EventOf<'computeFailed' | 'vaultRefus
  * Whether the site sends an update of zero when its training fails. A malicious aggregator can craft a model or a
  * learning rate with which one particular row makes the training fail. A visible failure would then reveal that row, in
  * spite of the noise of DP-FedAvg or the masks that the site's owner requires. Masks hide a zero update only if it
- * weighs as much as a real one, so the site must know its number of samples.
+ * weighs as much as a real update, so the site must know its number of samples.
  */
 export function hidesFailures({ options, requiresMasks }: WorkerContext): boolean {
   if (options.sites === undefined || followsNoPolicy(options)) return false;
@@ -244,7 +244,7 @@ export function mustHideFailure({ context, event }: WorkerArguments): boolean {
   return hasFailed && hidesFailures(context);
 }
 
-/** Starts the task that makes the update of zeros, with the weight of a real one (see `hidesFailures`). */
+/** Starts the task that makes the update of zeros, with the weight of a real update (see `hidesFailures`). */
 function computeZeroUpdate(step: WorkerStep): void {
   const { options, round, presence } = step.state;
   const warning = `a training of ${presence.self} has failed, and counts as an update of zero, which the others cannot tell`;
@@ -270,7 +270,7 @@ function askVaultToMask(step: WorkerStep): void {
     samples,
     privacy,
     ...(unreleased.length > 0 && { unreleased }),
-    // A site with its own limit on ε adds all of the noise itself, and does not rely on that of other workers.
+    // A site with its own limit on ε adds all of the noise itself, and does not rely on other workers' noise.
     ...(typeof epsilonMax === 'number' && { addsWholeNoise: true }),
     ...unitField(options),
   };
@@ -278,7 +278,8 @@ function askVaultToMask(step: WorkerStep): void {
 }
 
 /**
- * Replaces the update by the masked one. The worker sends these same bytes to every aggregator that asks in this round.
+ * Replaces the update by the masked update. The worker sends these same bytes to every aggregator that asks in this
+ * round.
  */
 function useMaskedUpdate(step: WorkerStep, { results }: EventOf<'vaultDone'>): void {
   const trained = present(step.state.trained, 'the result of a training');
@@ -298,7 +299,7 @@ function askVaultForSumAnswer(step: WorkerStep, { from, message: request }: Even
     return step.reject('foreignSum', from);
   }
   const checks = request.step === 'keys' ? checkingCalls(learnerSiteOf(step.state), step) : [];
-  const answering = answerSumRequest.call({
+  const answerCall = answerSumRequest.call({
     options: options.secureAggregation,
     self: presence.self,
     length: maskedLengthOf(options),
@@ -306,7 +307,7 @@ function askVaultForSumAnswer(step: WorkerStep, { from, message: request }: Even
     ...(trainingNumber !== undefined && { training: trainingNumber }),
   });
   const ticket: SumTicket = { from, round: request.round, attempt: request.attempt, step: request.step };
-  step.vault(ticket, ...checks, answering);
+  step.vault(ticket, ...checks, answerCall);
 }
 
 /** Passes the vault's answer, or its refusal, on to the aggregator that has asked. */
@@ -314,9 +315,9 @@ function sendSumAnswer(step: WorkerStep, event: VaultAnswer): void {
   const { from, ...sumStep } = event.ticket as SumTicket;
   if (event.type === 'vaultRefused') {
     if (event.reason === 'staleSum') return step.reject(event.reason, from);
-    const declined = { ...sumStep, reason: describeActRefusal(event.reason) };
-    step.observe('sum-declined', declined);
-    return step.send(from, { kind: 'SumDeclined', ...declined });
+    const refusal = { ...sumStep, reason: describeActRefusal(event.reason) };
+    step.observe('sum-declined', refusal);
+    return step.send(from, { kind: 'SumDeclined', ...refusal });
   }
   const { body, revealed } = event.results.at(-1) as ClientAnswer;
   if (revealed !== undefined) step.observe('shares-revealed', { round: sumStep.round, ...revealed });

@@ -33,11 +33,11 @@ function beginTrial(step: WorkerStep): void {
   if (!needsTrial(step.state)) return;
   const { start, batch } = step.state.options;
   // The worker's state and the batch size that a site chooses derive from its rows, so the trial uses neither.
-  const usual = trainingInput({ ...step.state, weights: start, round: 1, kept: null });
+  const regularInput = trainingInput({ ...step.state, weights: start, round: 1, kept: null });
   const input = {
-    ...usual,
+    ...regularInput,
     epochs: 1,
-    ...('steps' in usual && { steps: 1 }),
+    ...('steps' in regularInput && { steps: 1 }),
     batch: Math.max(2, batch),
     rate: trialRate,
   };

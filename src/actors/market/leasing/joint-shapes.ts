@@ -21,9 +21,12 @@ export function collectShapes(step: ChainStep, own: Own<LeasingState>, held: Hel
   const products = activeProducts(joint);
   const awaited = products.filter(({ id }) => !(id in shapes));
   if (awaited.length === 0) {
-    const told = products.map(({ id, shape }) => ({ product: id, encoding: shapes[id]!, rows: shape.rows }));
+    const productShapes = products.map(({ id, shape }) => ({ product: id, encoding: shapes[id]!, rows: shape.rows }));
     changeJoint(own, joint.id, { computing: [] });
-    return step.compute(chooseEncodingTask.name, joint.id, { shapes: told, start: joint.start } satisfies Shapes);
+    return step.compute(chooseEncodingTask.name, joint.id, {
+      shapes: productShapes,
+      start: joint.start,
+    } satisfies Shapes);
   }
 
   // Blocks are counted from the second request: the first after a restart may precede the newest head.

@@ -41,7 +41,7 @@ function labelOf(wanted: Wanted): string {
 
 /**
  * Requests a blob from its sources, unless the last request is too recent. The first retry comes after one status
- * period, and later ones after `retryTicks`. A bundle is large, so the first request for it goes to one source only.
+ * period, and later retries after `retryTicks`. A bundle is large, so the first request for it goes to one source only.
  */
 function requestBlob(scope: JobScope, wanted: Wanted, sources: readonly NodeId[]): void {
   const { step, own, job } = scope;
@@ -72,8 +72,8 @@ export const isFetchOverdue = (scope: JobScope): boolean =>
 /** Returns the job's data once a source has given a bundle that matches the job's terms, and asks for it until then. */
 export function fetchBundle(scope: JobScope, sources: readonly NodeId[]): BlobRef | undefined {
   const { id, terms } = scope.job;
-  const held = itemOf<BlobRef>(scope, bundleLabel);
-  if (held !== undefined) return held;
+  const heldBlob = itemOf<BlobRef>(scope, bundleLabel);
+  if (heldBlob !== undefined) return heldBlob;
   for (const node of sources) {
     const bundle = itemOf<BlobRef>(scope, unverifiedBundleLabel(node));
     if (bundle === undefined) continue;
@@ -83,16 +83,16 @@ export function fetchBundle(scope: JobScope, sources: readonly NodeId[]): BlobRe
     putItem(scope.own, id, bundleLabel, 0, bundle);
     return bundle;
   }
-  const untried = sources.filter((node) => itemOf(scope, unverifiedBundleLabel(node)) === undefined);
-  requestBlob(scope, { kind: 'BundleWanted', job: id }, untried);
+  const untriedSources = sources.filter((node) => itemOf(scope, unverifiedBundleLabel(node)) === undefined);
+  requestBlob(scope, { kind: 'BundleWanted', job: id }, untriedSources);
   return undefined;
 }
 
 /** Returns a blob from the folder, and asks the sources for it while it is missing. */
 function fetchBlob(scope: JobScope, wanted: Wanted, sources: readonly NodeId[]): BlobRef | undefined {
-  const held = itemOf<BlobRef>(scope, labelOf(wanted));
-  if (held === undefined) requestBlob(scope, wanted, sources);
-  return held;
+  const heldBlob = itemOf<BlobRef>(scope, labelOf(wanted));
+  if (heldBlob === undefined) requestBlob(scope, wanted, sources);
+  return heldBlob;
 }
 
 /** Returns the model state with this digest, and requests it from the sources while it is missing. */
@@ -117,28 +117,28 @@ export function ensureFitChecked(scope: JobScope, bundle: BlobRef, state: BlobRe
 }
 
 /** The request that a message answers, the blob in the message, and the largest size that such a blob may have. */
-function unpackAnswer(given: Given, limit: WitnessLimit): [Wanted, BlobRef, bytesMax: number] {
-  const { job } = given;
-  if (given.kind === 'BundleGiven') return [{ kind: 'BundleWanted', job }, given.bundle, bundleBytesMax];
+function unpackAnswer(answer: Given, limit: WitnessLimit): [Wanted, BlobRef, bytesMax: number] {
+  const { job } = answer;
+  if (answer.kind === 'BundleGiven') return [{ kind: 'BundleWanted', job }, answer.bundle, bundleBytesMax];
   // A blob is named by its digest, and the host has verified the bytes. So the name shows which state was sent.
-  if (given.kind === 'StateGiven') {
-    return [{ kind: 'StateWanted', job, state: given.state.blob }, given.state, witnessLimitOf(limit)];
+  if (answer.kind === 'StateGiven') {
+    return [{ kind: 'StateWanted', job, state: answer.state.blob }, answer.state, witnessLimitOf(limit)];
   }
-  return [{ kind: 'OpeningWanted', job, lease: given.lease, place: given.place }, given.opening, openingBytesMax];
+  return [{ kind: 'OpeningWanted', job, lease: answer.lease, place: answer.place }, answer.opening, openingBytesMax];
 }
 
 /**
  * Stores a blob that the party has requested from this node. Only a node's first answer counts, so that the node cannot
  * keep the party busy with checking one false blob after another.
  */
-export function receiveBlob(step: ChainStep, own: Own<PartyState>, from: NodeId, given: Given): void {
-  const folder = own.state.folders[given.job];
-  const [wanted, blob, bytesMax] = unpackAnswer(given, own.state.parameters);
+export function receiveBlob(step: ChainStep, own: Own<PartyState>, from: NodeId, answer: Given): void {
+  const folder = own.state.folders[answer.job];
+  const [wanted, blob, bytesMax] = unpackAnswer(answer, own.state.parameters);
   const label = labelOf(wanted);
   if (folder?.asking[label]?.nodes.includes(from) !== true) return step.reject('notAsked', { from });
   if (blob.bytes > bytesMax) return step.reject('tooLarge', { from });
   const itemLabel = label === bundleLabel ? unverifiedBundleLabel(from) : label;
-  putItem(own, given.job, itemLabel, leaseNumberOf(folder.job!), blob);
+  putItem(own, answer.job, itemLabel, leaseNumberOf(folder.job!), blob);
 }
 
 /** The node of the worker to which the job is offered now, if a proof has shown that node. */
@@ -162,13 +162,13 @@ function readCandidate(step: ChainStep, folder: Folder): void {
 export function queueBlobRequest(step: ChainStep, own: Own<PartyState>, from: NodeId, wanted: Wanted): void {
   const { folders, requests } = own.state;
   if (!(wanted.job in folders)) return step.reject('unknownJob', { from });
-  const fromSender = requests.filter((one) => one.from === from);
-  const isDuplicate = fromSender.some(
-    (one) => one.wanted.job === wanted.job && labelOf(one.wanted) === labelOf(wanted),
+  const sendersRequests = requests.filter((queued) => queued.from === from);
+  const isDuplicate = sendersRequests.some(
+    (queued) => queued.wanted.job === wanted.job && labelOf(queued.wanted) === labelOf(wanted),
   );
   if (isDuplicate) return;
-  const unserved = fromSender.filter(({ isServed }) => !isServed);
-  const isFull = requests.length >= requestsMax || unserved.length >= requestsOfNodeMax;
+  const unservedRequests = sendersRequests.filter(({ isServed }) => !isServed);
+  const isFull = requests.length >= requestsMax || unservedRequests.length >= requestsOfNodeMax;
   if (isFull && !isEntitled(folders[wanted.job]!, from, wanted)) {
     changeJobFolder(own, wanted.job, { isCrowded: true });
     return step.reject('rateLimited', { from });
@@ -176,7 +176,7 @@ export function queueBlobRequest(step: ChainStep, own: Own<PartyState>, from: No
   own.set({ requests: [...requests, { from, wanted, at: step.context.ticks, isServed: false }] });
 }
 
-/** Returns a role's opening of a sampled segment, or undefined while the role has none. */
+/** Returns a role's opening of a sampled segment, or undefined while the role has no such opening. */
 export type Opener = (scope: JobScope, place: number) => BlobRef | undefined;
 
 function prepareAnswer(scope: JobScope, wanted: Wanted, opener: Opener | undefined): Given | undefined {
@@ -194,8 +194,8 @@ function prepareAnswer(scope: JobScope, wanted: Wanted, opener: Opener | undefin
 }
 
 /**
- * Answers the queued requests that are entitled, and drops the expired ones. The others stay in the queue, because a
- * request may arrive before the proof that entitles its sender.
+ * Answers the queued requests that are entitled, and drops the expired requests. The other requests stay in the queue,
+ * because a request may arrive before the proof that entitles its sender.
  */
 export function serveBlobRequests(step: ChainStep, own: Own<PartyState>, opener: Opener | undefined): void {
   const { folders } = own.state;
@@ -214,9 +214,9 @@ export function serveBlobRequests(step: ChainStep, own: Own<PartyState>, opener:
       readCandidate(step, folder);
       return request;
     }
-    const given = prepareAnswer({ step, own, job }, wanted, opener);
-    if (given === undefined) return request;
-    step.send(from, given);
+    const answer = prepareAnswer({ step, own, job }, wanted, opener);
+    if (answer === undefined) return request;
+    step.send(from, answer);
     return { ...request, isServed: true };
   });
   own.set({ requests });

@@ -17,7 +17,7 @@ import { signerFor, type PartyState, type PendingTransaction } from './state.ts'
 
 /**
  * A member's stake and standing, as the ledger shows them. `memberAt` is the height of that proof, and 0 before the
- * first.
+ * first proof.
  */
 export type Bond = {
   readonly account: string;
@@ -39,8 +39,8 @@ export const takesPartInJob = ({ account }: PartyState, { offer, lease }: Market
   lease?.seats.some((seat) => seat.account === account) === true;
 
 /**
- * Handles a proof of the member's entry or of a job. A job's folder is dropped once neither entry shows the member in
- * that job, unless `holds` says that the member still has something of the job that other parties need.
+ * Handles a proof of the member's entry or of a job's entry. A job's folder is dropped once neither entry shows the
+ * member in that job, unless `holds` says that the member still has something of the job that other parties need.
  */
 export function takeMemberProof(
   step: ChainStep,
@@ -54,9 +54,9 @@ export function takeMemberProof(
     const member = value as Member | null;
     own.set({ member, memberAt: step.height });
     followJobs(step, own, member?.jobs ?? []);
-    for (const listed of member?.jobs ?? []) {
-      const { job } = own.state.folders[listed]!;
-      if (job !== null && !takesPartInJob(own.state, job)) read(step, marketJobKey(listed));
+    for (const listedJob of member?.jobs ?? []) {
+      const { job } = own.state.folders[listedJob]!;
+      if (job !== null && !takesPartInJob(own.state, job)) read(step, marketJobKey(listedJob));
     }
   } else if (id !== undefined) {
     const job = value as MarketJob | null;

@@ -18,7 +18,7 @@ import type { RequesterState } from './state.ts';
 export type ConsentStatus = RequesterState['consents'][Digest];
 
 /** Marks a consent whose first proof is awaited. requester.ts takes only the proofs of consents that it has listed. */
-const unproved: ConsentStatus = { standing: 'unknown', at: 0 };
+const unprovedStatus: ConsentStatus = { standing: 'unknown', at: 0 };
 
 /** Makes the manifest of a consent that begins now. Its hash depends on the time, so the caller must keep it. */
 export function createManifest(step: ChainStep, { account, options }: RequesterState, dataProduct: Digest): Consent {
@@ -35,8 +35,8 @@ export function requestConsentStatus(
   const { consents, endedAt: lastCallEndedAt } = own.state;
   const status = consents[hash];
   if (status === undefined) {
-    own.set({ consents: { ...consents, [hash]: { ...unproved } } });
-  } else if (status.at > unproved.at) {
+    own.set({ consents: { ...consents, [hash]: { ...unprovedStatus } } });
+  } else if (status.at > unprovedStatus.at) {
     // The requester's last call may have changed the status, but a revocation is final.
     if (status.at >= lastCallEndedAt || status.standing === 'revoked') return status;
   }
@@ -52,19 +52,21 @@ export const isRevokingAll = (step: ChainStep, { options: { revokeAt } }: Reques
 export const isStopping = (step: ChainStep, state: RequesterState, folder: Folder): boolean =>
   isRevokingAll(step, state) || stopIn(folder) !== undefined;
 
-/** The statuses to keep when a proof adds another: those of the owner's posts, and of jobs that are stopping. */
+/**
+ * The statuses to keep when a proof adds a status: the consents of the owner's posts, and of jobs that are stopping.
+ */
 export function neededConsents(step: ChainStep, state: RequesterState): RequesterState['consents'] {
   if (isRevokingAll(step, state)) return state.consents;
   const consentOf = (folder: Folder) => (stopIn(folder) === undefined ? postIn(folder)?.consent : folder.job?.consent);
-  const needed = new Set(Object.values(state.folders).map(consentOf));
-  return Object.fromEntries(Object.entries(state.consents).filter(([hash]) => needed.has(hash)));
+  const neededHashes = new Set(Object.values(state.folders).map(consentOf));
+  return Object.fromEntries(Object.entries(state.consents).filter(([hash]) => neededHashes.has(hash)));
 }
 
 /** Returns the next call for each job that is stopping, and asks for the proofs that such calls wait for. */
 export function prepareRevocations(step: ChainStep, own: Own<RequesterState>): PendingTransaction[] {
   const { folders } = own.state;
-  const stopping = Object.keys(folders).filter((id) => isStopping(step, own.state, folders[id]!));
-  return stopping.sort().flatMap((id) => prepareRevocation(step, own, folders[id]!) ?? []);
+  const stoppingJobs = Object.keys(folders).filter((id) => isStopping(step, own.state, folders[id]!));
+  return stoppingJobs.sort().flatMap((id) => prepareRevocation(step, own, folders[id]!) ?? []);
 }
 
 /**

@@ -3,7 +3,7 @@
  * method.
  *
  * A *piece* is one shard in one round. The ledger knows only the pieces, and each open piece has the folder of an
- * ordinary post. The job's own folder holds its plan and the end of each piece, and its progress follows from those.
+ * ordinary post. The job's own folder holds its plan and the end of each piece, from which its progress follows.
  */
 import { toBigInt, type Unsigned } from '../../../kernel/numbers/integers.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -21,21 +21,25 @@ import type { RequesterState } from './state.ts';
 
 export const planLabel = 'plan';
 /**
- * The item with the end of a piece. Items are erased in the order of their labels, and this one sorts after `plan`. So
- * a crash never leaves a plan that lacks the ends of its pieces.
+ * The label of the item with the end of a piece. Items are erased in the order of their labels, and this label sorts
+ * after `plan`. So a crash never leaves a plan that lacks the ends of its pieces.
  */
 export const pieceLabel = (piece: Digest): string => `result ${piece}`;
 
-/** The post of a sharded job. `number` is that of the requester's next ledger job at the time. */
+/**
+ * The post of a sharded job. `number` is the number that the requester's next ledger job had at the time of the post.
+ */
 export type ShardedPlan = Prepared &
   Pick<Post, 'name' | 'asked' | 'number'> & {
     readonly sharding: Sharding;
-    /** One for each shard, for all its rounds. */
+    /** One manifest for each shard, valid for all its rounds. */
     readonly manifests: readonly Consent[];
     readonly order: Omit<JobOrder, 'manifest'>;
   };
 
-/** A piece that has been posted. `state` is its last one, and is null unless it was funded and has ended. */
+/**
+ * A piece that has been posted. `state` is its last model state, and is null unless the piece was funded and has ended.
+ */
 export type PostedPiece = Place & {
   readonly summary: JobSummary;
   readonly state: BlobRef | null;
@@ -54,33 +58,33 @@ export const shardedIds = ({ folders }: RequesterState): Digest[] =>
     .filter((id) => shardedPlanIn(folders[id]) !== undefined)
     .sort();
 
-/** Whether the disk has the end of this ledger job as that of a piece. */
+/** Whether the disk has recorded the end of this ledger job as the end of a piece. */
 export function isFiledPiece({ folders, ended }: RequesterState, id: Digest): boolean {
   const label = pieceLabel(id);
   if (Object.values(folders).some(({ items }) => items[label]?.isSaved === true)) return true;
   return ended.some(({ summary }) => summary.sharding?.pieces.some(({ job }) => job === id));
 }
 
-/** Whether a folder without a post is that of a piece, which its sharded job will take up again. */
+/** Whether a folder without a post belongs to a piece, which its sharded job will take up again. */
 export function isLostPiece({ folders }: RequesterState, folder: Folder): boolean {
   if (postIn(folder) !== undefined) return false;
-  const manifests = Object.values(folders).flatMap((one) => shardedPlanIn(one)?.manifests ?? []);
+  const manifests = Object.values(folders).flatMap((otherFolder) => shardedPlanIn(otherFolder)?.manifests ?? []);
   return manifests.some(({ hash }) => hash === folder.job?.consent);
 }
 
-/** The pieces of an open sharded job, oldest first. One counts as open until its end is on the disk. */
+/** The pieces of an open sharded job, oldest first. A piece counts as open until its end is on the disk. */
 export function postedPiecesOf({ folders }: RequesterState, id: Digest): PostedPiece[] {
   const { items } = folders[id]!;
-  const ended = Object.entries(items)
+  const endedPieces = Object.entries(items)
     .filter(([label, { isSaved }]) => isSaved && label.startsWith(pieceLabel('')))
     .map(([, { value }]) => value as PostedPiece);
 
-  const open = Object.entries(folders).flatMap(([job, folder]): PostedPiece[] => {
+  const openPieces = Object.entries(folders).flatMap(([job, folder]): PostedPiece[] => {
     const post = postIn(folder);
     if (post?.piece?.of !== id || items[pieceLabel(job)]?.isSaved === true) return [];
     return [{ ...post.piece.place, summary: openSummary(job, post.number, folder), state: null }];
   });
-  return [...ended, ...open].sort((a, b) => a.summary.number - b.summary.number);
+  return [...endedPieces, ...openPieces].sort((a, b) => a.summary.number - b.summary.number);
 }
 
 /** Whether a piece ended as a draft, as it does while the requester is away. It has then cost only a fee. */
@@ -99,8 +103,8 @@ export function reservedTokens(state: RequesterState): bigint {
 
     const { sharding, order } = shardedPlanIn(state.folders[id])!;
     const pieces = postedPiecesOf(state, id);
-    const vacant = placesOf(sharding).filter((place) => isVacant(pieces, place));
-    const steps = vacant.reduce((sum, place) => sum + stepsOfPiece(sharding, place), 0);
+    const vacantPlaces = placesOf(sharding).filter((place) => isVacant(pieces, place));
+    const steps = vacantPlaces.reduce((sum, place) => sum + stepsOfPiece(sharding, place), 0);
     reserved += toBigInt(shareOf(plus(order.quote.escrow, order.quote.burned), steps, sharding.steps));
   }
   return reserved;
@@ -108,7 +112,10 @@ export function reservedTokens(state: RequesterState): bigint {
 
 const leaseStatuses: ReadonlySet<string> = new Set(['assigned', 'committed', 'revealed', 'disputed', 'resolved']);
 
-/** The status of the oldest piece with a lease. Without one, the job is `funded` from its first funded piece on. */
+/**
+ * The status of the oldest piece with a lease. If no piece has a lease, the job is `funded` from its first funded piece
+ * on.
+ */
 function openStatusOf(pieces: readonly PostedPiece[]): string {
   const statuses = pieces.map(({ summary }) => summary.status);
   const hasBegun = pieces.some(({ summary, state }) => summary.status === 'funded' || state !== null || summary.done);

@@ -235,8 +235,9 @@ export function take<Name extends TableName>(
 /** Notes why the attempt of a peer has failed. Null stands for a success. */
 export function noteAttempt(node: WorkNode, key: string, failure: string | null): void {
   const { [key]: previousFailure = null, ...otherFailures } = node.state.failures ?? {};
-  if (failure !== previousFailure)
+  if (failure !== previousFailure) {
     change(node, { failures: failure === null ? otherFailures : { ...otherFailures, [key]: failure } });
+  }
 }
 
 /** The entries whose keys begin with `prefix`, sorted by key. The prefix is removed from the keys. */

@@ -224,11 +224,12 @@ const trainingStart = operation({
     }
     const { inputs, classes, seed } = dataset;
     const before = !fresh && training?.dataset === dataset.id ? training : null;
-    const usual = { inputs, classes, seed, hidden: 0, epochs: 1, batch: 16, rate: 0.02 };
+    const defaultSettings = { inputs, classes, seed, hidden: 0, epochs: 1, batch: 16, rate: 0.02 };
     const isUntunedTable = dataset.name === 'csv' && epochs === undefined && rate === undefined && batch === undefined;
-    const fitted = isUntunedTable && fitToTable(Math.max(...dataset.shards.map(({ samples }) => samples)), usual);
+    const fitted =
+      isUntunedTable && fitToTable(Math.max(...dataset.shards.map(({ samples }) => samples)), defaultSettings);
     const settings = chooseModel(
-      { ...usual, ...fitted, ...before?.settings, ...defined({ epochs, batch, rate }) },
+      { ...defaultSettings, ...fitted, ...before?.settings, ...defined({ epochs, batch, rate }) },
       choice,
     );
     const unbuilt = settings.built === undefined ? settings.named?.model : undefined;

@@ -62,14 +62,14 @@ export function handleEvent(step: PeerStep, event: PeerEvent): void {
   const refusal = isOfLearner(event) ? handleLearnerEvent(step, event) : undefined;
   if (refusal !== undefined) return takeRefusal(step, refusal);
 
-  const ofCheckpoints = checkpointInputOf(event);
-  if (ofCheckpoints !== null) driveCheckpoints(step, ofCheckpoints);
+  const checkpointInput = checkpointInputOf(event);
+  if (checkpointInput !== null) driveCheckpoints(step, checkpointInput);
   if (event.type === 'restored') restorePeer(step, event.records);
   else if (event.type === 'saved' && event.key === lastStateKey) finishSaving(step, event.ticket, false);
   else if (event.type === 'saveFailed' && event.key === lastStateKey) finishSaving(step, event.ticket, true);
   else if (event.type === 'linkDown') loseLink(step, event.peer);
   else if (event.type === 'computed' || event.type === 'computeFailed') takeResult(step, event);
-  else if ('message' in event && ofCheckpoints === null) handleMessage(step, event.from, event.message);
+  else if ('message' in event && checkpointInput === null) handleMessage(step, event.from, event.message);
 }
 
 function handleMessage(step: PeerStep, from: NodeId, message: PeerMessage): void {

@@ -8,11 +8,11 @@ import type { PeerStep } from './step.ts';
 /** Ends this peer's training until its next start. The others hear `reason`, so it must quote nothing of the rows. */
 export function leaveOut(step: PeerStep, reason: string): void {
   const peer = step.state;
-  const told = toShortText(reason);
-  changeSite(step, { leftOut: { ...peer.site!.leftOut, [peer.self]: told } });
+  const shortReason = toShortText(reason);
+  changeSite(step, { leftOut: { ...peer.site!.leftOut, [peer.self]: shortReason } });
   step.set({ update: null, failures: 0 });
 
-  logRefusalRelease(step, { round: (peer.held?.round ?? 0) + 1, to: othersOf(peer), reason: told });
+  logRefusalRelease(step, { round: (peer.held?.round ?? 0) + 1, to: othersOf(peer), reason: shortReason });
   sendStatus(step, othersOf(peer));
 }
 

@@ -90,8 +90,9 @@ export function reviseSearch(step: PeerStep): void {
  */
 function groupWaitUs({ options, heard, speed }: Peer, input: MatchmakingInput): number {
   const samples = options.localSteps * options.batch;
-  const ofAsker = input.type === 'message' && input.message.kind === 'GroupAsked' ? [input.message.profile.speed] : [];
-  const trainingUs = patienceUs(samples, [speed, ...heard.map((one) => one.speed)]) || patienceUs(samples, ofAsker);
+  const askerSpeeds =
+    input.type === 'message' && input.message.kind === 'GroupAsked' ? [input.message.profile.speed] : [];
+  const trainingUs = patienceUs(samples, [speed, ...heard.map((one) => one.speed)]) || patienceUs(samples, askerSpeeds);
   return Math.max(trainingUs, doubled(options.groupWait, Math.max(0, ...heard.map(({ misses }) => misses))));
 }
 

@@ -1,6 +1,6 @@
 /**
- * How a peer gets its state: it makes the first one, recovers one from the shared checkpoints, computes the next one
- * after a round, or takes that of another peer.
+ * How a peer gets its state: it makes the first state, recovers a state from the shared checkpoints, computes the next
+ * state after a round, or takes another peer's state.
  */
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -36,12 +36,17 @@ import {
 import { openState, serveStateRequests } from './transfers.ts';
 import { finishTraining } from './updates.ts';
 
-/** The others may have left when a peer restarts after the last round, so it keeps that one state on its own disk. */
+/**
+ * The other peers may have left when a peer restarts after the last round, so it keeps the last state on its own disk.
+ */
 export const lastStateKey = 'swarm/last-state';
 
 type LastState = Held & { readonly stopped?: string };
 
-/** What a site delivers beside the model. It has a record of its own, so that a torn write cannot cost the model. */
+/**
+ * The key of what a site delivers beside the model. It is a separate record, so that a torn write cannot cost the
+ * model.
+ */
 const lastReportsKey = 'swarm/last-reports/1';
 type LastReports = Pick<SiteState, 'stepsCharged' | 'isByPerson' | 'reports'>;
 
@@ -78,7 +83,7 @@ export function driveCheckpoints(step: PeerStep, input: CheckpointInput): void {
   if (fetched.type === 'taken' && isBlobRef(fetched.state)) return openState(step, fetched.state, 'shares');
   // A swarm must not start again from the first weights while the holders of its checkpoint are only away.
   step.set({
-    hasRecovered: fetched.type !== 'lost' || peer.heard.some((one) => one.round > 0 && isCredible(peer, one)),
+    hasRecovered: fetched.type !== 'lost' || peer.heard.some((status) => status.round > 0 && isCredible(peer, status)),
   });
   if (peer.hasRecovered) proceed(step);
   else enterPhase(step, 'recovering', peer.options.heartbeatEvery);
@@ -91,7 +96,7 @@ function holdState(step: PeerStep, held: Held, steps: number): void {
   if (step.state.options.byzantine > 0) sendStatus(step);
 }
 
-/** A site evaluates its last state at once, so that the others have its figures before they leave. */
+/** A site evaluates its last state at once, so that the other sites have its metrics before they leave. */
 export function saveAndEvaluateIfLast(step: PeerStep): void {
   saveIfLast(step);
   if (step.state.options.sites !== undefined && holdsLastState(step.state)) evaluateHeldModel(step);
@@ -103,13 +108,13 @@ export function saveIfLast(step: PeerStep): void {
   const { held, site } = peer;
   if (peer.mustSave === true) step.set({ mustSave: false });
   if (held === null || !holdsLastState(peer)) return;
-  // Writing it again could tear the only copy.
+  // Writing the state again could tear its only copy.
   if (site !== undefined && peer.saved?.blob === held.state.blob) return;
 
   step.save(lastStateKey, { ...held, ...stoppedField(peer) } satisfies LastState, held.state.blob);
 }
 
-/** Saves the others' last figures and charges, which a site could not get again after a restart. */
+/** Saves the other sites' last metrics and charges, which this site could not get again after a restart. */
 export function saveLastReports(step: PeerStep): void {
   if (step.state.site === undefined) return;
   const record: LastReports = { ...knownSpending(step.state), reports: step.state.site.reports };
@@ -117,8 +122,8 @@ export function saveLastReports(step: PeerStep): void {
 }
 
 /**
- * Takes the disk's answer to the save of the last state, and tells the others that this peer has finished. They may
- * then leave, so a failed save is first retried until `linger` has passed once.
+ * Handles the disk's answer to the save of the last state, and tells the other peers that this peer has finished. They
+ * may then leave, so a failed save is first retried until `linger` has passed once.
  */
 export function finishSaving(step: PeerStep, ticket: string, hasFailed: boolean): void {
   const peer = step.state;
@@ -142,7 +147,7 @@ function finishOptimizerStep(step: PeerStep, held: Held, isWhole: boolean): void
   const holders = members.map((member) => member.peer);
   if (isEvaluated(options, round)) {
     if (options.sites !== undefined) openPool(step, holders);
-    // On a common test set, it is enough that one of the members that evaluate is honest.
+    // On a common test set, one honest evaluator is enough, so only `byzantine` + 1 members evaluate.
     if (options.sites !== undefined || holders.indexOf(self) <= options.byzantine) evaluateHeldModel(step);
   }
   driveCheckpoints(step, { type: 'keep', step: round, state: held.state, holders });
@@ -150,24 +155,30 @@ function finishOptimizerStep(step: PeerStep, held: Held, isWhole: boolean): void
 }
 
 /**
- * Takes a state from elsewhere, if it is better. The others are in the middle of their round, so the peer joins that
- * round with one local step. A site takes all steps, because its update counts by its rows.
+ * Takes a state from elsewhere, if it is better than this peer's state. The other peers are in the middle of their
+ * round, so this peer joins that round with one local step. A site takes all steps, because its update counts by its
+ * rows.
  */
-function takeState(step: PeerStep, offered: Held, from: NodeId): void {
+function takeState(step: PeerStep, offeredState: Held, from: NodeId): void {
   const peer = step.state;
   step.set({ hasRecovered: true });
-  const yields = yieldsTo(peer, offered.state.blob);
-  if (!yields && compareRanks(rankOf(offered), rankOf(peer.held!)) <= 0) {
+  const yields = yieldsTo(peer, offeredState.state.blob);
+  if (!yields && compareRanks(rankOf(offeredState), rankOf(peer.held!)) <= 0) {
     return abandonCatchUp(step, from, 'its state is no better');
   }
-  step.observe('swarm-state-taken', { round: offered.round, from, ...rankOf(offered), ...(yields && { yields }) });
+  step.observe('swarm-state-taken', {
+    round: offeredState.round,
+    from,
+    ...rankOf(offeredState),
+    ...(yields && { yields }),
+  });
   step.set({ base: null });
   if (isLeftOut(peer)) step.set({ catchUps: 0 });
-  holdState(step, offered, peer.local === undefined ? 1 : peer.options.localSteps);
+  holdState(step, offeredState, peer.local === undefined ? 1 : peer.options.localSteps);
   proceed(step);
 }
 
-/** Goes on with the state that the peer has, and ignores claims of better ones for one heartbeat. */
+/** Continues with the state that the peer has, and ignores claims of better states for one heartbeat. */
 export function abandonCatchUp(step: PeerStep, from: NodeId, why: string): void {
   step.observe('swarm-state-missed', { from, words: `${step.state.self} took no state from ${from}: ${why}` });
   step.set({ hasRecovered: true, trustsFrom: step.mono + step.state.options.heartbeatEvery });

@@ -5,7 +5,7 @@
  * optimiser (protocols/swarm/state). The peer's own context is `step.state`.
  *
  * A peer is `resting` after a failed task, `following` while it cannot train or awaits late sites, and `lingering`
- * after the last round, while others may still need its state.
+ * after the last round, while other peers may still need its state.
  */
 import { compute, type RoleEvent } from '../../../authoring/actors/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
@@ -60,24 +60,27 @@ export type Evaluation = { readonly round: number; readonly weights: BlobRef };
 
 /** What a peer with a local learner knows of all sites, itself included. */
 export type SiteState = {
-  /** By site, why it trains no more. */
+  /** For each site that no longer trains, the reason. */
   readonly leftOut: Readonly<Record<NodeId, string>>;
   /** The highest count of charged noisy steps that any heartbeat has named. */
   readonly stepsCharged: number;
   readonly isByPerson?: true;
-  /** Consecutive failed trainings. Under `result: full` uncharged ones count too; the name is a stored key. */
+  /**
+   * Consecutive failed trainings. Under `result: full`, uncharged trainings count too. The name stays because it is
+   * stored.
+   */
   readonly chargedFailures: number;
   readonly reports: ReportsBySite;
-  /** The models whose figures are awaited from `members`, the oldest first. */
+  /** The models whose metrics are awaited from `members`, the oldest first. */
   readonly pools: readonly (Evaluation & { readonly members: readonly NodeId[] })[];
   /** Since when too few sites for a group are present and able to train. */
   readonly tooFewSince: Micros | null;
   /** Why the training ends before its last round. */
   readonly stopped: string | null;
-  /** Under `result: full`: the digest of the first weights, and the others whose latest training has failed. */
+  /** Under `result: full`: the digest of the first weights, and the other sites whose latest training has failed. */
   readonly firstDigest?: string;
   readonly failing?: readonly NodeId[];
-  /** Under `figures: all`: what the last model's figures are compared with. */
+  /** Under `figures: all`: the earlier metrics with which the last model's metrics are compared. */
   readonly earlier?: EarlierFigures;
 };
 
@@ -95,11 +98,11 @@ export interface Peer {
   /** The number of tasks that have failed since the peer's last round. */
   readonly failures: number;
 
-  /** Both are absent without sites, consents and noise. */
+  /** `local` and `site` are absent in a training without sites, consents and noise. */
   readonly local?: LocalState;
   readonly site?: SiteState;
 
-  /** Both are null while the peer prepares. */
+  /** `shard` and `held`, the peer's present state, are null while the peer prepares. */
   readonly shard: OwnShard | null;
   readonly held: Held | null;
   readonly hasRecovered: boolean;
@@ -110,7 +113,7 @@ export interface Peer {
   readonly retreats: number;
   /** The state of the last round, once the disk has answered. */
   readonly saved: BlobRef | null;
-  /** The disk refused that state, and the next heartbeat tries again. */
+  /** Whether the disk has refused the state of the last round. The next heartbeat then tries again. */
   readonly mustSave?: boolean;
   readonly optimizerState: StoredOptimizerState | null;
   /** The error of compression, which is added to the next update (error feedback). */
@@ -120,7 +123,10 @@ export interface Peer {
   /** The number of local steps in the next training, and the measured speed in samples a second. */
   readonly steps: number;
   readonly speed: number;
-  /** The deadlines of the latest all-reduce are put off by `extendedUs`, and may be by `leftUs` more (grace.ts). */
+  /**
+   * The deadlines of the latest all-reduce are extended by `extendedUs`, and may be extended by `leftUs` more
+   * (grace.ts).
+   */
   readonly grace?: {
     readonly beganAt: Micros;
     readonly endedAt: Micros | null;
@@ -138,17 +144,18 @@ export interface Peer {
   /** How often `linger` has passed. */
   readonly lingers: number;
 
-  /** The peer that was asked for its state, and those whose late answer is still welcome. */
+  /** `donor` is the peer that was asked for its state. `asked` lists the peers whose late answer is still accepted. */
   readonly donor: NodeId | null;
   readonly asked: readonly NodeId[];
-  /** A state that has arrived. The peer opens it once enough others claim to hold the same. */
+  /** A state that has arrived. The peer opens it once enough other peers claim to hold the same state. */
   readonly offered: { readonly state: BlobRef; readonly from: NodeId } | null;
-  /** Requests for a state since the last group. */
+  /** The number of requests for a state since the last group. */
   readonly catchUps: number;
-  /** After a request in vain, claims of better states are ignored until then. */
+  /** After a request has brought no state, claims of better states are ignored until this time. */
   readonly trustsFrom: Micros;
-  /** By peer, the round of the state that it waits for, and the last state that it was given. */
+  /** For each peer, the round of the state that it waits for. */
   readonly wanted: Readonly<Record<NodeId, number>>;
+  /** For each peer, the last state that it was given. */
   readonly served: Readonly<Record<NodeId, { readonly digest: string; readonly at: Micros }>>;
 
   readonly matchmaking: Matchmaking;
@@ -176,7 +183,7 @@ export const rankOf = ({ samples, state }: Held): Rank => ({ samples, digest: st
 export const holdsLastState = ({ held, options, site }: Peer): boolean =>
   held !== null && (held.round >= options.rounds || typeof site?.stopped === 'string');
 
-/** Whether the peer only waits for others, with no task, transfer or all-reduce under way. */
+/** Whether the peer only waits for other peers, with no task, transfer or all-reduce under way. */
 export const isIdle = ({ phase }: Peer): boolean =>
   phase === 'grouping' || phase === 'following' || phase === 'lingering';
 

@@ -77,9 +77,9 @@ export function withCallChecks(
       const own = property.watches.includes(observation.kind)
         ? property.observe(state.memory, observation)
         : irrelevant;
-      const ofCall = judgeCall(state, observation);
+      const callOutcome = judgeCall(state, observation);
       const decides = own.applies && own.holds !== (property.kind === 'always');
-      return decides || !ofCall.applies ? own : ofCall;
+      return decides || !callOutcome.applies ? own : callOutcome;
     },
   };
 }

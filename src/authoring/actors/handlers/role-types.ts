@@ -21,17 +21,20 @@ export type FieldsIn<P extends Protocols, Table extends keyof Protocol['fields']
 
 /**
  * What `role` returns: a definition whose type remembers the parts, for `NodeOf`, `InputOf`, `ResultOf` and
- * `ObservationOf`. Any role can be assigned to a variable that holds another.
+ * `ObservationOf`. Any role can be assigned to a variable that holds another role.
  */
 export interface Role<_Parts = unknown> extends RoleDefinition {}
 
 type PartsOf<Source> = Source extends Role<infer Parts> ? Parts : Source;
-/** One part of a role or of its parts, or `Absent` if there is none that fits `Bound`. */
+/** The part `Name` of a role or of its parts, or `Absent` if there is no such part that fits `Bound`. */
 export type DeclaredPart<Source, Name extends string, Bound, Absent> =
   PartsOf<Source> extends { readonly [_ in Name]: infer Given extends Bound } ? Given : Absent;
 type ProtocolsOf<Source> = DeclaredPart<Source, 'protocol', Protocols, Protocol>;
 
-/** As a type of its own it is compared by its members, so a node with certain timers fits one that allows any. */
+/**
+ * A separate interface is compared by its members, so a node with certain timers fits a node type that allows any
+ * timer.
+ */
 interface HelperNode<T extends RoleTypes> extends RoleNode<T> {
   readonly self: RoleNode<T>['self'];
 }

@@ -194,8 +194,8 @@ const handlers: Readonly<Record<string, (step: StewardStep, event: never) => voi
 
 /** `name` is the role in the id that `stewardOf` gives. */
 export function defineSteward(name: string, extension?: StewardExtension): RoleDefinition {
-  const ofExtension = (extension?.parts ?? []) as readonly StewardPart[];
-  const parts = [...ofExtension, openingPart, registrarPart, joiningPart, changesPart, gossipPart];
+  const extensionParts = (extension?.parts ?? []) as readonly StewardPart[];
+  const parts = [...extensionParts, openingPart, registrarPart, joiningPart, changesPart, gossipPart];
   const { action } = stepActions(
     (state: Steward, event: StewardEvent): StewardStep => new StewardStep({ ...state }, event, parts),
     advance,

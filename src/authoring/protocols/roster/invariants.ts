@@ -108,8 +108,9 @@ const oneKeyPerInvitation: Property<Admissions & { signed: string[] }> = propert
       const key = data.keys[id]!;
       const fact = factOf(observation, `version ${data.version} gives ${id} the key ${key.slice(0, 8)}`);
       const firstAdmission = (state.keys[id] ??= { key, fact });
-      if (firstAdmission.key !== key)
+      if (firstAdmission.key !== key) {
         return violated(`the invitation of ${id} admitted two keys`, firstAdmission.fact, fact);
+      }
       if (!state.signed.includes(`${id} ${key}`)) state.signed.push(`${id} ${key}`);
     }
     return irrelevant;

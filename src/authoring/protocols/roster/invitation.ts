@@ -87,8 +87,11 @@ export function invitedEntries(
     id,
     invitation: { key: derivePublicKey(own, scheme), expires },
   });
-  const ofNode = fromHex(secret);
-  return [entryOf(node, ofNode), ...mates.map((id) => ({ ...entryOf(id, secretOfMate(ofNode, id)), beside: node }))];
+  const nodeSecret = fromHex(secret);
+  return [
+    entryOf(node, nodeSecret),
+    ...mates.map((id) => ({ ...entryOf(id, secretOfMate(nodeSecret, id)), beside: node })),
+  ];
 }
 
 export const formatRosterInvitation = (invitation: RosterInvitation): string =>

@@ -22,14 +22,14 @@ import { formatMisfits } from '../schemas/json-form.ts';
 export const signedRosterFormat = 2;
 /** The most members and open invitations at one time. */
 export const rosterMembersMax = 400;
-/** The most entries, with the removed ones. */
+/** The most entries, including removed entries. */
 export const entriesMax = 800;
 /** How often the registrar's key can be replaced. */
 export const spareKeysMax = 16;
 /**
- * Each of the registrar's keys signs only in its own range of so many versions. Whatever a replaced key signs is
- * therefore older than all that its successor signs, and everything that compares versions prefers the successor.
- * The first key has this limit even in a roster without spare keys, because a thief could simply leave them out.
+ * Each of the registrar's keys signs only in its own range of this many versions. Whatever a replaced key signs is
+ * therefore older than all that its successor signs, and everything that compares versions prefers the successor. The
+ * first key has this limit even in a roster without spare keys, because a thief could simply leave them out.
  */
 export const versionsPerKey = 1_000_000;
 
@@ -49,7 +49,9 @@ export const IsoTime = Schema.String.check(
     expected: 'a time such as 2030-01-31T12:00:00.000Z',
   }),
 );
-/** The outline of a multiaddr over TCP. A live node also has libp2p parse each one, before the registrar signs it. */
+/**
+ * The outline of a multiaddr over TCP. A live node also has libp2p parse each address before the registrar signs it.
+ */
 const addressPattern = /^(?=.{1,300}$)\/+(?:ip[46]|dns[46]?)\/[\w.:-]+\/tcp\/[\w./:-]+$/u;
 export const Addresses = Schema.Array(
   Schema.String.check(Schema.isPattern(addressPattern, { expected: 'an address such as /ip4/192.0.2.1/tcp/4001' })),
@@ -60,26 +62,28 @@ const RosterEntry = Schema.Struct({
   /** Absent until the node has joined. */
   publicKey: Schema.optionalKey(KeyHex),
   addresses: Schema.optionalKey(Addresses),
-  /** The public half of its invitation; absent for a node whose key `orrery deploy` made. */
+  /** The public half of the node's invitation; absent for a node whose key `orrery deploy` made. */
   invitation: Schema.optionalKey(Schema.Struct({ key: KeyHex, expires: IsoTime })),
-  /** Of a *mate*: the node whose machine it shares. The two join and are removed together. */
+  /** For a *mate*: the node whose machine it shares. The two nodes join and are removed together. */
   beside: Schema.optionalKey(Id),
-  /** The registrar's signature of the removal, which tells the node without showing it the roster. */
+  /** The registrar's signature of the removal. It proves the removal to the node without showing it the roster. */
   removed: Schema.optionalKey(SignatureHex),
 });
 export type RosterEntry = typeof RosterEntry.Type;
 
 const RoleTerms = Schema.Struct({
-  /** The roles that would not learn of a further node of this one. */
+  /** The roles that would not learn of a further node of this role. */
   unnoticedBy: Schema.Array(Schema.String),
-  /** Whether its nodes dial each other. */
+  /** Whether this role's nodes dial each other. */
   needsAddress: Schema.Boolean,
   needsMajority: Schema.Boolean,
   /** The roles of the mates that a further node of this role gets, such as its carrier. */
   mates: Schema.optionalKey(Schema.Array(Schema.String)),
-  /** Whether its nodes always run the deployed scenario, as a carrier's do, and so take no submitted work. */
+  /**
+   * Whether this role's nodes always run the deployed scenario, as a carrier's nodes do, and so take no submitted work.
+   */
   keepsScenario: Schema.optionalKey(Schema.Boolean),
-  /** Whether its nodes take submitted work from a registrar that is not of the role that asks for work. */
+  /** Whether this role's nodes take submitted work from a registrar whose role is not the role that asks for work. */
   takesWork: Schema.optionalKey(Schema.Boolean),
   /** Why no further node of this role could do its work. */
   whyFixed: Schema.optionalKey(Schema.String),
@@ -104,7 +108,7 @@ const SignedRoster = Schema.Struct({
 });
 export type SignedRoster = typeof SignedRoster.Type;
 
-/** What a signature covers. A signature for one `kind` is void for every other. */
+/** What a signature covers. A signature for one `kind` is invalid for every other kind. */
 export interface Document {
   readonly kind: string;
   readonly version: number;
@@ -122,14 +126,19 @@ export const isSignatureOf = (key: string, document: Document, signature: unknow
 /** The document that the registrar signs to remove a node. */
 export const removalOf = (id: NodeId): Document => ({ kind: 'removal', version: 1, body: id });
 
-/** A site signs this with its new key, to prove that it has it. `registrarKey` is the registrar's present key. */
+/**
+ * A site signs this with its new key, to prove that it holds that key. `registrarKey` is the registrar's present key.
+ */
 export const applicationOf = (registrarKey: string, id: NodeId): Document => ({
   kind: 'application',
   version: 1,
   body: [registrarKey, id],
 });
 
-/** The first key signs its spare keys apart from the roster, so that a node which missed that version can follow them. */
+/**
+ * The first key signs the spare keys separately from the roster, so that a node which missed that version of the roster
+ * can still verify them.
+ */
 export const documentOfKeys = (keys: readonly string[]): Document => ({
   kind: 'registrar-keys',
   version: 1,
@@ -248,7 +257,7 @@ export const isMember = ({ publicKey, removed }: RosterEntry): boolean =>
 
 type Peer = KeyedNode & { readonly addresses: readonly string[] };
 
-/** The entry must have a key. */
+/** The peer of a roster entry. The entry must have a key. */
 export const peerOfEntry = ({ id, publicKey, addresses = [] }: RosterEntry): Peer => ({
   id,
   publicKey: fromHex(publicKey!),

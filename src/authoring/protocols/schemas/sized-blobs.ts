@@ -8,7 +8,7 @@ import { isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 export type BlobSize = ((config: ValueMap) => number | undefined) & {
   /** Whether a value, such as a `Tensors`, states the size of its own blob. The required size does not apply to it. */
   readonly statesOwnSize?: (value: unknown) => boolean;
-  /** The most bytes that such a value may have, where that is more than the limit of any blob. */
+  /** The most bytes that such a value may have, if that exceeds the general limit of a blob. */
   readonly findOwnSizeMax?: (config: ValueMap) => number;
   /** What a user can do about a blob of another size. */
   readonly advice?: string;
@@ -38,35 +38,38 @@ export function listSchemas(ast: SchemaAST.AST): readonly SchemaAST.AST[] {
   return [ast, ...listParts(ast).flatMap(listSchemas)];
 }
 
-/** The `BlobSize` of a schema: the first one in it that requires a size, with the exceptions that the others make. */
+/**
+ * The `BlobSize` of a schema: the first `BlobSize` inside it that requires a size, with the exceptions of all the
+ * others.
+ */
 export function findBlobSize(ast: SchemaAST.AST): BlobSize | undefined {
   const sizes = listSchemas(ast).flatMap(
     ({ annotations }) => (annotations?.[blobSizeKey] as BlobSize | undefined) ?? [],
   );
-  const required = sizes.find(({ statesOwnSize }) => statesOwnSize === undefined);
+  const requiredSize = sizes.find(({ statesOwnSize }) => statesOwnSize === undefined);
   const exceptions = sizes.flatMap(({ statesOwnSize }) => statesOwnSize ?? []);
-  if (exceptions.length === 0) return required;
+  if (exceptions.length === 0) return requiredSize;
   const statesOwnSize = (value: unknown): boolean => exceptions.some((isException) => isException(value));
   const findOwnSizeMax = (config: ValueMap): number =>
     Math.max(...sizes.map((size) => size.findOwnSizeMax?.(config) ?? 0));
-  return Object.assign((config: ValueMap) => required?.(config), required, { statesOwnSize, findOwnSizeMax });
+  return Object.assign((config: ValueMap) => requiredSize?.(config), requiredSize, { statesOwnSize, findOwnSizeMax });
 }
 
 /** The most bytes that any blob of a schema with this `BlobSize` may have. */
 export function findLargestBlob(size: BlobSize, config: ValueMap): number {
-  const required = size(config) ?? limits.blobBytesMax;
-  if (size.statesOwnSize === undefined) return required;
-  return Math.max(required, limits.blobBytesMax, size.findOwnSizeMax?.(config) ?? 0);
+  const requiredBytes = size(config) ?? limits.blobBytesMax;
+  if (size.statesOwnSize === undefined) return requiredBytes;
+  return Math.max(requiredBytes, limits.blobBytesMax, size.findOwnSizeMax?.(config) ?? 0);
 }
 
-/** The first blob in a value that has another size than `bytes`, and does not state its own. */
+/** The first blob in a value whose size differs from `bytes`, except in values that state their own size. */
 export function findBlobOfOtherSize(value: Value, bytes: number, size: BlobSize): BlobRef | undefined {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return undefined;
   if (isBlobRef(value)) return value.bytes === bytes ? undefined : value;
   if (size.statesOwnSize?.(value) === true) return undefined;
   for (const part of Object.values(value)) {
-    const found = findBlobOfOtherSize(part as Value, bytes, size);
-    if (found !== undefined) return found;
+    const foundBlob = findBlobOfOtherSize(part as Value, bytes, size);
+    if (foundBlob !== undefined) return foundBlob;
   }
   return undefined;
 }

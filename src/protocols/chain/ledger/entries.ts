@@ -20,12 +20,15 @@ export const entryAt = <Entry extends Value>(state: StateTree, key: Key<Entry>):
   valueAt(state, key) as Entry | undefined;
 
 /**
- * `nonce` is that of the account's next transaction, and `last` is the id of its latest one; it means nothing at nonce
- * 0.
+ * `nonce` is the nonce of the account's next transaction. `last` is the id of its latest transaction, and means nothing
+ * while `nonce` is 0.
  */
 export type AccountEntry = { readonly balance: Unsigned; readonly nonce: number; readonly last: Digest | null };
 
-/** `amount` is what slashing has left. `until` is the height of its release; null while the stake still votes. */
+/**
+ * Stake that is being released. `amount` is what slashing has left of it. `until` is the height of its release; null
+ * while the stake still votes.
+ */
 export type Unbonding = {
   readonly lock: Digest;
   readonly amount: Unsigned;
@@ -36,30 +39,35 @@ export type Unbonding = {
 export type StakeEntry = {
   readonly bonded: Unsigned;
   readonly unbonding: readonly Unbonding[];
-  /** What was bonded before a height, ascending, as far as active proposals need it. */
+  /**
+   * The amounts that were bonded before certain heights, in ascending order, as far back as active proposals need them.
+   */
   readonly past: readonly { readonly before: number; readonly bonded: Unsigned }[];
   /** The active proposals on which the account has voted. */
   readonly voted: readonly Digest[];
 };
 
-/** Epochs in which a validator voted with one power. `to` is null while they last. */
+/** A range of epochs in which a validator voted with the same power. `to` is null while the term lasts. */
 export type Term = { readonly from: number; readonly to: number | null; readonly power: number };
 
 export type ValidatorEntry = {
   readonly node: NodeId;
   readonly key: string;
-  /** The first epoch in which `key` may vote. It is absent unless that key has replaced another. */
+  /** The first epoch in which `key` may vote. It is absent unless that key has replaced an earlier key. */
   readonly keySince?: number;
-  /** The height from which it may unjail; null unless it is jailed. */
+  /** The height from which the validator may unjail itself; null unless it is jailed. */
   readonly jailedUntil: number | null;
-  /** It voted twice, and is never elected or slashed again. */
+  /** Whether the validator has voted twice. If so, it is never elected or slashed again. */
   readonly isTombstoned: boolean;
-  /** Its turns as leader since the oldest miss in the window: `x` is missed and `.` is taken. */
+  /**
+   * The validator's turns as leader since its oldest miss in the window: `x` is a missed turn, and `.` a turn that it
+   * took.
+   */
   readonly turns: string;
   readonly terms: readonly Term[];
 };
 
-/** A vote key that its account has replaced. It answers only for votes in the epochs `from` to `to`. */
+/** A vote key that its account has replaced. The key is liable only for votes in the epochs `from` to `to`. */
 export type ReplacedKeyEntry = {
   readonly node: NodeId;
   readonly from: number;
@@ -67,7 +75,7 @@ export type ReplacedKeyEntry = {
   readonly isSlashed: boolean;
 };
 
-/** The score at height `at`. `decayed` of reputation.ts gives that of a later height. */
+/** The score at height `at`. `decayed` in reputation.ts computes the score at a later height. */
 export type ReputationEntry = { readonly score: number; readonly at: number };
 
 /** `staked` is the sum of all bonded stake. */
@@ -109,23 +117,23 @@ export type ProposalEntry = {
   readonly title: string;
   readonly changes: readonly ParameterChange[];
   readonly status: ProposalStatus;
-  /** What is still locked. */
+  /** The part of the deposit that is still locked. */
   readonly deposit: Unsigned;
-  /** Null if the council scheduled it. */
+  /** Null if the council scheduled the proposal. */
   readonly poll: Poll | null;
-  /** The block at whose end it is executed; null until it is queued. */
+  /** The block at whose end the proposal is executed; null until the proposal is queued. */
   readonly executesAt: number | null;
 };
 
 export type JobEntry = {
   readonly sponsor: string;
   readonly status: 'open' | 'finished' | 'expired';
-  /** The current model: that of round `round`, or the first one while `round` is 0. */
+  /** The current model: the model of round `round`, or the first model while `round` is 0. */
   readonly model: Digest;
   /** The last closed round. */
   readonly round: number;
   readonly rounds: number;
-  /** Of each round. */
+  /** The reward for each round. */
   readonly reward: Unsigned;
   readonly escrow: Unsigned;
   /** The last block that may close a round. */
@@ -156,8 +164,8 @@ export type RoundEntry = {
 };
 
 /**
- * What one account has paid another for receipts: in all, and for its latest serial numbers. Those below `floor` have
- * expired.
+ * What one account has paid another for receipts: in total, and for each of the latest serial numbers. Serial numbers
+ * below `floor` have expired.
  */
 export type TabEntry = {
   readonly floor: number;
@@ -184,7 +192,7 @@ export const proposalKey = (proposal: Digest): Key<ProposalEntry> => `proposal/$
 export const epochEndKey = (epoch: number): Key<number> => `epoch/${epoch}`;
 /** The accounts whose unbonding stake a block releases. */
 export const releasesKey = (height: number): Key<readonly string[]> => `releases/${height}`;
-/** The open jobs whose deadline a block is. */
+/** The open jobs whose deadline is this height. */
 export const deadlinesKey = (height: number): Key<readonly Digest[]> => `deadlines/${height}`;
 
 export const chainKey: Key<ChainEntry> = 'chain';
@@ -202,7 +210,7 @@ export const candidatesKey: Key<readonly string[]> = 'candidates';
 /** Active and queued proposals, oldest first. */
 export const openProposalsKey: Key<readonly Digest[]> = 'proposals';
 
-/** What a key may be, or begin with before a slash. */
+/** The possible first segments of a key, up to its first slash. */
 export const keyKinds: readonly string[] = [
   accountKey(''),
   stakeKey(''),

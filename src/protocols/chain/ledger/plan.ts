@@ -72,10 +72,10 @@ export function planOf(options: LedgerOptions, cast: Cast): GenesisPlan {
     node,
     stake: Object.hasOwn(stakes, node) ? amountAt(['stakes', node], stakes[node]!) : amountAt(['stake'], options.stake),
   }));
-  const usual = amountAt(['balance'], options.balance);
+  const defaultBalance = amountAt(['balance'], options.balance);
   // With a balance of 0 and listed validators the genesis does not depend on `nodes`, so a deployed network can grow.
   const funded =
-    usual === 0
+    defaultBalance === 0
       ? []
       : [
           ...idsOf('validator'),
@@ -83,7 +83,7 @@ export function planOf(options: LedgerOptions, cast: Cast): GenesisPlan {
           ...idsOf('contributor'),
           ...idsOf('light-client').slice(0, fundedLightClientsMax),
         ];
-  const balances = new Map([...nodes, ...funded].map((name) => [name, usual]));
+  const balances = new Map([...nodes, ...funded].map((name) => [name, defaultBalance]));
   for (const [name, written] of Object.entries(options.balances)) {
     balances.set(name, amountAt(['balances', name], written));
   }

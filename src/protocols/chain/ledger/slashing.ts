@@ -14,17 +14,17 @@ import { holderOfKey } from './vote-keys.ts';
  */
 function slash(draft: Draft, { account, node, power }: Member, offence: Offence, epoch: number, view: number): void {
   const { stakePerPower, doubleVoteSlashBps, downtimeSlashBps } = draft.parameters;
-  const held = stakeOf(draft, account);
+  const stakeEntry = stakeOf(draft, account);
   const stake = shareOf(stakePerPower, power, 1);
   const rateBps = offence === 'doubleVote' ? doubleVoteSlashBps : downtimeSlashBps;
-  const unbonding = sumOf(held.unbonding.map((one) => one.amount));
-  const amount = least(shareOf(stake, rateBps), plus(held.bonded, unbonding));
-  const ofBonded = least(amount, held.bonded);
-  let rest = minus(amount, ofBonded);
-  const left = held.unbonding.toReversed().map((one) => {
-    const taken = least(rest, one.amount);
-    rest = minus(rest, taken);
-    return { ...one, amount: minus(one.amount, taken), slashed: plus(one.slashed, taken) };
+  const unbonding = sumOf(stakeEntry.unbonding.map((entry) => entry.amount));
+  const amount = least(shareOf(stake, rateBps), plus(stakeEntry.bonded, unbonding));
+  const takenFromBonded = least(amount, stakeEntry.bonded);
+  let stillToTake = minus(amount, takenFromBonded);
+  const slashedUnbonding = stakeEntry.unbonding.toReversed().map((lock) => {
+    const takenFromLock = least(stillToTake, lock.amount);
+    stillToTake = minus(stillToTake, takenFromLock);
+    return { ...lock, amount: minus(lock.amount, takenFromLock), slashed: plus(lock.slashed, takenFromLock) };
   });
   draft.emit('validator-slashed', {
     account,
@@ -34,12 +34,12 @@ function slash(draft: Draft, { account, node, power }: Member, offence: Offence,
     view,
     stake,
     rateBps,
-    bonded: held.bonded,
+    bonded: stakeEntry.bonded,
     unbonding,
     amount,
   });
-  draft.set(stakeKey(account), { ...held, unbonding: left.toReversed() });
-  if (ofBonded !== 0) setBonded(draft, account, minus(held.bonded, ofBonded));
+  draft.set(stakeKey(account), { ...stakeEntry, unbonding: slashedUnbonding.toReversed() });
+  if (takenFromBonded !== 0) setBonded(draft, account, minus(stakeEntry.bonded, takenFromBonded));
   draft.addTo('burned', amount);
   moveReputation(draft, account, -1, amount);
   reviewCandidate(draft, account);
@@ -60,15 +60,15 @@ export function punishDoubleVote(draft: Draft, { key, first, second }: Evidence)
   const account = draft.get(ownerKey(key));
   if (account === undefined) return 'unknownKey';
   const validator = draft.need(validatorKey(account));
-  const replaced = draft.get(replacedKey(key));
-  if (validator.isTombstoned || replaced?.isSlashed === true) return 'alreadySlashed';
+  const replacedKeyEntry = draft.get(replacedKey(key));
+  if (validator.isTombstoned || replacedKeyEntry?.isSlashed === true) return 'alreadySlashed';
   const { epoch, view } = first.ballot;
   if (epoch < draft.need(chainKey).oldestEpoch) return 'evidenceExpired';
   const term = validator.terms.find(({ from, to }) => from <= epoch && epoch <= (to ?? draft.parent.set.epoch));
   const node = holderOfKey(draft, validator, key, epoch);
   if (term === undefined || node === undefined) return 'notInEpoch';
-  if (replaced !== undefined && draft.parent.set.members.every((member) => member.key !== key)) {
-    draft.set(replacedKey(key), { ...replaced, isSlashed: true });
+  if (replacedKeyEntry !== undefined && draft.parent.set.members.every((member) => member.key !== key)) {
+    draft.set(replacedKey(key), { ...replacedKeyEntry, isSlashed: true });
   } else {
     draft.set(validatorKey(account), { ...validator, isTombstoned: true });
   }
@@ -94,15 +94,20 @@ function noteTurn(draft: Draft, member: Member, view: number, turn: 'x' | '.'): 
 }
 
 /**
- * A certificate holds only the fastest quorum, so downtime is judged by the views that a block skips. One block charges
- * a leader with one miss at most: a long gap is an outage of the network, and the work stays bounded.
+ * Records which leaders have missed their turns. A certificate holds only the fastest quorum, so downtime is judged by
+ * the views that a block skips. One block charges a leader with at most one miss, because a long gap is an outage of
+ * the network, and so that the work stays bounded.
  */
 export function judgeTurns(draft: Draft, view: number): void {
   const { header, set } = draft.parent;
-  const first = Math.max(header.epoch === set.epoch ? header.view + 1 : 1, view - set.members.length);
-  const missed = new Map<number, number>();
-  for (let skipped = first; skipped < view; skipped += 1) missed.set(leaderOf(set, skipped), skipped);
+  const firstView = Math.max(header.epoch === set.epoch ? header.view + 1 : 1, view - set.members.length);
+  const missedViewByLeader = new Map<number, number>();
+  for (let skippedView = firstView; skippedView < view; skippedView += 1) {
+    missedViewByLeader.set(leaderOf(set, skippedView), skippedView);
+  }
   const proposer = leaderOf(set, view);
-  for (const [leader, skipped] of missed) if (leader !== proposer) noteTurn(draft, set.members[leader]!, skipped, 'x');
+  for (const [leader, skippedView] of missedViewByLeader) {
+    if (leader !== proposer) noteTurn(draft, set.members[leader]!, skippedView, 'x');
+  }
   noteTurn(draft, set.members[proposer]!, view, '.');
 }

@@ -22,10 +22,10 @@ export function turnsOf(members: readonly Member[], work: UsefulWork, { workBps,
   const allPower = members.reduce((sum, { power }) => sum + BigInt(power), 0n);
   const allWork = work.all === 0 ? 1n : toBigInt(work.all);
   const weights = members.map(({ account, power }) => {
-    const ofPower = BigInt(power) * allWork;
-    const ofWork = toBigInt(work.credited[account] ?? 0) * allPower;
-    const earned = whole * ofPower + BigInt(workBps) * ofWork;
-    const cap = BigInt(capBps) * ofPower;
+    const powerShare = BigInt(power) * allWork;
+    const workShare = toBigInt(work.credited[account] ?? 0) * allPower;
+    const earned = whole * powerShare + BigInt(workBps) * workShare;
+    const cap = BigInt(capBps) * powerShare;
     return earned < cap ? earned : cap;
   });
   const allWeight = weights.reduce((sum, weight) => sum + weight);

@@ -30,7 +30,7 @@ const Motion = Schema.Struct({
   ),
   changes: described(Schema.Record(Schema.String, CountSchema), 'New values, by parameter of `ledger`.'),
 });
-const ofRound = {
+const roundFields = {
   job: described(Label, 'The step that posted the job.'),
   round: described(between(1, roundsMax), 'Counts from 1.'),
 };
@@ -89,7 +89,7 @@ const actionWords = {
   ),
   contribute: optional(
     Schema.Struct({
-      ...ofRound,
+      ...roundFields,
       base: described(Label, 'The model that was trained.'),
       update: described(Label, 'The result.'),
       samples: described(between(1, samplesMax), 'Its weight in the pay.'),
@@ -98,7 +98,7 @@ const actionWords = {
   ),
   closeRound: optional(
     Schema.Struct({
-      ...ofRound,
+      ...roundFields,
       model: described(Label, 'The new model.'),
       accepted: described(listOf(Name, acceptedMax), 'The contributors.'),
     }),

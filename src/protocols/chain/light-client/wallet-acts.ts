@@ -12,8 +12,8 @@ import { bytesToSign, transactionId, type Action, type Transaction } from '../le
 import type { Digest } from '../simplex/votes.ts';
 
 /**
- * One thing that the owner wants done once, by its number within the account. The purse remembers how a labelled one
- * ended.
+ * One action that the owner wants done once, with its number within the account. For an order with a label, the purse
+ * remembers how it ended.
  */
 export type Order = { readonly number: number; readonly label: string | null };
 
@@ -31,9 +31,9 @@ export type Slot = {
 };
 
 export type Purse = {
-  /** Above the number of every order so far. */
+  /** The next free number: higher than the number of every order so far. */
   readonly taken: number;
-  /** Above every nonce that a proof has shown as used. */
+  /** Higher than every nonce that a proof has shown as used. */
   readonly nonce: number;
   readonly refused: number;
   readonly slots: readonly Slot[];
@@ -41,7 +41,7 @@ export type Purse = {
   readonly ended: { readonly [label: string]: Digest | null };
 };
 
-/** Rivals of other orders that a slot remembers. */
+/** The most rivals of other orders that a slot remembers. */
 const rivalsMax = 8;
 
 export const pursePrefix = 'wallet/';
@@ -49,11 +49,11 @@ export const pursePrefix = 'wallet/';
 export const firstOrderHandle = 'chain/first-order';
 
 function purseIn(vault: ActContext, name: string): Purse {
-  const kept = vault.get(pursePrefix + name) as Purse | undefined;
-  return kept ?? { taken: Number(vault.get(firstOrderHandle) ?? 0), nonce: 0, refused: 0, slots: [], ended: {} };
+  const storedPurse = vault.get(pursePrefix + name) as Purse | undefined;
+  return storedPurse ?? { taken: Number(vault.get(firstOrderHandle) ?? 0), nonce: 0, refused: 0, slots: [], ended: {} };
 }
 
-function keep(vault: ActContext, name: string, purse: Purse): Purse {
+function storePurse(vault: ActContext, name: string, purse: Purse): Purse {
   vault.put(pursePrefix + name, purse, 'disk');
   return purse;
 }
@@ -69,10 +69,10 @@ const signedOf = ({ transaction, order }: Slot): Signed => ({ id: transactionId(
 /** Every transaction that may take the nonce of a slot. */
 export const candidatesOf = (slot: Slot): readonly Signed[] => [signedOf(slot), ...slot.rivals];
 
-/** A mempool replaces a transaction only by one that pays more. */
-function feeAbove({ transaction: { fee: before } }: Slot, fee: Unsigned): Unsigned {
-  const raised = plus(plus(before, shareOf(before, 1, 10)), 1);
-  return isLess(fee, raised) ? raised : fee;
+/** The fee of a replacement. A mempool replaces a transaction only by a transaction that pays more. */
+function feeAbove({ transaction: { fee: previousFee } }: Slot, fee: Unsigned): Unsigned {
+  const raisedFee = plus(plus(previousFee, shareOf(previousFee, 1, 10)), 1);
+  return isLess(fee, raisedFee) ? raisedFee : fee;
 }
 
 /** A deployed node finds the account in the genesis. */
@@ -97,26 +97,26 @@ export const openPurse = defineAct(
   }),
 );
 
-/** `nonce` is the account's next one by the newest proof. */
+/** `nonce` is the account's next nonce according to the newest proof. */
 export type Ordered = { readonly name: string; readonly order: Order; readonly nonce: number; readonly fee: Unsigned };
 
 export function placeOrder(vault: ActContext, { name, order, nonce, fee }: Ordered, action: Action): Purse {
   const purse = purseIn(vault, name);
-  const last = purse.slots.at(-1);
+  const lastSlot = purse.slots.at(-1);
   const taken = Math.max(purse.taken, order.number + 1);
-  if (last?.isWithdrawn === true) {
-    const transaction = signAction(vault, name, last.transaction.nonce, feeAbove(last, fee), action);
-    const slot = { order, transaction, rivals: candidatesOf(last).slice(0, rivalsMax), isWithdrawn: false };
-    return keep(vault, name, { ...purse, taken, slots: [...purse.slots.slice(0, -1), slot] });
+  if (lastSlot?.isWithdrawn === true) {
+    const transaction = signAction(vault, name, lastSlot.transaction.nonce, feeAbove(lastSlot, fee), action);
+    const slot = { order, transaction, rivals: candidatesOf(lastSlot).slice(0, rivalsMax), isWithdrawn: false };
+    return storePurse(vault, name, { ...purse, taken, slots: [...purse.slots.slice(0, -1), slot] });
   }
   const transaction = signAction(
     vault,
     name,
-    last === undefined ? Math.max(nonce, purse.nonce) : last.transaction.nonce + 1,
+    lastSlot === undefined ? Math.max(nonce, purse.nonce) : lastSlot.transaction.nonce + 1,
     fee,
     action,
   );
-  return keep(vault, name, {
+  return storePurse(vault, name, {
     ...purse,
     taken,
     slots: [...purse.slots, { order, transaction, rivals: [], isWithdrawn: false }],
@@ -137,21 +137,24 @@ export const signTransfer = defineAct('wallet/sign-transfer', (input: Ordered & 
   return placeOrder(vault, input, { type: 'transfer', to, amount: input.amount });
 });
 
-/** Signs again what pays less than `fee`. The nonces stay, so only one transaction of each order can be executed. */
+/**
+ * Signs again each transaction that pays less than `fee`. The nonces stay, so only one transaction of each order can be
+ * executed.
+ */
 export const raiseFees = defineAct(
   'wallet/raise-fees',
   ({ name, fee }: Pick<Ordered, 'name' | 'fee'>, vault): Purse => {
     const purse = purseIn(vault, name);
     const slots = purse.slots.map((slot) => {
-      const { nonce, action, fee: paid } = slot.transaction;
-      if (slot.isWithdrawn || !isLess(paid, fee)) return slot;
+      const { nonce, action, fee: paidFee } = slot.transaction;
+      if (slot.isWithdrawn || !isLess(paidFee, fee)) return slot;
       return {
         ...slot,
         transaction: signAction(vault, name, nonce, feeAbove(slot, fee), action),
         rivals: candidatesOf(slot),
       };
     });
-    return keep(vault, name, { ...purse, slots });
+    return storePurse(vault, name, { ...purse, slots });
   },
 );
 
@@ -163,34 +166,44 @@ export const withdrawOrder = defineAct('wallet/withdraw', ({ name }: { readonly 
   const purse = purseIn(vault, name);
   const slot = purse.slots[0]!;
   const ended = withEndedOrder(purse, slot.order, null);
-  return keep(vault, name, { ...purse, refused: purse.refused + 1, ended, slots: [{ ...slot, isWithdrawn: true }] });
+  return storePurse(vault, name, {
+    ...purse,
+    refused: purse.refused + 1,
+    ended,
+    slots: [{ ...slot, isWithdrawn: true }],
+  });
 });
 
 /** What a proof shows of an account: its next nonce, and its latest transaction. */
 export type Shown = { readonly nonce: number; readonly last: Digest | null };
 
 /**
- * The transaction that took a used nonce; undefined if it is none of this wallet. A proof names only the latest one.
- * Below it, the wallet relies on being the only one that signs for the account.
+ * The transaction that took a used nonce; undefined if this wallet did not sign it. A proof names only the latest
+ * transaction. For earlier nonces, the wallet relies on being the account's only signer.
  */
 export function winnerOf(slot: Slot, { nonce, last }: Shown): Signed | undefined {
   if (slot.transaction.nonce === nonce - 1) return candidatesOf(slot).find(({ id }) => id === last);
   return slot.isWithdrawn ? undefined : signedOf(slot);
 }
 
-/** Removes the slots whose nonces are used. An order that lost its nonce to another transaction gets a new one. */
+/** Removes the slots whose nonces are used. An order that lost its nonce to another transaction gets a new nonce. */
 export const settleOrders = defineAct(
   'wallet/settle',
   (input: Shown & { readonly name: string; readonly fee: Unsigned }, vault): Purse => {
     const { name, nonce, fee } = input;
-    const before = purseIn(vault, name);
-    const used = before.slots.filter(({ transaction }) => transaction.nonce < nonce);
-    let { ended } = before;
-    for (const winner of used.map((slot) => winnerOf(slot, input))) {
+    const purseBefore = purseIn(vault, name);
+    const usedSlots = purseBefore.slots.filter(({ transaction }) => transaction.nonce < nonce);
+    let { ended } = purseBefore;
+    for (const winner of usedSlots.map((slot) => winnerOf(slot, input))) {
       if (winner) ended = withEndedOrder({ ended }, winner.order, winner.id);
     }
-    let purse = keep(vault, name, { ...before, nonce, ended, slots: before.slots.slice(used.length) });
-    for (const slot of used) {
+    let purse = storePurse(vault, name, {
+      ...purseBefore,
+      nonce,
+      ended,
+      slots: purseBefore.slots.slice(usedSlots.length),
+    });
+    for (const slot of usedSlots) {
       if (slot.isWithdrawn || winnerOf(slot, input)?.order.number === slot.order.number) continue;
       purse = placeOrder(vault, { name, order: slot.order, nonce, fee }, slot.transaction.action);
     }

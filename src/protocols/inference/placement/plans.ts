@@ -205,8 +205,9 @@ function improve(planning: Planning, spans: Spans): Spans {
     if (
       triedCounts.has(admittedCount) ||
       (potentialBefore[holeTerms - 1] === costs.count && (!isFirst || triedCounts.size > 0))
-    )
+    ) {
       continue;
+    }
     triedCounts.add(admittedCount);
     const tiledSpans = tile(planning, spans, admits);
     if (tiledSpans === null) continue;

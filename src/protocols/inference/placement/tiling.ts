@@ -2,63 +2,75 @@
 import type { Member, Planning, Spans } from './plans.ts';
 import { includes, memoryOf, reachOf, type Span } from './spans.ts';
 
-/** Enough for every order of seven servers. With more, the search may miss a cover that fits only just. */
+/**
+ * Enough tries for every order of seven servers. With more servers, the search may miss a cover that only just fits.
+ */
 const triesMax = 20_000;
 
 type Cover = readonly { readonly index: number; readonly span: Span }[];
 
-/** Covers the layers outside `given` with some of the members `free`, which it tries in that order. */
-function cover({ costs, members }: Planning, free: readonly number[], given: Spans): Cover | null {
+/** Covers the layers outside `givenSpans` with some of the `freeMembers`, which it tries in their order. */
+function cover({ costs, members }: Planning, freeMembers: readonly number[], givenSpans: Spans): Cover | null {
   /**
-   * For the servers that are left, the furthest layer from which they have failed. They fail from any earlier one too.
+   * For each set of remaining servers, the furthest layer from which they have failed to cover the model. They would
+   * fail from any earlier layer too.
    */
-  const failed = new Map<string, number>();
+  const furthestFailures = new Map<string, number>();
   let tries = 0;
-  const coverFrom = (start: number, left: readonly number[]): Cover | null => {
+  const coverFrom = (start: number, remainingMembers: readonly number[]): Cover | null => {
     let from = start;
-    const isGiven = (): boolean => given.some((span) => includes(span, from));
+    const isGiven = (): boolean => givenSpans.some((span) => includes(span, from));
     while (isGiven()) from += 1;
     if (from === costs.count) return [];
-    const room = left.reduce(
+    const availableBytes = remainingMembers.reduce(
       (sum, index) => sum + members[index]!.memoryBytes,
-      given.reduce((sum, one) => sum + memoryOf(costs, one), 0),
+      givenSpans.reduce((sum, givenSpan) => sum + memoryOf(costs, givenSpan), 0),
     );
-    if (room < memoryOf(costs, { from, to: costs.count }) || from <= (failed.get(left.join()) ?? -1)) return null;
-    const sizes = new Set<number>();
-    for (const index of left) {
+    if (
+      availableBytes < memoryOf(costs, { from, to: costs.count }) ||
+      from <= (furthestFailures.get(remainingMembers.join()) ?? -1)
+    ) {
+      return null;
+    }
+    const triedSizes = new Set<number>();
+    for (const index of remainingMembers) {
       const { memoryBytes } = members[index]!;
       const to = reachOf(costs, from, memoryBytes);
-      if (to === from || sizes.has(memoryBytes) || tries >= triesMax) continue;
-      sizes.add(memoryBytes);
+      if (to === from || triedSizes.has(memoryBytes) || tries >= triesMax) continue;
+      triedSizes.add(memoryBytes);
       tries += 1;
-      const rest = coverFrom(
+      const remainingCover = coverFrom(
         to,
-        left.filter((other) => other !== index),
+        remainingMembers.filter((other) => other !== index),
       );
-      if (rest !== null) return [{ index, span: { from, to } }, ...rest];
+      if (remainingCover !== null) return [{ index, span: { from, to } }, ...remainingCover];
     }
-    failed.set(left.join(), from);
+    furthestFailures.set(remainingMembers.join(), from);
     return null;
   };
-  return coverFrom(0, free);
+  return coverFrom(0, freeMembers);
 }
 
 /**
- * Lays up to `replicas` covers with the admitted members, or returns null if it finds none. It keeps the order of their
- * `current` spans where it can, and takes faster servers first.
+ * Makes up to `replicas` covers with the admitted members, or returns null if it finds no cover. It keeps the order of
+ * their `current` spans where it can, and takes faster servers first.
  */
 export function tile(planning: Planning, current: Spans, admits: (member: Member) => boolean): Spans | null {
   const { costs, members, replicas } = planning;
   const spans = members.map((member, index) => (member.fixed === null && admits(member) ? null : current[index]!));
   const startOf = (index: number): number => current[index]?.from ?? costs.count;
-  let free = [...members.keys()]
+  let freeMembers = [...members.keys()]
     .filter((index) => members[index]!.fixed === null && admits(members[index]!))
     .sort((a, b) => startOf(a) - startOf(b) || members[b]!.flopsPerSecond - members[a]!.flopsPerSecond);
   for (let replica = 0; replica < replicas; replica += 1) {
-    const found = cover(planning, free, replica === 0 ? spans.filter((_, index) => admits(members[index]!)) : []);
-    if (found === null) return replica === 0 ? null : spans;
-    for (const { index, span } of found) spans[index] = span;
-    free = free.filter((index) => spans[index] === null);
+    const foundCover = cover(
+      planning,
+      freeMembers,
+      replica === 0 ? spans.filter((_, index) => admits(members[index]!)) : [],
+    );
+    if (foundCover === null) return replica === 0 ? null : spans;
+    for (const { index, span } of foundCover) spans[index] = span;
+    freeMembers = freeMembers.filter((index) => spans[index] === null);
   }
   return spans;
 }

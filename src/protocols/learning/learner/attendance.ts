@@ -1,6 +1,6 @@
 /**
- * Which sites a training waits for and for how long (`awaitSites`), and how a learner tells the others that it has
- * stopped training. Such a learner is *left out*.
+ * Which sites a training waits for and for how long (`awaitSites`), and how a learner tells the other learners that it
+ * has stopped training. Such a learner is *left out*.
  */
 import * as Schema from 'effect/Schema';
 import { described, DurationUs } from '../../../authoring/protocols/schemas/quantities.ts';
@@ -17,7 +17,7 @@ import { observation } from './observations.ts';
 import { learnersOf, type LearnerOptions } from './options.ts';
 import { whyNoUpdate } from './releases.ts';
 
-/** A section spreads these into its schema. */
+/** A section spreads these fields into its schema. */
 export const attendanceOptionFields = {
   awaitSites: described(
     Schema.optionalKey(DurationUs),
@@ -43,14 +43,16 @@ export const idleAttendanceKeys: readonly IdleKeys[] = [
  * absent until it joins.
  */
 export function isExpected(config: ValueMap, { learners }: LearnerOptions, site: NodeId): boolean {
-  const known = config['known'] as Readonly<Record<string, readonly NodeId[]>>;
-  return known[learners.role]?.includes(site) === true && declinersOf(config).decliners?.includes(site) !== true;
+  const knownNodes = config['known'] as Readonly<Record<string, readonly NodeId[]>>;
+  return knownNodes[learners.role]?.includes(site) === true && declinersOf(config).decliners?.includes(site) !== true;
 }
 
 /** The warning that the first round waits for these sites. */
 export function sitesAbsent(options: LearnerOptions, absent: readonly NodeId[]): RecordCommand {
-  const who = `${absent.length} of ${learnersOf(options).length} sites (${fewOf(absent)})`;
-  return observation('sites-absent', { warning: `the training waits for ${who}, at most for the time of awaitSites` });
+  const absentSites = `${absent.length} of ${learnersOf(options).length} sites (${fewOf(absent)})`;
+  return observation('sites-absent', {
+    warning: `the training waits for ${absentSites}, at most for the time of awaitSites`,
+  });
 }
 
 /** Why a site trains no more. A site that has trained before still evaluates, and gets the model. */
@@ -58,7 +60,7 @@ export type LeftOutReason = typeof LeftOutSchema.Type;
 export const LeftOutSchema = Schema.Struct({
   reason: ShortTextSchema,
   wantsModel: Schema.Boolean,
-  /** Under `result: full`: only its training fails, so its held-out rows still count. */
+  /** Under `result: full`: set if only the site's training fails, so that its held-out rows still count. */
   evaluates: Schema.optionalKey(Schema.Literal(true)),
 });
 
@@ -70,7 +72,7 @@ export const failedTrainingsReason = `its training failed ${failedTrainingsMax} 
 
 type Leaving = Parameters<typeof logRefusalRelease>[1] & { readonly hasTrained: boolean };
 
-/** Enters the reason into the owner's log, and gives what the site tells the others. */
+/** Writes the reason into the owner's log, and returns what the site tells the other sites. */
 export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leaving): LeftOutReason {
   const { options, local } = step.state;
   logRefusalRelease(step, refusal);
@@ -80,16 +82,18 @@ export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leavi
   return { reason: toShortText(refusal.reason), wantsModel, ...(evaluates && { evaluates }) };
 }
 
-/** A site that does not train: it is left out, or else silent. */
-type Missing = { readonly site: NodeId; readonly leftOut: Pick<LeftOutReason, 'reason'> | null };
+/** A site that does not train. It is left out, or else silent if `leftOut` is null. */
+type MissingSite = { readonly site: NodeId; readonly leftOut: Pick<LeftOutReason, 'reason'> | null };
 
-/** Names the sites, those with the same reason together. */
-export function describeMissingSites(missing: readonly Missing[]): string {
+/** Names the sites, grouped by their reason. */
+export function describeMissingSites(missing: readonly MissingSite[]): string {
   const byReason = Map.groupBy(missing, ({ leftOut }) => leftOut?.reason ?? 'no answer');
-  const parts = [...byReason].map(([reason, alike]) => `${fewOf(alike.map(({ site }) => site))}: ${reason}`);
+  const parts = [...byReason].map(
+    ([reason, sitesWithReason]) => `${fewOf(sitesWithReason.map(({ site }) => site))}: ${reason}`,
+  );
   return parts.join('; ');
 }
 
 /** The reason of a training that stops for lack of sites. */
-export const describeLackOfSites = (missing: readonly Missing[]): string =>
+export const describeLackOfSites = (missing: readonly MissingSite[]): string =>
   toShortText(`too few sites can train (${describeMissingSites(missing)})`);

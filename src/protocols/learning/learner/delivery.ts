@@ -34,7 +34,7 @@ export type FinalModel = Omit<FinishedModel, 'best'>;
 
 type Receiver = Pick<LocalStep['state'], 'options' | 'local'>;
 
-/** Tells a site's owner why the last model was not compared. A parameter server has no `local`, and is no site. */
+/** Tells a site's owner why the last model was not compared. A parameter server has no `local`, and is not a site. */
 function explainIfUncompared({ options, local }: Receiver, model: FinalModel): RecordCommand[] {
   if (local === undefined || !wantsComparison(options) || local.compared === model.weights.blob) return [];
   const whyLate = model.round < options.rounds ? 'the training ended early' : 'it has not evaluated the last model';
@@ -42,9 +42,9 @@ function explainIfUncompared({ options, local }: Receiver, model: FinalModel): R
 }
 
 /**
- * The observation `model-received`; none without sites, noise or consents. The node must hold the weights. The reported
- * count of noisy steps is at least the node's own. The vault also marks that count as finished, so that it may restart
- * after `orrery privacy reset` (step-count.ts), unless the training was stopped or `mayOthersGoOn`.
+ * The observation `model-received`; no commands without sites, noise or consents. The node must hold the weights. The
+ * reported count of noisy steps is at least the node's own count. The vault also marks that count as finished, so that
+ * it may restart after `orrery privacy reset` (step-count.ts), unless the training was stopped or `mayOthersGoOn`.
  */
 export function observeFinalModel({ options, local }: Receiver, model: FinalModel, mayOthersGoOn: boolean = false) {
   if (!guardsRows(options)) return [];
@@ -54,7 +54,7 @@ export function observeFinalModel({ options, local }: Receiver, model: FinalMode
   return [...spending, ...explainIfUncompared({ options, ...(local && { local }) }, model), received];
 }
 
-/** A node has heard that a site trains no more. Its log and the summary of a run name the site. */
+/** The observation that a site no longer trains. The node's log and the summary of a run then name the site. */
 export const siteRefused = (worker: NodeId, reason: string): RecordCommand =>
   observation('site-refused', { worker, reason, warning: `${worker} is left out, because ${printable(reason)}` });
 
@@ -68,15 +68,15 @@ function deliveryOf(way: ResultWay): DeliveryDefinition {
     isFor: (_, section) => guardsRows(optionsOf(section)),
     roundsBegun({ stepsCharged = 0 }, section) {
       if (!hasPrivacy(section)) return 0;
-      // FedBuff ends while other sites still train.
-      const unheard = way.key === 'asynchronous' && learnersOf(optionsOf(section)).length > 1 ? 1 : 0;
-      return Math.ceil(Number(stepsCharged) / section.privacy.steps) + unheard;
+      // FedBuff ends while other sites still train, so one more round may have begun.
+      const unheardRounds = way.key === 'asynchronous' && learnersOf(optionsOf(section)).length > 1 ? 1 : 0;
+      return Math.ceil(Number(stepsCharged) / section.privacy.steps) + unheardRounds;
     },
     metrics: (data, section) => makeResult(readReceived(data), section, way),
   };
 }
 
-/** In place of `learnerOutcome`, for a protocol whose role trains through the local learner. */
+/** Replaces `learnerOutcome` for a protocol whose role trains through the local learner. */
 export const localLearnerOutcome = (key: string, traits: Omit<ResultWay, 'key'> = {}): RunOutcome => ({
   ...learnerOutcome,
   modelFile: (section, weights) =>

@@ -1,8 +1,8 @@
 /**
  * Scores a model on held-out persons with differential privacy.
  *
- * It takes the steps of DP-SGD, with a person's scores in place of the gradient. So a held-out person pays no more than
- * one who is trained on, and one ε holds for both.
+ * The mechanism takes the steps of DP-SGD, with a person's scores in place of the gradient. So a held-out person pays
+ * no more than a person who is trained on, and one ε holds for both.
  */
 import * as Schema from 'effect/Schema';
 import { between, CountSchema, listOf } from '../../../authoring/protocols/define.ts';
@@ -15,21 +15,24 @@ import type { Charge } from '../../personal-data/budget.ts';
 import type { ModelFigures } from '../result/file-result.ts';
 import type { joinPersons } from './persons.ts';
 
-/** Noisy sums over persons of each one's mean scores. Rows are not counted, as that would reveal a person's count. */
+/**
+ * Noisy sums, over persons, of each person's mean scores. Rows are not counted, as that would reveal a person's number
+ * of rows.
+ */
 export type NoisedScores = typeof NoisedScores.Type;
 export const NoisedScores = Schema.Struct({
   persons: between(1, samplesMax),
   isRegression: Schema.Boolean,
-  /** As `measureRow` orders them. */
+  /** The sums, in the order of `measureRow`. */
   sums: listOf(Schema.Finite, summedOutputsMax + 3),
   /** The variance of the error in each sum. */
   variance: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)),
 });
 
-/** No sum of such numbers over all sites overflows. */
+/** Numbers within these bounds cannot overflow when they are summed over all sites. */
 const Bounded = Schema.Finite.check(Schema.isBetween({ minimum: -1e15, maximum: 1e15 }));
 
-/** What a site of a private training tells of its last model. Its counts of persons are public under DP-SGD. */
+/** What a site of a private training reports about its last model. Its counts of persons are public under DP-SGD. */
 export type NoisedReport = typeof NoisedReport.Type;
 export const NoisedReport = Schema.Struct({
   /** Left out under masks. */
@@ -58,20 +61,28 @@ const classWeight = 0.75;
 const clips = { classes: 1.25, perTarget: 4 } as const;
 /** Scores are summed in fixed point, and this integer stands for the clipping norm. */
 const gridUnits = 65_536;
-/** Bounds the time. Fewer steps cost less than was charged. */
+/** Bounds the time that scoring takes. Taking fewer steps spends less privacy than was charged. */
 const stepsMax = 10_000;
 
-/** For classes: ±1 for right or wrong, and the class. For numbers: 1, the squared error, the squares, and the targets. */
+/**
+ * The score vector of one row. For classes: ±1 for right or wrong, then the one-hot class. For numbers: 1, the squared
+ * error, the sum of the squared targets, and the targets.
+ */
 function measureRow({ classes, labels, targets }: Dataset, outputs: Float32Array, row: number): number[] {
   const predicted = [...outputs.subarray(row * classes, (row + 1) * classes)];
   if (targets === undefined) {
     const isRight = predicted.indexOf(Math.max(...predicted)) === labels[row];
-    const ofClass = classes > summedOutputsMax ? [] : predicted.map((_, label) => Number(label === labels[row]));
-    return [isRight ? 1 : -1, ...ofClass.map((share) => classWeight * share)];
+    const oneHotClass = classes > summedOutputsMax ? [] : predicted.map((_, label) => Number(label === labels[row]));
+    return [isRight ? 1 : -1, ...oneHotClass.map((share) => classWeight * share)];
   }
 
-  const wanted = [...targets.subarray(row * classes, (row + 1) * classes)];
-  return [1, sumSquares(wanted.map((target, at) => target - predicted[at]!)), sumSquares(wanted), ...wanted];
+  const rowTargets = [...targets.subarray(row * classes, (row + 1) * classes)];
+  return [
+    1,
+    sumSquares(rowTargets.map((target, at) => target - predicted[at]!)),
+    sumSquares(rowTargets),
+    ...rowTargets,
+  ];
 }
 
 const sumSquares = (values: readonly number[]): number => addUp(values.map((value) => value * value));
@@ -79,7 +90,9 @@ const sumSquares = (values: readonly number[]): number => addUp(values.map((valu
 const addVectors = (vectors: readonly (readonly number[])[], length: number): number[] =>
   Array.from({ length }, (_, at) => addUp(vectors.map((vector) => vector[at]!)));
 
-/** The mean of a person's rows, as integers with a norm of at most `gridUnits`. All are 0 if one is not finite. */
+/**
+ * The mean of a person's rows, as integers with a norm of at most `gridUnits`. All are 0 if any value is not finite.
+ */
 function clipPerson(rows: readonly (readonly number[])[], clip: number): number[] {
   const sums = addVectors(rows, rows[0]!.length);
   const scale = gridUnits / Math.max(clip * rows.length, Math.sqrt(sumSquares(sums)));
@@ -121,34 +134,34 @@ export function scorePrivately(
     addDiscreteGaussian(sums, Math.ceil(multiplier * gridUnits), entropy);
   }
 
-  const ofStep = (multiplier * clip) / draws;
+  const stepDeviation = (multiplier * clip) / draws;
   return {
     persons: vectors.length,
     isRegression,
     sums: Array.from(sums, (sum) => (sum * clip) / (gridUnits * draws)),
-    variance: steps * ofStep * ofStep + (vectors.length * (1 - samplingRate)) / draws,
+    variance: steps * stepDeviation * stepDeviation + (vectors.length * (1 - samplingRate)) / draws,
   };
 }
 
-/** Adds the scores of one or more sites. A sum is dropped unless all of them have released it. */
-function joinScores(all: readonly NoisedScores[]): NoisedScores {
-  const vectors = all.map(({ sums }) => sums);
+/** Adds the scores of one or more sites. A sum is dropped unless every site has released it. */
+function joinScores(siteScores: readonly NoisedScores[]): NoisedScores {
+  const vectors = siteScores.map(({ sums }) => sums);
   return {
-    persons: addUp(all.map(({ persons }) => persons)),
-    isRegression: all.some(({ isRegression }) => isRegression),
+    persons: addUp(siteScores.map(({ persons }) => persons)),
+    isRegression: siteScores.some(({ isRegression }) => isRegression),
     sums: addVectors(vectors, Math.min(...vectors.map(({ length }) => length))),
-    variance: addUp(all.map(({ variance }) => variance)),
+    variance: addUp(siteScores.map(({ variance }) => variance)),
   };
 }
 
 /** Adds the pools of different sites. */
 export function joinNoisedPools(pools: readonly NoisedPool[]): NoisedPool {
-  const all = pools.flatMap(({ scores }) => scores ?? []);
+  const siteScores = pools.flatMap(({ scores }) => scores ?? []);
   const counts = pools.flatMap(({ trainedPersons }) => trainedPersons ?? []);
   return {
     sites: addUp(pools.map(({ sites }) => sites)),
     ...(counts.length === pools.length && { trainedPersons: addUp(counts) }),
-    ...(all.length > 0 && { scores: joinScores(all) }),
+    ...(siteScores.length > 0 && { scores: joinScores(siteScores) }),
   };
 }
 
@@ -156,12 +169,12 @@ export function joinNoisedPools(pools: readonly NoisedPool[]): NoisedPool {
 export type EstimatedScores = { readonly scores: ModelFigures; readonly margin: number };
 
 /**
- * The deviations within which the largest of so many noised counts stays in 19 of 20 cases. Among equal counts it is
- * the one with the most noise, so two deviations suffice only for two classes.
+ * The number of standard deviations within which the largest of `classes` noised counts stays in 19 of 20 cases. Among
+ * equal counts, the count with the most noise is the largest, so two deviations suffice only for two classes.
  */
 const countDeviationsOfLargest = (classes: number): number => Math.sqrt(4 + 2 * log(Math.max(1, classes / 2)));
 
-/** With a larger deviation, the class that seems most common is often one that has drawn much noise. */
+/** With a larger deviation, the class that seems most common is often just a class that has drawn much noise. */
 const trivialDeviationMax = 0.05;
 
 const asShare = (value: number): number => Math.max(0, Math.min(1, value));
@@ -170,37 +183,43 @@ const asShare = (value: number): number => Math.max(0, Math.min(1, value));
 export function estimateMinority(
   scores: NoisedScores,
 ): { readonly share: number; readonly deviation: number } | undefined {
-  const [, ...ofClasses] = scores.sums;
-  if (scores.isRegression || ofClasses.length === 0) return undefined;
-  const whole = classWeight * scores.persons;
-  return { share: asShare(1 - Math.max(...ofClasses) / whole), deviation: Math.sqrt(scores.variance) / whole };
+  const [, ...classSums] = scores.sums;
+  if (scores.isRegression || classSums.length === 0) return undefined;
+  const classSumsTotal = classWeight * scores.persons;
+  return {
+    share: asShare(1 - Math.max(...classSums) / classSumsTotal),
+    deviation: Math.sqrt(scores.variance) / classSumsTotal,
+  };
 }
 
 /** Pools the scores of one or more sites. Undefined if the noise hides the spread of a regression's targets. */
-export function estimateScores(all: readonly NoisedScores[], names: readonly string[]): EstimatedScores | undefined {
-  const { persons, isRegression, sums, variance } = joinScores(all);
+export function estimateScores(
+  siteScores: readonly NoisedScores[],
+  names: readonly string[],
+): EstimatedScores | undefined {
+  const { persons, isRegression, sums, variance } = joinScores(siteScores);
   const deviation = Math.sqrt(variance);
   const size = { samples: persons, unit: 'person' } as const;
-  const [first = 0, ...rest] = sums;
+  const [firstSum = 0, ...otherSums] = sums;
 
   if (isRegression) {
-    const [squaredError = 0, squares = 0, ...targets] = rest;
-    const spread = squares - sumSquares(targets) / first;
-    const isClear = Math.min(first, spread) > 3 * deviation;
+    const [squaredError = 0, squares = 0, ...targets] = otherSums;
+    const spread = squares - sumSquares(targets) / firstSum;
+    const isClear = Math.min(firstSum, spread) > 3 * deviation;
     const unexplained = Math.max(0, squaredError) / spread;
     const margin = (2 * deviation * Math.sqrt(1 + unexplained * unexplained)) / spread;
     const scores = { ...size, isRegression: true, accuracy: 1 - unexplained, accuracyMargin: margin };
     return isClear ? { margin, scores } : undefined;
   }
 
-  const most = Math.max(...rest);
-  const name = names[rest.indexOf(most)];
+  const largestClassSum = Math.max(...otherSums);
+  const name = names[otherSums.indexOf(largestClassSum)];
   const isClear = name !== undefined && deviation <= trivialDeviationMax * classWeight * persons;
-  const share = asShare(most / (classWeight * persons));
+  const share = asShare(largestClassSum / (classWeight * persons));
   // A person moves a class's sum by `classWeight`, but the first sum by 2, so the same noise weighs more here.
-  const trivialMargin = (countDeviationsOfLargest(rest.length) * deviation) / (classWeight * persons);
+  const trivialMargin = (countDeviationsOfLargest(otherSums.length) * deviation) / (classWeight * persons);
   const trivial = isClear && { trivial: { samples: persons, class: name, accuracy: share, margin: trivialMargin } };
-  const accuracy = asShare((1 + first / persons) / 2);
+  const accuracy = asShare((1 + firstSum / persons) / 2);
   const margin = deviation / persons;
   return { margin, scores: { ...size, accuracy, accuracyMargin: margin, ...trivial } };
 }

@@ -212,8 +212,8 @@ export function learnerSection<Raw extends RawLearnerOptions>(definition: Learne
     ],
     notesOnFiles(section, input) {
       const raw = asRawOptions(section);
-      const ofPersons = isLocal ? [...notesOnTables(raw, { ...input, way }), ...notesOnDelta(raw, input)] : [];
-      return [...notesOnData(raw, { ...input, way }), ...ofPersons].map(renamed);
+      const personNotes = isLocal ? [...notesOnTables(raw, { ...input, way }), ...notesOnDelta(raw, input)] : [];
+      return [...notesOnData(raw, { ...input, way }), ...personNotes].map(renamed);
     },
     program: (section) => programOf(asRawOptions(section), role),
     prepare(section, input) {
@@ -232,9 +232,9 @@ export function learnerSection<Raw extends RawLearnerOptions>(definition: Learne
     ],
     advise(section, counts) {
       const raw = asRawOptions(section);
-      const ofPrivacy = isLocal ? privacyAdvice(raw, counts[role] ?? 0) : [];
+      const privacyNotes = isLocal ? privacyAdvice(raw, counts[role] ?? 0) : [];
       const own = definition.advise?.(raw, counts) ?? [];
-      return [...learningAdvice(raw), ...partitionAdvice(raw), ...ofPrivacy, ...own].map(renamed);
+      return [...learningAdvice(raw), ...partitionAdvice(raw), ...privacyNotes, ...own].map(renamed);
     },
   };
 }

@@ -19,7 +19,10 @@ import {
 } from '../training/site-figures.ts';
 import type { Sites } from '../training/site-options.ts';
 
-/** What a site tells others of one model. `weights` is its digest, needed where a round can have several models. */
+/**
+ * What a site tells other nodes about one model. `weights` is the model's digest, needed if a round can have several
+ * models.
+ */
 export type ModelReport = typeof ModelReportSchema.Type;
 export const ModelReportSchema = Schema.Struct({
   round: CountSchema,
@@ -37,26 +40,33 @@ export const reportsKept = 8;
 
 const isSameModel = (a: ModelName, b: ModelName): boolean => a.round === b.round && a.weights === b.weights;
 
-/** Adds a site's report, in place of an earlier one of that model. Absurd figures count as a failed evaluation. */
-export function addSiteReport(reports: ReportsBySite, site: NodeId, given: ModelReport, sites: Sites): ReportsBySite {
-  const { test, training } = given.report;
+/** Adds a site's report, replacing an earlier report on that model. Impossible metrics count as a failed evaluation. */
+export function addSiteReport(
+  reports: ReportsBySite,
+  site: NodeId,
+  newReport: ModelReport,
+  sites: Sites,
+): ReportsBySite {
+  const { test, training } = newReport.report;
   const isAbsurd = [test, training].some((figures) => figures && faultOfFigures(figures, sites) !== undefined);
-  const checked: ModelReport = isAbsurd ? { ...given, report: { hasFailed: true } } : given;
+  const checkedReport: ModelReport = isAbsurd ? { ...newReport, report: { hasFailed: true } } : newReport;
 
-  const others = (reports[site] ?? []).filter((earlier) => !isSameModel(earlier, given));
-  return { ...reports, [site]: [...others, checked].slice(-reportsKept) };
+  const otherReports = (reports[site] ?? []).filter((earlierReport) => !isSameModel(earlierReport, newReport));
+  return { ...reports, [site]: [...otherReports, checkedReport].slice(-reportsKept) };
 }
 
-/** Whether a site has reported on this round or a later one, so that a pool need not wait for it. */
+/** Whether a site has reported on this round or a later round, so that a pool need not wait for the site. */
 export const hasReported = (reports: ReportsBySite, site: NodeId, round: number): boolean =>
   (reports[site] ?? []).some((report) => report.round >= round);
 
-/** The pooled figures of a model; undefined if no site has given any. */
+/** The pooled metrics of a model; undefined if no site has reported any. */
 export function poolReports(reports: ReportsBySite, model: ModelName): PooledEvaluation | undefined {
   const pools = Object.keys(reports)
     .sort(compareNodeIds)
     .flatMap((site) =>
-      reports[site]!.filter((one) => isSameModel(one, model)).map(({ report }) => poolOfSite(site, report)),
+      reports[site]!.filter((modelReport) => isSameModel(modelReport, model)).map(({ report }) =>
+        poolOfSite(site, report),
+      ),
     );
   const evaluation = evaluationOf(model.round, joinPools(pools));
   return evaluation.means.length === 0 && evaluation.noised === undefined ? undefined : evaluation;

@@ -19,13 +19,13 @@ import { warnOfSmallCount } from './releases.ts';
 import { siteUseOf } from './site-limit.ts';
 import type { CommonTrainingOptions, TrainingNode } from './site.ts';
 
-/** The model of a round. With `skipsGroups`, it gets no groups of scores, even if it is the last. */
+/** The model of a round. With `skipsGroups`, it gets no groups of scores, even if it is the last model. */
 export type EvaluatedModel = { readonly round: number; readonly weights: BlobRef; readonly skipsGroups?: boolean };
 
 /**
- * The keys of the task that choose its figures. Groups of scores say more of the rows than any other figure, so a site
- * makes them only for a model that may be the last. An aggregator chooses the round that it names, so a round beyond
- * the planned ones gets none.
+ * The fields of the task's input that choose its metrics. Groups of scores reveal more about the rows than any other
+ * metric, so a site makes them only for a model that may be the last. An aggregator can name any round, so a round
+ * beyond the planned rounds gets no groups.
  */
 function chooseFigures(options: CommonTrainingOptions, { round, skipsGroups = false }: EvaluatedModel): ValueMap {
   if (!hasAllFigures(options)) return hasFullResult(options) && sharesMetrics(options) ? { wantsSums: true } : {};
@@ -41,7 +41,7 @@ type Evaluator = Pick<TrainingNode, 'self' | 'options' | 'host'>;
 const isScoredWithNoise = (options: CommonTrainingOptions, round: number): boolean =>
   noisesMetrics(options) && round >= options.rounds;
 
-/** Begins the evaluation of such a model. `input` is that of `learning/evaluate`. */
+/** Begins the evaluation of a model that is scored with noise. `input` is the input of `learning/evaluate`. */
 function beginScore(site: Evaluator, key: string, round: number, input: ValueMap): ComputeCommand | VaultCommand {
   const { options } = site;
   const { scored: rows } = siteDataOf(options);
@@ -83,20 +83,27 @@ export function siteEvaluationCommand(
   return { type: 'compute', task: 'learning/evaluate', key, input };
 }
 
-type Judged = { readonly report: SiteReport; readonly warnings: readonly RecordCommand[] };
+type JudgedEvaluation = { readonly report: SiteReport; readonly warnings: readonly RecordCommand[] };
 
-/** Takes the figures from the task's result, unless they are absurd. */
-export function judgeEvaluation(site: Pick<TrainingNode, 'self' | 'options'>, round: number, result: Value): Judged {
+/** Takes the metrics from the task's result, unless `faultOfFigures` rejects them. */
+export function judgeEvaluation(
+  site: Pick<TrainingNode, 'self' | 'options'>,
+  round: number,
+  result: Value,
+): JudgedEvaluation {
   if (!isScoredWithNoise(site.options, round)) return judgeFigures(site, round, result);
 
   const { evaluation, scores, failures } = result as ScoreResult;
-  const own = evaluation === undefined ? undefined : judgeFigures(site, round, evaluation);
+  const exactEvaluation = evaluation === undefined ? undefined : judgeFigures(site, round, evaluation);
   const noised = { trainedPersons: siteDataOf(site.options).samples, ...(scores && { scores }) };
-  const ofFailures = failures.map((reason) => taskFailed(evaluatePrivatelyTask.name, reason, round));
-  return { report: { ...own?.report, noised }, warnings: [...ofFailures, ...(own?.warnings ?? [])] };
+  const failureWarnings = failures.map((reason) => taskFailed(evaluatePrivatelyTask.name, reason, round));
+  return {
+    report: { ...exactEvaluation?.report, noised },
+    warnings: [...failureWarnings, ...(exactEvaluation?.warnings ?? [])],
+  };
 }
 
-function judgeFigures(site: Pick<TrainingNode, 'self' | 'options'>, round: number, result: Value): Judged {
+function judgeFigures(site: Pick<TrainingNode, 'self' | 'options'>, round: number, result: Value): JudgedEvaluation {
   const measured = result as TrainerReport;
   const test = measuredFiguresOf(measured, measured.samples ?? siteDataOf(site.options).testSamples);
   // A trainer that evaluates nothing counts no samples.
@@ -104,14 +111,18 @@ function judgeFigures(site: Pick<TrainingNode, 'self' | 'options'>, round: numbe
 
   const fault = faultOfFigures(test, present(site.options.sites, 'the options of sites'));
   if (fault !== undefined) return { report: { hasFailed: true }, warnings: [figuresRefused(round, site.self, fault)] };
-  const named = hasFullResult(site.options) && { isNamed: true as const };
-  const ofScoring = measured.whyUnscored === undefined ? [] : [scoringFailed(round, site.self, measured.whyUnscored)];
-  return { report: { test: { ...test, ...named } }, warnings: [...warnOfSmallCount(site, test.samples), ...ofScoring] };
+  const nameField = hasFullResult(site.options) && { isNamed: true as const };
+  const scoringWarnings =
+    measured.whyUnscored === undefined ? [] : [scoringFailed(round, site.self, measured.whyUnscored)];
+  return {
+    report: { test: { ...test, ...nameField } },
+    warnings: [...warnOfSmallCount(site, test.samples), ...scoringWarnings],
+  };
 }
 
 /**
- * Shows the person who runs the site all figures, including those that may not leave it. `owner` is given only when the
- * evaluated model is another site's own, and names that site.
+ * Shows the person who runs the site all metrics, including the metrics that may not leave the site. `owner` is given
+ * only when the evaluated model is another site's own, and names that site.
  */
 export const observeEvaluation = (round: number, report: SiteReport, owner?: NodeId): RecordCommand =>
   observation('site-evaluated', {

@@ -14,7 +14,7 @@ import { costsBudget, hostSettingsOf, type CommonTrainingOptions, type TrainingN
 
 type Options = CommonTrainingOptions & { readonly selection?: { readonly by: string } };
 
-/** Tells one set of training rows from another, without naming their blob. */
+/** A digest that distinguishes sets of training rows, without revealing the name of their blob. */
 const digestTrainedRows = (options: CommonTrainingOptions): string =>
   toHex(sha256Pure(encode(siteDataOf(options).train)));
 
@@ -27,13 +27,16 @@ export const siteUseOf = ({ options, host }: Pick<TrainingNode, 'options' | 'hos
   ...(noisesMetrics(options) && { trainedRows: digestTrainedRows(options) }),
 });
 
-/** Whether a site calls `countSpending`. A simulated one does only under `result: full`: earlier traces lack it. */
+/**
+ * Whether a site calls `countSpending`. A simulated site does so only under `result: full`, because earlier traces lack
+ * the call.
+ */
 export function countsSpending(options: CommonTrainingOptions): boolean {
   const isDeployed = options.namesPersons !== undefined || options.consent?.rows === 'enrolled';
   return costsBudget(options) && (isDeployed || hasFullResult(options));
 }
 
-/** The call that adds to the site's spending, if it counts that. */
+/** The call that adds to the site's spending; no call if the site does not count its spending. */
 export function spendingCalls(
   { options, host }: Pick<TrainingNode, 'options' | 'host'>,
   count: Pick<StepCount, 'steps' | 'round' | 'isFinished'>,
@@ -45,10 +48,10 @@ export function spendingCalls(
   return [countSpending.call({ ...count, ...budget, training: host.trainingNumber ?? 1, noiseMultiplier, isByPerson })];
 }
 
-/** The ticket of a count without a charge. */
+/** The ticket of a request that counts the spending without charging anything. */
 export const countingTicket = 'steps charged';
 
-/** Reads the site's spending from its vault, where it also notes whether the training is finished. */
+/** Reads the site's spending from its vault, and notes there whether the training is finished. */
 export function requestSpending(site: Pick<TrainingNode, 'options' | 'host'>, isFinished: boolean): VaultCommand[] {
   const calls = spendingCalls(site, { steps: 0, isFinished });
   return calls.length === 0 ? [] : [{ type: 'vault', ticket: countingTicket, calls }];
@@ -68,7 +71,7 @@ function bypassesNoise(options: Options): boolean {
   return !isNoised || consent !== undefined || sharesMetrics(options) || sendsLoss;
 }
 
-/** Why a site stays out of a training. Other nodes may hear `refused`, and `notes` are for its owner alone. */
+/** Why a site stays out of a training. Other nodes may be told `refused`, and `notes` are only for the site's owner. */
 interface Declining {
   readonly refused: string;
   readonly notes: readonly string[];
@@ -110,8 +113,8 @@ function judgeTraining(config: ValueMap, vault: Pick<ActContext, 'get'>, section
     return null;
   } catch (error) {
     if (!(error instanceof ActRefused)) throw error;
-    const isOfLimit = ['noiseRequired', 'spentSiteBudget'].includes(error.message);
-    return { refused: describeActRefusal(error.message), notes: isOfLimit ? originOfLimit(use, vault) : [] };
+    const isCausedByLimit = ['noiseRequired', 'spentSiteBudget'].includes(error.message);
+    return { refused: describeActRefusal(error.message), notes: isCausedByLimit ? originOfLimit(use, vault) : [] };
   }
 }
 
@@ -124,7 +127,7 @@ export function whySiteDeclines(
   return judgeTraining(config, vault, sectionKey)?.refused ?? null;
 }
 
-/** What only the site's owner is told beside that reason. */
+/** The notes that only the site's owner gets, in addition to the reason of `whySiteDeclines`. */
 export function notesOnDeclining(
   config: ValueMap,
   vault: Pick<ActContext, 'get'>,

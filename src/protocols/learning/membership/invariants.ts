@@ -8,7 +8,7 @@ const { property } = observing<MembershipData>();
 type Version = { life: number; announcement: number; departed: boolean };
 type Versions = { bootstraps: { [bootstrap: string]: { [peer: string]: Version } } };
 
-/** What a bootstrap knows of a peer is only ever replaced by something newer. */
+/** What a bootstrap knows of a peer is only ever replaced by a newer version. */
 export const knowledgeOnlyGrows: Property<Versions> = property({
   name: "a bootstrap's knowledge of a peer only grows",
   kind: 'always',
@@ -21,22 +21,22 @@ export const knowledgeOnlyGrows: Property<Versions> = property({
       return irrelevant;
     }
     const { peer, life, announcement, departed } = observation.data;
-    const known = (state.bootstraps[node] ??= {});
-    const before = known[peer];
-    const said = { life, announcement, departed };
-    known[peer] = said;
-    if (before === undefined || compareVersions(said, before) > 0) return satisfied;
+    const versionsByPeer = (state.bootstraps[node] ??= {});
+    const previous = versionsByPeer[peer];
+    const version = { life, announcement, departed };
+    versionsByPeer[peer] = version;
+    if (previous === undefined || compareVersions(version, previous) > 0) return satisfied;
     return violated(
       `${node} replaced what it knew of ${peer} by something older`,
       factOf(
         observation,
-        `life ${life} announcement ${announcement} came after life ${before.life} announcement ${before.announcement}`,
+        `life ${life} announcement ${announcement} came after life ${previous.life} announcement ${previous.announcement}`,
       ),
     );
   },
 });
 
-/** A bootstrap learned of a node from another bootstrap before the node itself had told it. */
+/** A bootstrap learned of a node from another bootstrap, before the node had announced itself there. */
 export const learnedByExchange: Property<null> = property({
   name: 'a bootstrap learned of a node from another',
   kind: 'sometimes',

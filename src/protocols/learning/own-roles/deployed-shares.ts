@@ -32,9 +32,9 @@ function describeRows(section: Section): string[] {
   const { testers, testSamples, publicSamples, labelsAt, aggregate } = section;
   const who = testers.map((tester) => (tester === labelsAt ? tester : `every ${tester}`)).join(' and ');
   const whole = labelsAt === undefined ? '' : ' with all columns and labels';
-  const ofTesters =
+  const testersClause =
     testers.length === 0 ? 'no node gets test rows' : `${who} gets the ${counted(testSamples, 'test row')}${whole}`;
-  const sentences = [`${describeShares(section)}, and ${ofTesters}.`];
+  const sentences = [`${describeShares(section)}, and ${testersClause}.`];
   if (publicSamples !== undefined) {
     sentences.push(`Every node gets the ${counted(publicSamples, 'public row')} with all columns and labels.`);
   }

@@ -92,8 +92,9 @@ class OwnRolesWatch implements ResultWatch {
   }
 
   #noteNamedModel(model: ModelEvaluated): void {
-    if (model.round >= (this.#evaluationsByModelName.get(model.name)?.round ?? 0))
+    if (model.round >= (this.#evaluationsByModelName.get(model.name)?.round ?? 0)) {
       this.#evaluationsByModelName.set(model.name, model);
+    }
   }
 
   end(model: string | null, latestMeasures: DeliveredResult['measures'], read: BlobReader): DeliveredResult {

@@ -127,15 +127,15 @@ export function findVersion({ guarantees }: Artifact): string | undefined {
   return /^[\w.+-]{1,64}$/u.test(version) ? version : undefined;
 }
 
-const ofNamedPersons = "where a site's policy names persons, Orrery from 0.3.0 on gives that ε to a whole person";
+const namedPersonsCaveat = "where a site's policy names persons, Orrery from 0.3.0 on gives that ε to a whole person";
 
 /** A site holds out a fixed number of rows, and chooses them by their content (ml/data/sites/site-split.ts). */
-const ofHeldOutRows =
+const heldOutRowsCaveat =
   'it is public which rows a site holds out: at a site with neither a person column nor a test file they depend on ' +
   "the rows' content, so changing one row can change both a trained and a scored row, and ε does not cover that";
 
 const siteAssumptions = (terms: UnitTerms): string[] => [
-  ...(protectsOnlyRows(terms) ? [caveats.row, ofNamedPersons, ofHeldOutRows] : []),
+  ...(protectsOnlyRows(terms) ? [caveats.row, namedPersonsCaveat, heldOutRowsCaveat] : []),
   'only this training counts: others on the same rows add to its ε, and after one without noise the total has no ' +
     'bound (`orrery privacy spent` shows it at each site)',
   protectsOnlyRows(terms)
@@ -155,13 +155,13 @@ export const noRefusalAssumption = noRefusalProvokedBy('an aggregator');
 
 function commonAssumptions(terms: UnitTerms): string[] {
   const { origin, hasDataset, isAtSites, trustsTrainer, countsSteps } = terms;
-  const ofRounds = [...(isAtSites ? [reportedRounds] : []), noRefusalAssumption];
+  const roundAssumptions = [...(isAtSites ? [reportedRounds] : []), noRefusalAssumption];
   return [
     ...(trustsTrainer ? [caveats.trainer, "in a trainer, an example's gradient depends on no other example"] : []),
     ...(isAtSites
       ? siteAssumptions(terms)
       : ['it is public who is enrolled: ε compares the true rows with rows that contribute nothing']),
-    ...(countsSteps ? [caveats.counted, noRefusalProvokedBy('another node')] : ofRounds),
+    ...(countsSteps ? [caveats.counted, noRefusalProvokedBy('another node')] : roundAssumptions),
     ...(hasDataset ? ["the scenario's data set, which gives the scaling and the test set, is public"] : []),
     ...(origin.firstWeights === 'drawn' ? [] : ['the first weights were given, and owe nothing to the protected rows']),
   ];
@@ -199,13 +199,19 @@ function guaranteesWithoutSteps(terms: UnitTerms, rounds: number): readonly Guar
     return [{ observer: 'everyone', unit, epsilon, amplified: samplingRate < 1, assumes }];
   }
   const colluding = `the aggregators collude with ${colluders === 0 ? 'no worker' : `at most ${counted(colluders, 'worker')}`}`;
-  const ofCount = terms.isAtSites ? ['it is public how many rows a site has'] : [];
-  const assumes = [colluding, ...ofCount, ...commonAssumptions(terms)];
+  const countAssumptions = terms.isAtSites ? ['it is public how many rows a site has'] : [];
+  const assumes = [colluding, ...countAssumptions, ...commonAssumptions(terms)];
   // A person who joins later has a fresh budget, and keeps the worker in the training.
   const whole = isEnrolled ? [...assumes, "all of a worker's persons took part from its first round on"] : assumes;
-  const ofWorker: Guarantee = { observer: 'aggregators', unit: 'worker', epsilon, amplified: false, assumes: whole };
-  const ofPerson: Guarantee = {
-    ...ofWorker,
+  const workerGuarantee: Guarantee = {
+    observer: 'aggregators',
+    unit: 'worker',
+    epsilon,
+    amplified: false,
+    assumes: whole,
+  };
+  const personGuarantee: Guarantee = {
+    ...workerGuarantee,
     unit: 'person',
     epsilon: cost(chargeOf(privacy, 2)),
     assumes: [...assumes, "all of a person's rows are at one worker, which holds other persons too"],
@@ -213,14 +219,18 @@ function guaranteesWithoutSteps(terms: UnitTerms, rounds: number): readonly Guar
   const unseen =
     'the observer learns neither who takes part nor how many, although the variance of the noise and skipped rounds ' +
     'can betray the number';
-  const ofOutsider = (): Guarantee => ({
+  const makeOutsiderGuarantee = (): Guarantee => ({
     observer: 'outsider',
     unit: 'worker',
     epsilon: Math.min(epsilon, cost({ ...chargeOf(privacy), samplingRate })),
     amplified: true,
     assumes: [...whole, unseen],
   });
-  return [...(sharesPersons ? [ofPerson] : []), ofWorker, ...(samplingRate < 1 ? [ofOutsider()] : [])];
+  return [
+    ...(sharesPersons ? [personGuarantee] : []),
+    workerGuarantee,
+    ...(samplingRate < 1 ? [makeOutsiderGuarantee()] : []),
+  ];
 }
 
 export interface FinishedTraining extends Pick<

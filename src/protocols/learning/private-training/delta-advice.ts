@@ -37,8 +37,8 @@ const rowsPerPersonOf = ({ privacy, consent }: RawOptions): number | undefined =
 export function deltaAdvice(raw: RawOptions, workers: number): string[] {
   if (raw.privacy === undefined) return [];
   const { delta, mechanism } = raw.privacy;
-  const ofWorkers = mechanism === 'dp-fedavg' ? adviseOnLargeDelta(delta, workers, 'worker') : [];
-  if (ofWorkers.length > 0) return ofWorkers;
+  const workerAdvice = mechanism === 'dp-fedavg' ? adviseOnLargeDelta(delta, workers, 'worker') : [];
+  if (workerAdvice.length > 0) return workerAdvice;
   if (isAtSites(raw)) {
     const found = `training.privacy.delta ${delta} is too large if the sites have ${Math.ceil(1 / delta)} or more rows`;
     return delta > enrolledDeltaMax ? [`${found}. Choose it well below 1 / rows of all sites.`] : [];

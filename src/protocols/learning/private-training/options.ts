@@ -457,10 +457,10 @@ function preparePrivacy(
     );
   }
   const expected = perRound / (raw.secureAggregation?.groups ?? 1);
-  const ofDrift = given.drift && computeClipOfDrift(given.drift, noiseMultiplier, expected, raw.rounds);
+  const clipOfDrift = given.drift && computeClipOfDrift(given.drift, noiseMultiplier, expected, raw.rounds);
   return {
     ...privacy,
-    ...(ofDrift && { clip: Math.max(clipRange.minimum, Math.min(given.clip, ofDrift)) }),
+    ...(clipOfDrift && { clip: Math.max(clipRange.minimum, Math.min(given.clip, clipOfDrift)) }),
     expected,
     ...(given.adaptiveClip && { countShare: countShareOf(privacy.noiseMultiplier, expected) }),
   };

@@ -48,41 +48,47 @@ function describeUndated(verdicts: Verdicts, key: string): string[] {
   const retentions = [...verdicts.values()].flatMap(({ consent, fault }) => (fault ? [] : consent.retention));
   const lastStart = retentions.reduce((latest, { from }) => (from > latest ? from : latest), '');
   const firstEnd = retentions.reduce((first, { until }) => (until < first ? until : first), '9999');
-  const unchecked = 'A run reads no clock, so it also trains on consents that have lapsed or not begun';
+  const uncheckedNote = 'A run reads no clock, so it also trains on consents that have lapsed or not begun';
   const range = `The last one begins ${lastStart.slice(0, 10)}, and the first one ends ${firstEnd.slice(0, 10)}`;
-  return [`${unchecked}. ${range}. Write the day of the training as ${key}.consent.date.`];
+  return [`${uncheckedNote}. ${range}. Write the day of the training as ${key}.consent.date.`];
 }
 
 function describeFaults(verdicts: Verdicts, date: string | undefined): string[] {
-  const faulty = [...verdicts.keys()].filter((subject) => verdicts.get(subject)!.fault !== undefined);
-  const byFault = Map.groupBy(faulty, (subject) => verdicts.get(subject)!.fault!);
+  const faultySubjects = [...verdicts.keys()].filter((subject) => verdicts.get(subject)!.fault !== undefined);
+  const byFault = Map.groupBy(faultySubjects, (subject) => verdicts.get(subject)!.fault!);
   return Array.from(byFault, ([fault, subjects]) => {
     const when = fault === 'expired' || fault === 'notYetValid' ? ` on ${date}` : '';
     return `It leaves out ${counted(subjects.length, 'person')}, because ${consentFaults[fault]}${when}: ${fewOf(subjects)}.`;
   });
 }
 
-/** Tells of the manifests that `orrery privacy enrol` would refuse, although a run can go on with them. */
-function describeRefusable(verdicts: Verdicts, read: PersonalRows, rows: string, isDated: boolean): string[] {
-  const { persons, excluded } = read;
-  const consenting = [...verdicts.keys()].filter((subject) => verdicts.get(subject)!.fault === undefined);
-  const unmatched = consenting.filter((subject) => !persons.has(subject) && !excluded.has(subject));
-  const doubled = consenting.filter((subject) => verdicts.get(subject)!.second !== undefined);
-  const refused = 'which `orrery privacy enrol` refuses';
+/** Describes the manifests that `orrery privacy enrol` would refuse, although a run can go on with them. */
+function describeRefusable(verdicts: Verdicts, table: PersonalRows, rows: string, isDated: boolean): string[] {
+  const { persons, excluded } = table;
+  const consentingSubjects = [...verdicts.keys()].filter((subject) => verdicts.get(subject)!.fault === undefined);
+  const unmatchedSubjects = consentingSubjects.filter((subject) => !persons.has(subject) && !excluded.has(subject));
+  const subjectsWithTwoConsents = consentingSubjects.filter((subject) => verdicts.get(subject)!.second !== undefined);
+  const refusalClause = 'which `orrery privacy enrol` refuses';
   const sentences: string[] = [];
-  if (unmatched.length > 0) {
-    const near = describeNearMatches(unmatched, [...persons.keys(), ...excluded]);
-    sentences.push(`${describeUnmatched(unmatched)} in ${rows}, ${refused}.${near && ` ${near}.`}`);
+  if (unmatchedSubjects.length > 0) {
+    const nearMatches = describeNearMatches(unmatchedSubjects, [...persons.keys(), ...excluded]);
+    sentences.push(
+      `${describeUnmatched(unmatchedSubjects)} in ${rows}, ${refusalClause}.${nearMatches && ` ${nearMatches}.`}`,
+    );
   }
   // Without a day, the first of two consents may have ended.
-  if (doubled.length > 0 && isDated) sentences.push(`It has a second consent of ${fewOf(doubled)}, ${refused}.`);
+  if (subjectsWithTwoConsents.length > 0 && isDated) {
+    sentences.push(`It has a second consent of ${fewOf(subjectsWithTwoConsents)}, ${refusalClause}.`);
+  }
   return sentences;
 }
 
 function refuseUnusable({ persons }: PersonalRows, rows: string, subjectColumn: string): void {
   if (persons.has('')) throw new DatasetRefused(rows, `there is no column ${quoted(subjectColumn)}: set subjectColumn`);
-  const unfit = [...persons.keys()].find((subject): boolean => !Schema.is(Name)(subject));
-  if (unfit !== undefined) throw new DatasetRefused(rows, `${quoted(unfit)} cannot be a subject: use a pseudonym`);
+  const unfitSubject = [...persons.keys()].find((subject): boolean => !Schema.is(Name)(subject));
+  if (unfitSubject !== undefined) {
+    throw new DatasetRefused(rows, `${quoted(unfitSubject)} cannot be a subject: use a pseudonym`);
+  }
   const tooMany = whyTooManyPersons(persons.size);
   if (tooMany !== undefined) throw new DatasetRefused(rows, `${tooMany}: divide the table among more workers`);
 }
@@ -103,34 +109,34 @@ function readTable(consent: ConsentOptions, index: number, form: RowForm, input:
   const consentsTo = (subject: string): boolean => verdicts?.has(subject) === true && !verdicts.get(subject)!.fault;
   const isExcluded = verdicts && ((subject: string): boolean => subject !== '' && !consentsTo(subject));
   const reading = { declarations: consentColumns, advice: adviseOnKey(`in its entry of ${way.key}.consent.tables`) };
-  const read = readPersonalRows(fileOf(rows), form, subjectColumn, gunzip, isExcluded, use.at, reading);
-  refuseUnusable(read, rows, subjectColumn);
+  const table = readPersonalRows(fileOf(rows), form, subjectColumn, gunzip, isExcluded, use.at, reading);
+  refuseUnusable(table, rows, subjectColumn);
 
-  const { persons, excluded } = read;
-  const ofRows = [...read.warnings, ...checkSpellings([...persons.keys(), ...excluded])];
-  const ofManifests = verdicts
-    ? [...describeFaults(verdicts, date), ...describeRefusable(verdicts, read, rows, date !== undefined)]
+  const { persons, excluded } = table;
+  const rowWarnings = [...table.warnings, ...checkSpellings([...persons.keys(), ...excluded])];
+  const manifestWarnings = verdicts
+    ? [...describeFaults(verdicts, date), ...describeRefusable(verdicts, table, rows, date !== undefined)]
     : [];
   if (persons.size === 0) {
-    const reasons = [...ofManifests, ...ofRows].map((sentence) => ` ${sentence}`).join('');
+    const reasons = [...manifestWarnings, ...rowWarnings].map((sentence) => ` ${sentence}`).join('');
     const where = consents === undefined ? '' : ` in ${consents}`;
     throw new DatasetRefused(rows, `no person consents to ${purpose} on ${dataProduct}${where}.${reasons}`);
   }
 
-  const ofDates = verdicts && date === undefined ? describeUndated(verdicts, way.key) : [];
-  const consented = `${persons.size} of ${persons.size + excluded.size} persons consent.`;
-  const ofDay =
+  const dateWarnings = verdicts && date === undefined ? describeUndated(verdicts, way.key) : [];
+  const consentNote = `${persons.size} of ${persons.size + excluded.size} persons consent.`;
+  const dateNotes =
     date !== undefined && !verdicts
       ? [`It has no manifests, so consent.date judges only a column such as consent_until.`]
       : [];
   const isAssumed = verdicts === undefined && excluded.size === 0;
-  const ofAssumed = isAssumed
+  const assumptionWarnings = isAssumed
     ? ['All its persons count as consenting, because no manifests are named under consents.']
     : [];
   const notes = [
-    ...[consented, ...ofDay, ...read.notes].map((note) => `${rows}: ${note}`),
-    ...[...ofAssumed, ...ofRows].map((warning) => `warning: ${rows}: ${warning}`),
-    ...[...ofManifests, ...ofDates].map((warning) => `warning: ${consents}: ${warning}`),
+    ...[consentNote, ...dateNotes, ...table.notes].map((note) => `${rows}: ${note}`),
+    ...[...assumptionWarnings, ...rowWarnings].map((warning) => `warning: ${rows}: ${warning}`),
+    ...[...manifestWarnings, ...dateWarnings].map((warning) => `warning: ${consents}: ${warning}`),
   ];
   return { persons, notes };
 }

@@ -51,10 +51,10 @@ export interface RowForm extends Pick<TableOptions, 'decimal' | 'missing'> {
   /** Columns that the data set itself does not learn from. */
   readonly unused: readonly string[];
   /** For messages: what gives this form, and its key for missing values. By default they are a scenario's. */
-  readonly source?: typeof ofScenario;
+  readonly source?: typeof scenarioSource;
 }
 
-const ofScenario = { name: "the scenario's data set", missingKey: 'training.missing' };
+const scenarioSource = { name: "the scenario's data set", missingKey: 'training.missing' };
 
 /**
  * Loads the dataset and derives the form of its rows. Throws `SectionRefused` for data that cannot be enrolled, such as
@@ -105,7 +105,7 @@ type Feature = Column & Pick<FeatureReading, 'kind'> & { readonly fill?: number 
 type Columns = { readonly subject: number; readonly outputs: readonly Column[]; readonly features: readonly Feature[] };
 
 function columnsOf(name: string, { columns, index }: Layout, form: RowForm, subjectColumn: string): Columns {
-  const { source = ofScenario } = form;
+  const { source = scenarioSource } = form;
   const place = (column: string): number => {
     const at = columnNamed(name, columns, column);
     if (at < 0) {
@@ -280,7 +280,7 @@ export function readPersonalRows(
   { declarations, advice = adviceOnFlags, judgesRowsSingly = false }: ConsentReading = {},
 ): PersonalRows {
   const { name } = file;
-  const { source = ofScenario } = form;
+  const { source = scenarioSource } = form;
   const text = openText(file, gunzip);
   const layout = layoutOf(name, text.pieces, form.outputs[0]);
   const { subject, outputs, features } = columnsOf(name, layout, form, subjectColumn);

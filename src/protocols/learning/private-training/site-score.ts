@@ -217,6 +217,6 @@ export const answersScore = ({ ticket }: VaultEvent): boolean =>
 export function continueScore(event: VaultEvent): ComputeCommand {
   const { key, input, scoring } = (event.ticket as { readonly pendingScore: PendingScore }).pendingScore;
   const answer = event.type === 'vaultDone' ? (event.results[0] as ScoreGrant | ScoreDenial | null) : null;
-  const ofAnswer = answer !== null && 'charge' in answer ? { scoring: { ...scoring, ...answer } } : answer;
-  return { type: 'compute', task: evaluatePrivatelyTask.name, key, input: { ...input, ...ofAnswer } };
+  const answerFields = answer !== null && 'charge' in answer ? { scoring: { ...scoring, ...answer } } : answer;
+  return { type: 'compute', task: evaluatePrivatelyTask.name, key, input: { ...input, ...answerFields } };
 }

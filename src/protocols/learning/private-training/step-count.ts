@@ -9,10 +9,16 @@ import type { PrivacyOptions } from './options.ts';
 import { payableRounds } from './round-costs.ts';
 import { lastRestoreIn } from './site-budget.ts';
 
-/** The entry of the vault with a site's count. The budgets of enrolled persons do not tell trainings apart. */
+/**
+ * The entry of the vault with a site's count. The budgets of enrolled persons cannot serve, as they do not distinguish
+ * trainings.
+ */
 export const stepCountHandle = 'site/steps';
 
-/** Noisy steps of a training: of one charge, or in the vault their total with the latest charge's other fields. */
+/**
+ * Noisy steps of a training. In a charge, `steps` are that charge's steps. In the vault, they are the total, and the
+ * other fields come from the latest charge.
+ */
 export type StepCount = {
   readonly training: number;
   readonly steps: number;
@@ -39,19 +45,19 @@ type Charging = StepCount & { readonly privacy?: PrivacyOptions };
 export type OwnSpending = PrivacySpending & { readonly stepsCharged: number; readonly spansReset: boolean };
 
 /**
- * Finds the count to which a charge adds. After a reset, a site cannot tell a new training from the former one with the
- * same number. So it keeps the count, unless the rounds have begun again and the former training had finished or had
- * another noise multiplier.
+ * Finds the count to which a charge adds. After a reset, a site cannot tell a new training from the former training
+ * with the same number. So it keeps the count, unless the rounds have begun again and the former training had finished
+ * or had another noise multiplier.
  */
 function findCount(vault: ActContext, { training, round = 1, noiseMultiplier }: StepCount): StoredCount | undefined {
-  const stored = vault.get(stepCountHandle) as StoredCount | undefined;
-  if (stored?.training !== training) return undefined;
-  const wasOver = stored.isFinished === true || stored.noiseMultiplier !== noiseMultiplier;
-  const hasBegunAgain = round === 1 || round < (stored.round ?? Infinity);
-  return stored.isReset === true && wasOver && hasBegunAgain ? undefined : stored;
+  const storedCount = vault.get(stepCountHandle) as StoredCount | undefined;
+  if (storedCount?.training !== training) return undefined;
+  const wasOver = storedCount.isFinished === true || storedCount.noiseMultiplier !== noiseMultiplier;
+  const hasBegunAgain = round === 1 || round < (storedCount.round ?? Infinity);
+  return storedCount.isReset === true && wasOver && hasBegunAgain ? undefined : storedCount;
 }
 
-/** More rounds than a training has. It ends the search under a budget that hardly binds. */
+/** More rounds than any training has. It ends the search for payable rounds if the budget is very large. */
 const lostRoundsMax = 1_000_000;
 
 /** A restored site may have spent this training's whole budget after its backup, so its first charge adds that. */
@@ -64,16 +70,18 @@ function boundLostSteps(vault: ActContext, { steps, privacy }: Charging): number
 /** Adds a charge to the count, and gives the total. With 0 steps it only reads, or marks the training as finished. */
 export const countSpending = defineAct('privacy/count-spending', (charging: Charging, vault): OwnSpending => {
   const { privacy: _, ...charge } = charging;
-  const before = findCount(vault, charge);
+  const previousCount = findCount(vault, charge);
   const lostSteps = boundLostSteps(vault, charging);
-  const steps = charge.steps + lostSteps + (before?.steps ?? 0);
-  const isByPerson = steps > 0 && [before, charge].every((part) => !part?.steps || part.isByPerson === true);
-  const spansReset = lostSteps > 0 || before?.isReset === true || before?.spansReset === true;
+  const steps = charge.steps + lostSteps + (previousCount?.steps ?? 0);
+  const isByPerson = steps > 0 && [previousCount, charge].every((part) => !part?.steps || part.isByPerson === true);
+  const spansReset = lostSteps > 0 || previousCount?.isReset === true || previousCount?.spansReset === true;
 
   const restoredAt = lastRestoreIn(vault);
   const count = { ...charge, steps, isByPerson, spansReset, ...(restoredAt !== null && { restoredAt }) };
   if (charge.steps > 0) vault.put(stepCountHandle, count, 'disk');
-  else if (before && charge.isFinished) vault.put(stepCountHandle, { ...before, isFinished: true }, 'disk');
+  else if (previousCount && charge.isFinished) {
+    vault.put(stepCountHandle, { ...previousCount, isFinished: true }, 'disk');
+  }
   return { stepsCharged: steps, ...(isByPerson && { isByPerson }), spansReset };
 });
 
@@ -84,10 +92,12 @@ export const countSteps = defineAct('privacy/count-steps', (charge: StepCount, v
   return steps;
 });
 
-/** Notes `orrery privacy reset`. Gives the steps of an unfinished training, which the next one will count too. */
+/**
+ * Notes `orrery privacy reset`. Returns the steps of an unfinished training, which the next training will count too.
+ */
 export function markCountAsReset(vault: ActContext): number {
-  const stored = vault.get(stepCountHandle) as StoredCount | undefined;
-  if (stored === undefined) return 0;
-  vault.put(stepCountHandle, { ...stored, isReset: true }, 'disk');
-  return stored.isFinished === true || stored.noiseMultiplier === undefined ? 0 : stored.steps;
+  const storedCount = vault.get(stepCountHandle) as StoredCount | undefined;
+  if (storedCount === undefined) return 0;
+  vault.put(stepCountHandle, { ...storedCount, isReset: true }, 'disk');
+  return storedCount.isFinished === true || storedCount.noiseMultiplier === undefined ? 0 : storedCount.steps;
 }

@@ -51,8 +51,9 @@ const runsOnce: Property<Plays> = property({
     const firstPlay = state.played[`${steward} ${id}`];
     remembered[number] ??= { id, hasEnded: false, fact };
     state.played[`${steward} ${id}`] ??= fact;
-    if (rememberedTraining?.hasEnded === true)
+    if (rememberedTraining?.hasEnded === true) {
       return violated(`${node} played training ${number} after its end`, rememberedTraining.fact, fact);
+    }
     if (rememberedTraining !== undefined && rememberedTraining.id !== id) {
       return violated(`${node} played two trainings as ${number}`, rememberedTraining.fact, fact);
     }

@@ -3,22 +3,22 @@ import * as Schema from 'effect/Schema';
 import { CountSchema, NodeIdSchema, type DataByKind } from '../../../authoring/protocols/define.ts';
 import { trainingStates } from '../training-operations.ts';
 
-const ofTraining = { node: NodeIdSchema, number: CountSchema, id: Schema.String };
+const trainingIdentityFields = { node: NodeIdSchema, number: CountSchema, id: Schema.String };
 
 export const queueRecordFields = {
   'queue-changed': {
-    ...ofTraining,
+    ...trainingIdentityFields,
     name: Schema.String,
     state: Schema.Literals(trainingStates),
     reason: Schema.NullOr(Schema.String),
     hasResults: Schema.Boolean,
   },
-  'queue-owner-awaited': ofTraining,
-  'queue-owner-answered': { ...ofTraining, isApproved: Schema.Boolean },
-  'queue-playing': { ...ofTraining, hasNeverRun: Schema.Boolean },
+  'queue-owner-awaited': trainingIdentityFields,
+  'queue-owner-answered': { ...trainingIdentityFields, isApproved: Schema.Boolean },
+  'queue-playing': { ...trainingIdentityFields, hasNeverRun: Schema.Boolean },
   'queue-declined': { node: NodeIdSchema, number: CountSchema, reason: Schema.String },
   'queue-account-read': { steps: CountSchema },
-  'queue-delivered': ofTraining,
+  'queue-delivered': trainingIdentityFields,
 };
 
 export type QueueData = DataByKind<typeof queueRecordFields>;

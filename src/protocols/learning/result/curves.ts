@@ -77,8 +77,8 @@ export function describeCurves(figures: ResultFigures | undefined): string[] {
     ...(brier === undefined ? [] : [`Brier score ${brier.toFixed(3)}`]),
   ];
   const rows = isOfAllRows ? '' : `, on ${curves.samples} of these rows`;
-  const ofMargin = aucMargin === undefined ? '' : ' The AUC has a margin because sites send their scores in groups.';
-  return [`For "${curves.positiveClass}"${rows}: ${parts.join(', ')}.${ofMargin}`];
+  const marginNote = aucMargin === undefined ? '' : ' The AUC has a margin because sites send their scores in groups.';
+  return [`For "${curves.positiveClass}"${rows}: ${parts.join(', ')}.${marginNote}`];
 }
 
 /** The ROC curve and the calibration curve, as far as the result has them. */

@@ -96,14 +96,14 @@ export function scoreDeliveredModel(
   if (data !== undefined && isPackedPredictor(weights)) {
     // A user's predictor cannot be asked after the run, so its node has observed all of its figures.
     const { sums, accuracy, loss, metrics } = observed ?? {};
-    const ofPredictor = {
+    const predictorFigures = {
       accuracy: sums?.targets === undefined ? accuracy : computeRSquared(sums.targets),
       loss,
       metrics,
     };
     return {
       ...defined({ sums }),
-      evaluation: { round, sites: 0, samples: data.labels.length, ...defined(ofPredictor) },
+      evaluation: { round, sites: 0, samples: data.labels.length, ...defined(predictorFigures) },
     };
   }
 

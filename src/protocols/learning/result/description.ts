@@ -19,12 +19,13 @@ function describeFigures(figures: ResultFigures | undefined): string[] {
   const { sites, samples, accuracy, accuracyMargin, loss, trivial, isRegression, ofText } = figures;
   const { unit = ofText === undefined ? 'row' : 'text' } = figures;
   const name = isRegression === true ? 'R²' : ofText === 'tokens' ? 'next-token accuracy' : 'accuracy';
-  const ofTrivialLoss = trivial?.loss === undefined ? '' : ` (always the classes' shares: ${trivial.loss.toFixed(3)})`;
+  const trivialLossNote =
+    trivial?.loss === undefined ? '' : ` (always the classes' shares: ${trivial.loss.toFixed(3)})`;
   const parts = [
     ...(accuracy === undefined
       ? []
       : [`${name} ${formatWithMargin(accuracy, accuracyMargin)}${describeTrivial(figures)}`]),
-    ...(loss === undefined ? [] : [`loss ${loss.toFixed(3)}${ofTrivialLoss}`]),
+    ...(loss === undefined ? [] : [`loss ${loss.toFixed(3)}${trivialLossNote}`]),
     ...(ofText === undefined ? [] : listTextFigures(figures)),
   ];
   const holders = sites === 0 ? '' : ` of ${counted(sites, 'site')}`;

@@ -29,12 +29,12 @@ export function parseModelDescription(description: string, data: Dataset): Built
   const [hidden = ''] = readForm(modelForms.mlp, description) ?? [];
   if (/^\d{1,5}$/u.test(hidden)) return { name: 'mlp', inputs: fitted.inputs, hidden: Number(hidden), classes };
 
-  const [layers = '', written] = readForm(modelForms.layers, description) ?? [];
-  const loss = LayersModel.fields.loss.literals.find((name) => name === written);
+  const [layers = '', lossName] = readForm(modelForms.layers, description) ?? [];
+  const loss = LayersModel.fields.loss.literals.find((name) => name === lossName);
   return loss && { name: 'layers', layers: layers.split(', '), loss, ...fitted };
 }
 
-/** The figures of a model; by default of the last round, and on rows that no site holds. */
+/** The metrics of a model. By default they describe the last round, and rows that no site holds. */
 export type ModelFigures = Omit<ResultFigures, 'round' | 'sites'> & Partial<ResultFigures>;
 
 /** Scores weights on `test`, whose classes have these `names`. Undefined without rows, or if the loss is not finite. */
@@ -46,24 +46,24 @@ export function scoreWeights(
   observed?: Pick<ModelFigures, 'accuracy' | 'loss'>,
 ): ModelFigures | undefined {
   const samples = test.labels.length;
-  const wanted = { observed, wantsAllFigures: true, groupMin: 1 };
-  const measured = samples === 0 ? undefined : measureModel(model, weights, test, wanted);
+  const measureOptions = { observed, wantsAllFigures: true, groupMin: 1 };
+  const measured = samples === 0 ? undefined : measureModel(model, weights, test, measureOptions);
   if (measured === undefined || (observed === undefined && measured.figures.loss === undefined)) return undefined;
 
-  const all = { ...measured.figures, ...readSums(measured.sums, { model, names, samples }) };
-  if (hasRareOutcome(all)) return all;
-  // Nodes store this result, so it has the figures of probabilities only where the accuracy alone would mislead.
-  const { metrics: _metrics, auc: _auc, curves: _curves, ...basic } = all;
-  return basic;
+  const allFigures = { ...measured.figures, ...readSums(measured.sums, { model, names, samples }) };
+  if (hasRareOutcome(allFigures)) return allFigures;
+  // Nodes store this result, so it includes the metrics of probabilities only if the accuracy alone would mislead.
+  const { metrics: _metrics, auc: _auc, curves: _curves, ...basicFigures } = allFigures;
+  return basicFigures;
 }
 
 /** What a requester or a coordinating peer knows of its training. */
 export interface FileFacts {
   readonly round: number;
   readonly contributions: Contributions;
-  /** The weight of a share of 1; by default that of all contributions. */
+  /** The weight that stands for a share of 1; by default the total weight of all contributions. */
   readonly totalWeight?: number;
-  /** Whether sites take turns on the same rows, so that none is needed in every round. */
+  /** Whether sites take turns on the same rows, so that no site is needed in every round. */
   readonly takesTurns?: boolean;
   readonly hasMoved?: boolean | undefined;
   readonly scores?: ModelFigures | undefined;
@@ -82,13 +82,13 @@ export function makeFileResult(facts: FileFacts): TrainingResult {
   const evaluation = scores && { round, sites: 0, ...scores };
   const result = { format: 1, round, ...defined({ stopped, evaluation, note, hasMoved }), sites } as const;
 
-  // Others take over from a site that fails its turn, so the model lacks no rows.
-  const replaced = sites.filter(({ rounds }) => takesTurns && rounds === 0);
-  const others = sites.filter((site) => !replaced.includes(site));
+  // Other sites take over from a site that fails its turn, so the model lacks no rows.
+  const replacedSites = sites.filter(({ rounds }) => takesTurns && rounds === 0);
+  const otherSites = sites.filter((site) => !replacedSites.includes(site));
   const warnings = [
     ...(stopped === undefined ? [] : [`The training is incomplete: ${stopped}.`]),
-    ...replaced.map(({ site, reason }) => `${site} counted in no round: ${reason}.`),
-    ...listWarnings({ ...result, sites: others }, { key: '', selectsSites: takesTurns }),
+    ...replacedSites.map(({ site, reason }) => `${site} counted in no round: ${reason}.`),
+    ...listWarnings({ ...result, sites: otherSites }, { key: '', selectsSites: takesTurns }),
     ...(advice === undefined ? [] : [advice]),
   ];
   return warnings.length === 0 ? result : { ...result, warnings };

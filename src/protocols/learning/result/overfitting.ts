@@ -101,8 +101,8 @@ export function warnOfOverfitting(
   if (evaluation === undefined || isWorseThanChance(evaluation) || isWarnedOfDrift(result, section, key)) return [];
 
   const mayDrift = section['sites'] !== undefined && !hasDriftEnded(section, round);
-  const ofGap = mayDrift ? undefined : describeGap(evaluation, history);
-  const finding = describeRise(evaluation, history, mayDrift) ?? ofGap;
+  const gapFinding = mayDrift ? undefined : describeGap(evaluation, history);
+  const finding = describeRise(evaluation, history, mayDrift) ?? gapFinding;
   return finding === undefined ? [] : [`${finding} ${suggestRemedy(result, section, key)}`];
 }
 

@@ -110,8 +110,8 @@ class SitesWatch implements ResultWatch {
     }
 
     const { node, received } = receipt;
-    const ofNodes = this.#rounds.hasHiddenFailures ? undefined : received.lineage?.sites;
-    const sites = ofNodes ?? this.#rounds.count(node, received.round);
+    const sitesCountedByNodes = this.#rounds.hasHiddenFailures ? undefined : received.lineage?.sites;
+    const sites = sitesCountedByNodes ?? this.#rounds.count(node, received.round);
     const completed = { ...defined({ earlier: this.#earlier }), ...received, lineage: { ...received.lineage, sites } };
     const result = makeResult(completed, this.#section, this.#way, defined({ lowest: this.#lowest }));
     const isEmpty = sites.every(({ rounds }) => rounds === 0) && result.round !== result.resumedRounds;

@@ -72,10 +72,10 @@ function listTasks(
         const wanted = new Set(only);
         let count = 0;
         const rows = lists.flatMap((list) => {
-          const ofList = rowsOf(context.read(list));
-          count += ofList.length;
+          const listRows = rowsOf(context.read(list));
+          count += listRows.length;
           if (count > workersMax) throw refusal(`has, with those before it, more than ${workersMax} rows`);
-          return ofList.filter(({ worker }) => only === null || wanted.has(worker));
+          return listRows.filter(({ worker }) => only === null || wanted.has(worker));
         });
         return { rows };
       },

@@ -1,8 +1,8 @@
 /**
  * The client of a secure sum, as acts of its vault. It assumes that the server lies, and keeps three rules:
  *
- * 1. It masks one vector in a round, also across restarts. A second one could enter a second sum, and the difference
- *    would reveal it.
+ * 1. It masks one vector in a round, also across restarts. A second vector could enter a second sum, and the
+ *    difference would reveal it.
  * 2. It signs one list of survivors for that vector.
  * 3. It reveals shares only for that list, and only if a quorum signed it (the consistency round of Bonawitz et al.,
  *    CCS 2017).
@@ -66,7 +66,10 @@ const handles = {
   training: 'secure-sum/training',
 } as const;
 
-/** The entry of a client restored from a backup. It may have masked any round since, so it refuses all rounds. */
+/**
+ * The vault entry of a client that was restored from a backup. The client may have masked any round since the backup,
+ * so it refuses all rounds.
+ */
 export const everyRoundMasked = { [handles.lastMasked]: Number.MAX_SAFE_INTEGER } as const;
 
 /** `receivingKey` opens the share that this neighbour deals. */
@@ -79,11 +82,11 @@ type Session = {
   readonly seat: number;
   /** Null once the vector is masked. */
   readonly secrets: (Secrets & { readonly cipherSecret: Uint8Array }) | null;
-  /** A repeated request gets the same answer. */
+  /** The answer to each step so far, so that a repeated request gets the same answer. */
   readonly answered: { readonly [step in SumStep]?: { readonly request: BlobRef; readonly answer: BlobRef } };
   /** The hash of the sum and of the group's adverts. Keys and signatures are bound to it, which prevents replays. */
   readonly context?: Uint8Array;
-  /** The holders that published keys; after `deliver`, those that also dealt. This client is among them. */
+  /** The holders that published keys; after `deliver`, only the holders that also dealt. This client is among them. */
   readonly neighbours?: readonly Neighbour[];
   readonly survivors?: readonly number[];
 };
@@ -93,23 +96,26 @@ type ClientStepResult = { readonly session: Session; readonly answer: Uint8Array
 export type SumClientInput = {
   readonly options: SecureSumOptions;
   readonly self: NodeId;
-  /** The words of this client's vector. */
+  /** The number of words in this client's vector. */
   readonly length: number;
   readonly request: SumAsked;
   /** The number of the training, in a network that has several. It comes from the node, never from the server. */
   readonly training?: number;
 };
 
-const none = new Uint8Array(0);
+const noBytes = new Uint8Array(0);
 /** A constant nonce is safe, because each key encrypts only one share. */
 const nonce = new Uint8Array(12);
 
-/** A later training counts its rounds from 1 again. No earlier one can return, so no round is masked twice. */
+/**
+ * Enters a training. A later training counts its rounds from 1 again. An earlier training is refused from then on, so
+ * no round is masked twice.
+ */
 function enterTraining(training: number, vault: ActContext): void {
-  const latest = (vault.get(handles.training) ?? 1) as number;
-  if (training < latest) refuse('earlierTraining');
+  const latestTraining = (vault.get(handles.training) ?? 1) as number;
+  if (training < latestTraining) refuse('earlierTraining');
   // A client restored from a backup may already have masked in this training, so it must keep refusing all rounds.
-  if (training === latest || vault.get(handles.lastMasked) === everyRoundMasked[handles.lastMasked]) return;
+  if (training === latestTraining || vault.get(handles.lastMasked) === everyRoundMasked[handles.lastMasked]) return;
   vault.put(handles.training, training, 'disk');
   vault.forget(handles.lastMasked);
 }
@@ -120,7 +126,11 @@ function advertise({ options, self, length, request, training }: SumClientInput,
   if (sum?.round !== request.round || sum.attempt !== request.attempt) refuse('malformedRequest');
   const role = parseNodeId(self)?.role;
   const group = formSumGroups(options, sum).find(({ members }) => members.includes(self));
-  if (group === undefined || sum.length !== length || sum.clients.some((one) => parseNodeId(one)?.role !== role)) {
+  if (
+    group === undefined ||
+    sum.length !== length ||
+    sum.clients.some((client) => parseNodeId(client)?.role !== role)
+  ) {
     refuse('foreignSum');
   }
   if (sum.round <= ((vault.get(handles.lastMasked) ?? -1) as number)) refuse('alreadyMasked');
@@ -143,32 +153,32 @@ function deal(session: Session, request: Uint8Array, vault: ActContext): ClientS
   const { primitives } = vault;
   const secrets = session.secrets ?? refuse('outOfOrder');
   const adverts = readSeatTable(request, group, advertBytes) ?? refuse('malformedRequest');
-  if (!equalBytes(adverts.get(seat) ?? none, vault.blobs.read(answered.keys!.answer))) refuse('badKeys');
+  if (!equalBytes(adverts.get(seat) ?? noBytes, vault.blobs.read(answered.keys!.answer))) refuse('badKeys');
   if (!isSumQuorum(group, [...adverts.keys()])) refuse('belowThreshold');
   const sumDigest = digestOfSum(vault, options, sum);
   const context = contextOf(vault, sumDigest, request);
   const shares = maskingSchemeOf(options).deal(vault, group, seat, secrets);
   const neighbours: Neighbour[] = [];
-  const sealed = shareHoldersOf(group, seat).flatMap((holder, index) => {
+  const sealedShares = shareHoldersOf(group, seat).flatMap((holder, index) => {
     const advert = adverts.get(holder);
     if (advert === undefined) return [];
     const { cipherKey, ...commitment } = readAdvert(advert);
-    const shared =
+    const sharedSecret =
       isSignedAdvert(vault, sumDigest, group.members[holder]!, advert) &&
       primitives.agree(secrets.cipherSecret, cipherKey);
-    if (!shared) refuse('badKeys');
+    if (!sharedSecret) refuse('badKeys');
     // Each direction has its own key: `upwards` encrypts from the lower seat to the higher, and `downwards` back.
     const [upwards, downwards] = primitives.deriveKeys(
       'SHA256',
       context,
-      shared,
+      sharedSecret,
       encode([seat, holder].sort((a, b) => a - b)),
       2,
     );
     neighbours.push({ ...commitment, seat: holder, receivingKey: holder <= seat ? upwards! : downwards! });
-    return [primitives.seal('ChaChaPoly', seat <= holder ? upwards! : downwards!, nonce, none, shares[index]!)];
+    return [primitives.seal('ChaChaPoly', seat <= holder ? upwards! : downwards!, nonce, noBytes, shares[index]!)];
   });
-  return { session: { ...session, context, neighbours }, answer: concatBytes(...sealed) };
+  return { session: { ...session, context, neighbours }, answer: concatBytes(...sealedShares) };
 }
 
 function openShares(
@@ -177,24 +187,24 @@ function openShares(
   { primitives }: ActContext,
 ): BySeat<Uint8Array> {
   if (neighbours === undefined) refuse('outOfOrder');
-  const sealed = readSeatTable(request, group, sealedShareBytes(options, group)) ?? refuse('malformedRequest');
+  const sealedShares = readSeatTable(request, group, sealedShareBytes(options, group)) ?? refuse('malformedRequest');
   return new Map(
-    Array.from(sealed, ([dealer, bytes]) => {
+    Array.from(sealedShares, ([dealer, bytes]) => {
       const key = neighbours.find(({ seat }) => seat === dealer)?.receivingKey;
-      return [dealer, (key && primitives.open('ChaChaPoly', key, nonce, none, bytes)) ?? refuse('badShare')];
+      return [dealer, (key && primitives.open('ChaChaPoly', key, nonce, noBytes, bytes)) ?? refuse('badShare')];
     }),
   );
 }
 
-/** The shares stay in their encrypted blob, because those of LightSecAgg are larger than the vector. */
+/** The shares stay in their encrypted blob, because the shares of LightSecAgg are larger than the vector. */
 function receive(session: Session, request: Uint8Array, vault: ActContext): ClientStepResult {
-  const held = openShares(session, request, vault);
-  if (!held.has(session.seat)) refuse('badShare');
-  // With fewer, a server could name all of them as dropped out, and so remove every pairwise mask.
-  if (held.size < session.group.sharesNeeded) refuse('belowThreshold');
+  const heldShares = openShares(session, request, vault);
+  if (!heldShares.has(session.seat)) refuse('badShare');
+  // With fewer dealers, a server could name all of them as dropped out, and so remove every pairwise mask.
+  if (heldShares.size < session.group.sharesNeeded) refuse('belowThreshold');
   return {
-    session: { ...session, neighbours: session.neighbours!.filter(({ seat }) => held.has(seat)) },
-    answer: none,
+    session: { ...session, neighbours: session.neighbours!.filter(({ seat }) => heldShares.has(seat)) },
+    answer: noBytes,
   };
 }
 
@@ -204,7 +214,7 @@ function confirm(session: Session, request: Uint8Array, vault: ActContext): Clie
   const survivors = [...(readSeatTable(request, group, 0) ?? refuse('malformedRequest')).keys()];
   if (!isSumQuorum(group, survivors)) refuse('belowThreshold');
   const isKnown = (holder: number): boolean =>
-    !survivors.includes(holder) || neighbours!.some((one) => one.seat === holder);
+    !survivors.includes(holder) || neighbours!.some((neighbour) => neighbour.seat === holder);
   if (!survivors.includes(seat) || !shareHoldersOf(group, seat).every(isKnown)) refuse('unknownSurvivor');
   return { session: { ...session, survivors }, answer: vault.signatures.sign(survivorsStatement(context!, survivors)) };
 }
@@ -218,15 +228,17 @@ function reveal(session: Session, request: Uint8Array, vault: ActContext): Clien
     if (!survivors.includes(seat) || !vault.signatures.verify(group.members[seat]!, statement, signature)) continue;
     signers.push(seat);
     if (!isSumQuorum(group, signers)) continue;
-    const held = openShares(session, vault.blobs.read(answered.deliver!.request), vault);
-    return { session, answer: maskingSchemeOf(options).reveal(group, held, survivors) };
+    const heldShares = openShares(session, vault.blobs.read(answered.deliver!.request), vault);
+    return { session, answer: maskingSchemeOf(options).reveal(group, heldShares, survivors) };
   }
   return refuse('inconsistentSurvivors');
 }
 
 const laterSteps = { shares: deal, deliver: receive, confirm, unmask: reveal } as const;
 
-/** What an answer gives away. `of` are the clients whose shares it is about; only `survivors` are in the sum. */
+/**
+ * What an answer reveals. `of` lists the clients whose shares the answer concerns. Only the `survivors` are in the sum.
+ */
 export type Revealed = {
   readonly of: readonly NodeId[];
   readonly survivors: readonly NodeId[];
@@ -247,26 +259,29 @@ function revealedBy({ group: { members, threshold, sharesNeeded }, neighbours, s
 
 export const answerSumRequest = defineAct('secure-sum/answer', (input: SumClientInput, vault): ClientAnswer => {
   const { round, attempt, step, body } = input.request;
-  const known = vault.get(handles.session) as Session | undefined;
-  const order = known === undefined ? 1 : round - known.sum.round || attempt - known.sum.attempt;
+  const knownSession = vault.get(handles.session) as Session | undefined;
+  const order = knownSession === undefined ? 1 : round - knownSession.sum.round || attempt - knownSession.sum.attempt;
   if (order < 0) refuse('staleSum');
   if (order > 0 && step !== 'keys') refuse('unknownSum');
-  const earlier = order === 0 ? known!.answered[step] : undefined;
-  if (earlier?.request.blob === body.blob) return { body: earlier.answer };
+  const earlierAnswer = order === 0 ? knownSession!.answered[step] : undefined;
+  if (earlierAnswer?.request.blob === body.blob) return { body: earlierAnswer.answer };
   // Another leader may bring other signatures of the same list, which lead to the same answer.
-  if (earlier !== undefined && step !== 'unmask') refuse('changedRequest');
+  if (earlierAnswer !== undefined && step !== 'unmask') refuse('changedRequest');
   const { session, answer } =
-    step === 'keys' ? advertise(input, vault) : laterSteps[step](known!, vault.blobs.read(body), vault);
-  const written = vault.blobs.write(answer);
+    step === 'keys' ? advertise(input, vault) : laterSteps[step](knownSession!, vault.blobs.read(body), vault);
+  const answerBlob = vault.blobs.write(answer);
   vault.put(
     handles.session,
-    { ...session, answered: { ...session.answered, [step]: { request: body, answer: written } } },
+    { ...session, answered: { ...session.answered, [step]: { request: body, answer: answerBlob } } },
     'memory',
   );
-  return step === 'unmask' ? { body: written, revealed: revealedBy(session) } : { body: written };
+  return step === 'unmask' ? { body: answerBlob, revealed: revealedBy(session) } : { body: answerBlob };
 });
 
-/** For the owner of a stopped client, whose next training counts its rounds from 1 again. */
+/**
+ * Forgets the masked rounds. The owner of a stopped client calls for this, if its next training counts from round 1
+ * again.
+ */
 export function forgetRounds(vault: ActContext): void {
   vault.forget(handles.lastMasked);
   vault.forget(handles.training);
@@ -286,8 +301,12 @@ export function maskVector(vault: ActContext, round: number, vector: BigUint64Ar
   const session = requireMaskableSum(vault, round) as Session;
   const { options, group, seat, secrets, neighbours } = session;
   assert(vector.length === group.length, 'a vector has the length of its sum');
-  const others = new Map(neighbours!.filter((one) => one.seat !== seat).map((one) => [one.seat, one]));
-  if (!maskingSchemeOf(options).mask(vault.primitives, group, seat, secrets!, others, vector)) refuse('badKeys');
+  const neighboursBySeat = new Map(
+    neighbours!.filter((neighbour) => neighbour.seat !== seat).map((neighbour) => [neighbour.seat, neighbour]),
+  );
+  if (!maskingSchemeOf(options).mask(vault.primitives, group, seat, secrets!, neighboursBySeat, vector)) {
+    refuse('badKeys');
+  }
   vault.put(handles.session, { ...session, secrets: null }, 'memory');
   vault.put(handles.lastMasked, round, 'disk');
   return vault.blobs.write(bytesOfWords(vector));

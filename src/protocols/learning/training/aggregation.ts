@@ -298,8 +298,8 @@ export function aggregationAdvice(raw: RawAggregationOptions & { readonly quorum
   const least = leastUpdates(rule);
   const quorum = countQuorum(raw.quorum, workers);
   if (least > quorum && least <= workers) {
-    const told = `training.aggregate ${raw.aggregate} with byzantine ${rule.byzantine}`;
-    advice.push(`${told} closes no round of fewer than ${least} updates, although the quorum is ${quorum}.`);
+    const ruleText = `training.aggregate ${raw.aggregate} with byzantine ${rule.byzantine}`;
+    advice.push(`${ruleText} closes no round of fewer than ${least} updates, although the quorum is ${quorum}.`);
   }
   return advice;
 }

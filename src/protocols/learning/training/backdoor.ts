@@ -177,9 +177,9 @@ function encodeCell(
 /** What metrics.json says of a backdoor. `test` are the held-out rows. */
 export function describeBackdoor(backdoor: FittedBackdoor, test: Dataset): BackdoorResult {
   const { target, targetName, trigger, triggerWords, columns } = backdoor;
-  const ofPixels = 'pixels' in test ? normalisedPixels(test) : undefined;
+  const valueByPixel = 'pixels' in test ? normalisedPixels(test) : undefined;
   const inputs = trigger.map(({ input, value }) =>
-    ofPixels === undefined ? { input, value } : { input, value: ofPixels[value]!, pixel: value },
+    valueByPixel === undefined ? { input, value } : { input, value: valueByPixel[value]!, pixel: value },
   );
   const samples = test.labels.filter((label) => label !== target).length;
   return { target: targetName, output: target, samples, trigger: triggerWords, ...(columns && { columns }), inputs };

@@ -59,11 +59,11 @@ export const largestOfSecureSum = boundBy((learned) =>
 
 /** What a strategy and a user's rule keep beside the model, or the part of it that workers get. */
 export const largestState = boundBy(({ model, strategy, aggregate }) => {
-  const ofStrategy =
+  const strategyBytes =
     strategy?.process === undefined
       ? 4 * parameterCount(model) * (strategy?.stateVectors ?? 0)
       : stateBytesMax(parameterCount(model));
-  return ofStrategy + (aggregate?.name === 'file' ? storedMemoryBytesMax : 0);
+  return strategyBytes + (aggregate?.name === 'file' ? storedMemoryBytesMax : 0);
 });
 
 /** A share of the training set: all of it, where one worker has everything. */

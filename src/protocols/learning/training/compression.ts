@@ -1,9 +1,10 @@
 /**
  * What the key `compression` means for federated rounds, and which combinations it refuses.
  *
- * Checkpoints hold the residuals, 4 bytes a coordinate for each worker, so a resumed training ends with the model of an
- * uninterrupted one. A training without error feedback ignores them. So does one with `privacy`, because they may have
- * no noise. The checkpoint of a live run leaves out a residual that is no longer on its worker's disk.
+ * Checkpoints hold the residuals, 4 bytes a coordinate for each worker, so a resumed training ends with the same model
+ * as an uninterrupted training. A training without error feedback ignores the residuals. So does a training with
+ * `privacy`, because they may have no noise. The checkpoint of a live run leaves out a residual that is no longer on
+ * its worker's disk.
  *
  * An update *misses its round* if its receipt says that it was late, or if the next round opens without a receipt. It
  * is then lost, as a plain update would be. The worker returns to the residual that it had before, and observes
@@ -42,13 +43,13 @@ export function prepareCompression(raw: RawOptions, form: UpdateForm): Compressi
   const compression = compressionOf(raw);
   if (compression === null) return {};
   if (sumsSecurely(raw)) {
-    const other =
+    const secureSumCause =
       raw.secureAggregation === undefined
         ? 'dp-fedavg adds its noise inside a secure sum'
         : 'secure aggregation is set';
     const remedy = raw.secureAggregation === undefined ? 'use dp-sgd' : 'remove secureAggregation';
     refuse(
-      `${other}, whose masks cancel only where all workers send every coordinate on one scale: set compression to off, or ${remedy}`,
+      `${secureSumCause}, whose masks cancel only where all workers send every coordinate on one scale: set compression to off, or ${remedy}`,
     );
   }
   // Under dp-sgd the residual is made of updates that have their noise, and have been charged for.

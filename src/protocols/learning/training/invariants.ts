@@ -9,16 +9,16 @@ import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 
-type Committed = { rounds: { [round: string]: { weights: string; node: string; sequence: number; at: number } } };
+type ClosedRounds = { rounds: { [round: string]: { weights: string; node: string; sequence: number; at: number } } };
 
-/** The model of a closed round, with the strategy's state where there is one. */
+/** The model of a closed round, with the strategy's state if it has a state. */
 function modelOf(data: ValueMap): string {
   const { state, broadcast } = (data['carried'] ?? {}) as { state?: BlobRef; broadcast?: BlobRef };
   return `${String(data['weights'])}${state ? `, state ${state.blob}` : ''}${broadcast ? `, broadcast ${broadcast.blob}` : ''}`;
 }
 
 /** A round has the same model and state every time it is closed, by any aggregator. */
-export const oneModelPerRound: Property<Committed> = {
+export const oneModelPerRound: Property<ClosedRounds> = {
   name: 'one model per round',
   kind: 'always',
   watches: ['round-closed'],
@@ -27,25 +27,25 @@ export const oneModelPerRound: Property<Committed> = {
     const round = Number(observation.data['round']);
     const weights = modelOf(observation.data);
     const { node, sequence, at } = observation;
-    const first = (state.rounds[`r${round}`] ??= { weights, node, sequence, at });
-    if (first.weights === weights) return satisfied;
+    const firstClosing = (state.rounds[`r${round}`] ??= { weights, node, sequence, at });
+    if (firstClosing.weights === weights) return satisfied;
     return violated(
       `round ${round} has two models`,
       {
-        sequence: first.sequence,
-        at: first.at,
-        node: first.node,
-        words: `${first.node} closed round ${round} with ${first.weights}`,
+        sequence: firstClosing.sequence,
+        at: firstClosing.at,
+        node: firstClosing.node,
+        words: `${firstClosing.node} closed round ${round} with ${firstClosing.weights}`,
       },
       factOf(observation, `${node} closed round ${round} with ${weights}`),
     );
   },
 };
 
-type Latest = { latest: { [node: string]: number } };
+type LatestRounds = { latest: { [node: string]: number } };
 
 /** The rounds that one aggregator closes only grow; after a restart it continues from the round that it restored. */
-export const committedRoundsOnlyGrow: Property<Latest> = {
+export const committedRoundsOnlyGrow: Property<LatestRounds> = {
   name: 'committed rounds only grow',
   kind: 'always',
   watches: ['round-closed', 'member-restored'],
@@ -57,11 +57,11 @@ export const committedRoundsOnlyGrow: Property<Latest> = {
       state.latest[node] = round;
       return irrelevant;
     }
-    const before = state.latest[node] ?? 0;
+    const previousRound = state.latest[node] ?? 0;
     state.latest[node] = round;
-    if (round > before) return satisfied;
+    if (round > previousRound) return satisfied;
     return violated(
-      `${node} closed round ${round} after round ${before}`,
+      `${node} closed round ${round} after round ${previousRound}`,
       factOf(observation, `${node} closed round ${round}`),
     );
   },
@@ -85,7 +85,10 @@ export const closedWithoutFullAttendance: Property<null> = {
 export const describeTrainingStop = ({ round, reason }: ValueMap): string =>
   `the training was stopped ${round === 0 ? 'before a round was closed' : `after round ${String(round)}`}: ${String(reason)}`;
 
-/** The reason of a stop that a node has asked for. Pinned traces contain it, and have no room for a code beside it. */
+/**
+ * The reason of a stop that a node has asked for. The text identifies such a stop, because pinned traces contain the
+ * observation and so it cannot gain a code.
+ */
 export const describeRequestedStop = (asker: NodeId): string => `${asker} asked for it`;
 
 /** Whether the data of `training-stopped` have that reason. */
@@ -103,8 +106,8 @@ export const trainingFinished: Property<null> = {
     if (observation.kind === 'training-finished') return satisfied;
     const { round } = observation.data;
     if (observation.kind === 'training-stopped') {
-      const stopped = describeTrainingStop(observation.data);
-      return { ...unmet, because: stopped, facts: [factOf(observation, stopped)] };
+      const stopText = describeTrainingStop(observation.data);
+      return { ...unmet, because: stopText, facts: [factOf(observation, stopText)] };
     }
     const because = round === undefined ? 'the training started' : `the training came to round ${String(round)}`;
     return { ...unmet, because, facts: [factOf(observation, because)] };

@@ -65,9 +65,9 @@ export interface LearningOptions extends DataOptions, SiteOptions {
 
 /** Names of the files that a section asks for. */
 export function learningFiles(raw: Pick<RawLearningOptions, 'dataset' | 'model' | 'start'>): readonly string[] {
-  const ofDataset = dataFiles(raw);
+  const datasetFiles = dataFiles(raw);
   const { start } = raw;
-  return start === 'drawn' ? ofDataset : [...ofDataset, start];
+  return start === 'drawn' ? datasetFiles : [...datasetFiles, start];
 }
 
 type RawRateOptions = Pick<RawLearningOptions, 'model' | 'rate' | 'momentum' | 'predict'> & {

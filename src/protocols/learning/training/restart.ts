@@ -32,26 +32,26 @@ import {
   type TermsPeriod,
 } from './stored-provenance.ts';
 
-/** What a node's records have of a training. */
+/** How far a training has come, according to a node's records. */
 interface Progress {
-  /** Whether they hold weights, or a worker's state. */
+  /** Whether the records hold weights, or a worker's state. */
   readonly hasState: boolean;
-  /** Of an aggregator: its last round, and the model of that round. */
+  /** For an aggregator: its last round, and the model of that round. */
   readonly round: number;
   readonly model: BlobRef | null;
 }
 
-/** The records without the enrolled rows, which outlive a training. */
+/** The records without the enrolled rows, because those rows outlive a training. */
 const recordsOfTraining = (records: ValueMap): ValueMap =>
   Object.fromEntries(Object.entries(records).filter(([key]) => key !== personalRowsKey));
 
-function progressOf({ role, records }: NodeAtStart, earlier: StoredProvenance | undefined): Progress {
+function progressOf({ role, records }: NodeAtStart, earlierProvenance: StoredProvenance | undefined): Progress {
   if (role === 'aggregator') {
     const { round, model } = newestModelIn(records);
     return { hasState: model !== null, round, model };
   }
   const hasWeights = ({ bytes }: BlobRef): boolean =>
-    earlier === undefined || bytes >= 4 * parameterCount(earlier.model);
+    earlierProvenance === undefined || bytes >= 4 * parameterCount(earlierProvenance.model);
   return {
     hasState: role === 'worker' ? 'trained' in records : blobsIn(recordsOfTraining(records)).some(hasWeights),
     round: 0,
@@ -68,63 +68,68 @@ function refusal({ role, section }: NodeAtStart, difference: string): string {
 
 function whyOtherModel(
   node: NodeAtStart,
-  earlier: StoredProvenance | undefined,
-  held: BlobRef | null,
+  earlierProvenance: StoredProvenance | undefined,
+  heldModel: BlobRef | null,
 ): string | undefined {
   const { model } = asTrainedSection(node.section);
-  const wanted = `than that of the scenario (${describeSizedModel(model)})`;
-  if (earlier !== undefined && !haveSameTensors(earlier.model, model)) {
-    return `it holds another model (${describeSizedModel(earlier.model)}) ${wanted}`;
+  const comparison = `than that of the scenario (${describeSizedModel(model)})`;
+  if (earlierProvenance !== undefined && !haveSameTensors(earlierProvenance.model, model)) {
+    return `it holds another model (${describeSizedModel(earlierProvenance.model)}) ${comparison}`;
   }
-  if (held === null || held.bytes === 4 * parameterCount(model)) return undefined;
-  return `it holds another model (${held.bytes / 4} parameters) ${wanted}`;
+  if (heldModel === null || heldModel.bytes === 4 * parameterCount(model)) return undefined;
+  return `it holds another model (${heldModel.bytes / 4} parameters) ${comparison}`;
 }
 
-/** The section with its data in the encoding of the records, or why they cannot be brought into it. */
+/** The section with its data in the encoding of the records, or the reason why the data cannot be recoded. */
 function recodeSection(
   { section, shared }: NodeAtStart,
   text: string | undefined,
   warnings: string[],
 ): ValueMap | string {
   const { modelProvenance, consent } = asTrainedSection(section);
-  const own = parseEncoding(modelProvenance?.encoding);
-  const earlier = parseEncoding(text);
-  if (own === undefined || earlier === undefined || isSame(own, earlier)) return section;
+  const scenarioEncoding = parseEncoding(modelProvenance?.encoding);
+  const storedEncoding = parseEncoding(text);
+  if (scenarioEncoding === undefined || storedEncoding === undefined || isSame(scenarioEncoding, storedEncoding)) {
+    return section;
+  }
   const { sites }: SiteOptions = section;
   if (sites !== undefined) {
     return `${sites.sectionKey ?? 'training'}.sites has other columns, classes or scaling than when it began`;
   }
-  const fit = fitTo(own, earlier);
+  const fit = fitTo(scenarioEncoding, storedEncoding);
   if (typeof fit === 'string') return fit;
   // Enrolled rows stay as they were encoded, so their scaling cannot follow the scenario.
-  const encoding = consent?.rows === 'enrolled' && whyUnmatched(own, earlier) === undefined ? earlier : fit.encoding;
+  const encoding =
+    consent?.rows === 'enrolled' && whyUnmatched(scenarioEncoding, storedEncoding) === undefined
+      ? storedEncoding
+      : fit.encoding;
   warnings.push(`the data have changed since this model's training began. ${fit.notes.join(' ')}`);
   const parts = ['train', 'test'].flatMap((part) =>
     blobsIn(section[part] ?? null).flatMap((ref) => {
       const bytes = shared.find(ref);
       return bytes
-        ? [[part, shared.put(encodeDataset(recoded(decodeDataset(bytes, part), own, encoding)))] as const]
+        ? [[part, shared.put(encodeDataset(recoded(decodeDataset(bytes, part), scenarioEncoding, encoding)))] as const]
         : [];
     }),
   );
-  const adapted = { ...modelProvenance, encoding: JSON.stringify(encoding) };
-  return { ...section, ...Object.fromEntries(parts), modelProvenance: adapted };
+  const adaptedProvenance = { ...modelProvenance, encoding: JSON.stringify(encoding) };
+  return { ...section, ...Object.fromEntries(parts), modelProvenance: adaptedProvenance };
 }
 
 function continuedSection(
   node: NodeAtStart,
-  earlier: StoredProvenance | undefined,
+  earlierProvenance: StoredProvenance | undefined,
   warnings: string[],
 ): ValueMap | string {
   const marks = buildMetadata(asTrainedSection(node.section));
-  if (earlier !== undefined) {
+  if (earlierProvenance !== undefined) {
     for (const key of [provenanceMetadataKeys.model, provenanceMetadataKeys.dataset]) {
-      const [before = 'data of your own', now = 'data of your own'] = [earlier?.marks[key], marks[key]];
+      const [before = 'data of your own', now = 'data of your own'] = [earlierProvenance?.marks[key], marks[key]];
       if (before !== now) warnings.push(`this training began with ${before}, and continues with ${now}`);
     }
   }
   try {
-    return recodeSection(node, earlier?.marks[provenanceMetadataKeys.encoding], warnings);
+    return recodeSection(node, earlierProvenance?.marks[provenanceMetadataKeys.encoding], warnings);
   } catch (error) {
     if (error instanceof DatasetRefused) return error.message;
     throw error;
@@ -141,34 +146,38 @@ function enrolledEncoding({ section, records, blobs }: NodeAtStart): string | un
 /** The terms of this start, and all periods: first the earlier terms under which the stored state was trained. */
 function periodsOf(
   { role, section, records }: NodeAtStart,
-  earlier: StoredProvenance | undefined,
+  earlierProvenance: StoredProvenance | undefined,
   progress: Progress,
   warnings: string[],
 ): { readonly terms: TrainingTerms; readonly periods: readonly TermsPeriod[] } {
-  const own = trainingTermsOf(section as ValueMap & TrainingConfig);
+  const scenarioTerms = trainingTermsOf(section as ValueMap & TrainingConfig);
   // The first weights are in the records by now.
-  const terms = { ...own, origin: earlier?.periods[0]?.terms?.origin ?? own.origin };
-  const ofAggregator = progress.round > 0 ? progress.model!.blob : '';
-  const since = role === 'worker' && progress.hasState ? toHex(sha256Pure(encode(records['trained']!))) : ofAggregator;
-  const recorded = earlier?.periods ?? (progress.hasState ? [unrecorded] : []);
+  const terms = { ...scenarioTerms, origin: earlierProvenance?.periods[0]?.terms?.origin ?? scenarioTerms.origin };
+  const aggregatorModel = progress.round > 0 ? progress.model!.blob : '';
+  const since =
+    role === 'worker' && progress.hasState ? toHex(sha256Pure(encode(records['trained']!))) : aggregatorModel;
+  const recordedPeriods = earlierProvenance?.periods ?? (progress.hasState ? [unrecorded] : []);
   // Before the first round only the first weights count, and unrecorded terms leave their origin unknown.
-  const before =
+  const earlierTerms =
     since === ''
-      ? recorded.map((period) => period.terms).filter((past) => past === null)
-      : termsBehind(recorded, since);
-  for (const past of distinct(before)) {
-    const difference = past === null ? undefined : noiseDifference(past.privacy, terms.privacy);
+      ? recordedPeriods.map((period) => period.terms).filter((pastTerms) => pastTerms === null)
+      : termsBehind(recordedPeriods, since);
+  for (const pastTerms of distinct(earlierTerms)) {
+    const difference = pastTerms === null ? undefined : noiseDifference(pastTerms.privacy, terms.privacy);
     if (difference !== undefined) {
       warnings.push(`earlier rounds had ${difference}: an artifact counts the weaker settings`);
     }
-    if (past === null && terms.privacy !== null) {
+    if (pastTerms === null && terms.privacy !== null) {
       warnings.push('an earlier Orrery did not record the settings of this training: no artifact will call it private');
     }
   }
-  return { terms, periods: distinct([...before.map((past) => ({ terms: past, since: '' })), { terms, since }]) };
+  return {
+    terms,
+    periods: distinct([...earlierTerms.map((pastTerms) => ({ terms: pastTerms, since: '' })), { terms, since }]),
+  };
 }
 
-/** Outside of federated rounds no node hears of all others' terms, so a training keeps its first ones. */
+/** Outside of federated rounds, no node learns the terms of all other nodes, so a training keeps its first terms. */
 function lastingTermsOf({ section }: NodeAtStart): {
   readonly terms: TrainingTerms | null;
   readonly periods: TermsPeriod[];
@@ -179,38 +188,41 @@ function lastingTermsOf({ section }: NodeAtStart): {
 }
 
 /**
- * Refuses other terms than those that the training began with. Any record shows that it has begun, also one without
- * whole weights, such as a share of a checkpoint or a compressed update.
+ * Refuses terms that differ from the terms that the training began with. Any record shows that the training has begun,
+ * even a record without whole weights, such as a share of a checkpoint or a compressed update.
  */
 function whyOtherTerms(
   node: NodeAtStart,
   stored: StoredProvenance | undefined,
   terms: TrainingTerms | null,
 ): string | undefined {
-  const first = stored?.periods[0]?.terms ?? null;
-  if (areEqual(first, terms) || Object.keys(recordsOfTraining(node.records)).length === 0) return undefined;
-  const difference = noiseDifference(first?.privacy ?? null, terms?.privacy ?? null) ?? 'other first weights or data';
+  const firstTerms = stored?.periods[0]?.terms ?? null;
+  if (areEqual(firstTerms, terms) || Object.keys(recordsOfTraining(node.records)).length === 0) return undefined;
+  const difference =
+    noiseDifference(firstTerms?.privacy ?? null, terms?.privacy ?? null) ?? 'other first weights or data';
   return `its training began with ${difference}, and an artifact could not account for both`;
 }
 
-function open(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenance> {
+function openProvenance(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenance> {
   const { role, stored } = node;
   if (stored !== undefined && !Schema.is(StoredProvenance)(stored)) {
     return 'a later Orrery wrote its records: use that one';
   }
   const progress = progressOf(node, stored);
-  const earlier = progress.hasState ? stored : undefined;
+  const earlierProvenance = progress.hasState ? stored : undefined;
   const warnings: string[] = [];
-  const section = continuedSection(node, earlier, warnings);
+  const section = continuedSection(node, earlierProvenance, warnings);
   if (typeof section === 'string') return refusal(node, `its model does not fit the scenario's data: ${section}`);
-  const otherModel = whyOtherModel(node, earlier, progress.model);
+  const otherModel = whyOtherModel(node, earlierProvenance, progress.model);
   if (otherModel !== undefined) return refusal(node, otherModel);
-  const { terms, periods } = isFederated ? periodsOf(node, earlier, progress, warnings) : lastingTermsOf(node);
+  const { terms, periods } = isFederated
+    ? periodsOf(node, earlierProvenance, progress, warnings)
+    : lastingTermsOf(node);
   const otherTerms = isFederated ? undefined : whyOtherTerms(node, stored, terms);
   if (otherTerms !== undefined) return refusal(node, otherTerms);
 
   const trained = asTrainedSection(section);
-  const wasPersonal = earlier !== undefined && provenanceMetadataKeys.personal in earlier.marks;
+  const wasPersonal = earlierProvenance !== undefined && provenanceMetadataKeys.personal in earlierProvenance.marks;
   const marks = { ...buildMetadata(trained), ...(wasPersonal && { [provenanceMetadataKeys.personal]: 'true' }) };
   // A worker's dealt rows come encoded from its aggregator.
   const usesOwnData = !isFederated || role === 'aggregator' || 'sites' in section;
@@ -226,5 +238,5 @@ function open(node: NodeAtStart, isFederated: boolean): ReturnType<OpenProvenanc
   });
 }
 
-export const openFederated: OpenProvenance = (node) => open(node, true);
-export const openLearner: OpenProvenance = (node) => open(node, false);
+export const openFederated: OpenProvenance = (node) => openProvenance(node, true);
+export const openLearner: OpenProvenance = (node) => openProvenance(node, false);

@@ -23,8 +23,8 @@ export function prepareRowClaims(
   { rowClaimers = [] }: PrepareInput,
 ): RowClaimOptions {
   if (rowClaimers.length === 0) return {};
-  const ofMean = Math.floor((mergedSamplesMax - 1 - countDealtRows()) / rowClaimers.length);
-  return { rowClaims: { workers: rowClaimers, rowsMax: rule.name === 'mean' ? ofMean : claimedRowsMax } };
+  const rowsMaxUnderMean = Math.floor((mergedSamplesMax - 1 - countDealtRows()) / rowClaimers.length);
+  return { rowClaims: { workers: rowClaimers, rowsMax: rule.name === 'mean' ? rowsMaxUnderMean : claimedRowsMax } };
 }
 
 /**

@@ -1,6 +1,7 @@
 /**
- * The metrics (*figures*) that sites report of a model, and how they are pooled: each as a mean over the sites that
- * report it, weighted by their counts of samples. R² and the AUC are no such means, and follow from the sites' sums.
+ * The metrics (*figures*) that sites report about a model, and how they are pooled: each as a mean over the sites that
+ * report it, weighted by their counts of samples. R² and the AUC are not such means, and are computed from the sites'
+ * sums.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
@@ -14,11 +15,11 @@ import { defined } from '../round-commit/carried.ts';
 import { listedSitesMax } from './contributions.ts';
 import { faultOfCount, type Sites } from './site-options.ts';
 
-/** No weighted sum of such figures overflows. */
+/** The largest magnitude of a metric. No weighted sum of such metrics overflows. */
 const magnitudeMax = 1e15;
-/** Pooled figures of one round. A frame holds the entries of eight rounds. */
+/** The most pooled metrics of one round. A frame holds the entries of eight rounds. */
 const figuresMax = 40;
-const ofTraining = 'train.';
+const trainingPrefix = 'train.';
 const optionalFigure = Schema.optionalKey(Schema.Finite);
 const Name = Schema.String.check(Schema.isPattern(/^[\w@./+ -]{1,70}$/u));
 
@@ -29,10 +30,10 @@ const FiguresSchema = Schema.Struct({
   loss: optionalFigure,
   accuracy: optionalFigure,
   metrics: Schema.optionalKey(OwnMetrics),
-  /** These two come only with `result: full`. `isNamed` asks a pool to list the site. */
+  /** `sums` and `isNamed` come only with `result: full`. `isNamed` asks a pool to list the site. */
   sums: Schema.optionalKey(HeldOutSums),
   isNamed: Schema.optionalKey(Schema.Literal(true)),
-  /** Only with `figures: all`, and of two classes. */
+  /** Only with `figures: all`, and for a model with two classes. */
   probabilities: Schema.optionalKey(ProbabilityScores),
 });
 
@@ -52,13 +53,13 @@ export const SiteReportSchema = Schema.Struct({
 type Total = typeof TotalSchema.Type;
 const TotalSchema = Schema.Struct({ name: Name, sum: Schema.Finite, samples: CountSchema, sites: CountSchema });
 
-/** `sites` evaluated the model on `samples`, and `failed` others could not. */
+/** `sites` sites evaluated the model on `samples` samples, and `failed` further sites could not. */
 const counts = {
   sites: CountSchema,
   samples: CountSchema,
   failed: CountSchema,
   sums: FiguresSchema.fields.sums,
-  /** The names of those sites, unless there are too many. */
+  /** The names of the sites that evaluated the model, unless there are too many. */
   evaluators: Schema.optionalKey(listOf(NodeIdSchema, listedSitesMax)),
   noised: Schema.optionalKey(NoisedPool),
 } as const;
@@ -83,7 +84,7 @@ export const EarlierFigures = Schema.Struct({
   samples: CountSchema,
   loss: Schema.Finite,
   accuracy: Schema.Finite,
-  /** Set with `trackLowestLoss`. Unlike the other fields, it may be of a round in the last quarter. */
+  /** Set with `trackLowestLoss`. Unlike the other fields, it may describe a round in the last quarter. */
   lowest: Schema.optionalKey(LowestLoss),
 });
 
@@ -96,19 +97,22 @@ export const PooledEvaluationSchema = Schema.Struct({
   earlier: Schema.optionalKey(EarlierFigures),
 });
 
-/** The figures that a model has really measured. A trainer's own `auc`, for example, takes the place of Orrery's. */
+/**
+ * The metrics that a model has really measured. A trainer's own metric, such as `auc`, replaces Orrery's metric of that
+ * name.
+ */
 export function measuredFiguresOf(
   { loss, accuracy, metrics, sums, probabilities, unmeasured = [] }: TrainerReport,
   samples: number,
 ): MeasuredFigures {
-  const unclaimed = Object.entries(probabilities ?? {}).filter(([name]) => metrics?.[name] === undefined);
+  const remainingProbabilities = Object.entries(probabilities ?? {}).filter(([name]) => metrics?.[name] === undefined);
   return {
     samples,
     ...(Number.isFinite(loss) && !unmeasured.includes('loss') && { loss }),
     ...(Number.isFinite(accuracy) && !unmeasured.includes('accuracy') && { accuracy }),
     ...(metrics && { metrics }),
     ...(sums && { sums }),
-    ...(unclaimed.length > 0 && { probabilities: Object.fromEntries(unclaimed) }),
+    ...(remainingProbabilities.length > 0 && { probabilities: Object.fromEntries(remainingProbabilities) }),
   };
 }
 
@@ -117,17 +121,21 @@ const entriesOf = ({ loss, accuracy, metrics, probabilities }: MeasuredFigures):
 
 /** All figures of a report by name. The names of the training's figures begin with `train.`. */
 export function figuresByName({ test, training }: SiteReport): Record<string, number> {
-  const trained = (training ? entriesOf(training) : []).map(([name, figure]) => [ofTraining + name, figure] as const);
-  return Object.fromEntries([...(test ? entriesOf(test) : []), ...trained]);
+  const trainingFigures = (training ? entriesOf(training) : []).map(
+    ([name, figure]) => [trainingPrefix + name, figure] as const,
+  );
+  return Object.fromEntries([...(test ? entriesOf(test) : []), ...trainingFigures]);
 }
 
 /** Why figures do not count; undefined if they do. An accuracy below 0 is the R² of a bad regression. */
 export function faultOfFigures(figures: MeasuredFigures, sites: Sites): string | undefined {
   if (figures.sums && !areSumsPossible(figures.sums, figures.samples)) return 'its sums do not fit its count';
-  const absurd = entriesOf(figures).find(
+  const impossibleFigure = entriesOf(figures).find(
     ([name, figure]) => Math.abs(figure) > magnitudeMax || (name === 'accuracy' && figure > 1),
   );
-  return absurd === undefined ? faultOfCount(figures.samples, sites) : `its ${absurd[0]} is ${absurd[1]}`;
+  return impossibleFigure === undefined
+    ? faultOfCount(figures.samples, sites)
+    : `its ${impossibleFigure[0]} is ${impossibleFigure[1]}`;
 }
 
 /**
@@ -142,10 +150,10 @@ function nameForPool({ probabilities = {}, ...figures }: MeasuredFigures): Measu
 /** Turns one site's report into a pool, in which each metric is multiplied by its number of samples. */
 export function poolOf(report: SiteReport): Pool {
   const { test, training, hasFailed } = report;
-  const trained = training ? figuresByName({ training }) : {};
+  const trainingFigures = training ? figuresByName({ training }) : {};
   const totals = Object.entries(figuresByName({ ...report, ...(test && { test: nameForPool(test) }) })).map(
     ([name, figure]): Total => {
-      const { samples } = Object.hasOwn(trained, name) ? training! : test!;
+      const { samples } = Object.hasOwn(trainingFigures, name) ? training! : test!;
       return { name, sum: figure * samples, samples, sites: 1 };
     },
   );
@@ -153,15 +161,18 @@ export function poolOf(report: SiteReport): Pool {
 }
 
 const isCommon = ({ name }: Total): number => Number(name === 'loss' || name === 'accuracy');
-const isOfTraining = ({ name }: Total): number => Number(name.startsWith(ofTraining));
+const isTrainingFigure = ({ name }: Total): number => Number(name.startsWith(trainingPrefix));
 
-/** Names that more sites report come first, so one site's inventions displace none of them. */
+/** Names that more sites report come first, so that names which only one site invents cannot displace them. */
 const byImportance = (a: Total, b: Total): number =>
-  isCommon(b) - isCommon(a) || b.sites - a.sites || isOfTraining(a) - isOfTraining(b) || compareText(a.name, b.name);
+  isCommon(b) - isCommon(a) ||
+  b.sites - a.sites ||
+  isTrainingFigure(a) - isTrainingFigure(b) ||
+  compareText(a.name, b.name);
 
 function poolOfNoised(site: NodeId, noised: NoisedReport): Pool {
-  const scored = noised.scores && { sites: 1, samples: noised.scores.persons, evaluators: [site] };
-  return { sites: 0, samples: 0, failed: 0, totals: [], ...scored, noised: { sites: 1, ...noised } };
+  const scoreFields = noised.scores && { sites: 1, samples: noised.scores.persons, evaluators: [site] };
+  return { sites: 0, samples: 0, failed: 0, totals: [], ...scoreFields, noised: { sites: 1, ...noised } };
 }
 
 /** The pool of one site's report, with its sums and its name if it has given them. */
@@ -175,12 +186,12 @@ export function poolOfSite(site: NodeId, report: SiteReport): Pool {
 export function joinPools(pools: readonly Pool[]): Pool {
   const sumOf = <Key extends string>(rows: readonly Record<Key, number>[], key: Key): number =>
     rows.reduce((sum, row) => sum + row[key], 0);
-  const all = pools.flatMap(({ totals }) => totals);
-  const totals = [...Map.groupBy(all, ({ name }) => name)].map(([name, alike]) => ({
+  const allTotals = pools.flatMap(({ totals }) => totals);
+  const totals = [...Map.groupBy(allTotals, ({ name }) => name)].map(([name, totalsWithName]) => ({
     name,
-    sum: sumOf(alike, 'sum'),
-    samples: sumOf(alike, 'samples'),
-    sites: sumOf(alike, 'sites'),
+    sum: sumOf(totalsWithName, 'sum'),
+    samples: sumOf(totalsWithName, 'samples'),
+    sites: sumOf(totalsWithName, 'sites'),
   }));
   const sums = pools.flatMap((pool) => pool.sums ?? []);
   const evaluators = inIdOrder(pools.flatMap((pool) => pool.evaluators ?? []));
@@ -197,10 +208,12 @@ export function joinPools(pools: readonly Pool[]): Pool {
   };
 }
 
-/** The names of means that describe no one model on all rows: those over the sites' own models, or of their R². */
+/**
+ * The names of means that do not describe one model on all rows: means over the sites' own models, or of the sites' R².
+ */
 export const siteMeanNames = { accuracy: 'meanSiteAccuracy', loss: 'meanSiteLoss' } as const;
 
-/** Begins the names of the figures of a site's model alone (learner/comparison.ts). */
+/** The prefix of the metrics of a model that a site has trained alone (learner/comparison.ts). */
 export const alonePrefix = 'alone.';
 
 type Mean = PooledEvaluation['means'][number];
@@ -213,11 +226,11 @@ function meanOf({ name, sum, samples }: Total, sums: HeldOutSums | undefined): M
 
 /** Renames the pooled figures of sites that have each evaluated a model of their own. */
 export function asOwnFigures({ round, sites, samples, failed, means }: PooledEvaluation): PooledEvaluation {
-  const renamed = means.flatMap(({ name, mean }) =>
+  const renamedMeans = means.flatMap(({ name, mean }) =>
     name === 'accuracy' || name === 'loss' ? [{ name: siteMeanNames[name], mean }] : [],
   );
-  const alone = means.filter(({ name }) => name.startsWith(alonePrefix));
-  return { round, sites, samples, failed, means: [...renamed, ...alone] };
+  const aloneMeans = means.filter(({ name }) => name.startsWith(alonePrefix));
+  return { round, sites, samples, failed, means: [...renamedMeans, ...aloneMeans] };
 }
 
 function estimateMeans(scores: NonNullable<NoisedPool['scores']>): Mean[] {
@@ -230,26 +243,26 @@ function listFiguresOfGroups(groups: ScoreGroups): Mean[] {
   return Object.entries(figures).map(([name, mean]) => ({ name, mean }));
 }
 
-/** How many sites of a pool are behind the figure of this name in its evaluation. */
+/** How many sites of a pool have contributed to the metric with this name. */
 export function countReporters({ totals, sums }: Pool, name: string): number {
-  const total = totals.find((one) => one.name === name);
+  const total = totals.find((entry) => entry.name === name);
   const groups = sums?.scoreGroups;
   if (total !== undefined || groups === undefined) return total?.sites ?? 0;
-  return listFiguresOfGroups(groups).some((one) => one.name === name) ? groups.sites : 0;
+  return listFiguresOfGroups(groups).some((entry) => entry.name === name) ? groups.sites : 0;
 }
 
 function listMeans(totals: readonly Total[], sums: HeldOutSums | undefined): Mean[] {
-  const ofGroups = sums?.scoreGroups === undefined ? [] : listFiguresOfGroups(sums.scoreGroups);
+  const groupFigures = sums?.scoreGroups === undefined ? [] : listFiguresOfGroups(sums.scoreGroups);
   // A trainer's own metric keeps its name.
-  const unclaimed = ofGroups.filter(({ name }) => !totals.some((total) => total.name === name));
-  return [...unclaimed, ...totals.map((total) => meanOf(total, sums))].slice(0, figuresMax);
+  const remainingFigures = groupFigures.filter(({ name }) => !totals.some((total) => total.name === name));
+  return [...remainingFigures, ...totals.map((total) => meanOf(total, sums))].slice(0, figuresMax);
 }
 
 /** Turns the totals of a pool into means, and leaves out the means that are not finite. */
-export function evaluationOf(round: number, { totals, ...counted }: Pool): PooledEvaluation {
-  const { scores } = counted.noised ?? {};
-  const means = scores ? estimateMeans(scores) : listMeans(totals, counted.sums);
-  return { round, ...counted, means: means.filter(({ mean }) => Number.isFinite(mean)) };
+export function evaluationOf(round: number, { totals, ...poolCounts }: Pool): PooledEvaluation {
+  const { scores } = poolCounts.noised ?? {};
+  const means = scores ? estimateMeans(scores) : listMeans(totals, poolCounts.sums);
+  return { round, ...poolCounts, means: means.filter(({ mean }) => Number.isFinite(mean)) };
 }
 
 /** An evaluation as observations and metrics.json have it. */

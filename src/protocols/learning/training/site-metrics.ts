@@ -137,8 +137,8 @@ function sharingAdvice(raw: RawOptions): string[] {
   if (privacy !== undefined) {
     const remedy = 'Write siteMetrics: local to confirm that, or shared to pool them in a simulation.';
     const canScore = whyNotNoised({ ...raw, result: 'full' }) === undefined;
-    const ofScore = canScore ? ' With edition: 6, the model gets a pooled score within the same ε.' : '';
-    return [`training.privacy adds no noise to metrics, so each site keeps its own. ${remedy}${ofScore}`];
+    const scoreNote = canScore ? ' With edition: 6, the model gets a pooled score within the same ε.' : '';
+    return [`training.privacy adds no noise to metrics, so each site keeps its own. ${remedy}${scoreNote}`];
   }
   if (secureAggregation === undefined) return [];
   const remedy = 'Write siteMetrics: shared to confirm that, or local to keep them at the sites.';

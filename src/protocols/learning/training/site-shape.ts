@@ -257,10 +257,10 @@ function tableInputs({ sites = {}, label = [], missing }: RawSiteOptions): Input
   const slots = written.flatMap(([, values], at) =>
     Array.from({ length: slotsOf(columns[at]!) }, () => (hasScale(values) ? values : ('number' as const))),
   );
-  const ofSite = siteFeatureOf(sites, [...learned, ...written.map(([column]) => column)]);
-  if (ofSite !== undefined) {
-    columns.push(ofSite);
-    slots.push(...ofSite.texts.map(() => 'number' as const));
+  const siteFeature = siteFeatureOf(sites, [...learned, ...written.map(([column]) => column)]);
+  if (siteFeature !== undefined) {
+    columns.push(siteFeature);
+    slots.push(...siteFeature.texts.map(() => 'number' as const));
   }
   if (slots.length > sampleSideMax) refuse(`${slots.length} features are more than ${sampleSideMax}`, 'columns');
   return {
@@ -269,7 +269,7 @@ function tableInputs({ sites = {}, label = [], missing }: RawSiteOptions): Input
     columns,
     label: learned.length === 0 ? null : learned.join(', '),
     features: scalingOf(slots),
-    ...(ofSite && { siteColumn: ofSite.column }),
+    ...(siteFeature && { siteColumn: siteFeature.column }),
   };
 }
 

@@ -77,7 +77,10 @@ type RawOptions = RawSiteOptions &
   };
 type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>;
 
-/** A round can weigh at least this many sites of the largest count, or four times those of the scenario. */
+/**
+ * A round can weigh at least this many sites with the largest count of rows, or four times the scenario's number of
+ * sites.
+ */
 const fullSitesMin = 64;
 
 export function makeSiteSettings(raw: RawSiteOptions, workers: number, { key }: TrainingWay = federatedRounds): Sites {
@@ -119,27 +122,30 @@ interface FittedShape extends Fit {
   readonly misfit?: string;
 }
 
-/** Takes the model's spelling of categories and classes, such as True for true, so that none counts as new. */
-function spelledAs(own: Encoding, model: Encoding): Encoding {
-  const respelled = (names: readonly string[], known: readonly string[] = []): string[] => {
-    const spellings = new Map(known.map((name) => [categoryKey(name), name]));
-    const exact = new Set([...known, ...alikeAmong(names)]);
-    return names.map((name) => (exact.has(name) ? name : (spellings.get(categoryKey(name)) ?? name)));
+/** Adopts the model's spelling of categories and classes, such as True for true, so that no category counts as new. */
+function spelledAs(declared: Encoding, model: Encoding): Encoding {
+  const respell = (names: readonly string[], modelNames: readonly string[] = []): string[] => {
+    const spellings = new Map(modelNames.map((name) => [categoryKey(name), name]));
+    const exactNames = new Set([...modelNames, ...alikeAmong(names)]);
+    return names.map((name) => (exactNames.has(name) ? name : (spellings.get(categoryKey(name)) ?? name)));
   };
-  const earlier = placedColumns(model.columns ?? []);
-  const columns = own.columns?.map((one) => ({ ...one, texts: respelled(one.texts, earlier.get(one.column)?.texts) }));
-  return { ...own, columns: columns ?? null, outputs: respelled(own.outputs, model.outputs) };
+  const modelColumns = placedColumns(model.columns ?? []);
+  const columns = declared.columns?.map((entry) => ({
+    ...entry,
+    texts: respell(entry.texts, modelColumns.get(entry.column)?.texts),
+  }));
+  return { ...declared, columns: columns ?? null, outputs: respell(declared.outputs, model.outputs) };
 }
 
-/** The shape as the model of `start` or `resume` needs it; undefined where the trainer reads the data. */
+/** The shape of the data as the model of `start` or `resume` needs it; undefined if the trainer reads the data. */
 export function fittedShape(raw: RawOptions, files: Files['files']): FittedShape | undefined {
-  const own = declaredEncoding(raw);
-  if (own === undefined) return undefined;
-  const earlier = encodingIn(readStartMetadata(raw, files) ?? {}) ?? own;
-  const fit = fitTo(spelledAs(own, earlier), earlier);
+  const declared = declaredEncoding(raw);
+  if (declared === undefined) return undefined;
+  const earlierEncoding = encodingIn(readStartMetadata(raw, files) ?? {}) ?? declared;
+  const fit = fitTo(spelledAs(declared, earlierEncoding), earlierEncoding);
   const fitted =
     typeof fit === 'string'
-      ? { encoding: own, misfit: fit, notes: [`Its weights do not fit these features and classes: ${fit}.`] }
+      ? { encoding: declared, misfit: fit, notes: [`Its weights do not fit these features and classes: ${fit}.`] }
       : fit;
   return { ...fitted, probe: probeOf(fitted.encoding, raw.sites?.vocabulary) };
 }
@@ -161,7 +167,7 @@ const folderOf = ({ sites }: RawSiteOptions): string => (sites?.folder ?? 'sites
 
 const sitesFileOf = (raw: RawSiteOptions): string | undefined => packedName(raw, folderOf(raw), 'sites');
 
-/** The data file of a run with its sites' policies. It is missing if no site has one. */
+/** The data file of a run with its sites' policies. The file is missing if no site has a policy. */
 export function policyFiles(raw: RawSiteOptions): string[] {
   const hasFolder = formatOf(raw.sites) !== null || raw.sites?.folder !== undefined;
   return hasSites(raw) && hasFolder ? [policiesFileOf(folderOf(raw))] : [];
@@ -195,11 +201,11 @@ type ReadSite = SiteParts | SiteStatistics;
 const protectingEpsilonMax = 100;
 
 function scaledColumnsOf({ sites }: RawSiteOptions): string[] {
-  const declared = Object.entries({ ...sites?.columns, ...sites?.targets });
-  return declared.filter(([, column]) => Object.hasOwn(Object(column) as object, 'mean')).map(([name]) => name);
+  const declaredColumns = Object.entries({ ...sites?.columns, ...sites?.targets });
+  return declaredColumns.filter(([, column]) => Object.hasOwn(Object(column) as object, 'mean')).map(([name]) => name);
 }
 
-/** Reads one site by its policy, or without any. */
+/** Reads one site under its policy, or without a policy. */
 function readOneSite(
   raw: RawOptions,
   encoding: Encoding,
@@ -232,12 +238,14 @@ function readOneSite(
     gunzip,
     sha256: sha256Pure,
   };
-  const chosen = policy === 'none' ? { heldOut: makeSiteSettings(raw, 1).heldOut, seed: raw.seed } : undefined;
+  const unprotectedSplit =
+    policy === 'none' ? { heldOut: makeSiteSettings(raw, 1).heldOut, seed: raw.seed } : undefined;
   try {
-    if (wanted !== undefined) return readForStatistics(site, reading, wanted, chosen);
-    const parts = chosen === undefined ? readSite(site, reading) : readUnprotected(site, reading, chosen);
-    const tested = parts.train.owners === undefined ? parts.test.labels.length : 0;
-    const fault = faultOfCount(Math.max(countUnits(parts.train), tested), makeSiteSettings(raw, 1, way));
+    if (wanted !== undefined) return readForStatistics(site, reading, wanted, unprotectedSplit);
+    const parts =
+      unprotectedSplit === undefined ? readSite(site, reading) : readUnprotected(site, reading, unprotectedSplit);
+    const testRows = parts.train.owners === undefined ? parts.test.labels.length : 0;
+    const fault = faultOfCount(Math.max(countUnits(parts.train), testRows), makeSiteSettings(raw, 1, way));
     return fault === undefined ? parts : new SiteRefused(fault);
   } catch (error) {
     if (error instanceof SiteRefused) return error;
@@ -247,11 +255,11 @@ function readOneSite(
 
 interface SimulatedSite {
   readonly name: string;
-  /** Undefined if it has no policy.yaml. */
+  /** Undefined if the site has no policy.yaml. */
   readonly policy: SitePolicy | undefined;
   /** Undefined where the trainer reads the data. */
   readonly parts: ReadSite | SiteRefused | undefined;
-  /** Set if it follows no policy: warnings of what the default one would do. */
+  /** Set if the site follows no policy in this run: warnings of what the default policy would do. */
   readonly ifDeployed?: readonly string[];
 }
 
@@ -261,20 +269,20 @@ interface SimulatedSite {
  */
 function rulesOf(raw: RawOptions, { files, way = federatedRounds, siteRules = 'protected' }: Files): SiteRules {
   const hasPolicies = files.has(policiesFileOf(folderOf(raw)));
-  const isYounger = way.key !== federatedRounds.key || raw.statistics === 'columns' || raw.missing === 'fill';
-  return hasPolicies || isYounger ? 'protected' : siteRules;
+  const isNewerFeature = way.key !== federatedRounds.key || raw.statistics === 'columns' || raw.missing === 'fill';
+  return hasPolicies || isNewerFeature ? 'protected' : siteRules;
 }
 
 function describeDifference(simulated: ReadSite, deployed: ReadSite | SiteRefused): string[] {
   if (deployed instanceof SiteRefused) return [`A live site would be refused: ${deployed.message}. ${deployed.detail}`];
-  const further = deployed.warnings.filter((warning) => !simulated.warnings.includes(warning));
-  return further.map((warning) => `A live site would differ. ${warning}`);
+  const furtherWarnings = deployed.warnings.filter((warning) => !simulated.warnings.includes(warning));
+  return furtherWarnings.map((warning) => `A live site would differ. ${warning}`);
 }
 
-/** By the bytes of the packed sites, which are read for the notes, and again for each run of a process. */
+/** Caches the sites by their packed bytes, because they are read for the notes, and again for each run of a process. */
 const lastRead = new WeakMap<Uint8Array, { readonly key: string; readonly sites: readonly SimulatedSite[] }>();
 
-/** Undefined in a deployment, and where trainers read the data of sites without policies. */
+/** Reads the sites of a run. Undefined in a deployment, and where trainers read the data of sites without policies. */
 function simulatedSites(
   raw: RawOptions,
   encoding: Encoding | undefined,
@@ -282,15 +290,15 @@ function simulatedSites(
 ): readonly SimulatedSite[] | undefined {
   const policyBytes = input.files.get(policiesFileOf(folderOf(raw)));
   const policies = policyBytes && (JSON.parse(new TextDecoder().decode(policyBytes)) as PoliciesOfSites);
-  const declined = (policy: SitePolicy = defaultPolicy): SiteRefused | undefined => {
+  const refusalOf = (policy: SitePolicy = defaultPolicy): SiteRefused | undefined => {
     const reason = whyDeclined(policy, raw);
     return reason === undefined ? undefined : new SiteRefused(reason);
   };
-  if (encoding === undefined) return policies?.map(({ name, policy }) => ({ name, policy, parts: declined(policy) }));
+  if (encoding === undefined) return policies?.map(({ name, policy }) => ({ name, policy, parts: refusalOf(policy) }));
 
   const bytes = input.files.get(sitesFileOf(raw)!);
   if (bytes === undefined) return undefined;
-  const refusals = policies?.map(({ policy }) => declined(policy)?.message);
+  const refusals = policies?.map(({ policy }) => refusalOf(policy)?.message);
   const wanted = wantedStatistics(raw, input);
   const rules = rulesOf(raw, input);
   const date = raw.consent?.date;
@@ -308,27 +316,30 @@ function simulatedSites(
     refusals,
     input.way,
   ]);
-  const known = lastRead.get(bytes);
-  if (known?.key === key) return known.sites;
+  const cached = lastRead.get(bytes);
+  if (cached?.key === key) return cached.sites;
 
   const sites = sitesIn(folderOf(raw), bytes).map((site, index): SimulatedSite => {
     const ports = { ...input, at: date && expandDay(date), siteName: nameOfSite(raw, index) };
     const policy = policies?.find(({ name }) => name === site.name)?.policy;
-    const parts = declined(policy) ?? readOneSite(raw, encoding, site, policy ?? defaultPolicy, ports, wanted);
-    const guarded = { name: site.name, policy, parts };
-    if (rules === 'protected') return guarded;
+    const parts = refusalOf(policy) ?? readOneSite(raw, encoding, site, policy ?? defaultPolicy, ports, wanted);
+    const protectedSite = { name: site.name, policy, parts };
+    if (rules === 'protected') return protectedSite;
 
-    const open = readOneSite(raw, encoding, site, 'none', ports, wanted);
-    if (open instanceof SiteRefused) return rules === 'strict' ? { ...guarded, parts: open } : guarded;
-    return { ...guarded, parts: open, ifDeployed: describeDifference(open, parts) };
+    const unprotectedParts = readOneSite(raw, encoding, site, 'none', ports, wanted);
+    if (unprotectedParts instanceof SiteRefused) {
+      return rules === 'strict' ? { ...protectedSite, parts: unprotectedParts } : protectedSite;
+    }
+    return { ...protectedSite, parts: unprotectedParts, ifDeployed: describeDifference(unprotectedParts, parts) };
   });
   lastRead.set(bytes, { key, sites });
   return sites;
 }
 
 /**
- * Writes a site's data as blobs, and gives its option `site`. `rowsMin` is left out if `plannedRows`, the rows behind
- * one update, reach it. A deployed site passes no `plannedRows`, because it does not trust its coordinator's plan.
+ * Writes a site's data as blobs, and returns its option `site`. `rowsMin` is left out if `plannedRows`, the rows behind
+ * one update, already reach that minimum. A deployed site passes no `plannedRows`, because it does not trust its
+ * coordinator's plan.
  */
 function writeSiteData(
   raw: RawOptions,
@@ -340,16 +351,16 @@ function writeSiteData(
   if ('packed' in parts) return { train: write(parts.packed), test: null, samples: 0, testSamples: 0 };
   const samples = countUnits(parts.train);
   const testSamples = parts.test.labels.length;
-  // Groups of scores count persons, so the evaluation must know whose each row is.
+  // Groups of scores count persons, so the evaluation must know which person each row belongs to.
   const owners = hasAllFigures(raw) && parts.testedPersons && { owners: parts.testedPersons };
   const test = testSamples === 0 ? null : write(encodeDataset({ ...owners, ...parts.test }));
-  const kept = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
-  const classes = hasFullResult(raw) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
+  const testFiguresField = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
+  const classesField = hasFullResult(raw) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
   const { rowsMin = 0, batchMin } = parts;
-  const least = { ...(rowsMin > plannedRows && { rowsMin }), ...(batchMin !== undefined && { batchMin }) };
-  const scored = parts.scored && { scored: write(encodeDataset(parts.scored)) };
+  const minimumFields = { ...(rowsMin > plannedRows && { rowsMin }), ...(batchMin !== undefined && { batchMin }) };
+  const scoredField = parts.scored && { scored: write(encodeDataset(parts.scored)) };
   const train = write(encodeDataset(parts.train));
-  return { train, test, samples, testSamples, ...kept, ...classes, ...least, ...scored };
+  return { train, test, samples, testSamples, ...testFiguresField, ...classesField, ...minimumFields, ...scoredField };
 }
 
 /** Gives each worker of a run its site. Throws `SectionRefused`. */
@@ -392,8 +403,8 @@ function describeParts(parts: ReadSite, raw: RawOptions, policy: SitePolicy): st
   const rows = train.labels.length;
   const sizes = `${counted(rows, 'sample')} for training and ${test.labels.length} for testing.`;
   const unit = train.owners === undefined ? 'single rows, since its policy names no person' : 'whole persons';
-  const ofUnit = raw.privacy?.mechanism === 'dp-sgd' ? [`DP-SGD protects ${unit}.`] : [];
-  return [sizes, ...notes, ...notesOnBatch(raw, parts, policy), ...ofUnit].join(' ');
+  const unitNotes = raw.privacy?.mechanism === 'dp-sgd' ? [`DP-SGD protects ${unit}.`] : [];
+  return [sizes, ...notes, ...notesOnBatch(raw, parts, policy), ...unitNotes].join(' ');
 }
 
 function notesOnBatch(raw: RawOptions, parts: SiteParts, policy: SitePolicy): string[] {
@@ -406,9 +417,11 @@ function notesOnBatch(raw: RawOptions, parts: SiteParts, policy: SitePolicy): st
     const note = `It raises the batch until a step has ${counted(batchMin, 'row')}, and an update ${rowsMin} different ones.`;
     return batch < Math.max(batchMin, personsMin, samplesForDistinct(rowsMin) / localSteps) ? [note] : [];
   }
-  const used = batchAtSite(batch, parts.train.labels.length, policy, parts.batchMin);
+  const usedBatch = batchAtSite(batch, parts.train.labels.length, policy, parts.batchMin);
   const unit = parts.batchMin === undefined ? 'rows' : 'persons';
-  return used === batch ? [] : [`It takes batches of ${used}, so that none has fewer ${unit} than its groupMin.`];
+  return usedBatch === batch
+    ? []
+    : [`It takes batches of ${usedBatch}, so that none has fewer ${unit} than its groupMin.`];
 }
 
 /** Beyond this many sites, only warnings are shown. */
@@ -423,14 +436,14 @@ function notesOnSite(
   const path = `${folderOf(raw)}/${name}`;
   const who = `${path}, the site of ${makeNodeId(role, index)},`;
   if (parts instanceof SiteRefused) return [`warning: ${who} is refused: ${parts.message}. ${parts.detail}`.trim()];
-  const own = parts?.warnings ?? reportUnappliedKeys(policy);
-  const warnings = [...own, ...(ifDeployed ?? [])].map((warning) => `warning: ${path}: ${warning}`);
+  const siteWarnings = parts?.warnings ?? reportUnappliedKeys(policy);
+  const warnings = [...siteWarnings, ...(ifDeployed ?? [])].map((warning) => `warning: ${path}: ${warning}`);
   if (index >= notedSitesMax) return warnings;
-  const applied = ifDeployed === undefined ? policy : openPolicy;
-  const ofParts = parts === undefined ? [] : [`${who} has ${describeParts(parts, raw, applied)}`];
-  const ofApproval =
+  const appliedPolicy = ifDeployed === undefined ? policy : openPolicy;
+  const dataNotes = parts === undefined ? [] : [`${who} has ${describeParts(parts, raw, appliedPolicy)}`];
+  const approvalNotes =
     policy.approval === 'required' ? [`${path}: Its owner approves, unless a line of operate says otherwise.`] : [];
-  return [...ofParts, ...ofApproval, ...warnings];
+  return [...dataNotes, ...approvalNotes, ...warnings];
 }
 
 function notesOnRules(raw: RawOptions, input: Files): string[] {
@@ -465,18 +478,20 @@ function notesOnMissingPolicies(raw: RawOptions, input: Files): string[] {
   return [printable(`Site policies: none found${effect}. A policy belongs in ${places}.`)];
 }
 
-/** Which worker has which site, and what is wrong with it. Throws `SectionRefused`. */
+/** Notes on which worker has which site, and on what is wrong with each site. Throws `SectionRefused`. */
 export function notesOnSites(raw: RawOptions, input: Files): readonly string[] {
   const { encoding, notes = [] } = fittedShape(raw, input.files) ?? {};
   const sites = simulatedSites(raw, encoding, input) ?? [];
   const { role } = input.way ?? federatedRounds;
   const workers = new Set(input.indices?.[role] ?? sites.keys());
-  const unused = sites.filter((_, index) => !workers.has(index)).map(({ name }) => name);
-  const ofSites = sites.flatMap((site, index) => (workers.has(index) ? notesOnSite(site, index, raw, role) : []));
-  if (unused.length > 0) ofSites.push(`Sites without a worker are left out: ${fewOf(unused)}. Raise nodes.${role}.`);
-  const ofModel = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
-  const ofScenario = [...notesOnRules(raw, input), ...notesOnDate(raw), ...notesOnSiteFeature(raw)];
-  return [...ofScenario, ...ofSites, ...ofModel].map((note) => printable(note));
+  const unusedSites = sites.filter((_, index) => !workers.has(index)).map(({ name }) => name);
+  const siteNotes = sites.flatMap((site, index) => (workers.has(index) ? notesOnSite(site, index, raw, role) : []));
+  if (unusedSites.length > 0) {
+    siteNotes.push(`Sites without a worker are left out: ${fewOf(unusedSites)}. Raise nodes.${role}.`);
+  }
+  const modelNotes = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
+  const scenarioNotes = [...notesOnRules(raw, input), ...notesOnDate(raw), ...notesOnSiteFeature(raw)];
+  return [...scenarioNotes, ...siteNotes, ...modelNotes].map((note) => printable(note));
 }
 
 /**
@@ -489,13 +504,13 @@ export function siteHooks(
   way: TrainingWay,
   sharedFiles: (section: ValueMap) => readonly string[],
 ): Pick<SectionDefinition, 'files' | 'filesOfNode' | 'optionalFiles' | 'notesOnMissingFiles' | 'siteOf'> {
-  const wordsOf = (section: ValueMap): RawOptions => section as ValueMap & RawOptions;
+  const rawOptionsOf = (section: ValueMap): RawOptions => section as ValueMap & RawOptions;
   return {
-    files: (section) => [...sharedFiles(section), ...simulatedFiles(wordsOf(section)), ...tableFiles(section)],
+    files: (section) => [...sharedFiles(section), ...simulatedFiles(rawOptionsOf(section)), ...tableFiles(section)],
     filesOfNode: sharedFiles,
-    optionalFiles: (section) => policyFiles(wordsOf(section)),
-    notesOnMissingFiles: (section, input) => notesOnMissingPolicies(wordsOf(section), { ...input, way }),
-    siteOf: (section, node) => siteOfNode(wordsOf(section), node, way),
+    optionalFiles: (section) => policyFiles(rawOptionsOf(section)),
+    notesOnMissingFiles: (section, input) => notesOnMissingPolicies(rawOptionsOf(section), { ...input, way }),
+    siteOf: (section, node) => siteOfNode(rawOptionsOf(section), node, way),
   };
 }
 
@@ -533,13 +548,14 @@ function admitTraining(raw: RawOptions, prepared: ValueMap, owner: SiteOwner): S
   const isBuiltIn = name !== 'process' && name !== 'file';
   const refused = whyDeclined(policy, raw) ?? (isBuiltIn ? whyModelIsDeclined(policy, name) : undefined);
   if (refused !== undefined) return { refused, notes: [] };
-  // The scenario decides whether rows are grouped by person, and the prepared options what is charged.
-  const charged = prepared['privacy'] as RawOptions['privacy'];
-  if (policy.person !== undefined && charged?.mechanism !== raw.privacy?.mechanism) {
+  // The scenario decides whether rows are grouped by person, and the prepared options decide what is charged. So both
+  // must name the same mechanism.
+  const chargedPrivacy = prepared['privacy'] as RawOptions['privacy'];
+  if (policy.person !== undefined && chargedPrivacy?.mechanism !== raw.privacy?.mechanism) {
     return { refused: 'the training has another privacy mechanism than its scenario', notes: [] };
   }
   const warnings = formatOf(raw.sites) === null ? reportUnappliedKeys(policy) : [];
-  const unit = charged && { namesPersons: policy.person !== undefined };
+  const unit = chargedPrivacy && { namesPersons: policy.person !== undefined };
   return { options: { policy, ...unit }, notes: warnings.map((warning) => `warning: ${warning}`) };
 }
 
@@ -554,7 +570,10 @@ function whyOtherProgram(prepared: ValueMap, head: Readonly<Record<string, unkno
   const addsNoise = mechanism === 'dp-sgd' && model === asTrainedSection(prepared).model;
   if (addsNoise && unconfirmedSetting({ head }, { mechanism })) return 'its trainer cannot run dp-sgd';
   const keyOf = (tensor: unknown): string => JSON.stringify(tensor, ['name', 'shape']);
-  const own = new Set([head['tensors']].flat().map(keyOf));
-  const lacking = model.tensors.find((tensor) => !own.has(keyOf(tensor)));
-  return lacking && `its trainer has another model, without ${lacking.name} of the shape [${lacking.shape.join(', ')}]`;
+  const trainerTensors = new Set([head['tensors']].flat().map(keyOf));
+  const missingTensor = model.tensors.find((tensor) => !trainerTensors.has(keyOf(tensor)));
+  return (
+    missingTensor &&
+    `its trainer has another model, without ${missingTensor.name} of the shape [${missingTensor.shape.join(', ')}]`
+  );
 }

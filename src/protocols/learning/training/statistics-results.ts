@@ -25,7 +25,7 @@ const Histogram = Schema.Struct({
   above: Count,
 });
 
-const ofColumn = {
+const columnFields = {
   name: Schema.String,
   under: Schema.Literals(['columns', 'classes', 'targets']),
   sites: Count,
@@ -34,9 +34,14 @@ const ofColumn = {
   /** What the scenario declares for gaps in a training. */
   fill: Schema.optionalKey(Schema.Union([Schema.String, Schema.Finite, Schema.Boolean])),
 };
-const Numbers = Schema.Struct({ ...ofColumn, mean: Figure, deviation: Figure, histogram: Schema.NullOr(Histogram) });
+const Numbers = Schema.Struct({
+  ...columnFields,
+  mean: Figure,
+  deviation: Figure,
+  histogram: Schema.NullOr(Histogram),
+});
 const Categories = Schema.Struct({
-  ...ofColumn,
+  ...columnFields,
   categories: Schema.Array(Schema.Struct({ name: Schema.String, count: Count })),
   other: Count,
 });
@@ -216,8 +221,8 @@ export function computeStatistics(
   const deviation = noiseOnCounts(sums);
   const noise = privacy && deviation > 0 ? { epsilon: privacy.epsilon, delta: privacy.delta, deviation } : null;
   const figures = model.of === 'columns' ? summarizeColumns(model, sums) : summarizeScores(model, sums);
-  const ofPersons = model.isNoised ? ['Counts are of persons: the rows of one person count as one together.'] : [];
-  return { format: 1, sites, noise, ...figures, notes: [...figures.notes, ...ofPersons] };
+  const personNotes = model.isNoised ? ['Counts are of persons: the rows of one person count as one together.'] : [];
+  return { format: 1, sites, noise, ...figures, notes: [...figures.notes, ...personNotes] };
 }
 
 // From the document to words.
@@ -264,13 +269,13 @@ function scaleOf(mean: number, deviation: number | null): string {
 
 function declarationOf(column: Numbers | Categories): string {
   const { fill } = column;
-  const ofGaps = fill === undefined ? '' : `, fill: ${typeof fill === 'string' ? yamlText(fill) : fill}`;
+  const fillText = fill === undefined ? '' : `, fill: ${typeof fill === 'string' ? yamlText(fill) : fill}`;
   if (!('categories' in column)) {
-    return column.mean === null ? 'number' : `{ ${scaleOf(column.mean, column.deviation)}${ofGaps} }`;
+    return column.mean === null ? 'number' : `{ ${scaleOf(column.mean, column.deviation)}${fillText} }`;
   }
 
   const list = `[${column.categories.map(({ name }) => yamlText(name)).join(', ')}]`;
-  return fill === undefined ? list : `{ categories: ${list}${ofGaps} }`;
+  return fill === undefined ? list : `{ categories: ${list}${fillText} }`;
 }
 
 function blockOf(columns: readonly (Numbers | Categories)[]): string[] {

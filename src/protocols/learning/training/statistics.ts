@@ -194,22 +194,29 @@ export function refuseUnfitStatistics(raw: RawOptions, sites: number): void {
 function columnsOf(raw: RawSiteOptions): StatisticsColumn[] {
   const { columns, features, label, outputs, predicts, targets } = declaredEncoding(raw)!;
 
-  const ofNumbers = (name: string, under: 'columns' | 'targets', scaling: Scaling, at: number): StatisticsColumn => {
+  const makeNumberColumn = (
+    name: string,
+    under: 'columns' | 'targets',
+    scaling: Scaling,
+    at: number,
+  ): StatisticsColumn => {
     if (scaling === null || raw.sites?.[under]?.[name] === 'number') return { name, under };
     return { name, under, scale: { mean: scaling.means[at]!, deviation: scaling.deviations[at]! } };
   };
-  const ofFeatures = [...placedColumns(columns!).values()].map(
+  const featureColumns = [...placedColumns(columns!).values()].map(
     ({ column: name, kind, texts, slot }): StatisticsColumn =>
-      kind === 'number' ? ofNumbers(name, 'columns', features, slot) : { name, under: 'columns', categories: texts },
+      kind === 'number'
+        ? makeNumberColumn(name, 'columns', features, slot)
+        : { name, under: 'columns', categories: texts },
   );
 
-  const withFills = ofFeatures.map((column) => {
+  const withFills = featureColumns.map((column) => {
     const written = Object(raw.sites?.columns?.[column.name]) as Required<Pick<StatisticsColumn, 'fill'>>;
     return Object.hasOwn(written, 'fill') ? { ...column, fill: written.fill } : column;
   });
 
   if (predicts === 'classes') return [...withFills, { name: label!, under: 'classes', categories: outputs }];
-  return [...withFills, ...outputs.map((name, at) => ofNumbers(name, 'targets', targets, at))];
+  return [...withFills, ...outputs.map((name, at) => makeNumberColumn(name, 'targets', targets, at))];
 }
 
 /** Whether the model's file says that DP-SGD has trained it. */

@@ -100,8 +100,8 @@ export function contradictedProtection<Written extends RawPrivateOptions & Figur
 
 /** The first option in which the prepared training contradicts the written one. Throws `SectionRefused`. */
 export function contradictedKey(raw: RawOptions, prepared: TrainingConfig, workers: number): string | undefined {
-  const ofProtection = contradictedProtection(raw, prepared, (own) => expectedProtection(own, prepared, workers));
-  if (ofProtection !== undefined || !isAtSites(raw)) return ofProtection;
+  const protectionKey = contradictedProtection(raw, prepared, (own) => expectedProtection(own, prepared, workers));
+  if (protectionKey !== undefined || !isAtSites(raw)) return protectionKey;
   return firstUnkept({
     localSteps: prepared.localSteps === raw.localSteps,
     workerMomentum: prepared.workerMomentum === raw.workerMomentum,

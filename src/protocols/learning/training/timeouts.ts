@@ -174,7 +174,7 @@ const transferOfKeys = ({ peers, counts: { worker = 1 } }: TransferInput): Timed
   toEachPeer('keys and shares', worker * maskBytesPerWorker, peers);
 
 const withWorkers = { from: 'aggregator', to: ['worker'] };
-const ofStep = { ...withWorkers, key: 'secureAggregation.stepTimeout', roundTrips: 3, allowsFarLine: true };
+const stepTimeout = { ...withWorkers, key: 'secureAggregation.stepTimeout', roundTrips: 3, allowsFarLine: true };
 const sparing = { ...withWorkers, sparesLine: true, allowsFarLine: true };
 // Scenarios that state `roundTimeout` keep their traces.
 const besideRound = { ...withWorkers, unlessStated: 'roundTimeout' };
@@ -199,9 +199,9 @@ export const carriedTrainingTimeouts: readonly CarriedTimeout[] = [
     transfer: transferOfShards,
     ifTooShort: 'refusal',
   },
-  { ...ofStep, transfer: transferOfRound },
-  { ...ofStep, transfer: transferOfKeys },
-  { ...ofStep, transfer: transferOfUpdate, ifTooShort: 'warning' },
+  { ...stepTimeout, transfer: transferOfRound },
+  { ...stepTimeout, transfer: transferOfKeys },
+  { ...stepTimeout, transfer: transferOfUpdate, ifTooShort: 'warning' },
   // A worker's heartbeats wait behind its update.
   { ...withWorkers, key: 'deviationMin', roundTrips: 0, transfer: transferOfUpdate, transfers: 1, overtakes: true },
   {

@@ -71,8 +71,9 @@ function checkCounted(state: CountingState, observation: ObservationOfKind<WorkS
     if (selectedWorkers?.has(worker) === false) {
       return violated(`${node} counted an update of ${worker}, which was not selected`, fact());
     }
-    if (countedWorkers.has(worker))
+    if (countedWorkers.has(worker)) {
       return violated(`${node} counted two updates of ${worker} in round ${round}`, fact());
+    }
     countedWorkers.add(worker);
     if (state.liars[worker] === true) continue;
     const wasSent = (state.sent[worker] ?? []).some((sent) => sent.round === round && sent.update === update);

@@ -188,8 +188,9 @@ export type UpdateStatement = {
 export function statementOf({ from, message }: SignedFrame): UpdateStatement | undefined {
   const accepted = trainingMessages.find(({ kind }) => kind === message.kind)?.accepts(message) === true;
   const signedMessage = message as UpdateSubmitted | UpdateClaimed;
-  if (!accepted || (signedMessage.kind !== 'UpdateClaimed' && signedMessage.kind !== 'UpdateSubmitted'))
+  if (!accepted || (signedMessage.kind !== 'UpdateClaimed' && signedMessage.kind !== 'UpdateSubmitted')) {
     return undefined;
+  }
   const digest = signedMessage.kind === 'UpdateClaimed' ? signedMessage.digest : signedMessage.update.blob;
   return { worker: from, round: signedMessage.round, digest, samples: signedMessage.samples };
 }

@@ -49,9 +49,9 @@ function advanceTrial(books: Books, job: Leased): void {
   const { parameters, height } = books;
   const trial = job.lease.trial!;
   if (trial.turn === 'reveal' || seatsOnTurn(job).length > 0) return void books.putJob(job);
-  const next = withLease(job, { trial: { ...trial, turn: trial.turn === 'seal' ? 'unseal' : 'reveal' } });
+  const advancedJob = withLease(job, { trial: { ...trial, turn: trial.turn === 'seal' ? 'unseal' : 'reveal' } });
   const deadline = height + parameters.moveBlocks + repetitionBlocks(job.lease, job.terms.stepGas, parameters);
-  advanceTrial(books, { ...books.moveJob(next, 'committed', deadline), lease: next.lease });
+  advanceTrial(books, { ...books.moveJob(advancedJob, 'committed', deadline), lease: advancedJob.lease });
 }
 
 export const show: Handler<'show'> = (books, from, call) => {
@@ -62,9 +62,12 @@ export const show: Handler<'show'> = (books, from, call) => {
   if (checkpoints.length !== segments.length + 1 || checkpoints[0] !== job.lease.artifact) return 'wrongCheckpoints';
   const ends = segments.map((index) => ({ before: checkpoints[index]!, after: checkpoints[index + 1]! }));
   const root = rootOfCheckpoints(checkpoints);
-  const seated = withNextPanel(books, withLease(job, { ends, trial: { turn: 'seal', shown: root } }));
+  const jobWithPanel = withNextPanel(books, withLease(job, { ends, trial: { turn: 'seal', shown: root } }));
   books.draft.emit('checkpoints-shown', { job: job.id, lease: call.lease, worker: from, root });
-  advanceTrial(books, { ...books.moveJob(seated, 'committed', reviewDeadline(books, job)), lease: seated.lease });
+  advanceTrial(books, {
+    ...books.moveJob(jobWithPanel, 'committed', reviewDeadline(books, job)),
+    lease: jobWithPanel.lease,
+  });
   return undefined;
 };
 
@@ -88,14 +91,15 @@ export const unseal: Handler<'unseal'> = (books, from, call) => {
 };
 
 /**
- * A seal that stays closed costs no more than a missed audit, since its auditor may only be down. It also earns nothing,
- * which is what deters an auditor that opens only what the others confirm: see shirking.ts.
+ * Handles a trial whose deadline has passed. A seal that stays closed costs no more than a missed audit, since its
+ * auditor may only be down. It also earns nothing, which deters an auditor that opens its seal only if the other
+ * auditors confirm it: see shirking.ts.
  */
-export function timeOutTrial(books: Books, overdue: Leased): void {
-  const { turn } = overdue.lease.trial!;
-  if (turn === 'show' || turn === 'reveal') return dropLease(books, overdue, 'unrevealed');
-  let job = overdue;
-  for (const { account } of seatsOnTurn(overdue)) {
+export function timeOutTrial(books: Books, overdueJob: Leased): void {
+  const { turn } = overdueJob.lease.trial!;
+  if (turn === 'show' || turn === 'reveal') return dropLease(books, overdueJob, 'unrevealed');
+  let job = overdueJob;
+  for (const { account } of seatsOnTurn(overdueJob)) {
     books.pauseAuditor(account, job.id);
     job = withFinding(books, job, account, 'silent');
   }
@@ -105,16 +109,18 @@ export function timeOutTrial(books: Books, overdue: Leased): void {
 /**
  * A seat with the worker's root has confirmed the lease. A seat with another root stays open, to dispute or concede.
  */
-function withRootsCompared(books: Books, revealed: Leased, committed: string): Leased {
-  let job = revealed;
-  for (const { account, root } of revealed.lease.seats) {
-    if (root === committed) job = withFinding(books, job, account, 'sound');
+function withRootsCompared(books: Books, revealedJob: Leased, committedRoot: string): Leased {
+  let job = revealedJob;
+  for (const { account, root } of revealedJob.lease.seats) {
+    if (root === committedRoot) job = withFinding(books, job, account, 'sound');
     else if (root !== undefined) job = withSeat(job, account, { dissents: true });
   }
   return job;
 }
 
-/** The reveal under either rules. A worker that left out its plant, or showed another, cannot reveal. */
+/**
+ * The reveal under any version of the rules. A worker that left out its plant, or showed another plant, cannot reveal.
+ */
 export const revealHidden: Handler<'reveal'> = (books, from, call) => {
   const { parameters } = books;
   const { hidden } = call;
@@ -127,8 +133,8 @@ export const revealHidden: Handler<'reveal'> = (books, from, call) => {
   if (trial === undefined) return void beginReview(books, job);
   if (trial.turn !== 'reveal') return 'wrongMove';
   const plant = plantOf(challenge!, hidden.secret, parameters.plantRateBps);
-  const shown = publishedCheckpoints(books.job(job.id)!.lease!);
-  if (firstDifference(shown, publishedCheckpoints(job.lease)) !== plant) return 'wrongPlant';
+  const shownCheckpoints = publishedCheckpoints(books.job(job.id)!.lease!);
+  if (firstDifference(shownCheckpoints, publishedCheckpoints(job.lease)) !== plant) return 'wrongPlant';
   books.draft.emit('trial-ended', { job: job.id, lease: call.lease, root: hidden.root, plant });
   advanceReview(books, withRootsCompared(books, beginReview(books, job), hidden.root), false);
   return undefined;

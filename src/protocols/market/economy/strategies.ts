@@ -1,6 +1,6 @@
 /**
- * The strategies of the market's participants, as decisions from plain values. Each is honest in all that it does not
- * decide here.
+ * The strategies of the market's participants, as decisions from plain values. A participant is honest in everything
+ * that its strategy does not decide here.
  */
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { slotsMax } from '../calls.ts';
@@ -12,7 +12,7 @@ import type { Side } from './sides.ts';
 
 export type { Side } from './sides.ts';
 
-/** All but `honest`. */
+/** The description of each strategy except `honest`. */
 export const strategiesOf = {
   sponsor: {
     silent: 'Funds its jobs, and then neither approves nor claims. Under rules 2 it still rechecks.',
@@ -54,7 +54,7 @@ export type Player = { readonly strategy: Strategy; readonly tactics: Tactics };
 export const slotsOf = ({ strategy }: Player, slots: number): number => (strategy === 'hoarding' ? slotsMax : slots);
 
 /**
- * The stake of each identity of a worker. A Sybil has fewer identities than it wants if the least stake forces that.
+ * The stake of each identity of a worker. A Sybil has fewer identities than it wants if the minimum stake forces that.
  */
 export function identityStakesOf(
   { strategy, tactics }: Player,
@@ -117,7 +117,9 @@ export function falseSegmentOf({ state, span, trained }: Omit<Claim, 'work'>, se
   );
 }
 
-/** Who of the first panel would see a false segment: no auditor, only friends, friends and others, or only others. */
+/**
+ * Who in the first panel would see a false segment: no auditor, only friends, friends and strangers, or only strangers.
+ */
 export type Exposure = 'unseen' | 'friends' | 'mixed' | 'strangers';
 
 export function exposureOf(
@@ -127,18 +129,21 @@ export function exposureOf(
   { panel }: MarketParameters,
 ): Exposure {
   if (falseSegment === null || !segments.includes(falseSegment)) return 'unseen';
-  const seated = auditors.slice(0, panel);
-  return seated.every(isFriend) ? 'friends' : seated.some(isFriend) ? 'mixed' : 'strangers';
+  const seatedAuditors = auditors.slice(0, panel);
+  return seatedAuditors.every(isFriend) ? 'friends' : seatedAuditors.some(isFriend) ? 'mixed' : 'strangers';
 }
 
-/** A worker that does not reveal loses the same stake, but is not banned. */
+/**
+ * Whether a worker reveals. A worker that does not reveal loses the same stake as a convicted worker, but is not
+ * banned.
+ */
 export const reveals = ({ tactics }: Player, exposure: Exposure): boolean =>
   !tactics.cautious || exposure !== 'strangers';
 
 /** `confirm` and `dispute` need no check. `copy` waits for the pending call of another seat. */
 export type Response = 'check' | 'confirm' | 'dispute' | 'copy' | 'ignore';
 
-/** `exposure` is that of a friend's lease, and null for any other. */
+/** `exposure` is the exposure of a friend's lease, and null for any other lease. */
 export function auditResponseOf({ strategy, tactics }: Player, exposure: Exposure | null): Response {
   if (strategy === 'colluding' && exposure !== null) {
     return tactics.cautious && exposure === 'mixed' ? 'dispute' : 'confirm';
@@ -152,7 +157,10 @@ export function auditResponseOf({ strategy, tactics }: Player, exposure: Exposur
         : 'check';
 }
 
-/** What an auditor seals in a trial: a root that it has checked, the shown one, a made-up one, or another's seal. */
+/**
+ * What an auditor seals in a trial: a root that it has checked, the shown root, a made-up root, or another auditor's
+ * seal.
+ */
 export function trialResponseOf({ strategy }: Player): Exclude<Response, 'ignore'> {
   if (strategy === 'lazy-verifier' || strategy === 'secretive') return 'confirm';
   if (strategy === 'griefing' || strategy === 'alarmist') return 'dispute';
@@ -169,7 +177,7 @@ export const reviewResponseOf = ({ strategy }: Player, rechecks: boolean): Respo
 
 /**
  * Under version 2 of the rules a sponsor also repeats a lease that an auditor has denied, since that auditor may fail
- * to dispute. A silent one then repeats leases as the others do.
+ * to dispute. A `silent` sponsor then repeats leases as other sponsors do.
  */
 export function sponsorResponseOf(
   player: Player,
@@ -185,18 +193,18 @@ export function sponsorResponseOf(
 export const approves = ({ strategy }: Player): boolean => strategy !== 'silent';
 
 /**
- * Whether the last member of the beacon withholds its secret. `leases` are the false ones of its friends, with what the
- * secret would expose. A second draw audits all of them, and misses each with the chance `escape`. `penalty` is what
- * silence costs the member.
+ * Whether the last member of the beacon withholds its secret. `leases` are the false leases of its friends, with what
+ * the secret would expose. A second draw audits all of them, and misses each with the chance `escape`. `penalty` is
+ * what silence costs the member.
  */
 export function withholdsSecret(
   leases: readonly { readonly exposure: Exposure; readonly loss: number; readonly escape: number }[],
   penalty: number,
 ): boolean {
-  const saved = leases.reduce(
+  const expectedSaving = leases.reduce(
     (sum, { exposure, loss, escape }) =>
       sum + loss * (exposure === 'unseen' || exposure === 'friends' ? escape - 1 : escape),
     0,
   );
-  return saved > penalty;
+  return expectedSaving > penalty;
 }

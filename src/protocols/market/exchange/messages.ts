@@ -19,7 +19,7 @@ export const bundleBytesMax = 64 * 1024 * 1024;
 export const bundleBatchesMax = 65_536;
 
 const job = DigestSchema;
-const ofOpening = { job, lease: CountSchema, place: between(0, samplesMax - 1) };
+const openingFields = { job, lease: CountSchema, place: between(0, samplesMax - 1) };
 const inline = { exact: true, blobsMax: 0 };
 const sizeLimit = (bytes: number) => ({ exact: true, largestBlob: () => bytes });
 
@@ -38,12 +38,12 @@ const stateGiven = defineMessage('StateGiven', { job, state: BlobRefSchema }, []
 
 /** `place` is that of a segment among the sampled ones. */
 export type OpeningWanted = typeof openingWanted.Type;
-const openingWanted = defineMessage('OpeningWanted', ofOpening, [], inline);
+const openingWanted = defineMessage('OpeningWanted', openingFields, [], inline);
 
 export type OpeningGiven = typeof openingGiven.Type;
 const openingGiven = defineMessage(
   'OpeningGiven',
-  { ...ofOpening, opening: BlobRefSchema },
+  { ...openingFields, opening: BlobRefSchema },
   [],
   sizeLimit(openingBytesMax),
 );

@@ -1,4 +1,7 @@
-/** What a requester owes to a job on several providers. The ledger's events are the evidence, and not its own words. */
+/**
+ * What a requester must do for a job on several providers. The evidence is the ledger's events, not the requester's
+ * claims.
+ */
 import {
   irrelevant,
   observing,
@@ -14,10 +17,10 @@ import type { MarketData } from '../observations.ts';
 const { property } = observing<MarketData & MarketEvents>();
 
 type Memory = {
-  /** By ledger job: its first state, and its result once it is settled. */
+  /** For each ledger job: its first state, and its result once it is settled. */
   readonly firsts: { [piece: string]: string };
   readonly results: { [piece: string]: string };
-  /** By sharded job and round. */
+  /** The averaged state of each sharded job and round. */
   readonly means: { [round: string]: string };
 };
 
@@ -26,12 +29,12 @@ function judgeRound({ firsts, results, means }: Memory, averaged: MarketData['ro
   const fault = (words: string): PropertyOutcome => violated(`round ${round} of job ${short(job)} ${words}`);
   if (new Set(pieces).size !== shards) return fault(`averages ${new Set(pieces).size} of ${shards} shards`);
 
-  const unsettled = pieces.find((piece, shard) => results[piece] !== states[shard]);
-  if (unsettled !== undefined) return fault(`averages a state with which ${short(unsettled)} did not settle`);
+  const unsettledPiece = pieces.find((piece, shard) => results[piece] !== states[shard]);
+  if (unsettledPiece !== undefined) return fault(`averages a state with which ${short(unsettledPiece)} did not settle`);
 
-  const first = round === 0 ? firsts[pieces[0]!] : means[`${job} ${round - 1}`];
-  const stale = pieces.find((piece) => firsts[piece] !== first);
-  if (stale !== undefined) return fault(`averages ${short(stale)}, which began with another state`);
+  const expectedFirstState = round === 0 ? firsts[pieces[0]!] : means[`${job} ${round - 1}`];
+  const stalePiece = pieces.find((piece) => firsts[piece] !== expectedFirstState);
+  if (stalePiece !== undefined) return fault(`averages ${short(stalePiece)}, which began with another state`);
 
   means[`${job} ${round}`] = state;
   return satisfied;

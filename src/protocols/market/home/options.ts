@@ -46,14 +46,14 @@ export type OwnerOptions = typeof Words.Type;
 
 /** What an owner must know of its policy before it offers a product. */
 function listPolicyWarnings(policy: Partial<SitePolicy> = {}): string[] {
-  const ofFiles = "An owner reads only the rows that it enrols, so its policy's files have no effect.";
-  const ofMasks = `This owner offers nothing, because ${ownerAdvice.masksRequired}.`;
-  const ofConsents =
+  const filesNote = "An owner reads only the rows that it enrols, so its policy's files have no effect.";
+  const masksNote = `This owner offers nothing, because ${ownerAdvice.masksRequired}.`;
+  const consentsNote =
     "The policy's consentColumns apply only to the rows of the operation market.enrol: give `orrery market offer` its own --means-yes, --means-no and --ignore-column.";
   return [
-    ...(policy.files === undefined ? [] : [ofFiles]),
-    ...(policy.consentColumns === undefined ? [] : [ofConsents]),
-    ...(forbidsLeases(policy) ? [ofMasks] : []),
+    ...(policy.files === undefined ? [] : [filesNote]),
+    ...(policy.consentColumns === undefined ? [] : [consentsNote]),
+    ...(forbidsLeases(policy) ? [masksNote] : []),
   ];
 }
 

@@ -90,8 +90,8 @@ const estimateRows = ({ shape, rowsEach = 1 }: Stock): number => shape.rows * ro
  * owner's limit.
  */
 function overheadOf({ training, stock }: Planning, model: Model): number {
-  const ofStep = model.name === 'process' ? overhead.trainerStep : overhead.step;
-  return stepsOfRound(training) * (overhead.draw * stock.shape.persons + ofStep);
+  const stepOverhead = model.name === 'process' ? overhead.trainerStep : overhead.step;
+  return stepsOfRound(training) * (overhead.draw * stock.shape.persons + stepOverhead);
 }
 
 function checkPossession({ start, claim }: Pick<Planning, 'start' | 'claim'>, { read }: TaskContext): void {

@@ -87,9 +87,9 @@ export function alwaysOfHistory<Memory extends ValueMap>(
     const clock = clockOfEvent(history.paused, observation);
     const known: Known = { height: clock, isWhole: history.isWhole, parameters: history.parameters };
     const event = clock === height ? data : { ...data, height: clock };
-    const ofBlock = isNewBlock ? atNewBlock?.(history.memory, known) : undefined;
-    const ofEvent = handlerOf(ofKinds, kind)?.(event, history.memory, known);
-    return typeof ofBlock === 'string' ? ofBlock : (ofEvent ?? ofBlock);
+    const blockOutcome = isNewBlock ? atNewBlock?.(history.memory, known) : undefined;
+    const eventOutcome = handlerOf(ofKinds, kind)?.(event, history.memory, known);
+    return typeof blockOutcome === 'string' ? blockOutcome : (eventOutcome ?? blockOutcome);
   }
 
   return {

@@ -23,8 +23,8 @@ export function placeInQueue(books: Books, job: MarketJob, wasDeclined: boolean)
   if (wasDeclined) return queue.length;
 
   // A job that has begun takes its sponsor's next turn, so that the sponsor's jobs end one after another.
-  const ofSponsor = openJobsOf(books, job.sponsor);
-  const nextTurn = queue.findIndex((id) => ofSponsor.has(id));
+  const sponsorsJobs = openJobsOf(books, job.sponsor);
+  const nextTurn = queue.findIndex((id) => sponsorsJobs.has(id));
   return nextTurn < 0 ? queue.length : nextTurn;
 }
 
@@ -36,8 +36,8 @@ export function queueAfterOffer(books: Books, queue: readonly Digest[], offered:
   const rest = queue.filter((id) => id !== offered.id);
   if (!hasRules3(books.parameters)) return rest;
 
-  const ofSponsor = openJobsOf(books, offered.sponsor);
-  return [...rest.filter((id) => !ofSponsor.has(id)), ...rest.filter((id) => ofSponsor.has(id))];
+  const sponsorsJobs = openJobsOf(books, offered.sponsor);
+  return [...rest.filter((id) => !sponsorsJobs.has(id)), ...rest.filter((id) => sponsorsJobs.has(id))];
 }
 
 /**

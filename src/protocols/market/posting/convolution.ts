@@ -73,7 +73,7 @@ export function convolutionGradients({ layer, index, inputBits, weights, bias, b
   const chunkOf = (local: string): string =>
     `load ${local}, load turn, ${rows}, load turn, sub, push ${chunkRows}, min, slice`;
 
-  const ofBias = [
+  const biasCode = [
     'load errors, sum columns, push 0, store shiftA',
     ...emitWidening(valueBits),
     `store ${bias}_gradient`,
@@ -88,7 +88,7 @@ export function convolutionGradients({ layer, index, inputBits, weights, bias, b
     `load patchShift${index}, store shiftA`,
     ...emitWidening(inputBits + valueBits - chunkCountDigits),
     `store ${weights.local}_gradient`,
-    ...(layer.hasBias ? ofBias : []),
+    ...(layer.hasBias ? biasCode : []),
   ];
 }
 

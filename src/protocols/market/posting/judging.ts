@@ -22,7 +22,7 @@ export type Bid = Size & {
 
 type Worker = Pick<Member, 'priceMin' | 'stake' | 'speed'>;
 
-/** What proofs have shown. Busy and paused members count, since they return. */
+/** What proofs have shown of the market. Busy and paused members count, because they will become available again. */
 export type MarketView = {
   readonly balance: Unsigned;
   /** The part of the balance that the later rounds of other jobs need. */
@@ -37,7 +37,10 @@ export type MarketView = {
 /** `workBlocks` is the time that the job's leases may take. */
 export type Accepted = { readonly escrow: Unsigned; readonly burned: Unsigned; readonly workBlocks: number };
 
-/** A consent, a draft and its funding; a revocation and a cancellation. Each lease adds an approval. */
+/**
+ * The transactions of one job: a consent, a draft, its funding, a revocation and a cancellation. Each lease adds an
+ * approval.
+ */
 const transactionsOfJob = 5;
 
 const refuse = (code: string, message: string): Refusal => ({ code, message });
@@ -46,10 +49,14 @@ const refuse = (code: string, message: string): Refusal => ({ code, message });
 export const stepsOfPieces = ({ steps, sharding }: Size): number[] =>
   sharding === undefined ? [steps] : placesOf(sharding).map((place) => stepsOfPiece(sharding, place));
 
-/** The units that a reward has to pay for. Pieces share it by their steps, and the ledger rounds up the units of each. */
+/**
+ * The units that a reward has to pay for. Pieces share the reward by their steps, and the ledger rounds up the units of
+ * each piece.
+ */
 function pricedUnits(size: Size, parameters: MarketParameters): number {
-  const scaled = (steps: number): number => Math.ceil((unitsOf(steps, size.stepGas, parameters) * size.steps) / steps);
-  return Math.max(...stepsOfPieces(size).map(scaled));
+  const scaledUnitsOf = (steps: number): number =>
+    Math.ceil((unitsOf(steps, size.stepGas, parameters) * size.steps) / steps);
+  return Math.max(...stepsOfPieces(size).map(scaledUnitsOf));
 }
 
 /** The reward that pays `price` for each unit, and at least one token for each step. */
@@ -66,7 +73,7 @@ function ledgerWords(refusal: EstimateRefusal, { steps, stepGas }: Bid, paramete
   }[refusal];
 }
 
-/** The most steps that the stake of a fitting worker covers, or why none fits. */
+/** The most steps that the stake of a suitable worker covers, or the reason why no worker is suitable. */
 function coveredSteps(
   bid: Bid,
   { workers, auditors }: MarketView,
@@ -78,20 +85,24 @@ function coveredSteps(
   if (auditors < parameters.panel) {
     return refuse('tooFewAuditors', `a lease needs ${parameters.panel} auditors, and the market has ${auditors}`);
   }
-  const fast = workers.filter(({ speed }) => speed >= speedMin);
-  if (fast.length === 0) return refuse('tooSlow', `no provider does ${speedMin} gas in a block: lower market.speedMin`);
-  const askOf = ({ priceMin }: Worker): bigint => toBigInt(priceMin) * units;
-  const willing = fast.filter((worker) => askOf(worker) <= BigInt(reward));
-  if (willing.length === 0) {
-    const ask = fast.map(askOf).reduce((least, one) => (one < least ? one : least));
-    return refuse('priceTooLow', `the reward is ${reward}, and the cheapest provider asks ${ask}: raise it`);
+  const fastWorkers = workers.filter(({ speed }) => speed >= speedMin);
+  if (fastWorkers.length === 0) {
+    return refuse('tooSlow', `no provider does ${speedMin} gas in a block: lower market.speedMin`);
   }
-  const locked = tokensOf(stakeFor(Math.ceil(reward / steps), parameters)!);
-  const most = Math.max(...willing.map(({ stake }) => tokensOf(stake)));
-  if (most >= locked) return { steps: locked === 0 ? steps : Math.floor(most / locked) };
+  const askOf = ({ priceMin }: Worker): bigint => toBigInt(priceMin) * units;
+  const willingWorkers = fastWorkers.filter((worker) => askOf(worker) <= BigInt(reward));
+  if (willingWorkers.length === 0) {
+    const lowestAsk = fastWorkers.map(askOf).reduce((least, workerAsk) => (workerAsk < least ? workerAsk : least));
+    return refuse('priceTooLow', `the reward is ${reward}, and the cheapest provider asks ${lowestAsk}: raise it`);
+  }
+  const stakePerStep = tokensOf(stakeFor(Math.ceil(reward / steps), parameters)!);
+  const largestStake = Math.max(...willingWorkers.map(({ stake }) => tokensOf(stake)));
+  if (largestStake >= stakePerStep) {
+    return { steps: stakePerStep === 0 ? steps : Math.floor(largestStake / stakePerStep) };
+  }
   return refuse(
     'stakeTooLow',
-    `a step locks a stake of ${locked}, and no provider at this price has more than ${most}: lower the reward`,
+    `a step locks a stake of ${stakePerStep}, and no provider at this price has more than ${largestStake}: lower the reward`,
   );
 }
 
@@ -116,17 +127,21 @@ export function judgeBid(bid: Bid, view: MarketView, parameters: MarketParameter
   if (burned === undefined) return refuse('overflow', ledgerWords('overflow', bid, parameters));
 
   // The ledger halves a lease until the stake covers it, and no lease spans two pieces.
-  const covered = coveredSteps(bid, view, parameters);
-  const byStake = !isRefusal(covered) && covered.steps < bid.steps ? Math.ceil((2 * bid.steps) / covered.steps) : 1;
-  const leases = Math.min(bid.steps, Math.max(estimate.leases, byStake) + pieces.length - 1);
+  const coverage = coveredSteps(bid, view, parameters);
+  const leasesByStake =
+    !isRefusal(coverage) && coverage.steps < bid.steps ? Math.ceil((2 * bid.steps) / coverage.steps) : 1;
+  const leases = Math.min(bid.steps, Math.max(estimate.leases, leasesByStake) + pieces.length - 1);
 
   const fees = toBigInt(fee) * BigInt(transactionsOfJob * pieces.length + leases);
-  const needed = toBigInt(estimate.escrow) + toBigInt(burned) + fees;
-  if (toBigInt(balance) < needed + reserved) {
-    const held = `${toBigInt(balance)}${reserved > 0n ? `, of which its open jobs need ${reserved}` : ''}`;
-    return refuse('insufficientFunds', `escrow and fees are ${needed}, and the requester has ${held}: send it tokens`);
+  const neededTokens = toBigInt(estimate.escrow) + toBigInt(burned) + fees;
+  if (toBigInt(balance) < neededTokens + reserved) {
+    const balanceText = `${toBigInt(balance)}${reserved > 0n ? `, of which its open jobs need ${reserved}` : ''}`;
+    return refuse(
+      'insufficientFunds',
+      `escrow and fees are ${neededTokens}, and the requester has ${balanceText}: send it tokens`,
+    );
   }
-  if (isRefusal(covered) && !bid.mayQueue) return covered;
+  if (isRefusal(coverage) && !bid.mayQueue) return coverage;
 
   // The job outlasts a dispute in which the defender uploads as slowly as it may.
   const disputeBlocks = hasRules5(parameters) ? uploadBlocksOf(parameters) : 0;

@@ -70,10 +70,10 @@ function programOf(code: Uint8Array): Program {
 function prologueOf(sharding: Sharding, { round, shard }: Place): Program {
   const { shards, batches } = sharding;
   const dealt = countDealt(batches, shards, shard);
-  const ofPasses = ['dup', `push ${dealt}`, 'div', `push ${batches}`, 'mul'];
+  const passesCode = ['dup', `push ${dealt}`, 'div', `push ${batches}`, 'mul'];
   const withinPass = ['swap', `push ${dealt}`, 'mod', `push ${shards}`, 'mul', 'add'];
-  const ofFirstStep = [`push ${firstStepOf(sharding, round) + shard}`, 'add'];
-  return programOf(assembled([...ofPasses, ...withinPass, ...ofFirstStep].join('\n')));
+  const firstStepCode = [`push ${firstStepOf(sharding, round) + shard}`, 'add'];
+  return programOf(assembled([...passesCode, ...withinPass, ...firstStepCode].join('\n')));
 }
 
 /** The contract and the batches of a piece, from those of the undivided job. */

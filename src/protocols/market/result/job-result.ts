@@ -44,7 +44,7 @@ export function makeJobResult(
   });
 
   const unseen = done - addUp(leases.map(({ steps }) => steps));
-  const ofUnseen = unseen > 0 ? ` The requester cannot tell who trained ${unseen} of them.` : '';
+  const unseenNote = unseen > 0 ? ` The requester cannot tell who trained ${unseen} of them.` : '';
   return makeFileResult({
     ...facts,
     scores,
@@ -53,6 +53,6 @@ export function makeJobResult(
     totalWeight: done,
     takesTurns: true,
     stopped: status === 'settled' ? undefined : `the job is ${status}`,
-    note: `A round is a provider's lease, and a share is its part of the ${done} steps.${ofUnseen}`,
+    note: `A round is a provider's lease, and a share is its part of the ${done} steps.${unseenNote}`,
   });
 }

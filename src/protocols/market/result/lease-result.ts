@@ -105,14 +105,14 @@ function readScores(file: Uint8Array | undefined): NoisedScores[] {
 
 /** The figures that owners have stated. `remedy` says how to get others. */
 function poolScores({ file, members }: LeaseFacts, round: number, remedy: string): Pick<FileFacts, 'scores' | 'note'> {
-  const ofParts = members.flatMap(({ part }) => readScores(part));
-  const all = [...readScores(file), ...ofParts].filter(({ isRegression, sums }) => !isRegression || sums.length > 1);
+  const partScores = members.flatMap(({ part }) => readScores(part));
+  const all = [...readScores(file), ...partScores].filter(({ isRegression, sums }) => !isRegression || sums.length > 1);
   if (all.length === 0) return { note: `No owner has scored the model. ${remedy}` };
   const estimated = estimateScores(all, encodingIn(readMetadata(file) ?? {})?.outputs ?? []);
   if (estimated === undefined) return { note: `Noise hides the score on so few held-out persons. ${remedy}` };
 
   const { scores, margin } = estimated;
-  const scored = ofParts.length === 0 ? round : round - 1;
+  const scored = partScores.length === 0 ? round : round - 1;
   const model = scored === round ? '' : ` It is of round ${scored}, as no owner sees the last model.`;
   const note = `The model's score has noise of ±${margin.toFixed(3)}.${model} ${remedy}`;
   return { scores: { ...scores, round: scored, sites: all.length }, note };

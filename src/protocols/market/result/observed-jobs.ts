@@ -113,9 +113,9 @@ export class ObservedJobs {
 function adviseOnPost(post: PostInput, { layers, shape }: Form, { tuning }: RequesterOptions): string {
   const { providers = 1, rate } = post;
   const hasFixedRate = providers > 1 && rate === undefined && !isScaled(tuning) && shape === undefined;
-  const ofRate = hasFixedRate ? adviseRate(layers, providers) : undefined;
-  const ofProviders = adviseProviders(post, layers, tuning === 'matched');
-  return [ofRate, ofProviders].filter((advice) => advice !== undefined).join(' ');
+  const rateAdvice = hasFixedRate ? adviseRate(layers, providers) : undefined;
+  const providersAdvice = adviseProviders(post, layers, tuning === 'matched');
+  return [rateAdvice, providersAdvice].filter((advice) => advice !== undefined).join(' ');
 }
 
 type Rows = { readonly form: Form; readonly test: Dataset };

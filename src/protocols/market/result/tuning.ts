@@ -1,6 +1,6 @@
 /**
- * The defaults of jobs and data leases under `requesters.tuning`. Those of `scaled` change no price. `matched` has them
- * too, and gives a job on several providers more steps, which cost more.
+ * The defaults of jobs and data leases under `requesters.tuning`. The defaults of `scaled` change no price. `matched`
+ * includes them, and also gives a job on several providers more steps, which cost more.
  */
 
 import { trainingDefaults, type LeaseTraining } from '../home/terms.ts';
@@ -13,27 +13,27 @@ export type Tuning = 'matched' | 'scaled' | 'fixed';
 /** Whether a tuning has the defaults of `scaled`. */
 export const isScaled = (tuning: Tuning | undefined): boolean => tuning === 'scaled' || tuning === 'matched';
 
-/** A job's first learning rate for one provider, and the most for several. */
-const rates = { linear: { usual: 0.5, most: 2 }, deep: { usual: 0.2, most: 0.8 } } as const;
+/** A job's initial learning rate on one provider (`single`), and its upper bound on several providers (`max`). */
+const rates = { linear: { single: 0.5, max: 2 }, deep: { single: 0.2, max: 0.8 } } as const;
 const localEpochsMax = 20;
-/** The default rounds under `matched`. Each round makes all providers wait for the slowest. */
+/** The default number of rounds under `matched`. Each round makes all providers wait for the slowest provider. */
 const matchedRounds = 4;
 
 const isLinear = (layers: readonly string[]): boolean => layers.filter((layer) => layer !== 'flatten').length === 1;
 
-/** A job's default rate. The mean of n shards moves 1/n as far as one provider would, so it grows with n. */
+/** A job's default rate. The mean of n shards moves 1/n as far as one provider would, so the rate grows with n. */
 export function scaleRate(layers: readonly string[], providers: number): number {
-  const { usual, most } = isLinear(layers) ? rates.linear : rates.deep;
-  return Math.min(most, Math.round(10 * usual * providers) / 10);
+  const { single: singleRate, max: rateMax } = isLinear(layers) ? rates.linear : rates.deep;
+  return Math.min(rateMax, Math.round(10 * singleRate * providers) / 10);
 }
 
-/** What a sharded job with the fixed default rate is told. */
+/** The advice for a sharded job that has the fixed default rate. */
 export const adviseRate = (layers: readonly string[], providers: number): string =>
   `Each shard takes 1/${providers} of the steps, so the fixed default rate learns less than with one provider. ` +
   `At the same price, give the rate ${scaleRate(layers, providers)}, or write requesters.tuning: scaled.`;
 
 /**
- * How many times the steps of one provider a job on several takes in all.
+ * The total steps of a job on several providers, as a multiple of the steps on a single provider.
  *
  * The mean of the shards moves as far as one shard does, which is about its rate times its steps. The default rate grows
  * up to four times, so a shard of a linear model needs as little as a quarter of the steps. The shards of a deep model
@@ -43,14 +43,14 @@ export const adviseRate = (layers: readonly string[], providers: number): string
  */
 function countStepFactor(layers: readonly string[], { providers = 1, rate }: PostInput): number {
   if (rate !== undefined) return providers;
-  const { usual, most } = isLinear(layers) ? rates.linear : rates.deep;
-  const atScaledRate = Math.max(1, providers / (most / usual));
-  if (isLinear(layers)) return atScaledRate;
+  const { single: singleRate, max: rateMax } = isLinear(layers) ? rates.linear : rates.deep;
+  const factorAtScaledRate = Math.max(1, providers / (rateMax / singleRate));
+  if (isLinear(layers)) return factorAtScaledRate;
   const isConvolutional = layers.some((layer) => layer.startsWith('conv'));
-  return Math.min(providers, (isConvolutional ? 3 : 2) * atScaledRate);
+  return Math.min(providers, (isConvolutional ? 3 : 2) * factorAtScaledRate);
 }
 
-/** The settings of a post on a table: those that it states, and the defaults of a tuning for the rest. */
+/** The settings of a post on a table: the values that it states, and the tuning's defaults for the other settings. */
 export function tunePost(input: PostInput, { layers, shape }: Form, tuning: Tuning): PostInput & LayerSettings {
   const { providers = 1 } = input;
   const rate = input.rate ?? scaleRate(layers, providers);
@@ -69,7 +69,7 @@ export function tunePost(input: PostInput, { layers, shape }: Form, tuning: Tuni
   return { ...input, rate, matching };
 }
 
-/** What a post of these layers is told if it may learn less than on one provider, unless a higher rate would mend that. */
+/** The advice for a post that may learn less than on one provider; undefined if a higher rate would mend that. */
 export function adviseProviders(input: PostInput, layers: readonly string[], isMatched: boolean): string | undefined {
   const { providers = 1, steps, rounds } = input;
   const factor = countStepFactor(layers, input);
@@ -102,14 +102,14 @@ export function scaleEpochs(
   const statesSchedule = localEpochs !== undefined || rate !== undefined || samplingRate !== undefined;
   if (!isConvex || epochs <= 1 || statesSchedule) return {};
 
-  // A regression converges in few steps, and further ones add only noise. So its rate falls as the epochs rise.
+  // A regression converges in few steps, and further steps add only noise. So its rate falls as the epochs rise.
   const isRegression =
     typeof model !== 'string' &&
     (model.layers.includes('dense 1') || (model.loss ?? 'cross-entropy') !== 'cross-entropy');
   return { localEpochs: epochs, ...(isRegression && { rate: trainingDefaults.rate / epochs }) };
 }
 
-/** What a lease with the fixed default of one epoch is told, if more would suit it. */
+/** The advice for a lease that has the fixed default of one epoch, if more epochs would suit it. */
 export function adviseEpochs(changes: Parameters<typeof scaleEpochs>[0]): string | undefined {
   const { localEpochs, rate = trainingDefaults.rate } = scaleEpochs(changes);
   if (localEpochs === undefined) return undefined;

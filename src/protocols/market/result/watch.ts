@@ -58,12 +58,12 @@ class MarketWatch implements OrderedWorkWatch {
     this.#isOrdered ||= orderKinds.has(kind);
     if (kind === 'job-closed' || kind === 'data-lease-ended') this.#firstEndReason ||= ` (${String(data['reason'])})`;
 
-    const ofJob = this.#jobs.model;
-    const ofLease = this.#leases.model;
+    const previousJobModel = this.#jobs.model;
+    const previousLeaseModel = this.#leases.model;
     this.#jobs.observe(observation, this.#listPosts);
     this.#leases.observe(observation);
-    if (this.#jobs.model !== ofJob) this.model = this.#jobs.model;
-    if (this.#leases.model !== ofLease) this.model = this.#leases.model;
+    if (this.#jobs.model !== previousJobModel) this.model = this.#jobs.model;
+    if (this.#leases.model !== previousLeaseModel) this.model = this.#leases.model;
   }
 
   #followCalls(observation: Observation): void {

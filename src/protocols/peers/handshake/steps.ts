@@ -23,16 +23,19 @@ export type HandshakeFields = NoiseMessage & {
   readonly response?: Uint8Array;
 };
 
-/** `compatible` ignores all of it. */
+/** The settings of a Noise handshake. The handshake `compatible` ignores them. */
 export type Settings = {
   /** By default ChaChaPoly and SHA256. */
   readonly cipher?: NoiseCipher;
   readonly hash?: HashName;
   /** Must be equal at both ends. */
   readonly prologue?: Uint8Array;
-  /** The pinned key: any other is refused before an answer is written. The initiator of XK, IK and X needs it. */
+  /**
+   * The pinned key of the peer. Any other key is refused before an answer is written. The initiator of XK, IK and X
+   * needs it.
+   */
   readonly peerKey?: Uint8Array;
-  /** For the message that this step writes. It passes through the actors, so it must not be private. */
+  /** The payload of the message that this step writes. It passes through the actors, so it must not be private. */
   readonly payload?: Uint8Array;
 };
 

@@ -132,7 +132,7 @@ function transferOfShards(input: TransferInput): TimedTransfer {
 }
 
 const amongPeers = { from: 'peer', to: ['peer'], roundTrips: 4, allowsSlowLine: true };
-const ofRequests = { ...amongPeers, key: 'requestSeconds', defaultSeconds: 5, includesStart: true };
+const requestTimeout = { ...amongPeers, key: 'requestSeconds', defaultSeconds: 5, includesStart: true };
 
 export const peerWorkSection: SectionDefinition = {
   key: 'peerWork',
@@ -149,14 +149,14 @@ export const peerWorkSection: SectionDefinition = {
   },
   prepare(section, input) {
     const { rounds, model = 'softmax', ...allowed } = section as Workload;
-    const ofFiles = prepareOwnFiles(section as Workload, input);
-    const { bundle } = ofFiles as Pick<PreparedWorkload, 'bundle'>;
+    const preparedFiles = prepareOwnFiles(section as Workload, input);
+    const { bundle } = preparedFiles as Pick<PreparedWorkload, 'bundle'>;
     const isInBundle = bundle !== undefined && model === modelNameOf(bundle.entry);
     if (rounds > 0 && !isInBundle && whyNotAllowed(allowed, model) !== undefined) {
       const keys = 'models, trainer, bundle and builtInModels';
       throw new SectionRefused(`the peers do not have this model: see ${keys}`, ['model']);
     }
-    return { ...installingHooks.prepare(section, input), ...ofFiles };
+    return { ...installingHooks.prepare(section, input), ...preparedFiles };
   },
   advise(section) {
     const { rounds, model, bundle } = section as Workload;
@@ -187,7 +187,7 @@ export const peerWorkSection: SectionDefinition = {
       ifTooShort: 'warning',
       isUsed: ({ rounds }) => rounds !== 0,
     },
-    { ...ofRequests, transfer: transferOfRound },
-    { ...ofRequests, transfer: transferOfShards },
+    { ...requestTimeout, transfer: transferOfRound },
+    { ...requestTimeout, transfer: transferOfShards },
   ],
 };

@@ -133,6 +133,6 @@ export function prepareOwnFiles(workload: Workload, input: PrepareInput): ValueM
   const rows = workload.csv === undefined ? undefined : input.files.get(workload.csv);
   if (rows !== undefined) tryTable(workload, rows, peers.length);
 
-  const ofFirst = { ...(rows && { table: input.write(rows) }), ...(archive && { archive }) };
-  return { ...(bundle && { bundle }), ...((rows ?? archive) && { ofNodes: { [peers[0]!]: ofFirst } }) };
+  const firstPeerOptions = { ...(rows && { table: input.write(rows) }), ...(archive && { archive }) };
+  return { ...(bundle && { bundle }), ...((rows ?? archive) && { ofNodes: { [peers[0]!]: firstPeerOptions } }) };
 }

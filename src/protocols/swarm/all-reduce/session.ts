@@ -12,13 +12,16 @@ import type { AllReduceSettings } from './options.ts';
 import type { Member, Plan } from './plan.ts';
 
 export type Beginning = {
-  /** Names this attempt of this group, and no other. */
+  /** A unique name for this attempt of this group. */
   readonly group: string;
   /** The group's members, including this node. Every member has the same list. */
   readonly members: readonly Member[];
-  /** Float32. */
+  /** This member's vector, as float32 values. */
   readonly vector: BlobRef;
-  /** A whole number from 1, such as samples. A robust rule counts every member once instead. */
+  /**
+   * The weight of the vector: a whole number from 1, such as its samples. A robust rule counts every member once
+   * instead.
+   */
   readonly weight: number;
   /** The residual from the last outcome; null at first. */
   readonly residual: BlobRef | null;
@@ -27,7 +30,7 @@ export type Beginning = {
    * rules.
    */
   readonly seed: number;
-  /** A whole number from the member's own dice, which the others must not know: the seed of its cross-check. */
+  /** The seed of this member's cross-check: a whole number from its own dice, which the other members must not know. */
   readonly secret: number;
 };
 
@@ -36,7 +39,7 @@ export type Offence = { readonly node: NodeId; readonly reason: string; readonly
 export type Reduced = {
   readonly kind: 'reduced';
   readonly group: string;
-  /** Float32. */
+  /** The mean, as float32 values. */
   readonly mean: BlobRef;
   /** The SHA-256 of `mean`. */
   readonly digest: string;
@@ -48,7 +51,7 @@ export type Reduced = {
   /** The members whose values are in most parts of the mean. */
   readonly contributors: readonly NodeId[];
   readonly lost: readonly number[];
-  /** The coordinates in the lost parts. */
+  /** The number of coordinates in the lost parts. */
   readonly lostLength: number;
   /** The parts that failed the cross-check. */
   readonly corrupt: readonly number[];
@@ -63,23 +66,24 @@ export type AllReduceCommand = SendCommand | ComputeCommand | RecordCommand | Re
 
 /** The contributions to a part that this member reduces. */
 export type Collection = {
-  /** What came round the ring. */
+  /** The partial mean that came round the ring. */
   readonly passed: Mean | null;
   /** The contributions that came directly, each from one contributor. A refused contribution has no values. */
   readonly offers: readonly Mean[];
-  /** Whether it still waits for the ring. */
+  /** Whether this member still waits for the ring. */
   readonly awaitsRing: boolean;
   readonly dueUs: Micros;
 };
 
 export type Result = Mean & {
   /**
-   * Whether its reducer sent it directly and unasked. An honest one does so only with contributions that came directly.
+   * Whether the part's reducer sent this result directly and unasked. An honest reducer does so only with contributions
+   * that came directly.
    */
   readonly isDirect: boolean;
-  /** Whether the cross-check takes it for a plain mean from the ring. */
+  /** Whether the cross-check treats this result as a plain mean from the ring. */
   readonly isRingMean: boolean;
-  /** Whether this member reduced it for itself, without compression. */
+  /** Whether this member reduced the part for itself, without compression. */
   readonly isPlain: boolean;
 };
 
@@ -87,7 +91,7 @@ export type Part = {
   /** This member's compressed values. */
   readonly piece: BlobRef | null;
   readonly collection: Collection | null;
-  /** Null while it is awaited. A lost part has a result without values. */
+  /** Null while the result is awaited. A lost part has a result without values. */
   readonly result: Result | null;
   /** Whether this member has taken up a mean of this part from the ring. */
   readonly isPassed: boolean;
@@ -113,27 +117,30 @@ export type Session = {
   readonly plan: Plan;
   readonly beganUs: Micros;
   /**
-   * Whether its own part goes round the ring, and it takes results from there. Otherwise it only serves the others'
-   * parts.
+   * Whether this member's own part goes round the ring, and the member takes results from the ring. Otherwise it only
+   * serves the other members' parts.
    */
   readonly usesRing: boolean;
   readonly phase: 'cutting' | 'reducing' | 'sketching' | 'checking' | 'replacing' | 'joining' | 'ended';
   /** The deadline of the phase. */
   readonly dueUs: Micros | null;
   readonly parts: readonly Part[];
-  /** The vector with its residual, as `all-reduce/cut` gave it. */
+  /** The vector with its residual, as the task `all-reduce/cut` returned it. */
   readonly owed: BlobRef | null;
-  /** The result of its own part as it was sent, and the error of compressing it. */
+  /** The result of this member's own part as it was sent, and the error of compressing it. */
   readonly shared: Mean | null;
   readonly sharedError: BlobRef | null;
-  /** Its successor is `stride` places on. Until that confirms, `unconfirmed` holds what it was sent. */
+  /**
+   * This member's successor is `stride` places further on. Until the successor confirms, `unconfirmed` holds the
+   * messages that were sent to it.
+   */
   readonly ring: {
     readonly stride: number;
     readonly unconfirmed: readonly (PartPassed | PartReduced)[] | null;
     readonly dueUs: Micros | null;
   };
   readonly sketches: readonly { readonly member: number; readonly sketches: BlobRef | null }[];
-  /** Names of what may happen only once, such as each message. */
+  /** The names of the things that have happened and may happen only once, such as each message. */
   readonly seen: readonly string[];
   readonly jobs: readonly Job[];
   readonly corrupt: readonly number[];
@@ -206,7 +213,7 @@ export function startJob(step: AllReduceStep, purpose: Purpose, name: string, in
   step.issue(command);
 }
 
-/** A seed of its own for each group, use and number. */
+/** A separate seed for each group, use and number. */
 export function seedFor(step: AllReduceStep, use: string, number: number): number {
   const { beginning } = step.state;
   const groupKey = childKey(seedKey(beginning.seed, 0), beginning.group);

@@ -70,8 +70,9 @@ function faultOfLengths(
   { whole, difference }: ModelGossiped,
 ): string | undefined {
   const wholeBytes = updateBytes({ model });
-  if (whole !== null && whole.bytes !== wholeBytes)
+  if (whole !== null && whole.bytes !== wholeBytes) {
     return `its model has ${whole.bytes} bytes, but ${wholeBytes} are expected`;
+  }
   if (compression === null) {
     return whole === null || difference !== null ? 'it sent no whole model, but compression is off' : undefined;
   }

@@ -16,8 +16,9 @@ export function hearRequest(
 ): void {
   const { leader, decision, latest, expected, late, requests } = step.state;
   const answeredRequest = decision?.requests.find((request) => request.peer === peer && request.ticket === ticket);
-  if (decision !== null && answeredRequest !== undefined)
+  if (decision !== null && answeredRequest !== undefined) {
     return step.send(peer, answerOf(step.setup, decision, answeredRequest));
+  }
   const isHeld = requests.some((request) => request.peer === peer && request.ticket === ticket);
   if (!isHeld && leader !== step.setup.self && !silent.includes(leader)) {
     return step.send(peer, { kind: 'GroupRedirected', ticket, leader });

@@ -88,15 +88,17 @@ export function answerOf(sizes: GroupSizes, decision: Decision, request: Request
   const readyRequests = readyOf(sizes, requests);
   if (readyRequests === undefined) {
     const leadingRequest = cohortsOf(requests).find(({ length }) => length > byzantineOf(sizes))?.[0];
-    if (leadingRequest !== undefined && leadingRequest.step >= request.step && !matches(leadingRequest)(request))
+    if (leadingRequest !== undefined && leadingRequest.step >= request.step && !matches(leadingRequest)(request)) {
       return makeRefusal('behind', leadingRequest);
+    }
     const isLate = latest !== null && request.step <= latest.step && !latest.members.includes(peer);
     return isLate ? behindAnswer(ticket, latest) : makeRefusal('tooFew', request);
   }
   const formedStep = readyRequests[0]!.step;
   if (request.step > formedStep) return makeRefusal('tooFew', request);
-  if (!matches(readyRequests[0]!)(request))
+  if (!matches(readyRequests[0]!)(request)) {
     return behindAnswer(ticket, { step: formedStep, members: peersOf(readyRequests) });
+  }
   const groups = divided(sizes, readyRequests, formedStep);
   const index = groups.findIndex((group) => peersOf(group).includes(peer));
   if (index < 0) return makeRefusal('full', request);

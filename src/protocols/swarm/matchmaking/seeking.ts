@@ -116,8 +116,8 @@ function describeRefusal(
     return `${count}, and groups of ${leastMembers(setup)} to ${setup.maxGroup} leave no place for this one`;
   }
   const absent = [...new Set([...search.silent, ...missing])];
-  const ofAbsent = absent.length === 0 ? '' : `; nothing came from ${listPeers(absent)}`;
-  return `only ${count}, but ${shortfallOf(setup, ready.length)}${ofAbsent}`;
+  const absentNote = absent.length === 0 ? '' : `; nothing came from ${listPeers(absent)}`;
+  return `only ${count}, but ${shortfallOf(setup, ready.length)}${absentNote}`;
 }
 
 export function takeGroupRefusal(step: MatchmakingStep, search: Search, refusal: GroupRefused): void {

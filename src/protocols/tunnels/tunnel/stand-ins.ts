@@ -41,8 +41,14 @@ function checkKeys(routes: readonly Route[]): void {
     throw new SectionRefused(message, ['routes', String(index), key]);
   }
 
-  const ofLook = findRouteProblems(routes).find(({ key }) => key === 'looksLike');
-  if (ofLook !== undefined) throw new SectionRefused(ofLook.message, ['routes', String(ofLook.index), ofLook.key]);
+  const looksLikeProblem = findRouteProblems(routes).find(({ key }) => key === 'looksLike');
+  if (looksLikeProblem !== undefined) {
+    throw new SectionRefused(looksLikeProblem.message, [
+      'routes',
+      String(looksLikeProblem.index),
+      looksLikeProblem.key,
+    ]);
+  }
 }
 
 /** A deployment lacks the stand-ins, so no other route may depend on one. */

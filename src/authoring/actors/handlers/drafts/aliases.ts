@@ -8,27 +8,32 @@
 import type { Value } from '../../../../kernel/codec.ts';
 import { isObject, warnOnce } from '../../../../kernel/user-code/user-calls.ts';
 
-const shared = new WeakSet<object>();
+const sharedObjects = new WeakSet<object>();
 
-/** The objects that one search visits, and that all searches of this thread still may. A hunt must stay quick. */
+/**
+ * The most objects that one search visits. `visitsLeft` bounds all searches of this thread, so that a hunt stays quick.
+ */
 const visitsPerSearchMax = 10_000;
 let visitsLeft = 1_000_000;
 
-/** Notes a stored value that has a second place. */
+/** Notes a stored value that the state holds in a second place. */
 export function noteShared(stored: Value): void {
-  if (visitsLeft > 0 && isObject(stored)) shared.add(stored);
+  if (visitsLeft > 0 && isObject(stored)) sharedObjects.add(stored);
 }
 
-export const isAliased = (stored: unknown): boolean => visitsLeft > 0 && isObject(stored) && shared.has(stored);
+export const isAliased = (stored: unknown): boolean => visitsLeft > 0 && isObject(stored) && sharedObjects.has(stored);
 
-/** `changed` has values that a step has changed or looked for, each with the name of its field. */
+/**
+ * Warns if the state still holds a shared object that a step has changed or looked for. `changed` maps such values to
+ * the name of their field.
+ */
 export function warnOfSplit(owner: string, state: object, changed: ReadonlyMap<unknown, string>): void {
   if (![...changed.keys()].some(isAliased)) return;
   const queue = [state];
   for (const holder of queue) {
     visitsLeft -= 1;
     const field = changed.get(holder);
-    if (field !== undefined && shared.has(holder)) {
+    if (field !== undefined && sharedObjects.has(holder)) {
       warnOnce(
         `${owner} changes or looks for an object in "${field}" that was put in two places of its state. Each ` +
           'place has its own copy: keep the object in one and its id in the other, or store a copy if you mean one',

@@ -10,23 +10,23 @@
 import type { NodeId } from '../../../../kernel/ids.ts';
 import type { Observation } from '../../../../kernel/properties.ts';
 
-/** One update that a learner has trained. Trainings that give equal bytes are one. */
+/** One update that a learner has trained. Trainings that give equal bytes count as one training. */
 export interface Training {
   /** Trainings are numbered from 0, in the order in which they end. */
   readonly id: number;
   readonly learner: NodeId;
   readonly round: number;
   readonly rows: number;
-  /** The name of the weights that it began with. */
+  /** The name of the weights that the training began with. */
   readonly base: string;
   readonly observation: Observation;
 }
 
 /** What a vector consists of. */
 export interface Combination {
-  /** The factor of the first weights: 1 for a model, and 0 for a change of one. */
+  /** The factor of the first weights: 1 for a model, and 0 for a change of a model. */
   readonly start: number;
-  /** `factors[0]` is the factor of the training with this id, and the others follow in order. */
+  /** `factors[0]` is the factor of the training with this id, and the factors of later trainings follow in order. */
   readonly firstId: number;
   readonly factors: Float64Array;
   /** False after a robust rule or a forgery. The factors then only say which trainings have had a part. */
@@ -36,23 +36,26 @@ export interface Combination {
 /** A vector whose combination is known. */
 export interface KnownVector extends Combination {
   readonly name: string;
-  /** The job, the round and the role that first made it. The role is empty for first weights. */
+  /** The job, the round and the role that first made the vector. The role is empty for first weights. */
   readonly job: string;
   readonly round: number;
   readonly role: string;
-  /** The nodes that have made these bytes, each with the incarnation in which it first did. */
+  /** The nodes that have made these bytes, each with the incarnation in which it first made them. */
   readonly makers: Map<NodeId, number>;
   /** Each pair of node and round that has made these bytes. A repeated round adds no entry. */
   readonly origins: Set<string>;
-  /** How many jobs have made it, repeats included. */
+  /** How many jobs have made the vector, repeats included. */
   timesMade: number;
-  /** Whether an adversary has made it, also by copying an honest vector. */
+  /** Whether an adversary has made the vector, even if only by copying an honest vector. */
   isForged: boolean;
   isDelivered: boolean;
   isTrainedFrom: boolean;
-  /** Whether its maker has used a change or an older model that it had kept from another round, as momentum is kept. */
+  /**
+   * Whether the vector's maker has used a change or an older model that it had kept from another round, as with
+   * momentum.
+   */
   readonly usesState: boolean;
-  /** The name of the model from which a model has gone on. Following these names gives the model's *history*. */
+  /** The name of the model from which this model continues. Following these names gives the model's *history*. */
   readonly parent: string | undefined;
 }
 
@@ -69,19 +72,19 @@ const historyMax = 256;
 
 /** A smaller factor is what rounding leaves where two terms cancel. */
 const factorMin = 1e-11;
-/** Two factors that differ by less are equal. */
+/** Two factors that differ by less than this count as equal. */
 export const tolerance = 1e-6;
 
 /** The combination of a vector of zeros. */
 export const nothing: Combination = { start: 0, firstId: 0, factors: new Float64Array(), isExact: true };
 
-/** The factor of the training `id` in a combination; 0 if the combination does not state one. */
+/** The factor of the training `id` in a combination; 0 if the combination states no factor for it. */
 export const factorOf = ({ firstId, factors }: Combination, id: number): number => factors[id - firstId] ?? 0;
 
 /** Whether a training has a part in a vector. */
 export const holds = (vector: Combination, id: number): boolean => Math.abs(factorOf(vector, id)) > factorMin;
 
-/** Whether a vector is a model, or a multiple of one, and not a change. */
+/** Whether a vector is a model or a multiple of a model, and not a change. */
 export const isModel = ({ start }: Pick<Combination, 'start'>): boolean => Math.abs(start) > tolerance;
 
 /** The known vectors and the trainings of one run. */
@@ -150,7 +153,7 @@ export class Combinations {
     return { start, firstId, factors, isExact: terms.every(([vector]) => vector.isExact) };
   }
 
-  /** The remembered trainings that have a part in `vector` and none in `except`, the earliest first. */
+  /** The remembered trainings that have a part in `vector` but not in `except`, the earliest first. */
   listTrainings(vector: Combination, except: Combination = nothing): Training[] {
     const trainings: Training[] = [];
     const endId = vector.firstId + vector.factors.length;
@@ -160,7 +163,7 @@ export class Combinations {
     return trainings;
   }
 
-  /** A model, and then the models from which it has gone on, the latest first, up to the one that `isLast`. */
+  /** A model and its ancestors, the latest first, up to the first vector for which `isLast` holds. */
   listHistory(model: KnownVector | undefined, isLast: (vector: KnownVector) => boolean = () => false): KnownVector[] {
     const history: KnownVector[] = [];
     for (let vector = model; vector !== undefined && history.length < historyMax; vector = this.find(vector.parent)) {

@@ -1,5 +1,5 @@
 /**
- * The laws (catalogue.ts) about the successive models of one node: each model continues from the previous one, also
+ * The laws (catalogue.ts) about the successive models of one node: each model continues from the previous model, also
  * after a restart.
  */
 import type { NodeId } from '../../../../kernel/ids.ts';
@@ -30,20 +30,22 @@ export interface Delivery extends UsedModel {
   readonly observation: Observation;
 }
 
-/** A node's history has at most this many names of models, rounds of each, and models of each round. */
+/**
+ * The most model names that a node's history keeps, the most rounds for each name, and the most models for each round.
+ */
 const historyMax = 64;
 
 /** A training with a smaller factor may be lost to rounding, as when gossip has diluted it. */
 const realFactorMin = 1e-4;
 
-/** An earlier delivery. It only names its model, so that the model can be forgotten. */
+/** An earlier delivery. It holds only its model's name, so that the model can be forgotten. */
 type PastDelivery = { readonly model: string; readonly observation: Observation };
 
 /** What one node has delivered. */
 class NodeHistory {
   /** By the name of the model and then by round. A round that was repeated may have several models. */
   readonly deliveries = new Map<string, Map<number, PastDelivery[]>>();
-  /** The rounds of which a model has reached the disk. A crash may rightly take the others. */
+  /** The rounds for which a model has reached the disk. A crash may legitimately lose the other rounds. */
   readonly savedRounds = new Set<number>();
   /** By the name of the model, the incarnation of its latest delivery. */
   readonly incarnations = new Map<string, number>();
@@ -57,8 +59,8 @@ function keepLatest<Key>(entries: Map<Key, unknown> | Set<Key>): void {
 export class HistoryLaws {
   readonly #combinations: Combinations;
   readonly #nodes = new Map<NodeId, NodeHistory>();
-  /** By node and name, the lowest round as which that node has delivered a vector. */
-  readonly #rounds = new WeakMap<KnownVector, Map<string, number>>();
+  /** For each vector, by node and model name: the lowest round for which that node has delivered the vector. */
+  readonly #firstRounds = new WeakMap<KnownVector, Map<string, number>>();
 
   constructor(combinations: Combinations) {
     this.#combinations = combinations;
@@ -74,9 +76,9 @@ export class HistoryLaws {
     return this.#nodes.get(node)!;
   }
 
-  /** The round as which a node has first delivered a vector under this name; undefined if it never has. */
+  /** The lowest round for which a node has delivered a vector under this name; undefined if it never has. */
   findRound(vector: KnownVector, { node, name }: Pick<Delivery, 'node' | 'name'>): number | undefined {
-    return this.#rounds.get(vector)?.get(`${node} ${name}`);
+    return this.#firstRounds.get(vector)?.get(`${node} ${name}`);
   }
 
   /** The latest model in the history of a delivery that its node has delivered before, or else the first weights. */
@@ -87,7 +89,9 @@ export class HistoryLaws {
     );
   }
 
-  /** Whether a delivery only repeats an earlier one, as at a restart. If so, this records the node's incarnation. */
+  /**
+   * Whether a delivery only repeats an earlier delivery, as at a restart. If so, this records the node's incarnation.
+   */
   noteRepeat({ node, name, round, model, incarnation }: Delivery): boolean {
     const { deliveries, incarnations } = this.#findHistory(node);
     const isRepeat =
@@ -104,7 +108,8 @@ export class HistoryLaws {
     const checks = [...this.#checkWhole(delivery), ...this.#checkForward(delivery)];
     const { node, name, round, incarnation } = delivery;
     const { incarnations } = this.#findHistory(node);
-    // An earlier model that a node delivers first after a restart comes from its disk, and must be that of its round.
+    // An earlier model that a node delivers first after a restart comes from its disk, and must be the model of its
+    // round.
     const isRestored =
       incarnation > (incarnations.get(name) ?? incarnation) && this.findRound(delivery.model, delivery) !== undefined;
     checks.push(...this.#checkDescent('descent', delivery, { name, roundMax: isRestored ? round : round - 1 }));
@@ -115,8 +120,8 @@ export class HistoryLaws {
 
   /** Judges the weights from which a learner has trained, if that learner delivers models too. */
   judgeTraining(training: UsedModel): LawCheck[] {
-    const [name, ...others] = this.#findHistory(training.node).deliveries.keys();
-    if (name === undefined || others.length > 0) return [];
+    const [name, ...otherNames] = this.#findHistory(training.node).deliveries.keys();
+    if (name === undefined || otherNames.length > 0) return [];
     return this.#checkDescent('resume', training, { name, roundMax: training.round - 1 });
   }
 
@@ -124,13 +129,16 @@ export class HistoryLaws {
     const { node, name, round, model, observation } = delivery;
     const { deliveries } = this.#findHistory(node);
     const byRound = deliveries.get(name) ?? new Map<number, PastDelivery[]>();
-    const others = (byRound.get(round) ?? []).slice(1 - historyMax);
-    deliveries.set(name, byRound.set(round, [...others, { model: model.name, observation }]));
+    const otherDeliveries = (byRound.get(round) ?? []).slice(1 - historyMax);
+    deliveries.set(name, byRound.set(round, [...otherDeliveries, { model: model.name, observation }]));
     keepLatest(byRound);
     keepLatest(deliveries);
 
-    const lowest = Math.min(round, this.findRound(model, delivery) ?? round);
-    this.#rounds.set(model, (this.#rounds.get(model) ?? new Map<string, number>()).set(`${node} ${name}`, lowest));
+    const lowestRound = Math.min(round, this.findRound(model, delivery) ?? round);
+    this.#firstRounds.set(
+      model,
+      (this.#firstRounds.get(model) ?? new Map<string, number>()).set(`${node} ${name}`, lowestRound),
+    );
   }
 
   #checkWhole({ role, round, model }: Delivery): LawCheck[] {
@@ -139,21 +147,24 @@ export class HistoryLaws {
     return [checkLaw('whole', role, Math.abs(model.start - 1) < tolerance ? undefined : sentence)];
   }
 
-  /** The round of a personal model is the server's, which may rightly repeat a round. */
+  /**
+   * Checks that rounds move forward. A personal model is exempt: its round is the server's, and the server may repeat a
+   * round.
+   */
   #checkForward(delivery: Delivery): LawCheck[] {
     const { node, role, round, model, isPersonal } = delivery;
     const predecessor = this.findPredecessor(delivery);
     if (isPersonal || predecessor === undefined || predecessor.role === '') return [];
     if (this.#listForeign(delivery, predecessor).some((vector) => vector.role === role)) return [];
 
-    const before = this.findRound(predecessor, delivery)!;
+    const predecessorRound = this.findRound(predecessor, delivery)!;
     // A node may amend the model of a round, but a training from that model belongs to the next round.
     const isTrainedOn = this.#combinations
       .listTrainings(model, predecessor)
       .some(({ base }) => base === predecessor.name);
-    const isForward = isTrainedOn ? before < round : before <= round;
+    const isForward = isTrainedOn ? predecessorRound < round : predecessorRound <= round;
     const what = predecessor === model ? 'its model' : 'a model that goes on from that';
-    const sentence = `${node} delivers ${what} of round ${before} as round ${round}`;
+    const sentence = `${node} delivers ${what} of round ${predecessorRound} as round ${round}`;
     return [checkLaw('forward', role, isForward ? undefined : sentence)];
   }
 
@@ -164,46 +175,48 @@ export class HistoryLaws {
   }
 
   /**
-   * Compares a model with those of the node's latest saved round up to `roundMax`. A node that has gone back to a checkpoint
-   * repeats the later rounds, and so keeps this law.
+   * Compares a model with the models of the node's latest saved round up to `roundMax`. A node that has gone back to a
+   * checkpoint repeats the later rounds, and so keeps this law.
    */
   #checkDescent(
     law: 'descent' | 'resume',
-    used: UsedModel,
+    usedModel: UsedModel,
     { name, roundMax }: { readonly name: string; readonly roundMax: number },
   ): LawCheck[] {
-    const { node, role, round, model } = used;
+    const { node, role, round, model } = usedModel;
     const { deliveries, savedRounds } = this.#findHistory(node);
     const byRound = deliveries.get(name) ?? new Map<number, PastDelivery[]>();
-    const before = Math.max(
+    const savedRound = Math.max(
       0,
-      ...[...byRound.keys()].filter((earlier) => earlier <= roundMax && savedRounds.has(earlier)),
+      ...[...byRound.keys()].filter((pastRound) => pastRound <= roundMax && savedRounds.has(pastRound)),
     );
-    const past = byRound.get(before) ?? [];
-    const earlier = past.flatMap((one) => this.#combinations.find(one.model) ?? []).filter((one) => one.role !== '');
-    // Nothing can be lost of a model that is untrained or forgotten.
-    if (before === 0 || earlier.length < past.length) return [];
+    const pastDeliveries = byRound.get(savedRound) ?? [];
+    const savedModels = pastDeliveries
+      .flatMap((delivery) => this.#combinations.find(delivery.model) ?? [])
+      .filter((vector) => vector.role !== '');
+    // An untrained model has nothing to lose, and a forgotten model cannot be compared.
+    if (savedRound === 0 || savedModels.length < pastDeliveries.length) return [];
 
-    const own = this.#combinations.findInHistory(
+    const ownAncestor = this.#combinations.findInHistory(
       model,
-      (one) => (this.findRound(one, { node, name }) ?? Infinity) <= before,
+      (ancestor) => (this.findRound(ancestor, { node, name }) ?? Infinity) <= savedRound,
     );
-    const foreign = this.#listForeign(used, own);
-    // A peer or a replica may give up its own model for a rival's that is as far advanced.
-    if (foreign.some((vector) => vector.role === role && vector.round >= before)) return [];
+    const foreignVectors = this.#listForeign(usedModel, ownAncestor);
+    // A peer or a replica may give up its own model for a rival's model that is at least as advanced.
+    if (foreignVectors.some((vector) => vector.role === role && vector.round >= savedRound)) return [];
 
     // A model that is made anew from a server's model holds the node's earlier work only if that work was on time.
-    const isOwnLine = foreign.every((vector) => vector.role === role);
-    const lost = earlier.map((one) => this.#findLost(one, model));
-    if (lost.includes(undefined)) return [{ law, role, supportsLaw: isOwnLine }];
+    const isOwnLine = foreignVectors.every((vector) => vector.role === role);
+    const lostTrainings = savedModels.map((savedModel) => this.#findLost(savedModel, model));
+    if (lostTrainings.includes(undefined)) return [{ law, role, supportsLaw: isOwnLine }];
 
     const subject = law === 'descent' ? `the model of round ${round} at ${node}` : `${node} trains round ${round} from`;
     const verb = law === 'descent' ? 'lacks' : 'a model that lacks';
-    const sentence = `${subject} ${verb} ${describeTraining(lost.at(-1)!)}, which ${node} had saved with round ${before}`;
-    return [checkLaw(law, role, sentence, past.at(-1)!.observation)];
+    const sentence = `${subject} ${verb} ${describeTraining(lostTrainings.at(-1)!)}, which ${node} had saved with round ${savedRound}`;
+    return [checkLaw(law, role, sentence, pastDeliveries.at(-1)!.observation)];
   }
 
-  /** The latest training that has had a real part in `before`, and has none in `after`. */
+  /** The latest training that has a significant factor in `before`, and no part in `after`. */
   #findLost(before: KnownVector, after: KnownVector): Training | undefined {
     return this.#combinations
       .listTrainings(before, after)

@@ -133,8 +133,8 @@ export class LawJudge {
 
     const model = this.combinations.use(base);
     if (model !== undefined) model.isTrainedFrom = true;
-    const ofHistory = model === undefined ? [] : this.#histories.judgeTraining({ node, role, round, model });
-    return [...ofHistory, ...this.#steps.judgeRate(training, role, rate)];
+    const historyChecks = model === undefined ? [] : this.#histories.judgeTraining({ node, role, round, model });
+    return [...historyChecks, ...this.#steps.judgeRate(training, role, rate)];
   }
 
   /** A merge observes its aggregate, whose terms name their senders, and then the sum of its weights and that aggregate. */
@@ -229,10 +229,10 @@ export class LawJudge {
     if (!isPersonal) this.#latestModels.set(node, model);
     if (this.#histories.noteRepeat(delivery)) return [];
     const before = this.#histories.findPredecessor(delivery);
-    const ofStep = before === undefined ? [] : this.#steps.judgeStep(delivery, before);
+    const stepChecks = before === undefined ? [] : this.#steps.judgeStep(delivery, before);
     if (isServer && model.role !== '') this.#turns.noteCounted(this.combinations.listTrainings(model, before));
     this.hasSeen.modelOfServer ||= isServer && model.role !== '';
     model.isDelivered = true;
-    return [...this.#histories.judgeDelivery(delivery), ...ofStep];
+    return [...this.#histories.judgeDelivery(delivery), ...stepChecks];
   }
 }

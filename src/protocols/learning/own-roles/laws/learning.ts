@@ -74,8 +74,8 @@ function explainOff(id: LearnedLawId, lessons: Lessons): string {
   if (allSupportLaw(checks)) {
     const isOfVectors = id !== 'turns' && id !== 'everyone';
     const hasNoFactors = (id === 'rate' || id === 'steady') && lessons.judges.some(({ hasSeen }) => hasSeen.robustRule);
-    const ofRule = hasNoFactors ? 'a robust rule has no exact factors' : undefined;
-    return (isOfVectors ? explainUnknownVectors(lessons) : undefined) ?? ofRule ?? learnedLaws[id].unexercised;
+    const ruleReason = hasNoFactors ? 'a robust rule has no exact factors' : undefined;
+    return (isOfVectors ? explainUnknownVectors(lessons) : undefined) ?? ruleReason ?? learnedLaws[id].unexercised;
   }
 
   const broken = checks.filter(({ violation }) => violation !== undefined);
@@ -141,6 +141,8 @@ export function learnLaws(runs: Runs, protocol: LawfulProtocol, setting: LawSett
     ...Array.from(reasons, ([reason, laws]) => `Off: ${laws.map(([, id]) => id).join(', ')}, because ${reason}.`),
     ...(suggested.length === 0 ? [] : [`To judge more, declare in learning(…): ${suggested.join('; ')}.`]),
   ];
-  const ofRoles = [...byRole].sort(([a], [b]) => (a < b ? -1 : 1)).map(([role, ids]) => `${role}: [${ids.join(', ')}]`);
-  return { value: `{${ofRoles.join(', ')}}`, notes };
+  const roleEntries = [...byRole]
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .map(([role, ids]) => `${role}: [${ids.join(', ')}]`);
+  return { value: `{${roleEntries.join(', ')}}`, notes };
 }

@@ -143,8 +143,9 @@ export class StepLaws {
       ...this.#checkState(delivery, before),
       ...this.#checkWeighs(delivery, trainings),
     ];
-    if (weights !== undefined && previousStep !== undefined)
+    if (weights !== undefined && previousStep !== undefined) {
       checks.push(...this.#checkMissing(delivery, weights, previousStep));
+    }
     if (isFull && previousStep?.fullTotal !== undefined) {
       const { total, round: lastRound } = previousStep.fullTotal;
       const hasRisen = weights.total > total && !isClose(weights.total, total);
@@ -162,8 +163,9 @@ export class StepLaws {
     const roundTrainings = trainings.filter((training) => training.round === round);
     const byLearner = new Map(roundTrainings.map(({ learner, id }) => [learner, factorOf(model, id)]));
     const isCut = this.#combinations.horizon > 0 && trainings[0]!.id === this.#combinations.horizon;
-    if (!model.isExact || isCut || roundTrainings.length === 0 || byLearner.size < roundTrainings.length)
+    if (!model.isExact || isCut || roundTrainings.length === 0 || byLearner.size < roundTrainings.length) {
       return undefined;
+    }
     // A step with stale updates is not weighed, because they take some of the weight. The earlier rounds of a step that
     // spans several rounds take no weight.
     if (trainings.some((training) => training.round <= (previousStep?.round ?? 0))) return undefined;

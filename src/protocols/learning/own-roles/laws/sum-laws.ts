@@ -81,9 +81,9 @@ export class SumLaws {
   #describe(vector: KnownVector, round: number): string {
     const training = this.#findLatest(vector);
     const [maker] = vector.makers.keys();
-    const ofRound = vector.round === round ? '' : ` for round ${vector.round}`;
-    if (training !== undefined && isUpdate(vector)) return `the update of ${training.learner}${ofRound}`;
-    return `the ${isModel(vector) ? 'model' : 'update'} of ${maker}${ofRound}`;
+    const roundSuffix = vector.round === round ? '' : ` for round ${vector.round}`;
+    if (training !== undefined && isUpdate(vector)) return `the update of ${training.learner}${roundSuffix}`;
+    return `the ${isModel(vector) ? 'model' : 'update'} of ${maker}${roundSuffix}`;
   }
 
   /**

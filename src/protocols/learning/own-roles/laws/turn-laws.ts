@@ -10,20 +10,23 @@ import { microsPerSecond, type Micros } from '../../../../kernel/time.ts';
 import { checkLaw, type LawCheck } from './catalogue.ts';
 import type { Training } from './combinations.ts';
 
-/** A learner takes regular turns if no more rounds than these begin from one of its trainings to the next. */
-const usualGapMax = 2;
+/** A learner takes regular turns if at most this many rounds begin between two of its trainings. */
+const regularGapMax = 2;
 /** A learner is left out if it has missed this many rounds, of which the last `quietRoundsMin` had no fault. */
 const missedRoundsMin = 5;
 const quietRoundsMin = 4;
-/** A learner with timers may have to announce itself again. It gets twice its longest timer for that, and at least this. */
+/**
+ * A learner with timers may have to announce itself again. For that it gets twice its longest timer, and at least this
+ * long.
+ */
 const returnUsMin = 2 * microsPerSecond;
 
 interface Learner {
-  /** Its latest job on rows, and how many rounds had begun by then. */
+  /** The learner's latest job on rows, and how many rounds had begun by then. */
   last: Observation | undefined;
   roundsBegun: number;
   gapMax: number;
-  /** Its latest trainings, at most one for each round, since a server last counted one. */
+  /** The learner's trainings since a server last counted one of them, at most one training for each round. */
   uncounted: Pick<Training, 'round' | 'observation'>[];
   uncountedMax: number;
   turnsViolation?: LawCheck;
@@ -34,24 +37,26 @@ interface Learner {
 export class TurnLaws {
   readonly #setting: LawSetting;
   readonly #role: string;
-  /** Whether learners talk to nodes of another role. A fault of one learner then need not concern the others. */
+  /**
+   * Whether learners talk to nodes of another role. A fault of one learner then need not concern the other learners.
+   */
   readonly #hasServers: boolean;
   /** The honest learners that have rows. */
   readonly #learners = new Map<NodeId, Learner>();
   /** The nodes that are down or have finished. */
-  readonly #departed = new Set<NodeId>();
+  readonly #departedNodes = new Set<NodeId>();
   /** The faults that have hit at least once. */
   readonly #faultsSeen = new Set<string>();
   /** When the last fault ended that disturbed all learners. */
   #allQuietFromUs: Micros = 0;
-  /** For each learner, when the last fault ended that disturbed only some learners, and this one among them. */
+  /** For each learner, the end of the last fault that disturbed this learner but not all learners. */
   readonly #quietFromUs = new Map<NodeId, Micros>();
-  /** When the latest rounds began. A round begins with the first training of a higher round than all before it. */
-  #beginnings: Micros[] = [];
+  /** When the latest rounds began. A round begins with the first training whose round is higher than any before. */
+  #roundStartsUs: Micros[] = [];
   #roundsBegun = 0;
   #highestRound = 0;
   #returnUs = returnUsMin;
-  /** Whether a server delivers the models, and all of them are known. */
+  /** Whether a server delivers the models, and all those models are known. */
   #canTellCounted: boolean | undefined;
 
   constructor(setting: LawSetting, learnersRole: string) {
@@ -75,11 +80,11 @@ export class TurnLaws {
       this.#faultsSeen.add(fault);
     } else if (kind === 'world-restored') {
       this.#disturb([[node]], at);
-      this.#departed.delete(node);
+      this.#departedNodes.delete(node);
     } else if (kind === 'world-killed' || kind === 'world-left') {
       // The last round ends with the server, and not with the beginning of another round.
       if (kind === 'world-left') this.#checkLeftOut(at);
-      this.#departed.add(node);
+      this.#departedNodes.add(node);
     }
   }
 
@@ -89,7 +94,7 @@ export class TurnLaws {
 
   readonly #isLearner = (node: NodeId): boolean => parseNodeId(node)?.role === this.#role;
 
-  /** A fault that strikes some learners, or stands between them and all other nodes, disturbs only those learners. */
+  /** A fault that affects some learners, or separates them from all other nodes, disturbs only those learners. */
   #disturb(groups: Disturbance['groups'], untilUs: Micros): void {
     const learnerGroups = groups.filter((group) => group.length > 0 && group.every(this.#isLearner));
     const otherGroupCount = groups.length - learnerGroups.length;
@@ -103,13 +108,13 @@ export class TurnLaws {
     }
   }
 
-  /** Takes a training of a learner, or an own job. `isCountable` says whether a model can show its result. */
+  /** Notes a training of a learner, or a job of the user's. `isCountable` says whether a model can show its result. */
   noteTurn(observation: Observation, round: number, isCountable: boolean): void {
     if (round > this.#highestRound) {
       this.#checkLeftOut(observation.at);
       this.#highestRound = round;
       this.#roundsBegun += 1;
-      this.#beginnings = [...this.#beginnings, observation.at].slice(-quietRoundsMin);
+      this.#roundStartsUs = [...this.#roundStartsUs, observation.at].slice(-quietRoundsMin);
     }
     const learner = this.#learners.get(observation.node);
     if (learner === undefined) return;
@@ -118,14 +123,16 @@ export class TurnLaws {
     // A learner with timers may pause for long on purpose. Since it trains again, its pause was no violation.
     if (this.#setting.rolesWithTimers.has(this.#role)) delete learner.turnsViolation;
     learner.roundsBegun = this.#roundsBegun;
-    // A learner that catches up trains rounds which are over, and nobody expects these to count.
+    // A learner that catches up trains rounds which are over, and those trainings are not expected to count.
     const isCatchingUp = round < this.#highestRound;
     if (!isCountable || isCatchingUp || learner.uncounted.at(-1)?.round === round) return;
     learner.uncounted = [...learner.uncounted, { round, observation }].slice(-missedRoundsMin);
     learner.uncountedMax = Math.max(learner.uncountedMax, learner.uncounted.length);
   }
 
-  /** Takes the new trainings in a model that a server has delivered; undefined if the model is unknown. */
+  /**
+   * Notes the new trainings in a model that a server has delivered. `trainings` is undefined if the model is unknown.
+   */
   noteCounted(trainings: readonly Training[] | undefined): void {
     this.#canTellCounted = trainings !== undefined && this.#canTellCounted !== false;
     for (const { learner } of trainings ?? []) {
@@ -137,14 +144,14 @@ export class TurnLaws {
   #checkLeftOut(nowUs: Micros): void {
     // An adversary at an edge can keep honest learners from training, and so can a node that is gone.
     const affectsOnlyItself = (node: NodeId): boolean => this.#hasServers && this.#isLearner(node);
-    if (this.#setting.hasAdversaries || ![...this.#departed].every(affectsOnlyItself)) return;
+    if (this.#setting.hasAdversaries || ![...this.#departedNodes].every(affectsOnlyItself)) return;
 
     for (const [node, learner] of this.#learners) {
-      if (this.#departed.has(node)) continue;
+      if (this.#departedNodes.has(node)) continue;
       const quietFromUs = Math.max(this.#allQuietFromUs, this.#quietFromUs.get(node) ?? 0);
       const gap = this.#roundsBegun - learner.roundsBegun;
       const mayReturn = this.#setting.rolesWithTimers.has(this.#role) && nowUs < quietFromUs + this.#returnUs;
-      if (gap >= missedRoundsMin && this.#beginnings[0]! > quietFromUs && !mayReturn) {
+      if (gap >= missedRoundsMin && this.#roundStartsUs[0]! > quietFromUs && !mayReturn) {
         const sentence = `${node} is up, but has not trained in the ${gap} rounds up to round ${this.#highestRound}`;
         learner.turnsViolation ??= checkLaw('turns', this.#role, sentence, learner.last);
       }
@@ -165,11 +172,11 @@ export class TurnLaws {
       const hasNothingToJudge = learner.last === undefined && learner.turnsViolation === undefined;
       if (hasNothingToJudge) return [];
       const gapMax = Math.max(learner.gapMax, this.#roundsBegun - learner.roundsBegun + 1);
-      const turnsCheck = learner.turnsViolation ?? { law: 'turns', role, supportsLaw: gapMax <= usualGapMax };
+      const turnsCheck = learner.turnsViolation ?? { law: 'turns', role, supportsLaw: gapMax <= regularGapMax };
       const countedCheck = learner.countedViolation ?? {
         law: 'heard',
         role,
-        supportsLaw: learner.uncountedMax <= usualGapMax,
+        supportsLaw: learner.uncountedMax <= regularGapMax,
       };
       return this.#canTellCounted === true ? [turnsCheck, countedCheck] : [turnsCheck];
     });
@@ -181,12 +188,18 @@ export class TurnLaws {
    */
   #checkEveryone(): LawCheck[] {
     if (this.#faultsSeen.size > 0 || this.#setting.hasAdversaries || this.#roundsBegun < quietRoundsMin) return [];
-    const trained = [...this.#learners.values()].filter(({ last }) => last !== undefined);
+    const activeLearners = [...this.#learners.values()].filter(({ last }) => last !== undefined);
     const isRegular = ({ gapMax, roundsBegun }: Learner): boolean => gapMax === 1 && roundsBegun === this.#roundsBegun;
-    if (!trained.every(isRegular)) return [{ law: 'everyone', role: this.#role, supportsLaw: false }];
+    if (!activeLearners.every(isRegular)) return [{ law: 'everyone', role: this.#role, supportsLaw: false }];
 
     const [leftOut] = [...this.#learners].find(([, { last }]) => last === undefined) ?? [];
-    const others = `${counted(trained.length, 'other learner')} train in every round`;
-    return [checkLaw('everyone', this.#role, leftOut && `${leftOut} has rows and never trains, although ${others}`)];
+    const otherLearnersText = `${counted(activeLearners.length, 'other learner')} train in every round`;
+    return [
+      checkLaw(
+        'everyone',
+        this.#role,
+        leftOut && `${leftOut} has rows and never trains, although ${otherLearnersText}`,
+      ),
+    ];
   }
 }
