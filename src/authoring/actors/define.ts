@@ -1,5 +1,5 @@
 /**
- * How a role is written as a chart. handlers/role makes one from handlers.
+ * How a role is written as a chart. handlers/role makes a chart from handlers.
  *
  * A role is one xstate chart that has effects only through the helpers below: `act` changes context and issues
  * commands, `raise` puts a stamped event into the same step. invoke, spawn, sendTo and xstate's own raise are not used
@@ -42,7 +42,7 @@ export type IssuedCommand =
   | AnswerCommand
   | DeclineCommand;
 
-/** Only roles that ask for them get these, so others may raise events of the same names. */
+/** Only roles that ask for these events get them, so other roles may raise events of the same names. */
 type VaultRoleEvent = 'vaultDone' | 'vaultRefused' | 'openFailed' | 'operation' | 'deviceRead' | 'rosterChanged';
 
 /** The events of a role: its messages by kind, host events, and events that it raises itself. */
@@ -63,16 +63,16 @@ type MessageEvent<Received> = Stamp & {
   readonly type: Received['kind' & keyof Received];
   readonly from: NodeId;
   readonly message: Received;
-  /** The frame as proof for others, where the kind is a signed one (authoring/protocols/signed-frames). */
+  /** The frame as proof for other nodes, if the kind is signed (authoring/protocols/signed-frames). */
   readonly signed?: SignedFrame;
-  /** The session under which it was sealed; absent if it came in the clear. */
+  /** The session under which the message was sealed; absent if it came in the clear. */
   readonly session?: string;
 };
 
 /** What an action returns: changes of the context, and commands in the order they are carried out. */
 export interface Effects<Context> {
   readonly context?: Partial<Context>;
-  /** The whole new context, from an action that has made one anyway: it is taken as it is, and not copied once more. */
+  /** The whole new context, from an action that has built it anyway. It is used as it is, and not copied again. */
   readonly wholeContext?: Context;
   readonly commands?: readonly IssuedCommand[];
 }
@@ -178,14 +178,14 @@ export function checkEffects(effects: Effects<object>): void {
   checkAnswer('an action', effects, someEffects);
   for (const key in effects) {
     if (key === 'context' || key === 'wholeContext' || key === 'commands') continue;
-    const found = Array.isArray(effects) ? 'an array' : `the key "${key}"`;
-    warnOnce(`an action returned ${found}, which has no effect: return ${someEffects.words}`);
+    const returned = Array.isArray(effects) ? 'an array' : `the key "${key}"`;
+    warnOnce(`an action returned ${returned}, which has no effect: return ${someEffects.words}`);
   }
 }
 
 const noCommands: readonly IssuedCommand[] = [];
 
-/** The context after an action; undefined where it did not touch it. */
+/** The context after an action; undefined if the action did not change it. */
 export function contextAfter<Context extends object>(
   before: Context,
   { context, wholeContext }: Effects<Context>,
@@ -237,14 +237,16 @@ export function raise<Context extends object, Event extends { type: string }>(
  */
 export function stampOf(event: unknown): Stamp {
   const source = event as Partial<Stamp> & { input?: Stamp };
-  // The `input` of an operation is its caller's. Only the first event of an actor has its stamp there.
+  // The `input` of an operation comes from its caller. Only the first event of an actor has its stamp in `input`.
   const stamp = source.dice === undefined ? (source.input ?? source) : source;
   // A checker's stamp may hold clocks that throw when they are read, so only their presence is checked.
   assert('at' in stamp && 'mono' in stamp && stamp.dice !== undefined, 'an event without a stamp reached an actor');
   return stamp as Stamp;
 }
 
-/** Gives an event the stamp of another. A checker's clocks, which throw when they are read, are passed on unread. */
+/**
+ * Gives an event the stamp of another event. A checker's clocks, which throw when they are read, are passed on unread.
+ */
 function stampedLike(stamp: Stamp, event: { readonly type: string }): { readonly type: string } & Stamp {
   const { dice } = stamp;
   const clock = Object.getOwnPropertyDescriptor(stamp, 'at');
@@ -393,10 +395,10 @@ export function defineRole(definition: RoleDefinition): RoleDefinition {
     `the role "${name}" does not list its protocols: write protocols: [] for none`,
   );
   const kinds = definition.protocols.flatMap((protocol) => protocol.messages.map((message) => message.kind));
-  const twice = kinds.find((kind, index) => kinds.indexOf(kind) < index);
+  const duplicateKind = kinds.find((kind, index) => kinds.indexOf(kind) < index);
   assert(
-    twice === undefined,
-    `role ${name} uses two protocols that define the same message kind, ${twice}: rename it in one`,
+    duplicateKind === undefined,
+    `role ${name} uses two protocols that define the same message kind, ${duplicateKind}: rename it in one`,
   );
   const hidesSealed = definition.ciphers !== undefined && kinds.includes(sealedKind);
   assert(
@@ -409,12 +411,13 @@ export function defineRole(definition: RoleDefinition): RoleDefinition {
 }
 
 /**
- * Roles share a protocol by its identity, so one of `typedProtocol` stands for the definition that it was made from.
+ * The definition from which `typedProtocol` made a protocol, or else the protocol itself. Roles share a protocol by the
+ * identity of that definition.
  */
 function originalOf(protocol: ProtocolDefinition & { readonly original?: ProtocolDefinition }): ProtocolDefinition {
   return protocol.original ?? protocol;
 }
 
-/** How the role's protocols use the radio; undefined if none does. */
+/** How the role's protocols use the radio; undefined if no protocol does. */
 export const radioUseOf = ({ protocols }: RoleDefinition): ProtocolDefinition['radio'] =>
   protocols.find(({ radio }) => radio !== undefined)?.radio;

@@ -2,8 +2,8 @@
  * How a system is described to the framework.
  *
  * A system is a network of roles that belong together, with its adversaries. The framework runs, breaks, judges and
- * deploys roles, and knows no system by name: what it has to know of one is in this definition, as data. Systems that
- * ship are listed in systems.ts; a scenario's own roles need none.
+ * deploys roles, and knows no system by name: all that it must know of a system is in this definition, as data.
+ * Systems that ship are listed in systems.ts; a scenario's own roles need no such definition.
  *
  * What a definition says of observation kinds holds for every role that emits them, a user's own included.
  */
@@ -24,16 +24,16 @@ import type { ViewDefinition } from './system-view.ts';
 export interface SystemDefinition extends SystemOutline {
   readonly roles: readonly RoleDefinition[];
   readonly adversaries?: readonly AdversaryDefinition[];
-  /** Its own tab in the explorer. */
+  /** The system's own tab in the explorer. */
   readonly view?: ViewDefinition;
   readonly gauges?: readonly GaugeDefinition[];
-  /** What its hunts learn from a first run without faults. */
+  /** What hunts of this system learn from a first run without faults. */
   readonly baseline?: BaselineLearner;
   /** Required with `projectKind`. */
   readonly projectDefaults?: ProjectDefaults;
   /**
-   * An observation as a line of `why`; undefined for one that is not worth a line. These lines replace the steps of the
-   * system's roles, which mean nothing to a user whose own code runs in their tasks. `memory` lasts for one run.
+   * An observation as a line of `why`; undefined if the observation is not worth a line. These lines replace the steps
+   * of the system's roles, which mean nothing to a user whose own code runs in their tasks. `memory` lasts for one run.
    */
   readonly narrate?: (observation: SeenObservation, memory?: Map<number, string>) => NodeNarration | undefined;
 }
@@ -41,9 +41,9 @@ export interface SystemDefinition extends SystemOutline {
 /** What a node did, in the terms of the user's code. */
 export interface NodeNarration {
   readonly words: string;
-  /** Whether a run without faults has no such line. These are the last to be left out. */
+  /** Whether a run without faults has no such line. Unusual lines are the last to be left out. */
   readonly isUnusual?: boolean;
-  /** The round that it is about. A failure may be noticed many rounds later. */
+  /** The round that the line is about. A failure may be noticed many rounds later. */
   readonly round?: number;
 }
 
@@ -65,13 +65,13 @@ export interface ProjectDefaults {
   readonly words: ValueMap;
   /** What `chaos: true` means, which a hunt assumes. */
   readonly chaos: ValueMap;
-  /** Given a scenario's own keys, the call that finds out the missing ones; undefined if none is needed. */
+  /** Given a scenario's own keys, the call that finds out the missing keys; undefined if no call is needed. */
   readonly guess?: (words: ValueMap, hasProjectFile: boolean) => ProjectGuess | undefined;
   /** A file of the user's own settings, in the folder that `variable` names, or else in `folder` of the home folder. */
   readonly userFile?: { readonly variable: string; readonly folder: string; readonly name: string };
   /** Given the text of the project's file, the paths of the other files that `read` needs. */
   readonly listFiles: (text: string) => readonly string[];
-  /** Reads the project's file, and the texts of those others in their order. A missing one is empty. */
+  /** Reads the project's file, and the texts of the files of `listFiles`, in their order. A missing file is empty. */
   readonly read: (
     text: string,
     others: readonly string[],
@@ -90,14 +90,14 @@ export interface GaugeDefinition {
   readonly about: string;
   readonly kinds: readonly string[];
   readonly field: string;
-  /** Its value before any observation; undefined where the node has none. */
+  /** The gauge's value before any observation; undefined if the node has no such value. */
   readonly initial?: (node: NodeAtRest) => number | undefined;
 }
 
 export interface NodeAtRest {
   readonly role: string;
   readonly config: ValueMap;
-  /** Reads the durable entries of its vault. */
+  /** Reads the durable entries of the node's vault. */
   readonly vault: () => readonly VaultEntry[];
 }
 
@@ -114,8 +114,8 @@ export interface SystemOutline {
   readonly projectKind?: ProjectKind;
   readonly ladder?: AttackLadder;
   /**
-   * For a control run: the same sections with the usual rule against so many attackers in the place of their own rule.
-   * The result is undefined if the sections have no rule.
+   * For a control run: the same sections, with their rule of aggregation replaced by the usual rule against this many
+   * attackers. The result is undefined if the sections have no rule.
    */
   readonly findReferenceRule?: (
     sections: Readonly<Record<string, ValueMap>>,
@@ -123,10 +123,13 @@ export interface SystemOutline {
   ) => ReferenceRule | undefined;
 }
 
-/** The attacks among which `as: any` chooses, those that break most rules first (scenario/faults/attack-ladder.ts). */
+/**
+ * The attacks among which `as: any` chooses, beginning with the attacks that break the most rules
+ * (scenario/faults/attack-ladder.ts).
+ */
 export interface AttackLadder {
   readonly rungs: readonly Rung[];
-  /** By attack. The others have no strength, or search for it themselves. */
+  /** The strength of each attack. Attacks that are not listed have no strength, or search for it themselves. */
   readonly strengths: ReadonlyMap<string, AttackStrength>;
 }
 
@@ -140,7 +143,7 @@ export interface Rung {
   readonly placement: AttackerPlacement;
   /** Whether the attackers are honest in the first half of the rounds. */
   readonly isLate?: boolean;
-  /** The first edition whose ladder has it. */
+  /** The first edition whose ladder has this attack. */
   readonly since?: number;
 }
 
@@ -171,18 +174,21 @@ export interface ProgressDefinition {
   /** The observation kinds with which a round begins and ends. */
   readonly opened: string;
   readonly closed: string;
-  /** The field of both that counts rounds, from 1. */
+  /** The field of both observations that counts rounds, from 1. */
   readonly field: string;
   /** The key for the total number of rounds, in the section of the protocol that emits these observations. */
   readonly count: string;
   /** The measure that says how good the result is so far. */
   readonly quality?: string;
-  /** Every report shows that measure beside the bytes sent. For which sections of a scenario the terminal does too. */
+  /**
+   * Whether the terminal shows that measure beside the bytes sent, for a scenario with these sections. Every report
+   * does.
+   */
   readonly isTrafficInSummary?: (sections: Readonly<Record<string, ValueMap>>) => boolean;
 }
 
 /**
- * The observation kinds with which a node begins and ceases to lead the others; `term` is a field of the first one, new
+ * The observation kinds with which a node begins and ceases to lead. `term` names a field of `begun` whose value is new
  * each time.
  */
 export interface LeadershipDefinition {
@@ -195,7 +201,7 @@ export interface LeadershipDefinition {
 export interface ReportFacts {
   readonly section: string;
   readonly keys: readonly string[];
-  /** The keys among them that have no effect with these values. */
+  /** Which of `keys` have no effect with these values. */
   readonly idleKeys?: (section: Readonly<Record<string, unknown>>) => readonly string[];
 }
 
@@ -206,7 +212,7 @@ export interface ReportDefinition {
   /** Begins to read the observations of a run. */
   readonly read: () => ReportReader;
   /**
-   * Sections that show the reader's table `data` as text, where it has rows. `isInSummary` also puts a short one on the
+   * Sections that show the reader's table `data` as text, if it has rows. `isInSummary` also puts a short table on the
    * terminal.
    */
   readonly listings?: readonly {
@@ -216,8 +222,8 @@ export interface ReportDefinition {
     readonly isInSummary?: boolean;
   }[];
   /**
-   * Whether a run with these sections may have tables for the terminal. If not, a run without a report reads none. By
-   * default, the run must have a section that `facts` names.
+   * Whether a run with these sections may have tables for the terminal. If not, a run without a report reads no tables.
+   * By default, the run must have a section that `facts` names.
    */
   readonly hasSummary?: (sections: Readonly<Record<string, ValueMap>>) => boolean;
   readonly nodeMetrics?: NodeMetricsDefinition;
@@ -230,11 +236,14 @@ export interface NamingSource {
   readonly sections: Readonly<Record<string, ValueMap>>;
   /** The indices of the nodes, by role. */
   readonly nodes: Readonly<Record<string, readonly number[]>>;
-  /** For each kind of observation, the node that made the first one. */
+  /** For each kind of observation, the node that first made it. */
   readonly firstObservers: ReadonlyMap<string, string>;
   /** The run's copy of the first data file whose name is wanted. */
   readonly readData: (isWanted: (name: string) => boolean) => Uint8Array | undefined;
-  /** The sites in a folder that the scenario's program reads itself. A run keeps no copy, so only a fresh one tells. */
+  /**
+   * The sites in a folder that the scenario's program reads itself. A run keeps no copy of the folder, so only a fresh
+   * run knows them.
+   */
   readonly listProgramSites: (folder: string) => readonly string[] | undefined;
 }
 
@@ -245,18 +254,20 @@ export interface NamingSource {
 export interface NodeMetricsDefinition {
   /** What such a node is called; the plural adds an s. */
   readonly noun: string;
-  /** The observation kind. Each of its numbers but the round is a metric. */
+  /** The observation kind. Each of its numbers except the round is a metric. */
   readonly kind: string;
   readonly roundField: string;
-  /** The setting with which a run records them, as `--set` takes it. */
+  /** The setting with which a run records the metrics, as `--set` takes it. */
   readonly setting: string;
-  /** The metrics that get charts. The first one that a run has orders its nodes. */
+  /** The metrics that get charts. The nodes are ordered by the first of these metrics that a run has. */
   readonly shown: readonly { readonly field: string; readonly title: string; readonly better: 'higher' | 'lower' }[];
 }
 
 export interface ReportReader {
   observation(observation: SeenObservation): void;
-  /** What the charts show, by their names; one without rows is left out. `siteUpdates` gives each site's share. */
+  /**
+   * The tables that the charts show, by name; a table without rows is left out. `siteUpdates` gives each site's share.
+   */
   tables(): Readonly<Record<string, Table>>;
   /** A row of the timeline, in the order of time. */
   spans(endUs: Micros): readonly TimelineSpan[];
@@ -276,7 +287,7 @@ export interface ReportChart {
   readonly caption: string;
   /** What the specification calls its data. */
   readonly data: string;
-  /** The measures that it shows, which then need no curves of their own. */
+  /** The measures that the chart shows, which then need no curves of their own. */
   readonly measure?: string | readonly string[];
   /** One value per round, by which two runs are compared. */
   readonly comparison?: { readonly caption: string; readonly values: (table: Table) => readonly RoundValue[] };
@@ -294,7 +305,7 @@ export interface TimelineSpan {
 
 /** Work that a live network does on request, such as a training, and how its progress is read from one node. */
 export interface WorkDefinition {
-  /** Its name in the control API of live nodes: `/v1/training`. */
+  /** The work's name in the control API of live nodes: `/v1/training`. */
   readonly name: string;
   /** The role that requests the work, the key of its section, and the section values that make it stop the work. */
   readonly asker: { readonly role: string; readonly section: string; readonly stopping: ValueMap };
@@ -302,7 +313,7 @@ export interface WorkDefinition {
   readonly quality: { readonly name: string; readonly about: string };
   /** Metrics of live nodes, by name. */
   readonly gauges: Readonly<Record<string, { readonly about: string; readonly figure: 'round' | 'quality' }>>;
-  /** The files that the work leaves in the asker's folder, the main one first. Every site gets them. */
+  /** The files that the work leaves in the asker's folder, the main file first. Every site gets them. */
   readonly results?: readonly string[];
   /** The kind of observation with which a node leaves the work early. The registrar is told its `reason`. */
   readonly leaving?: string;
@@ -314,7 +325,7 @@ export interface WorkDefinition {
 
 /**
  * Receives what one node observes, and the messages that it sends and gets. Messages may be forged, so a view trusts
- * only those that the node's actor trusts.
+ * only the messages that the node's actor trusts.
  */
 export interface WorkView {
   observed(kind: string, data: ValueMap): void;
@@ -327,7 +338,7 @@ export interface WorkProgress {
   readonly phase: 'unknown' | 'running' | 'finished' | 'stopped';
   readonly round: number | null;
   readonly quality: number | null;
-  /** Why it has stopped, where the node knows. */
+  /** Why the work has stopped, if the node knows. */
   readonly reason?: string;
   /** Further figures of the result by name, where the work has any. */
   readonly metrics?: Readonly<Record<string, number>>;
@@ -335,13 +346,10 @@ export interface WorkProgress {
 
 /** Roles that a deployment treats specially, by name. */
 export interface RoleDuties {
-  /** The role that all nodes ask for the addresses of others: started first, at known addresses. */
+  /** The role that all nodes ask for other nodes' addresses. Its nodes start first, at known addresses. */
   readonly entrance?: string;
   /** The role of which a majority has to stay up: its nodes are replaced one by one. */
   readonly committee: string;
-  /**
-   * The role that users connect to: its control servers are reached from outside, like those of roles with
-   * `operations`.
-   */
+  /** The role that users connect to. Its control servers are reached from outside, as for roles with `operations`. */
   readonly front?: string;
 }

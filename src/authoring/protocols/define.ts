@@ -44,13 +44,13 @@ export interface MessageDefinition {
   readonly fields: ReadonlySet<string>;
   /** The schema of the whole message, from which tests generate messages. */
   readonly schema: Schema.Struct<Schema.Struct.Fields>;
-  /** Whether a plain value is such a message. Everything that arrives is checked by it. */
+  /** Whether a plain value is such a message. Everything that arrives goes through this check. */
   readonly accepts: (value: unknown) => boolean;
   /** Fields that identify one use of the message (round, term, attempt); never tensors or times. */
   readonly key: readonly string[];
   /** Whether the sender's host signs its frames, so that a receiver can prove what it was told. */
   readonly signed: boolean;
-  /** Whether it travels only under a session; in the clear it is refused as `notSealed`. */
+  /** Whether the message travels only under a session; in the clear it is refused as `notSealed`. */
   readonly sealed?: boolean;
   /**
    * Whether nested structs refuse undeclared fields too, as they do when sealed. Set it where a role hashes or passes
@@ -58,16 +58,17 @@ export interface MessageDefinition {
    */
   readonly exact?: boolean;
   /**
-   * Of a sealed kind: a field that holds a `PrivateRef`. The content travels in its place, and the receiver gets a
-   * reference that lasts until the commands of its step have run.
+   * For a sealed kind: a field that holds a `PrivateRef`. The content travels in the reference's place, and the
+   * receiver gets a reference that lasts until the commands of its step have run.
    */
   readonly private?: string | undefined;
   /**
-   * Whether it may have 256 MiB over a stream, and not only the 64 KiB of a frame. All kinds of `protocol` may. Unless
-   * it has a `largestBlob`, a value that looks like a reference to a blob is data if the sender has no such blob.
+   * Whether the message may have 256 MiB over a stream, and not only the 64 KiB of a frame. All kinds that `protocol`
+   * defines may. Unless the kind has a `largestBlob`, a value that looks like a reference to a blob is data if the
+   * sender has no such blob.
    */
   readonly large?: boolean;
-  /** The size limit of the blobs that it references; undefined if only the global limit applies. */
+  /** The size limit of the blobs that the message references; undefined if only the global limit applies. */
   readonly largestBlob: LargestBlob | undefined;
   /** Set if every blob that it references has one exact size. A message with any other blob is refused as `wrongSize`. */
   readonly blobBytes?: BlobSize | undefined;
@@ -82,7 +83,10 @@ export interface MessageDefinition {
    * themselves.
    */
   readonly isUrgent: (message: ValueMap) => boolean;
-  /** Whether its protocol was first released without it. Stored corpora of guided searches then stay valid. */
+  /**
+   * Whether this kind was added after its protocol's first release. With this flag, stored corpora of guided searches
+   * stay valid.
+   */
   readonly isYounger?: boolean;
 }
 
@@ -223,8 +227,8 @@ export const between = (minimum: number, maximum: number) => Schema.Int.check(Sc
 export const numberBetween = (minimum: number, maximum: number): Schema.Finite =>
   Schema.Finite.check(Schema.isBetween({ minimum, maximum }));
 
-export const listOf = <Item extends Schema.Constraint>(item: Item, most: number) =>
-  Schema.Array(item).check(Schema.isMaxLength(most));
+export const listOf = <Item extends Schema.Constraint>(item: Item, lengthMax: number) =>
+  Schema.Array(item).check(Schema.isMaxLength(lengthMax));
 
 /** A named number that scenarios may put bounds on: `accuracy: ">= 0.90"`. */
 export interface Measure {
@@ -234,7 +238,7 @@ export interface Measure {
   readonly unit?: string;
   /** The range of possible values, to which a study clamps its intervals; an omitted end is unbounded. */
   readonly bounds?: { readonly min?: number; readonly max?: number };
-  /** The observation kind that carries it, and the field of its data. */
+  /** The observation kind that carries the measure, and the field of its data. */
   readonly kind: string;
   readonly field: string;
   /** Where that field is a map: the key of the number in it. */
@@ -251,14 +255,20 @@ export interface Measure {
    */
   readonly isFinal?: boolean;
   /**
-   * Of a measure that no node can observe: `field` names one of this scorer's figures, and `kind` is `world-run-ended`.
+   * For a measure that no node can observe: `field` names one of this scorer's figures, and `kind` is
+   * `world-run-ended`.
    */
   readonly scorer?: Scorer;
-  /** @internal The adversary that computes it from the delivered model. No observation carries such a measure. */
+  /**
+   * @internal The adversary that computes the measure from the delivered model. No observation carries such a measure.
+   */
   readonly ofAdversary?: string;
   /** @internal The kind of fault whose effect it scores. A run without that fault keeps no observations for it. */
   readonly needsFault?: string;
-  /** The task that measures it, and the observation kind of its failures. A run fails if it is only ever refused. */
+  /**
+   * The task that computes the measure, and the observation kind of its failures. A run fails if that task is always
+   * refused.
+   */
   readonly measuredBy?: { readonly task: string; readonly failed: string };
 }
 
@@ -274,7 +284,7 @@ export interface Misbehaviour {
 /** What a protocol or role lets a scenario set, under one key of the scenario file. */
 export interface SectionDefinition {
   readonly key: string;
-  /** The key under which roles find it in their configuration; `key` where it is left out. */
+  /** The key under which roles find the section in their configuration; by default `key`. */
   readonly configures?: string;
   readonly about: string;
   /** Decodes the section and fills in defaults for missing keys. */
@@ -284,10 +294,10 @@ export interface SectionDefinition {
    * `SectionRefused` if written keys exclude each other.
    */
   readonly withDefaults?: (section: ValueMap, input: DefaultsInput) => ValueMap;
-  /** Set if the section deals data to the nodes of a role, and can leave out those that `wrap` gives none. */
+  /** Set if the section deals data to the nodes of a role, and can leave out the nodes that `wrap` gives no data. */
   readonly dealsData?: {
     readonly role: string;
-    /** Why it cannot leave out any node beside the other keys of the decoded section; undefined if it can. */
+    /** Why the section cannot leave out any node, given its other decoded keys; undefined if it can. */
     readonly whyAllHoldData: (section: ValueMap) => string | undefined;
   };
   /** Whether the section describes work between real sites, so that a run keeps to the time-outs of its deployment. */
@@ -296,7 +306,7 @@ export interface SectionDefinition {
   readonly files?: (section: ValueMap) => readonly string[];
   /**
    * The names in `files` that a deployed node reads if it starts with none of their attached blobs; undefined if it
-   * needs all.
+   * needs all files.
    */
   readonly filesOfNode?: (
     section: ValueMap,
@@ -309,7 +319,7 @@ export interface SectionDefinition {
     node: NodeId,
     indices: NonNullable<PrepareInput['indices']>,
   ) => SummaryUse | undefined;
-  /** Set if `orrery deploy` must give each node only its own part of the prepared section, and none of `files`. */
+  /** Set if `orrery deploy` must give each node only its own part of the prepared section, and no file of `files`. */
   readonly shares?: (section: ValueMap, indices: NonNullable<PrepareInput['indices']>) => DeployedShares | undefined;
   /** Set for a deployed node that has data of its own. */
   readonly siteOf?: (section: ValueMap, node: NodeId) => SiteDefinition | undefined;
@@ -317,7 +327,7 @@ export interface SectionDefinition {
   readonly followPolicy?: (policy: ValueMap) => SiteRead;
   /** Whether the scenario's `siteRules` concern this section. */
   readonly takesSiteRules?: (section: ValueMap) => boolean;
-  /** The blobs, of those attached to the files (kernel/storage/attached-blobs), that a live node has at every start. */
+  /** Which of the blobs attached to the files (kernel/storage/attached-blobs) a live node has at every start. */
   readonly startsWith?: (prepared: ValueMap, node: NodeId) => readonly BlobRef[];
   /** The names in `files` that may be missing; `prepare` reports any resulting error. */
   readonly optionalFiles?: (section: ValueMap) => readonly string[];
@@ -350,11 +360,19 @@ export interface SectionDefinition {
    * or if another seed would spoil the training. A study gives that option the seed of each run.
    */
   readonly trainingSeedKey?: (section: ValueMap) => string | undefined;
-  /** @internal The option that names a trained model, if the section starts from one. A study then keeps the seed. */
+  /**
+   * @internal The option that names a trained model, if the section starts from such a model. A study then keeps the
+   * seed.
+   */
   readonly trainedModelKey?: (section: ValueMap) => string | undefined;
-  /** @internal A key that changes no event of a run, so traces omit it. `describe` says what the run leaves out by it. */
+  /**
+   * @internal A key that changes no event of a run, so traces omit it. `describe` says what the key makes the run leave
+   * out.
+   */
   readonly unexplored?: { readonly key: string; describe(section: ValueMap): readonly string[] };
-  /** The failures that a hunt accepts with this decoded section, beside those that the scenario lists. */
+  /**
+   * The failures that a hunt accepts with this decoded section, in addition to the failures that the scenario lists.
+   */
   readonly knownFailures?: (section: ValueMap) => readonly KnownFailure[];
   /**
    * By environment variable, the path of a key that the value 1 sets to true, where the scenario has the map that holds
@@ -365,7 +383,9 @@ export interface SectionDefinition {
   readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
   /** Why deployed nodes will not do what they do in a run. `carriers` are the names under `carry`. */
   readonly deploymentWarning?: (section: ValueMap, carriers: readonly string[]) => string | undefined;
-  /** The nodes that this section makes misbehave on purpose. `orrery deploy` names them, and each of them logs it. */
+  /**
+   * The nodes that this section makes misbehave on purpose. `orrery deploy` names them, and each logs its misbehaviour.
+   */
   readonly misbehaviours?: (section: ValueMap, nodes: Readonly<Record<string, readonly NodeId[]>>) => Misbehaviour[];
   /** Why one of these nodes cannot make its key only when it redeems an invitation. */
   readonly whyNotInvited?: (
@@ -412,7 +432,7 @@ export interface PrepareInput {
   readonly files: ReadonlyMap<string, Uint8Array>;
   /** How many nodes of each role the scenario has. */
   readonly counts: Readonly<Record<string, number>>;
-  /** The ascending indices of each role's nodes. Where they are left out, they count from 0. */
+  /** The ascending indices of each role's nodes. If this is left out, the indices count from 0. */
   readonly indices?: Readonly<Record<string, readonly number[]>>;
   /** All sections of the scenario by key, decoded but not prepared, where the caller has them. */
   readonly beside?: Readonly<Record<string, ValueMap>>;
@@ -462,7 +482,9 @@ export interface RunOutcome {
   readonly isBest?: (data: ValueMap) => boolean;
   /** A kind with the same fields, which reports a model again where it is evaluated after its round. */
   readonly evaluatedKind?: string;
-  /** Whether the first node in id order gives the run its model, where several report one in the highest round. */
+  /**
+   * Whether the first node in id order gives the run its model, if several nodes report a model in the highest round.
+   */
   readonly prefersFirstNode?: boolean;
   /** A kind with the same fields and a `name`. The last model of each name becomes a further file. */
   readonly namedKind?: string;
@@ -477,7 +499,7 @@ export interface RunOutcome {
   readonly checkpoints?: CheckpointDefinition;
   /** Whether a scenario is refused if another of its protocols also has an outcome. */
   readonly isExclusive?: boolean;
-  /** The observation kind that reports an early stop, its description, and whether a user asked for it. */
+  /** The observation kind that reports an early stop, the description of the stop, and whether a user asked for it. */
   readonly stopped?: { readonly kind: string; words(data: ValueMap): string; isRequested?(data: ValueMap): boolean };
   /** An observation kind whose field `warning` the summary of a run repeats, because the run may pass in spite of it. */
   readonly warned?: string;
@@ -487,10 +509,13 @@ export interface ProtocolDefinition {
   readonly name: string;
   readonly about: string;
   readonly version: number;
-  /** The version that a network of this configuration speaks, where some need a later one than `version`. */
+  /**
+   * The version that a network of this configuration speaks, if some configurations need a later version than
+   * `version`.
+   */
   readonly versionFor?: (config: ValueMap) => number;
   /**
-   * Of a protocol that roles speak only on request: whether these sections ask for it. Its invariants are checked only
+   * For a protocol that roles speak only on request: whether these sections ask for it. Its invariants are checked only
    * then.
    */
   readonly isUsed?: (sections: Readonly<Record<string, ValueMap>>) => boolean;
@@ -498,7 +523,7 @@ export interface ProtocolDefinition {
   readonly transport: 'stream' | 'datagram';
   /** Set if its datagrams travel over a short-range radio, also where other nodes have the internet. */
   readonly radio?: RadioUse;
-  /** Which failures it survives, in words; a scenario with worse ones must expect a broken property. */
+  /** Which failures the protocol survives, in words. A scenario with worse failures must expect a broken property. */
   readonly tolerates: {
     readonly crash: string;
     readonly byzantine: string;
@@ -508,7 +533,7 @@ export interface ProtocolDefinition {
   readonly messages: readonly MessageDefinition[];
   /** The observation kinds that its roles emit, each with a description. */
   readonly records: Readonly<Record<string, string>>;
-  /** The fields of those that have a schema. The catalogue of events is made from them. */
+  /** The fields of the observation kinds that have a schema. The catalogue of events is made from them. */
   readonly recordFields?: Readonly<Record<string, Schema.Struct.Fields>>;
   /** The kinds that a live node logs at another level than `info`. */
   readonly logLevels?: Readonly<Record<string, 'debug' | 'warn' | 'error'>>;
@@ -525,7 +550,7 @@ export interface ProtocolDefinition {
   readonly orderedWork?: OrderedWork;
   /** What the fault `steal` does with the secrets of a node. */
   readonly thief?: Thief;
-  /** @internal Those of its `records` and `measures` that count only where nothing else has their name. */
+  /** @internal The names among `records` and `measures` that count only if nothing else has the same name. */
   readonly optionalNames?: { readonly records: readonly string[]; readonly measures: readonly string[] };
 }
 

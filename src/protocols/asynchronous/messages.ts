@@ -43,7 +43,7 @@ const assignmentGiven = defineMessage(
   },
 );
 
-/** Server, to a request: I have sent you this assignment. A worker that lacks it gives it up. */
+/** Server, in answer to a request: I have sent you this assignment. A worker that has not received it gives it up. */
 export type AssignmentPending = Writable<typeof assignmentPending.Type>;
 const assignmentPending = defineMessage('AssignmentPending', { assignment }, ['assignment']);
 
@@ -67,11 +67,11 @@ const resultSubmitted = defineMessage(
 export type ResultQueried = Writable<typeof resultQueried.Type>;
 const resultQueried = defineMessage('ResultQueried', { assignment, copies }, ['assignment']);
 
-/** Server, to a query: none of these copies has arrived. */
+/** Server, in answer to a query: none of these copies has arrived. */
 export type ResultMissed = Writable<typeof resultMissed.Type>;
 const resultMissed = defineMessage('ResultMissed', { assignment, copies }, ['assignment']);
 
-/** Server: the update is on my disk and counts once, or it never counts. */
+/** Server: with `isCounted`, the update is on my disk and counts once. Otherwise it will never count. */
 export type ResultJudged = Writable<typeof resultJudged.Type>;
 const resultJudged = defineMessage('ResultJudged', { assignment, isCounted: Schema.Boolean }, ['assignment']);
 
@@ -86,13 +86,16 @@ const withModel = { largestBlob: largestModel, exact: true };
 /** Server: how are you doing? Polls count from 1. */
 const sitePolled = defineMessage('SitePolled', { poll: CountSchema }, ['poll']);
 
-/** Worker, to a poll or unasked with the poll 0. `report` is null while it evaluates the model with that digest. */
+/**
+ * Worker, in answer to a poll, or unasked with `poll` 0. `report` is null while the worker evaluates the model with
+ * that digest.
+ */
 const siteAnswered = defineMessage(
   'SiteAnswered',
   {
     poll: CountSchema,
     leftOut: Schema.NullOr(LeftOutSchema),
-    /** Under `result: full`: its latest training has failed. */
+    /** Under `result: full`: set if the worker's latest training has failed. */
     isFailing: Schema.optionalKey(Schema.Literal(true)),
     evaluation: Schema.NullOr(
       Schema.Struct({ version, digest: DigestSchema, report: Schema.NullOr(SiteReportSchema) }),

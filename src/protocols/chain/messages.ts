@@ -18,11 +18,14 @@ import { keyLengthMax, stateBytesMax, StateProofSchema } from './ledger/state-tr
 import { TransactionSchema } from './ledger/transactions.ts';
 import { BallotSchema, CertificateSchema, EpochSchema, ChainSignatureSchema, ViewSchema } from './simplex/votes.ts';
 
-/** Blocks in one answer, which has to fit into an entry of a live node's journal. */
+/** The most blocks in one answer, which has to fit into an entry of a live node's journal. */
 export const batchBlocksMax = 200;
-/** A stored block or handover, and a snapshot with the framing of its entries. */
+/** The size limit of a stored block or handover. */
 export const storedBytesMax = 2 * limits.frameBytesMax;
-/** Calls that a module may not refuse can exceed the limit of the state: the market's witnesses by up to 3 MiB. */
+/**
+ * The size limit of a snapshot with the framing of its entries. Calls that a module may not refuse can exceed the limit
+ * of the state: the market's witnesses by up to 3 MiB.
+ */
 export const snapshotBytesMax = stateBytesMax + 5 * 1024 * 1024;
 
 /** The status periods for which a validator sends new heads to a node that follows it. */
@@ -42,7 +45,10 @@ const proved = {
   proof: StateProofSchema,
 };
 
-/** Where a validator stands. `yours` is the newest vote that it holds of the receiver, which may have forgotten it. */
+/**
+ * How far a validator has come. `yours` is the newest vote that it holds from the receiver, which may have forgotten
+ * that vote.
+ */
 export type ChainStatus = typeof chainStatus.Type;
 const chainStatus = defineMessage(
   'ChainStatus',
@@ -51,7 +57,9 @@ const chainStatus = defineMessage(
   inline,
 );
 
-/** Asks for what follows `height`; null asks for a snapshot. `epoch` is that of the set which the sender trusts. */
+/**
+ * Asks for the blocks after `height`; null asks for a snapshot. `epoch` is the epoch of the set that the sender trusts.
+ */
 export type HistoryWanted = typeof historyWanted.Type;
 const historyWanted = defineMessage(
   'HistoryWanted',
@@ -60,7 +68,7 @@ const historyWanted = defineMessage(
   inline,
 );
 
-/** Final blocks of one epoch, in order. The last one has its finalization. */
+/** Final blocks of one epoch, in order. The last block has its finalization. */
 export type BlocksGiven = typeof blocksGiven.Type;
 const blocksGiven = defineMessage(
   'BlocksGiven',
@@ -78,13 +86,13 @@ const snapshotGiven = defineMessage(
 );
 
 /**
- * `epoch` is that of the set which the sender trusts. With `follows`, it gets each new head for `followTicks` status
- * periods.
+ * Asks for the newest head. `epoch` is the epoch of the set that the sender trusts. With `follows`, the sender gets
+ * each new head for `followTicks` status periods.
  */
 export type HeadWanted = typeof headWanted.Type;
 const headWanted = defineMessage('HeadWanted', { epoch: EpochSchema, follows: Schema.Boolean }, [], inline);
 
-/** The newest head, after the handovers that lead from the receiver's epoch to that of the head. */
+/** The newest head, after the handovers that lead from the receiver's epoch to the head's epoch. */
 export type HeadGiven = typeof headGiven.Type;
 const headGiven = defineMessage('HeadGiven', { handovers, head: HeadSchema }, [], sizeLimit(storedBytesMax));
 
@@ -103,8 +111,8 @@ export type ProofGiven = typeof proofGiven.Type;
 const proofGiven = defineMessage('ProofGiven', proved, [], inline);
 
 /**
- * The receiver passes it on to all validators as `TransactionPassed`, or answers `TransactionRefused`. Send it again
- * until it is final.
+ * The receiver passes the transaction on to all validators as `TransactionPassed`, or answers `TransactionRefused`.
+ * Send it again until it is final.
  */
 export type TransactionSubmitted = typeof transactionSubmitted.Type;
 const transactionSubmitted = defineMessage('TransactionSubmitted', { transaction: TransactionSchema }, [], inline);

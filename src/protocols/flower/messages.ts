@@ -17,7 +17,10 @@ const Instruction = Schema.Struct({
   ttlUs: Schema.Finite,
   content: BlobRefSchema,
   summary: Schema.String,
-  /** In a hunt, its place among the messages to its node. Unlike ids, faults rarely change it, so it seeds the call. */
+  /**
+   * In a hunt: the message's place among the messages to its node. It seeds the call, because faults rarely change it,
+   * unlike the id.
+   */
   turn: Schema.optionalKey(Schema.String),
   /** In a simulation, names the client's code and files, which Python holds. */
   snapshot: Schema.optionalKey(Schema.String),
@@ -40,7 +43,7 @@ export type Reply = typeof Reply.Type;
 
 const life = CountSchema;
 const serial = CountSchema;
-/** How often the server has restarted, as far as the sender knows; left out for never. */
+/** How often the server has restarted, as far as the sender knows; left out if it never has. */
 const restarts = Schema.optionalKey(CountSchema);
 
 /** All kinds of frames. */

@@ -20,12 +20,12 @@ import { stateBytes } from './state.ts';
 /** What a peer with sites, consents or noise adds to its status. */
 export type PeerSiteStatus = typeof PeerSiteStatusSchema.Type;
 const PeerSiteStatusSchema = Schema.Struct({
-  /** The most noisy steps that it knows any site to have paid for. */
+  /** The most noisy steps that the sender knows any site to have paid for. */
   stepsCharged: CountSchema,
   isByPerson: spendingFields.isByPerson,
-  /** Why it trains no more. */
+  /** Why the sender no longer trains. */
   leftOut: Schema.optionalKey(ShortTextSchema),
-  /** Under `result: full`: its latest training has failed. */
+  /** Under `result: full`: set if the sender's latest training has failed. */
   isFailing: Schema.optionalKey(Schema.Literal(true)),
   /** The metrics of the sender's latest evaluation, if the training lets sites send metrics. */
   evaluated: Schema.optionalKey(ModelReportSchema),
@@ -38,11 +38,11 @@ const status = {
   digest: DigestSchema,
   /** Whether the peer's device has failed or the peer is left out, so that no update will come from it. */
   isResting: Schema.Boolean,
-  /** The state is that of the last round, and on its disk: it will not need the others again. */
+  /** Whether the peer has the state of the last round on its disk, so that it will not need the other peers again. */
   hasFinished: Schema.Boolean,
-  /** Samples a second; 0 before its first training. */
+  /** Samples a second; 0 before the peer's first training. */
   speed: numberBetween(0, speedMax),
-  /** How many states it has asked for in vain since its last group. */
+  /** How many states the peer has asked for in vain since its last group. */
   misses: between(0, missesMax),
   site: Schema.optionalKey(PeerSiteStatusSchema),
   /** Where all-reduce has a grace: the latest group, if the peer reduces in it or has sent its result. */
@@ -52,16 +52,16 @@ const status = {
 /** What a peer says of itself in each heartbeat. */
 export type PeerStatus = Schema.Struct.Type<typeof status>;
 
-const overtakes = { exact: true, isUrgent: () => true };
+const urgentOptions = { exact: true, isUrgent: () => true };
 
 const swarmStanding = defineMessage(
   'SwarmStanding',
   { standing: Schema.Struct(status), wantsReply: Schema.Boolean },
   [],
-  overtakes,
+  urgentOptions,
 );
 
-/** The receiver answers once it holds a state of this round or a later one. */
+/** The receiver answers once it holds a state of this round or a later round. */
 const swarmStateWanted = defineMessage('SwarmStateWanted', { round: CountSchema });
 
 const swarmState = defineMessage('SwarmState', { state: BlobRefSchema }, [], {

@@ -22,7 +22,9 @@ export interface Own<State> {
 
 type Hook<State, Given extends unknown[] = []> = (step: ChainStep, own: Own<State>, ...given: Given) => void;
 
-/** An operation with its handler, which ends `call` by `step.answer` or `step.decline`, in this step or a later one. */
+/**
+ * An operation with its handler, which ends `call` by `step.answer` or `step.decline`, in this step or a later step.
+ */
 export interface ServedOperation<State> {
   readonly definition: OperationDefinition;
   readonly serve: Hook<State, [call: string, input: never]>;
@@ -39,21 +41,21 @@ export const serving = <State, Definition extends OperationDefinition>(
 export interface Part<State extends ValueMap = ValueMap> {
   readonly name: string;
   readonly acts?: readonly AnyAct[];
-  /** Null if the part has no work on this node, which then never calls it. */
+  /** The part's first state. Null if the part has no work on this node, which then never calls the part. */
   readonly initial: (start: StartInput) => State | null;
-  /** The names of the accounts for which it signs, and of those whose keys it needs. */
+  /** The names of the accounts for which the part signs (`own`), and of the accounts whose keys it needs (`others`). */
   readonly accounts?: (
     state: State,
     self: NodeId,
   ) => { readonly own: readonly string[]; readonly others: readonly string[] };
-  /** `keys` are those of `others`, in their order. */
+  /** `keys` are the keys of the accounts in `others`, in their order. */
   readonly start: Hook<State, [keys: readonly string[], records: ValueMap]>;
-  /** After a new head, and in each status period: asks for what it lacks. */
+  /** Runs after a new head, and in each status period, so that the part can ask for what it lacks. */
   readonly poll?: Hook<State>;
-  /** At the end of every step: does what has become possible. */
+  /** Runs at the end of every step, so that the part can do what has become possible. */
   readonly advance?: Hook<State>;
   readonly proved?: Hook<State, [key: string, value: Value, answer: ProofGiven]>;
-  /** An order was confirmed, or refused for a reason. It may be told again after a restart. */
+  /** An order was confirmed, or refused for a reason. The same ending may be reported again after a restart. */
   readonly ended?: Hook<State, [account: string, order: Order, reason: string | null]>;
   readonly on?: { readonly [kind: string]: Hook<State, [from: NodeId, message: never]> };
   /** What the node's owner may ask. A node on which the part has no work declines them as `notOnThisChain`. */

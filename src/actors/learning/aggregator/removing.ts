@@ -4,8 +4,8 @@
  * The member that serves a worker asks the leader for the removal until the committee has committed it.
  *
  * To expose equivocation, a worker sends its update to the member that serves it, and the update's digest to a second
- * member, its witness. The witness compares that digest with the one in the leader's evidence. It reports a mismatch to
- * the serving member, which holds the other signed frame. The two contradicting frames are the proof.
+ * member, its witness. The witness compares that digest with the digest in the leader's evidence. It reports a mismatch
+ * to the serving member, which holds the other signed frame. The two contradicting frames are the proof.
  */
 import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
 import { isFrameSignedBy, type SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
@@ -110,13 +110,13 @@ function handleRemovalRequest(step: AggregatorStep, { from, message }: EventOf<'
 /** Handles a worker's claim to its witness about the update that it sent to another aggregator. */
 function receiveWitnessClaim(step: AggregatorStep, { from, message, signed }: EventOf<'UpdateClaimed'>): void {
   if (!takesPart(step.state.ledger, from)) return step.reject('foreignClaim', from);
-  // Another member may be one round ahead of this one, but no more.
-  const newest = step.state.ledger.round + 2;
-  if (message.round > newest) return step.reject('futureClaim', { from, round: message.round });
+  // Another member may be one round ahead of this member, but no more.
+  const newestPossibleRound = step.state.ledger.round + 2;
+  if (message.round > newestPossibleRound) return step.reject('futureClaim', { from, round: message.round });
   const frame = present(signed, 'the signed frame of a claim');
   accuseIfContradicted(step, from, frame);
-  const known = findRow(claimsOf(step.state), from);
-  if (known !== undefined && known.round > message.round) return;
+  const knownClaim = findRow(claimsOf(step.state), from);
+  if (knownClaim !== undefined && knownClaim.round > message.round) return;
   const context = step.state;
   const claim = { node: from, round: message.round, frame };
   if (isLargeTraining(context)) step.set({ manyClaims: putRow(claimsOf(context), claim) });
@@ -125,20 +125,22 @@ function receiveWitnessClaim(step: AggregatorStep, { from, message, signed }: Ev
 }
 
 /**
- * Accuses a worker if a frame contradicts another one that it has signed for this aggregator, in this round or the
- * previous one.
+ * Accuses a worker if a frame contradicts another frame that it has signed for this aggregator, in this round or the
+ * previous round.
  */
 export function accuseIfContradicted(step: AggregatorStep, worker: NodeId, frame: SignedFrame): void {
   if (!takesPart(step.state.ledger, worker)) return;
   const row = findWorker(step.state.workers, worker);
   const acceptedFrame =
     row === undefined || row.update === null || row.update === 'refused' ? undefined : row.update.frame;
-  const earlier = [acceptedFrame, row?.previous ?? undefined, findRow(claimsOf(step.state), worker)?.frame];
-  const other = earlier.find((one) => one !== undefined && areEquivocal(one, frame));
-  if (other !== undefined) accuseOfEquivocation(step, worker, [other, frame]);
+  const earlierFrames = [acceptedFrame, row?.previous ?? undefined, findRow(claimsOf(step.state), worker)?.frame];
+  const contradictedFrame = earlierFrames.find(
+    (earlierFrame) => earlierFrame !== undefined && areEquivocal(earlierFrame, frame),
+  );
+  if (contradictedFrame !== undefined) accuseOfEquivocation(step, worker, [contradictedFrame, frame]);
 }
 
-/** Handles a witness's report that a worker claimed another update than the one that this member counted. */
+/** Handles a witness's report that a worker claimed a different update than this member counted. */
 function handleMismatchReport(step: AggregatorStep, { from, message }: EventOf<'ClaimReported'>): void {
   const { worker, claim } = message;
   if (!step.state.agreement.members.includes(from)) return step.reject('foreignMember', from);
@@ -153,9 +155,9 @@ function listUpdateDigests(evidence: MergeEvidence): readonly UpdateDigest[] {
   return evidence.kind === 'sums' ? evidence.counted : evidence.updates;
 }
 
-/** Checks that the digests which workers sent to this member, their witness, match those in the evidence. */
+/** Checks that the digests which workers sent to this member, their witness, match the digests in the evidence. */
 export function compareClaims(step: AggregatorStep, round: number, evidence: MergeEvidence): void {
-  for (const counted of listUpdateDigests(evidence)) reportClaimIfMismatched(step, round, counted);
+  for (const countedUpdate of listUpdateDigests(evidence)) reportClaimIfMismatched(step, round, countedUpdate);
 }
 
 function reportClaimIfMismatched(step: AggregatorStep, round: number, { worker, digest }: UpdateDigest): void {
@@ -178,15 +180,15 @@ const closingEntriesByRound = memoizeByIdentity((log: readonly CommitteeEntry[])
   return closings;
 });
 const updateDigestsByWorker = memoizeByIdentity(
-  (evidence: MergeEvidence) => new Map(listUpdateDigests(evidence).map((one) => [one.worker, one])),
+  (evidence: MergeEvidence) => new Map(listUpdateDigests(evidence).map((update) => [update.worker, update])),
 );
 
 /** Checks a claim that arrives after its round was proposed against that proposal's evidence. */
 function compareLateClaim(step: AggregatorStep, worker: NodeId, round: number): void {
-  const proposed = closingEntriesByRound(step.state.agreement.log).get(round);
-  if (proposed === undefined || proposed.evidence === null) return;
-  const counted = updateDigestsByWorker(proposed.evidence).get(worker);
-  if (counted !== undefined) reportClaimIfMismatched(step, round, counted);
+  const proposedEntry = closingEntriesByRound(step.state.agreement.log).get(round);
+  if (proposedEntry === undefined || proposedEntry.evidence === null) return;
+  const countedUpdate = updateDigestsByWorker(proposedEntry.evidence).get(worker);
+  if (countedUpdate !== undefined) reportClaimIfMismatched(step, round, countedUpdate);
 }
 
 export const removalHandlers = { handleRemovalRequest, receiveWitnessClaim, handleMismatchReport };

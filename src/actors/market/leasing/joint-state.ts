@@ -1,6 +1,6 @@
 /**
  * What a requester knows of its joint leases, and how it keeps that on its disk. A joint lease buys one model from
- * several products. The ledger sees only an ordinary lease of each, whose terms name the joint one.
+ * several products. The ledger sees only an ordinary lease of each product, whose terms name the joint lease.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -18,9 +18,9 @@ import { allHeld, slotsByAge, type CheckedRound, type HeldLease, type LeasingSta
 export type JointMember = {
   /** The product's entry when the joint lease began. */
   readonly product: Product;
-  /** Why the others go on without it. */
+  /** Why the joint lease goes on without this product; null while the product takes part. */
   readonly leftBecause: string | null;
-  /** Its merged models, from the first round on, and the files and proof of the last. */
+  /** The product's merged models, from the first round on. `last` has the files and the proof of the last of them. */
   readonly parts: readonly BlobRef[];
   readonly last: CheckedRound | null;
 };
@@ -30,7 +30,7 @@ export type Joint = {
   readonly id: Digest;
   /** Orders the requester's joint leases. */
   readonly number: number;
-  /** Counts the record's changes. Of its two slots on the disk, the one with the higher serial is valid. */
+  /** Counts the record's changes. Of the record's two slots on the disk, the slot with the higher serial is valid. */
   readonly serial: number;
   readonly name: string | null;
   /** The terms. They get the field `joint` once the encoding is chosen. */
@@ -48,13 +48,13 @@ export type Joint = {
 /** A joint lease in one incarnation. */
 export type HeldJoint = Pick<HeldLease, 'turn' | 'calls'> & {
   readonly joint: Joint;
-  /** The record that is on the disk, and the one that is being written. */
+  /** `saved` is the record that is on the disk, and `saving` the record that is being written. */
   readonly saved: Joint | null;
   readonly saving: Joint | null;
-  /** The encodings that owners have told, by product. */
+  /** The encodings that owners have sent, by product. */
   readonly shapes: { readonly [product: Digest]: BlobRef };
   readonly firstAsked: { readonly at: Micros; readonly height: number } | null;
-  /** The status period in which it last asked for shapes, or a task failed. */
+  /** The status period in which the requester last asked for shapes, or a task failed. */
   readonly triedIn: number;
   /** While a task runs: the results that it merges, by the places of their members. */
   readonly computing: readonly { readonly place: number; readonly result: CheckedRound }[] | null;
@@ -62,9 +62,16 @@ export type HeldJoint = Pick<HeldLease, 'turn' | 'calls'> & {
 
 const recordPrefix = 'market/joint-lease/';
 const recordOf = (id: Digest, turn: number): string => `${recordPrefix}${id}/${turn}`;
-const untouched = { saving: null, calls: [], shapes: {}, firstAsked: null, triedIn: -1, computing: null } as const;
+const transientFields = {
+  saving: null,
+  calls: [],
+  shapes: {},
+  firstAsked: null,
+  triedIn: -1,
+  computing: null,
+} as const;
 
-/** Oldest first. */
+/** All joint leases, oldest first. */
 export const allJoints = ({ joints = {} }: LeasingState): HeldJoint[] =>
   Object.values(joints).sort((a, b) => a.joint.number - b.joint.number);
 
@@ -79,20 +86,20 @@ export const isTraining = (joint: Joint): boolean =>
 export const needsProduct = (joint: Joint | undefined, product: Digest): boolean =>
   joint?.isCancelled === false && joint.members.some((member) => member.product.id === product && isActive(member));
 
-/** Owners may give their products the same name. */
+/** A member's name includes its node, because owners may give their products the same name. */
 export const nameOfMember = ({ product }: JointMember): string => `${product.name}@${product.node}`;
 
 /** The member's own lease, once it is requested. */
 export const leaseOfMember = (state: LeasingState, { id }: Joint, { product }: JointMember): HeldLease | undefined =>
   allHeld(state).find(({ kept }) => kept.training.joint?.id === id && kept.request.product === product.id);
 
-function put(own: Own<LeasingState>, held: HeldJoint): void {
+function putJoint(own: Own<LeasingState>, held: HeldJoint): void {
   own.set({ joints: { ...own.state.joints, [held.joint.id]: held } });
 }
 
 /** `call` is answered once the new joint lease is on the disk. */
 export function addJoint(own: Own<LeasingState>, call: string, joint: Joint): void {
-  put(own, { ...untouched, joint, saved: null, turn: 0, calls: [{ call, isRequest: true }] });
+  putJoint(own, { ...transientFields, joint, saved: null, turn: 0, calls: [{ call, isRequest: true }] });
 }
 
 export function eraseJoint(step: ChainStep, own: Own<LeasingState>, id: Digest): void {
@@ -101,7 +108,7 @@ export function eraseJoint(step: ChainStep, own: Own<LeasingState>, id: Digest):
 }
 
 export function changeJoint(own: Own<LeasingState>, id: Digest, changes: Partial<HeldJoint>): void {
-  put(own, { ...own.state.joints![id]!, ...changes });
+  putJoint(own, { ...own.state.joints![id]!, ...changes });
 }
 
 /** Changes the record of a joint lease, which `saveJoint` then writes to the disk. */
@@ -135,8 +142,11 @@ function observeChanges(step: ChainStep, before: Joint | null, after: Joint): vo
   }
 
   if (common !== null && round !== before?.round) {
-    const merged = members.flatMap(({ parts, last }) => (parts.length === round ? [last!] : []));
-    const parts = merged.map(({ proved, model }) => ({ lease: (proved.value as ValueMap)['id']!, model: model.blob }));
+    const mergedRounds = members.flatMap(({ parts, last }) => (parts.length === round ? [last!] : []));
+    const parts = mergedRounds.map(({ proved, model }) => ({
+      lease: (proved.value as ValueMap)['id']!,
+      model: model.blob,
+    }));
     step.observe('joint-round-merged', { joint, round, model: common.model.blob, parts });
   }
 
@@ -146,7 +156,10 @@ function observeChanges(step: ChainStep, before: Joint | null, after: Joint): vo
   }
 }
 
-/** A request that did not reach the disk is given up. Every other change is written again. */
+/**
+ * Handles the end of a save. A new joint lease that did not reach the disk is given up. Every other change is written
+ * again.
+ */
 export function finishJointSave(
   step: ChainStep,
   own: Own<LeasingState>,
@@ -171,7 +184,7 @@ export function restoreJoints(step: ChainStep, own: Own<LeasingState>, records: 
     if (!key.startsWith(recordPrefix) || records[key] === null) continue;
     const joint = records[key] as Joint;
     if (joint.serial <= (own.state.joints?.[joint.id]?.joint.serial ?? 0)) continue;
-    put(own, { ...untouched, joint, saved: joint, turn: key === recordOf(joint.id, 0) ? 1 : 0 });
+    putJoint(own, { ...transientFields, joint, saved: joint, turn: key === recordOf(joint.id, 0) ? 1 : 0 });
   }
   for (const { joint } of allJoints(own.state)) observeChanges(step, null, joint);
 }

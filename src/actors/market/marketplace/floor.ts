@@ -20,7 +20,9 @@ import { stateDigest, type Terms, type Work } from '../../../protocols/market/wo
 import type { Dealt } from './dealing.ts';
 import type { MarketplaceOptions } from './options.ts';
 
-/** What no block changes. `salt` is drawn at the start, and all accounts and secrets follow from it. */
+/**
+ * The settings that no block changes. `salt` is drawn at the start, and all accounts and secrets are derived from it.
+ */
 export type MarketSetup = {
   readonly salt: Digest;
   readonly options: MarketplaceOptions;
@@ -31,11 +33,12 @@ export type MarketSetup = {
   readonly terms: Terms;
 };
 
-/** `nonce` is the next try of its ticket. */
+/** One of a participant's accounts. `nonce` is the next nonce that it tries for its ticket. */
 export type Identity = { readonly account: string; readonly stake: number; readonly nonce: number };
 
 /**
- * A copy of it may be changed during its turn. `strategy` is what it plays, and `label` is what its account calls that.
+ * A participant. Its copy on the `Floor` may be changed during its turn. `strategy` is what it plays, and `label` is
+ * the name of the strategy in its profit account.
  */
 export type Trader = Player & {
   readonly name: NodeId;
@@ -45,18 +48,18 @@ export type Trader = Player & {
   readonly account: string;
   readonly speed: number;
   readonly isMortal: boolean;
-  /** Whether it belongs to the self-dealer. */
+  /** Whether the participant belongs to the self-dealer. */
   readonly deals: boolean;
   /** The heights at which a sponsor's jobs arrive. */
   arrivals: readonly number[];
   identities: readonly Identity[];
   /** Banned identities that still hold tokens. */
   retired: readonly string[];
-  /** How many accounts it has made. */
+  /** How many accounts the participant has made. */
   made: number;
-  /** The height at which its processor is free, with a fraction. */
+  /** The height at which the participant's processor is free, with a fraction. */
   busyUntil: number;
-  /** The height at which it returns; null while it is up. */
+  /** The height at which the participant returns; null while it is up. */
   downUntil: number | null;
 };
 
@@ -111,14 +114,14 @@ export class Floor {
   /** Transactions that pay one token more, and so come first. */
   readonly bids: PendingAction[] = [];
   readonly commands: IssuedCommand[] = [];
-  /** While a task of a self-dealer's job begins. Such a job needs none of the gas that it declares. */
+  /** True while a task of a self-dealer's job begins. Such a job needs none of the gas that it declares. */
   #isEffortless = false;
 
   constructor({ setting, ledger, participants, desks, profits }: Market) {
     this.setting = setting;
     this.ledger = ledger;
     this.height = ledger.header.height + 1;
-    this.participants = participants.map((one) => ({ ...one }));
+    this.participants = participants.map((trader) => ({ ...trader }));
     this.desks = { ...desks };
     this.profits = {
       ...profits,
@@ -143,7 +146,7 @@ export class Floor {
 
   ownerOf(account: string): Trader {
     const name = this.profits.owners[account];
-    return this.participants.find((one) => one.name === name)!;
+    return this.participants.find((trader) => trader.name === name)!;
   }
 
   call(from: string, call: Call): void {
@@ -179,9 +182,9 @@ export class Floor {
     const { id, artifact, lease } = job;
     const desk = this.desks[id]!;
     if (desk.lease === lease.number) return desk;
-    const held = { ...desk.earlier, [stateDigest(desk.state)]: desk.state };
-    const state = held[artifact] ?? desk.report!.checkpoints.at(-1)!;
-    const earlier = Object.fromEntries(marksOf(job).map((mark) => [mark.artifact, held[mark.artifact]!]));
+    const statesByDigest = { ...desk.earlier, [stateDigest(desk.state)]: desk.state };
+    const state = statesByDigest[artifact] ?? desk.report!.checkpoints.at(-1)!;
+    const earlier = Object.fromEntries(marksOf(job).map((mark) => [mark.artifact, statesByDigest[mark.artifact]!]));
     return (this.desks[id] = { state, earlier, lease: lease.number, report: null, tasks: {} });
   }
 
@@ -190,8 +193,8 @@ export class Floor {
    * height.
    */
   once(job: Leased, task: string, begin: () => number): number {
-    const known = this.deskOf(job).tasks[task];
-    if (known !== undefined) return known;
+    const knownDoneAt = this.deskOf(job).tasks[task];
+    if (knownDoneAt !== undefined) return knownDoneAt;
     this.#isEffortless = this.ownerOf(job.sponsor).deals;
     const doneAt = begin();
     this.#isEffortless = false;
@@ -200,14 +203,14 @@ export class Floor {
     return doneAt;
   }
 
-  /** The height at which a participant would have computed `gas`, after all that it has begun. */
+  /** The height at which a participant would have computed `gas`, after all the work that it has begun. */
   finishOf({ busyUntil, speed }: Trader, gas: number): number {
     return Math.max(busyUntil, this.height - 1) + (this.#isEffortless ? 0 : gas / speed);
   }
 
   /** Occupies a participant's processor, and gives the height at which it is free again. */
-  compute(me: Trader, on: Effort, gas: number): number {
-    this.spend(me.account, on, gas);
-    return (me.busyUntil = this.finishOf(me, gas));
+  compute(worker: Trader, on: Effort, gas: number): number {
+    this.spend(worker.account, on, gas);
+    return (worker.busyUntil = this.finishOf(worker, gas));
   }
 }

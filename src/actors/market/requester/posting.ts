@@ -33,7 +33,7 @@ type Draft = Pick<Calls['draft'], 'number' | 'terms' | 'artifact' | 'steps' | 'r
   readonly lifeBlocks: number;
 };
 
-/** The number of the scenario's job that is to be posted now, if there is one. */
+/** The number of the scenario's job that is to be posted now; undefined if no job is due. */
 export function dueNumber(step: ChainStep, state: RequesterState): number | undefined {
   const { sponsor, arrivals, options } = state;
   if (sponsor === null || isRevokingAll(step, state)) return undefined;
@@ -48,11 +48,13 @@ export function preparePosting(step: ChainStep, own: Own<RequesterState>): Pendi
   return number === undefined ? prepareOwnersJob(step, own) : prepareScenarioJob(step, own, number);
 }
 
-/** The folder of an owner's job has the whole post already, with its manifest (applications.ts). */
+/** Prepares the next job of the owner. Its folder already has the whole post, with the manifest (applications.ts). */
 function prepareOwnersJob(step: ChainStep, own: Own<RequesterState>): PendingTransaction | undefined {
   const { folders, sponsor } = own.state;
   if (sponsor === null) return undefined;
-  const folder = Object.values(folders).find((one) => one.job === null && postIn(one)?.number === sponsor.drafted);
+  const folder = Object.values(folders).find(
+    (candidate) => candidate.job === null && postIn(candidate)?.number === sponsor.drafted,
+  );
   if (folder === undefined || stopIn(folder) !== undefined) return undefined;
   if (!folder.items[postLabel]!.isSaved) return undefined;
   const { number, terms, state: firstModel, steps, order } = postIn(folder)!;
@@ -70,9 +72,9 @@ function prepareScenarioJob(step: ChainStep, own: Own<RequesterState>, number: n
   const { account, workload, parameters } = own.state;
   const id = jobIdOf(account, number);
   putItem(own, id, numberLabel, wholeJob, number);
-  const made = ensureScenarioJob(step, own, id, number);
-  if (made === undefined) return undefined; // Its task has not ended.
-  const { terms, state: firstModel } = made;
+  const scenarioJob = ensureScenarioJob(step, own, id, number);
+  if (scenarioJob === undefined) return undefined; // Its task has not ended.
+  const { terms, state: firstModel } = scenarioJob;
 
   // The proof and the saves are under way at the same time.
   const manifest = ensureManifest(step, own, id, terms.data);
@@ -136,17 +138,17 @@ function grantOrDraft(
 }
 
 /** Returns a drafted job's `fund` once the base fee allows it, or its `cancel` if the job is stopping. */
-export function prepareFunding(drafted: JobScopeOf<RequesterState>): PendingTransaction | undefined {
-  const { step, own, job } = drafted;
+export function prepareFunding(scope: JobScopeOf<RequesterState>): PendingTransaction | undefined {
+  const { step, own, job } = scope;
   const folder = own.state.folders[job.id]!;
-  if (isStopping(step, own.state, folder)) return jobTransaction(drafted, { type: 'cancel', job: job.id });
-  // Until its sponsor's entry is proved, the requester cannot tell whether the draft is that of this post.
+  if (isStopping(step, own.state, folder)) return jobTransaction(scope, { type: 'cancel', job: job.id });
+  // Until its sponsor's entry is proved, the requester cannot tell whether the draft belongs to this post.
   if (own.state.sponsor === null && postIn(folder) !== undefined) return undefined;
   if (!checkBaseFeeOrDefer(step, own, job.id)) return undefined;
-  return jobTransaction(drafted, { type: 'fund', job: job.id, baseFeeMax: baseFeeMaxOf(own.state, job.id) });
+  return jobTransaction(scope, { type: 'fund', job: job.id, baseFeeMax: baseFeeMaxOf(own.state, job.id) });
 }
 
-/** The highest base fee at which a job is funded: that of its owner's order, or else the scenario's. */
+/** The highest base fee at which a job is funded: the limit in its owner's order, or else the scenario's limit. */
 const baseFeeMaxOf = ({ folders, workload }: RequesterState, id: Digest): number =>
   (postIn(folders[id]!)?.order ?? workload).baseFeeMax;
 

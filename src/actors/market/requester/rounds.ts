@@ -1,4 +1,4 @@
-/** Leads a job on several providers through its rounds: it posts their pieces, and averages the results. */
+/** Leads a job on several providers through its rounds: posts the pieces of each round, and averages their results. */
 import { assert } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
@@ -41,7 +41,7 @@ const expiredDraftsMax = 16;
 const noMean = 'noMean';
 
 /** One sharded job during a step. */
-type At = {
+type ShardedScope = {
   readonly step: ChainStep;
   readonly own: Own<RequesterState>;
   readonly id: Digest;
@@ -52,13 +52,13 @@ type At = {
 const isSettled = ({ summary, state }: PostedPiece): boolean => summary.status === 'settled' && state !== null;
 const hasFailed = (piece: PostedPiece): boolean => !piece.summary.isOpen && !isSettled(piece) && !wasNeverFunded(piece);
 
-const resultsOf = ({ pieces }: At, round: number): PostedPiece[] =>
+const resultsOf = ({ pieces }: ShardedScope, round: number): PostedPiece[] =>
   pieces.filter((piece) => piece.round === round && piece.state !== null);
 
 /** Computes the mean of a round whose pieces have ended. It is unavailable if that task has failed. */
-function averageRound(at: At, round: number): ModelProgress {
-  const { step, own, id, plan } = at;
-  const results = resultsOf(at, round);
+function averageRound(scope: ShardedScope, round: number): ModelProgress {
+  const { step, own, id, plan } = scope;
+  const results = resultsOf(scope, round);
   const states = results.map(({ state }) => state!);
   const label = `mean ${round}`;
   const mean = ensureComputedIn(step, own, { job: id, label, era: 0 }, averageTask, { states }) ?? undefined;
@@ -80,22 +80,23 @@ function averageRound(at: At, round: number): ModelProgress {
   return { kind: 'ready', state: mean };
 }
 
-/** The rewards of all pieces add up to the job's. */
+/** The reward of one piece. The rewards of all pieces add up to the job's reward. */
 function rewardOfPiece({ sharding, order, steps }: ShardedPlan, place: Place): number {
-  const earlier = placesOf(sharding).slice(0, place.round * sharding.shards + place.shard);
-  const first = earlier.reduce((sum, one) => sum + stepsOfPiece(sharding, one), 0);
-  return tokensOf(payOf({ reward: order.reward, steps }, { first, steps: stepsOfPiece(sharding, place) }));
+  const earlierPlaces = placesOf(sharding).slice(0, place.round * sharding.shards + place.shard);
+  const firstStep = earlierPlaces.reduce((sum, otherPlace) => sum + stepsOfPiece(sharding, otherPlace), 0);
+  return tokensOf(payOf({ reward: order.reward, steps }, { first: firstStep, steps: stepsOfPiece(sharding, place) }));
 }
 
 /** Whether the ledger has room for the requester's next job, and the proof of its number is not outdated. */
 function mayTakeNumber(state: RequesterState): boolean {
   const { drafted, jobs } = state.sponsor!;
-  const next = jobIdOf(state.account, drafted);
-  const isProofFresh = state.sponsorAt >= state.endedAt && !(next in state.folders) && !isFiledPiece(state, next);
+  const nextJobId = jobIdOf(state.account, drafted);
+  const isProofFresh =
+    state.sponsorAt >= state.endedAt && !(nextJobId in state.folders) && !isFiledPiece(state, nextJobId);
   return isProofFresh && jobs.length < jobsPerSponsorMax;
 }
 
-function postPiece({ step, own, id, plan }: At, place: Place, state: BlobRef): void {
+function postPiece({ step, own, id, plan }: ShardedScope, place: Place, state: BlobRef): void {
   const { name, asked, bundle, terms, sharding } = plan;
   const label = `cut ${place.round} ${place.shard}`;
   const input = { bundle, stepGas: terms.stepGas, sharding, place };
@@ -105,32 +106,34 @@ function postPiece({ step, own, id, plan }: At, place: Place, state: BlobRef): v
   const steps = stepsOfPiece(sharding, place);
   const piece = { ...cut, state, steps, dense: null, name, asked, piece: { of: id, place } };
   const manifest = plan.manifests[place.shard]!;
-  const lost = findLostJob(own.state, piece) ?? findUnrecordedJob(own.state, plan.number, manifest.hash);
-  if (lost === undefined && !mayTakeNumber(own.state)) return;
+  const lostJob = findLostJob(own.state, piece) ?? findUnrecordedJob(own.state, plan.number, manifest.hash);
+  if (lostJob === undefined && !mayTakeNumber(own.state)) return;
 
   const order = { ...plan.order, manifest, reward: rewardOfPiece(plan, place) };
-  const placement = lost ?? { number: own.state.sponsor!.drafted, consent: manifest.hash, order };
+  const placement = lostJob ?? { number: own.state.sponsor!.drafted, consent: manifest.hash, order };
   const job = savePost(step, own, { ...piece, ...placement });
-  dropItems(step, own, id, (one) => one === label);
+  dropItems(step, own, id, (itemLabel) => itemLabel === label);
   step.observe('piece-posted', { job: id, piece: job, ...place });
 }
 
-/** Posts the next piece of a round, if it lacks one. */
-function fillRound(at: At, round: number): void {
-  const { own, id, plan, pieces } = at;
-  const place = placesIn(plan.sharding, round).find((one) => isVacant(pieces, one));
+/** Posts the next piece of a round, if the round still lacks a piece. */
+function fillRound(scope: ShardedScope, round: number): void {
+  const { own, id, plan, pieces } = scope;
+  const place = placesIn(plan.sharding, round).find((otherPlace) => isVacant(pieces, otherPlace));
   if (place === undefined) return;
 
-  if (round === 0) return postPiece(at, place, plan.state);
-  const mean = averageRound(at, round - 1);
+  if (round === 0) return postPiece(scope, place, plan.state);
+  const mean = averageRound(scope, round - 1);
   if (mean.kind === 'unavailable') putItem(own, id, stopLabel, 0, noMean);
-  if (mean.kind === 'ready') postPiece(at, place, mean.state);
+  if (mean.kind === 'ready') postPiece(scope, place, mean.state);
 }
 
 /** Why the job cannot go on, apart from its owner's cancellation. */
-function findStopReason({ step, own, pieces }: At): string | undefined {
-  const failed = pieces.find(hasFailed)?.summary;
-  if (failed !== undefined) return failed.status === 'settled' ? 'resultLost' : (failed.reason ?? failed.status);
+function findStopReason({ step, own, pieces }: ShardedScope): string | undefined {
+  const failedPiece = pieces.find(hasFailed)?.summary;
+  if (failedPiece !== undefined) {
+    return failedPiece.status === 'settled' ? 'resultLost' : (failedPiece.reason ?? failedPiece.status);
+  }
   if (pieces.filter(wasNeverFunded).length >= expiredDraftsMax) return 'notFunded';
   if (isRevokingAll(step, own.state)) return 'consentRevoked';
 
@@ -138,7 +141,10 @@ function findStopReason({ step, own, pieces }: At): string | undefined {
   return pieces.find(({ summary }) => summary.isCancelling)?.summary.reason ?? undefined;
 }
 
-function endStatusOf({ own, id, plan, pieces }: At, hasModel: boolean): Pick<JobSummary, 'status' | 'reason'> {
+function endStatusOf(
+  { own, id, plan, pieces }: ShardedScope,
+  hasModel: boolean,
+): Pick<JobSummary, 'status' | 'reason'> {
   const { shards, rounds } = plan.sharding;
   const isComplete = pieces.filter(isSettled).length === shards * rounds;
   if (isComplete && hasModel) return { status: 'settled', reason: 'done' };
@@ -153,20 +159,20 @@ function endStatusOf({ own, id, plan, pieces }: At, hasModel: boolean): Pick<Job
 }
 
 /** Ends a job that has no open piece. Its model is the mean of the last round that has results. */
-function endJob(at: At): void {
-  const { step, own, id, plan, pieces } = at;
+function endJob(scope: ShardedScope): void {
+  const { step, own, id, plan, pieces } = scope;
   if (pieces.length === 0) return concludeUndrafted(step, own, shardedSummary(own.state, id));
   if (!maySaveEnd(step, own.state)) return;
 
   const round = pieces.findLast(({ state }) => state !== null)?.round;
-  const mean: ModelProgress = round === undefined ? { kind: 'unavailable' } : averageRound(at, round);
+  const mean: ModelProgress = round === undefined ? { kind: 'unavailable' } : averageRound(scope, round);
   if (mean.kind === 'pending') return;
 
   const state = mean.kind === 'ready' ? mean.state : null;
-  const averaged = state === null ? [] : resultsOf(at, round!);
+  const averaged = state === null ? [] : resultsOf(scope, round!);
   const summary = {
     ...shardedSummary(own.state, id, averaged),
-    ...endStatusOf(at, state !== null),
+    ...endStatusOf(scope, state !== null),
     isOpen: false,
     isCancelling: false,
     model: state?.blob ?? null,
@@ -178,30 +184,30 @@ function endJob(at: At): void {
   if (end !== undefined) saveEnd(step, own, { ...end, averaged: averaged.map((piece) => piece.state!) });
 }
 
-function stopJob(at: At, reason: string): void {
-  const { step, own, id, pieces } = at;
+function stopJob(scope: ShardedScope, reason: string): void {
+  const { step, own, id, pieces } = scope;
   putItem(own, id, stopLabel, 0, reason);
   saveItems(step, own, id, stopLabel);
 
-  const open = pieces.filter(({ summary }) => summary.isOpen);
-  for (const { summary } of open) putItem(own, summary.job, stopLabel, 0, reason);
-  if (open.length === 0) endJob(at);
+  const openPieces = pieces.filter(({ summary }) => summary.isOpen);
+  for (const { summary } of openPieces) putItem(own, summary.job, stopLabel, 0, reason);
+  if (openPieces.length === 0) endJob(scope);
 }
 
 /** Does what is due in the sharded job `id`. */
 export function advanceShardedJob(step: ChainStep, own: Own<RequesterState>, id: Digest): void {
   const { sponsor, applications, ended, folders } = own.state;
   if (sponsor === null || applications[0]?.job === id) return;
-  const filed = ended.find(({ summary }) => summary.job === id);
-  if (filed !== undefined) return concludePost(step, own, filed);
+  const filedEnd = ended.find(({ summary }) => summary.job === id);
+  if (filedEnd !== undefined) return concludePost(step, own, filedEnd);
 
-  const at = { step, own, id, plan: shardedPlanIn(folders[id])!, pieces: postedPiecesOf(own.state, id) };
-  const reason = stopIn(folders[id]!) ?? findStopReason(at);
-  if (reason !== undefined) return stopJob(at, reason);
+  const scope = { step, own, id, plan: shardedPlanIn(folders[id])!, pieces: postedPiecesOf(own.state, id) };
+  const reason = stopIn(folders[id]!) ?? findStopReason(scope);
+  if (reason !== undefined) return stopJob(scope, reason);
 
-  const { shards, rounds } = at.plan.sharding;
-  const settled = at.pieces.filter(isSettled).length;
-  assert(settled <= shards * rounds, 'no piece is settled twice');
-  if (settled === shards * rounds) endJob(at);
-  else fillRound(at, Math.floor(settled / shards));
+  const { shards, rounds } = scope.plan.sharding;
+  const settledCount = scope.pieces.filter(isSettled).length;
+  assert(settledCount <= shards * rounds, 'no piece is settled twice');
+  if (settledCount === shards * rounds) endJob(scope);
+  else fillRound(scope, Math.floor(settledCount / shards));
 }

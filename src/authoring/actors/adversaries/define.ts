@@ -23,10 +23,10 @@ import type { IssuedCommand } from '../define.ts';
 import type { OptionName, OptionValues } from './options.ts';
 
 /**
- * The frames that an adversary reads besides those that are sent to it: none, those of colluding adversaries, or those
- * of all honest nodes (the omniscient adversary of the literature). `traffic` reads no frame: it gets a `TrafficSighting` of
- * each one of the kinds in `overhears`, on every link, so list all kinds that look alike there. No tap reads a node's
- * private state.
+ * The frames that an adversary reads besides the frames sent to it: no further frames (`own`), the frames of colluding
+ * adversaries, or the frames of all honest nodes (the omniscient adversary of the literature). `traffic` reads no
+ * frame: it gets a `TrafficSighting` of each frame of the kinds in `overhears`, on every link, so list all kinds that
+ * look alike there. No tap reads a node's private state.
  */
 export type Tap = 'own' | 'colluders' | 'allHonest' | 'traffic';
 
@@ -49,7 +49,7 @@ export interface AdversaryReaction<Memory> {
   /** The events that copies receive instead; if omitted, the copy receives the original event. */
   readonly give?: readonly EventForCopy[];
   /**
-   * The commands that the node issues: instead of an intercepted command, otherwise in addition to those of the copies.
+   * The commands that the node issues. They replace an intercepted command, and otherwise add to the copies' commands.
    */
   readonly say?: readonly AdversaryCommand[];
 }
@@ -57,13 +57,13 @@ export interface AdversaryReaction<Memory> {
 /** What an adversary is given when an incarnation starts. */
 export interface AdversaryStart extends StartInput {
   readonly options: OptionValues;
-  /** The nodes of its role that the scenario wraps together with it, itself included, in id order. */
+  /** The nodes of the adversary's role that the scenario wraps together, including this node, in id order. */
   readonly liars: readonly NodeId[];
-  /** The nodes of its role that no adversary wraps, in id order. */
+  /** The nodes of the adversary's role that no adversary wraps, in id order. */
   readonly honest: readonly NodeId[];
 }
 
-/** Every timer, task and vault ticket of an adversary's own bears this prefix, so that no copy is given it. */
+/** The prefix of an adversary's own timers, tasks and vault tickets, so that their events go to no copy. */
 export const ownPrefix = 'adversary/';
 
 /** A frame that a tap has overheard: the host gives it to `notice`, never to a copy. */
@@ -86,8 +86,8 @@ export function announceToColluders(to: NodeId, message: Message): RecordCommand
 }
 
 /**
- * What the tap `traffic` shows of a frame that has crossed a link, as the fields of an `overheard` event. Times are the
- * world's.
+ * What the tap `traffic` shows of a frame that has crossed a link, as the fields of an `overheard` event. The times are
+ * on the world's clock.
  */
 export type TrafficSighting = {
   readonly from: NodeId;
@@ -102,7 +102,7 @@ export interface Wrapped {
   readonly options: OptionValues;
   readonly liars: number;
   readonly nodes: number;
-  /** @internal The nodes that it wraps. */
+  /** @internal The nodes that the entry wraps. */
   readonly liarIds?: readonly NodeId[];
   /** @internal The ascending indices of each role's nodes. */
   readonly indices?: Readonly<Record<string, readonly number[]>>;
@@ -113,7 +113,7 @@ export interface AttackedResult {
   readonly options: OptionValues;
   /** The prepared sections. */
   readonly sections: Readonly<Record<string, ValueMap>>;
-  /** The weights of the delivered model; undefined if the run has none. */
+  /** The weights of the delivered model; undefined if the run has delivered no model. */
   readonly weights: Uint8Array | undefined;
   readonly read: BlobReader;
 }
@@ -123,7 +123,7 @@ export interface AdversaryMeasure {
   readonly name: string;
   /** The options that say what is measured. */
   readonly options: readonly OptionName[];
-  /** Why it cannot be measured in a scenario with these sections; undefined where it can. */
+  /** Why the measure cannot be computed in a scenario with these sections; undefined if it can. */
   refuses(sections: Readonly<Record<string, ValueMap>>): string | undefined;
   /** The result of a run with this measure, or with the reason why it is omitted. */
   addScore(delivered: DeliveredResult, attacked: AttackedResult): DeliveredResult;
@@ -132,15 +132,15 @@ export interface AdversaryMeasure {
 export interface AdversaryDefinition<Memory extends Value = Value> {
   readonly name: string;
   readonly about: string;
-  /** Roles that it can wrap; null: any. */
+  /** The roles that the adversary can wrap; null for any role. */
   readonly roles: readonly string[] | null;
   readonly tap: Tap;
-  /** Message kinds that its tap delivers. */
+  /** The message kinds that the tap delivers. */
   readonly overhears: readonly string[];
   readonly copies: 1 | 2;
   /**
-   * Acts that the vaults of its nodes have besides those of the role, such as one that signs what the role's own
-   * refuses.
+   * Acts that the vaults of the adversary's nodes have in addition to the role's acts, such as an act that signs what
+   * the role's own act refuses.
    */
   readonly acts?: readonly AnyAct[];
   /** Whether the adversary attacks only secrets. It may then wrap a role whose protocols tolerate no Byzantine node. */
@@ -149,11 +149,14 @@ export interface AdversaryDefinition<Memory extends Value = Value> {
   readonly attacksOnlyData?: boolean;
   /** Whether the adversary uses nothing that its node has learned. It then also works with `holdsData: false`. */
   readonly needsNoData?: boolean;
-  /** Options of `wrap` that it reads, with their defaults. */
+  /** The options of `wrap` that the adversary reads, with their defaults. */
   readonly reads: { readonly [name in OptionName]?: OptionValues[name] };
-  /** @internal Options that it reads too, and that have no default. A run has them only if they are written or chosen. */
+  /**
+   * @internal Further options that the adversary reads, which have no default. A run has them only if they are written
+   * or chosen.
+   */
   readonly alsoReads?: readonly OptionName[];
-  /** Why it cannot work in a scenario with these sections; undefined where it can. */
+  /** Why the adversary cannot work in a scenario with these sections; undefined if it can. */
   refuses?(sections: Readonly<Record<string, ValueMap>>, wrapped?: Wrapped): string | undefined;
   /** @internal The round that a command of its node belongs to, if the task or message has no field `round`. */
   readRound?(command: IssuedCommand): number | undefined;
@@ -233,7 +236,7 @@ export function defineAdversary<Memory extends Value>(definition: AdversaryDefin
   return Object.freeze(definition) as unknown as AdversaryDefinition;
 }
 
-type Delayed = { readonly hasBegun: boolean; readonly own: Value };
+type DelayedMemory = { readonly hasBegun: boolean; readonly own: Value };
 
 function readRoundField(command: IssuedCommand): number | undefined {
   const subject = command.type === 'compute' ? command.input : command.type === 'send' ? command.message : null;
@@ -242,16 +245,19 @@ function readRoundField(command: IssuedCommand): number | undefined {
 }
 
 /**
- * The same adversary, which leaves its node honest until that computes or sends something for `fromRound` or a later
- * round. Its tap is open from the start, because other nodes may reach that round first.
+ * The same adversary, but its node stays honest until the node computes or sends something for `fromRound` or a later
+ * round. The tap is open from the start, because other nodes may reach that round first.
  */
 export function delayAdversary(definition: AdversaryDefinition, fromRound: number): AdversaryDefinition {
   const { start, notice, hear, speak, readRound = readRoundField } = definition;
-  const remember = ({ hasBegun, own }: Delayed, turn: AdversaryReaction<Value> = {}): AdversaryReaction<Delayed> => ({
-    ...turn,
-    memory: { hasBegun, own: turn.memory === undefined ? own : turn.memory },
+  const remember = (
+    { hasBegun, own }: DelayedMemory,
+    reaction: AdversaryReaction<Value> = {},
+  ): AdversaryReaction<DelayedMemory> => ({
+    ...reaction,
+    memory: { hasBegun, own: reaction.memory === undefined ? own : reaction.memory },
   });
-  const delayed: AdversaryDefinition<Delayed> = {
+  const delayedDefinition: AdversaryDefinition<DelayedMemory> = {
     ...definition,
     start: (input) => ({ hasBegun: false, own: start(input) }),
     notice: (memory, event, stamp) => remember(memory, notice?.(memory.own, event, stamp)),
@@ -261,7 +267,7 @@ export function delayAdversary(definition: AdversaryDefinition, fromRound: numbe
       return remember({ hasBegun: true, own }, speak?.(own, command, copy, stamp));
     },
   };
-  return delayed as unknown as AdversaryDefinition;
+  return delayedDefinition as unknown as AdversaryDefinition;
 }
 
 /** A result of a task with some of its fields changed. */

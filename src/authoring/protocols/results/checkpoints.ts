@@ -5,11 +5,11 @@
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 
-/** The newest checkpoint in a run's folder, and the folder of the earlier ones. */
+/** The newest checkpoint in a run's folder, and the folder of the earlier checkpoints. */
 export const checkpointFile = 'checkpoint';
 export const checkpointsFolder = 'checkpoints';
 
-/** The bytes of a blob by its name; undefined where they are gone. */
+/** The bytes of a blob by its name; undefined if the blob is gone. */
 export type BlobsByName = (name: string) => Uint8Array | undefined;
 
 export interface CheckpointDefinition {
@@ -20,9 +20,13 @@ export interface CheckpointDefinition {
 }
 
 export interface CheckpointWatch {
-  /** Whether this observation completes a checkpoint that is to be kept beside the newest one. */
+  /**
+   * Returns whether this observation completes a checkpoint that is to be kept in addition to the newest checkpoint.
+   */
   observe(observation: Observation): boolean;
-  /** The checkpoint of the last finished round; undefined where there is none, or where some of its blobs are gone. */
+  /**
+   * The checkpoint of the last finished round; undefined if no round has finished, or if some of its blobs are gone.
+   */
   latest(): CheckpointFile | undefined;
 }
 

@@ -1,6 +1,6 @@
 /**
- * A receipt says which share of a request a server has computed for a client. It is cumulative: a later one replaces an
- * earlier one.
+ * A receipt says which share of a request a server has computed for a client. It is cumulative: a later receipt
+ * replaces an earlier receipt.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema, DigestSchema, NodeIdSchema } from '../../../authoring/protocols/define.ts';
@@ -26,7 +26,10 @@ export type Parties = { readonly client: NodeId; readonly server: NodeId };
 export type Receipt = Parties &
   LayerShare & {
     readonly model: string;
-    /** The server chooses it, above all its earlier ones. The receipts of one serial number are paid once together. */
+    /**
+     * The server chooses this number, higher than all its earlier numbers. All receipts with one serial number are paid
+     * together, once.
+     */
     readonly serial: number;
     /** `positions` were computed between `first` and `end`. A position that was computed again counts again. */
     readonly first: number;
@@ -68,7 +71,7 @@ export const isSameShare = (a: LayerShare, b: LayerShare): boolean =>
 export const positionsIn = (steps: readonly Work[]): number =>
   steps.reduce((sum, { first, end }) => sum + end - first, 0);
 export const unitsIn = (steps: readonly Work[]): number =>
-  steps.reduce((sum, one) => sum + (one.end - one.first) * (one.to - one.from), 0);
+  steps.reduce((sum, work) => sum + (work.end - work.first) * (work.to - work.from), 0);
 
 /**
  * How a client names a step to its server. After a rollback, the same input may have given two outputs at one position.
@@ -77,17 +80,17 @@ export const unitsIn = (steps: readonly Work[]): number =>
 export const nameOf = ({ first, end, input, output }: Work): string =>
   `${first}-${end}-${input.slice(0, 8)}${output.slice(0, 8)}`;
 
-/** Splits items into those that the names mean, one for each name and in their order, and the others. */
+/** Splits steps into `named`, with one step for each name and in the order of the names, and the `others`. */
 export function splitByNames<Step extends Work>(
   steps: readonly Step[],
   names: readonly string[],
 ): { named: Step[]; others: Step[] } {
   const others = [...steps];
-  const known = steps.map(nameOf);
+  const remainingNames = steps.map(nameOf);
   const named = names.flatMap((name) => {
-    const index = known.indexOf(name);
+    const index = remainingNames.indexOf(name);
     if (index < 0) return [];
-    known.splice(index, 1);
+    remainingNames.splice(index, 1);
     return others.splice(index, 1);
   });
   return { named, others };
@@ -105,11 +108,11 @@ export function emptyReceipt(
   model: string,
   serial: number,
 ): Receipt {
-  const nothing = { first: 0, end: 0, positions: 0, units: 0, amount: 0, inputs: salt, outputs: salt };
-  return { client, server, session, from, to, model, serial, ...nothing };
+  const emptyTotals = { first: 0, end: 0, positions: 0, units: 0, amount: 0, inputs: salt, outputs: salt };
+  return { client, server, session, from, to, model, serial, ...emptyTotals };
 }
 
-/** Returns the receipt extended by these steps, of which there must be at least one. */
+/** Returns the receipt extended by these steps. The list must not be empty. */
 export function extended(receipt: Receipt, steps: readonly Work[], price: number): Receipt {
   return {
     ...receipt,
@@ -123,7 +126,7 @@ export function extended(receipt: Receipt, steps: readonly Work[], price: number
   };
 }
 
-/** Why a receipt is not the one that the client has computed from what it saw. */
+/** Why a receipt differs from the receipt that the client has computed from what it saw; undefined if they match. */
 export function mismatchOf(given: Receipt, expected: Receipt): string | undefined {
   if (given.client !== expected.client) return 'otherClient';
   if (given.server !== expected.server) return 'otherServer';
@@ -138,6 +141,6 @@ export function mismatchOf(given: Receipt, expected: Receipt): string | undefine
 /** The chain on which a receipt is payable, and the accounts of client and server. */
 export type Accounts = { readonly chain: string; readonly payer: string; readonly payee: string };
 
-/** What the server signs, or the client. `accounts` is null in a network without a ledger. */
+/** The bytes that the server or the client signs. `accounts` is null in a network without a ledger. */
 export const receiptBytes = (signer: keyof Parties, receipt: Receipt, accounts: Accounts | null): Uint8Array =>
   statementBytes({ domain: `receipts/${signer}`, slot: 0, value: [accounts, receipt] });

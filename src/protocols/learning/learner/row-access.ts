@@ -34,7 +34,7 @@ import { costsBudget, type CommonTrainingOptions, type TrainingNode } from './si
 /** The result of the last of `openingCalls`. It is null without consents and noise. */
 export type OpenedRows = OpenedShard | ChargedSite | null;
 
-/** What all acts on persons take. */
+/** The input that all acts on persons share. */
 const consentTermsOf = ({ self, options }: TrainingNode, atUs: Micros): ConsentContext => ({
   node: self,
   consent: present(options.consent, 'the options of consent'),
@@ -48,7 +48,7 @@ const holdingAt = (site: TrainingNode, atUs: Micros): Holding => ({
   rows: site.sealedRows,
 });
 
-/** The act that divides dealt rows among made-up persons or takes those of a table, and seals them. */
+/** The act that divides dealt rows among made-up persons, or takes the persons of a table, and seals the rows. */
 export const sealingCall = (site: TrainingNode, atUs: Micros, shard: BlobRef | null): VaultCall =>
   sealShard.call({ ...consentTermsOf(site, atUs), shard: site.options.ownPersons ?? shard });
 
@@ -77,24 +77,34 @@ function observeOpening(options: CommonTrainingOptions, round: number, opened: O
   if (opened === null) return [];
   const persons = 'persons' in opened ? opened.persons : [];
   const isCharged = costsBudget(options) && !('isRepeated' in opened);
-  const observed = [observation('rows-opened', { round, persons, isCharged })];
+  const observations = [observation('rows-opened', { round, persons, isCharged })];
   if (options.privacy !== undefined && opened.epsilon !== null) {
-    observed.push(observation('budget-charged', { round, epsilon: opened.epsilon, budget: options.privacy.epsilon }));
+    observations.push(
+      observation('budget-charged', { round, epsilon: opened.epsilon, budget: options.privacy.epsilon }),
+    );
   }
-  return observed;
+  return observations;
 }
 
 /** Under `privacy.drift`, a site with few persons takes only a part of the rate, in every round of its schedule. */
 function lowerRate(options: CommonTrainingOptions, { rate }: ValueMap): ValueMap {
-  const highest = (options.ratePerPerson ?? Infinity) * Math.max(1, siteDataOf(options).samples);
-  return highest < options.rate ? { rate: (Number(rate) * highest) / options.rate } : {};
+  const highestRate = (options.ratePerPerson ?? Infinity) * Math.max(1, siteDataOf(options).samples);
+  return highestRate < options.rate ? { rate: (Number(rate) * highestRate) / options.rate } : {};
 }
 
-/** The task that trains on opened rows, by DP-SGD if the options ask for it. `plain` is an input of `learning/train`. */
-function trainingOn(options: CommonTrainingOptions, opened: OpenedRows, key: string, plain: ValueMap): ComputeCommand {
+/**
+ * The task that trains on opened rows, by DP-SGD if the options ask for it. `plainInput` is an input of
+ * `learning/train`.
+ */
+function trainingOn(
+  options: CommonTrainingOptions,
+  opened: OpenedRows,
+  key: string,
+  plainInput: ValueMap,
+): ComputeCommand {
   const { privacy, consent } = options;
   const unsealed = opened !== null && 'shard' in opened ? opened : undefined;
-  const input: ValueMap = { ...plain, ...(unsealed && { shard: unsealed.shard }) };
+  const input: ValueMap = { ...plainInput, ...(unsealed && { shard: unsealed.shard }) };
   if (privacy?.mechanism !== 'dp-sgd') return { type: 'compute', task: 'learning/train', key, input };
 
   const { clip, samplingRate, steps } = privacy;
@@ -111,7 +121,7 @@ function trainingOn(options: CommonTrainingOptions, opened: OpenedRows, key: str
     type: 'compute',
     task: trainPrivatelyTask.name,
     key,
-    input: { ...onAllRows, ...lowerRate(options, plain), privacy: noise },
+    input: { ...onAllRows, ...lowerRate(options, plainInput), privacy: noise },
   };
 }
 
@@ -129,7 +139,7 @@ export interface Access {
   readonly clock: { readonly at: Micros };
   /** Acts that succeed or fail together with the charge. */
   readonly callsWithCharge: readonly VaultCall[];
-  /** Who has paid for this training already, in an attempt that gave no result. */
+  /** Who has already paid for this training, in an attempt that gave no result. */
   readonly paid: Paid | undefined;
   readonly ticketOf: (stage: RowAccessStage) => Value;
 }
@@ -142,13 +152,13 @@ function chargeAndOpen(access: Access): VaultCommand {
   return { type: 'vault', ticket: access.ticketOf('opening'), calls };
 }
 
-/** Begins a training. With what an `earlier` attempt at the round has opened, it is not charged again. */
+/** Begins a training. If an `earlier` attempt at the round has opened the rows, the training is not charged again. */
 export function beginAccess(access: Access, earlier?: OpenedForRound | null): VaultCommand | ComputeCommand {
   const { site, round, key, input, clock } = access;
   if (earlier?.round === round && !access.paid) return trainingOn(site.options, earlier.rows, key, input);
   if (site.options.consent === undefined) return chargeAndOpen(access);
 
-  // A command of its own, because a refusal to open the rows must not undo a revocation.
+  // This is a separate command, because a refusal to open the rows must not undo a revocation.
   const calls = [applyWithdrawals.call({ ...holdingAt(site, clock.at), round })];
   return { type: 'vault', ticket: access.ticketOf('withdrawals'), calls };
 }
@@ -168,7 +178,7 @@ export function continueAccess(
   return { commands, opened: { round, rows } };
 }
 
-// A revocation while the node runs. Each training opens the rows again, so the next one leaves the person out.
+// A revocation while the node runs. Each training opens the rows again, so the next training leaves the person out.
 
 const revocationPrefix = 'revoke ';
 

@@ -10,9 +10,9 @@ import type { Sites } from '../training/site-options.ts';
 const ScoresSchema = Schema.Struct({ ...SiteReportSchema.fields, ...spendingFields });
 
 /**
- * What the job `evaluate` lets a site tell others about a model: the figures that its policy allows, or under `privacy`
- * a noised score and the count of its noisy steps. Send it as it is, and give the scores of all sites to `deliver`,
- * which pools them. `{}` has no figures.
+ * What the job `evaluate` lets a site tell other nodes about a model: the metrics that the site's policy allows, or
+ * under `privacy` a noised score and the count of its noisy steps. Send the value unchanged, and give the scores of all
+ * sites to `deliver`, which pools them. `{}` has no metrics.
  */
 export const Scores: Schema.Codec<Scores> = ScoresSchema;
 export type Scores = typeof ScoresSchema.Type;
@@ -20,16 +20,23 @@ export type Scores = typeof ScoresSchema.Type;
 /** The scores of one site. */
 export type ScoresOfSite = { readonly from: NodeId; readonly scores: Scores };
 
-/** The pooled figures of a model; undefined if no site has given any. Of a site's several scores, the last one counts. */
-export function poolScores(all: readonly ScoresOfSite[], round: number, sites: Sites): PooledEvaluation | undefined {
+/**
+ * The pooled metrics of a model; undefined if no site has given any. If a site has several scores, its last score
+ * counts.
+ */
+export function poolScores(
+  siteScores: readonly ScoresOfSite[],
+  round: number,
+  sites: Sites,
+): PooledEvaluation | undefined {
   let reports: ReportsBySite = {};
-  for (const { from, scores } of all) reports = addSiteReport(reports, from, { round, report: scores }, sites);
+  for (const { from, scores } of siteScores) reports = addSiteReport(reports, from, { round, report: scores }, sites);
   return poolReports(reports, { round });
 }
 
-/** The highest count of noisy steps. It holds for whole persons only if each of the `learners` has said so. */
-export function poolSpending(all: readonly ScoresOfSite[], learners: readonly NodeId[]): PrivacySpending {
-  const { stepsCharged, isByPerson } = joinCounts(all.map(({ scores }) => scores));
-  const hasHeardAll = learners.every((learner) => all.some(({ from }) => from === learner));
+/** The highest count of noisy steps. The count holds for whole persons only if each of the `learners` has said so. */
+export function poolSpending(siteScores: readonly ScoresOfSite[], learners: readonly NodeId[]): PrivacySpending {
+  const { stepsCharged, isByPerson } = joinCounts(siteScores.map(({ scores }) => scores));
+  const hasHeardAll = learners.every((learner) => siteScores.some(({ from }) => from === learner));
   return { stepsCharged, ...(isByPerson && hasHeardAll && { isByPerson }) };
 }

@@ -43,20 +43,23 @@ export function computeTrivialLoss(classRows: readonly number[]): number {
 }
 
 /**
- * The share of right answers among the rows for which the model predicts this class; undefined if there are none. The
- * counts of recall give it only for two classes, where each miss of one class is a prediction of the other.
+ * The share of right answers among the rows for which the model predicts this class; undefined if there are no such
+ * rows. The counts of recall give this share only for two classes, where each miss of one class is a prediction of the
+ * other class.
  */
 export function computePrecision(
   { rows, correct }: NonNullable<HeldOutSums['recall']>,
   label: number,
 ): number | undefined {
   if (rows.length !== 2) return undefined;
-  const other = 1 - label;
-  const predicted = correct[label]! + rows[other]! - correct[other]!;
-  return predicted === 0 ? undefined : correct[label]! / predicted;
+  const otherLabel = 1 - label;
+  const predictedRows = correct[label]! + rows[otherLabel]! - correct[otherLabel]!;
+  return predictedRows === 0 ? undefined : correct[label]! / predictedRows;
 }
 
-/** The figures of the rare class; undefined unless one of the two is rare. `nameOf` gives the name of a label. */
+/**
+ * The metrics of the rare class; undefined unless one of the two classes is rare. `nameOf` gives the name of a label.
+ */
 export function measureRareClass(
   groups: GroupsByClass,
   nameOf: (label: number) => string,
@@ -67,26 +70,26 @@ export function measureRareClass(
   const rows = negatives + positives;
   if (rareRows === 0 || (rows - rareRows) / rows <= commonShareMax) return undefined;
 
-  const above = countRowsAbove(groups, scoreOfLogOdds(log(positives / negatives)));
+  const rowsAbove = countRowsAbove(groups, scoreOfLogOdds(log(positives / negatives)));
   const isPositive = positives < negatives;
-  const hits = isPositive ? above.positives : negatives - above.negatives;
-  const falseAlarms = isPositive ? above.negatives : positives - above.positives;
-  const flagged = hits + falseAlarms;
+  const hits = isPositive ? rowsAbove.positives : negatives - rowsAbove.negatives;
+  const falseAlarms = isPositive ? rowsAbove.negatives : positives - rowsAbove.positives;
+  const flaggedRows = hits + falseAlarms;
   return {
     class: nameOf(Number(isPositive)),
     share: rareRows / rows,
-    ...defined({ precision: flagged === 0 ? undefined : hits / flagged }),
+    ...defined({ precision: flaggedRows === 0 ? undefined : hits / flaggedRows }),
     recall: hits / rareRows,
   };
 }
 
-/** One sentence; none if no class is rare. */
+/** One sentence about the rare class; no sentence if no class is rare. */
 export function describeRareClass(figures: ResultFigures | undefined): string[] {
   if (figures?.rareClass === undefined) return [];
   const { class: name, share, precision, recall } = figures.rareClass;
   const threshold = share.toPrecision(2);
   const advice = `"${name}" is rare, so judge the model by its loss and AUC.`;
   if (precision === undefined) return [`${advice} No row has a probability above the class's share of ${threshold}.`];
-  const found = `a precision of about ${precision.toFixed(3)} and a recall of about ${recall.toFixed(3)}`;
-  return [`${advice} Flagging each row with a probability above the class's share of ${threshold} gives ${found}.`];
+  const outcome = `a precision of about ${precision.toFixed(3)} and a recall of about ${recall.toFixed(3)}`;
+  return [`${advice} Flagging each row with a probability above the class's share of ${threshold} gives ${outcome}.`];
 }

@@ -25,8 +25,8 @@ const shortTextMax = 512;
 /** Human-readable text. */
 export const ShortTextSchema = Schema.String.check(Schema.isMaxLength(shortTextMax));
 /**
- * Truncates a text to as many bytes, so that it also fits into a record. A lone surrogate, which cannot be encoded, is
- * replaced.
+ * Truncates a text to `shortTextMax` bytes, so that it also fits into a record. A lone surrogate, which cannot be
+ * encoded, is replaced.
  */
 export const toShortText = (text: string): string =>
   text.slice(0, new TextEncoder().encodeInto(text, new Uint8Array(shortTextMax)).read).toWellFormed();
@@ -35,11 +35,11 @@ export const toShortText = (text: string): string =>
 export type UpdateMetrics = Writable<typeof UpdateMetricsSchema.Type>;
 const UpdateMetricsSchema = Schema.Struct({ lossRms: Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)) });
 
-/** Client to aggregator: start the training, or let me follow the one that runs. */
+/** Client to aggregator: start the training, or let me follow the training that is running. */
 export type TrainingRequested = Writable<typeof trainingRequested.Type>;
 const trainingRequested = defineMessage('TrainingRequested', { attempt: CountSchema }, ['attempt']);
 
-/** Aggregator to client: it runs, and `round` is the last committed round. */
+/** Aggregator to client: the training is running, and `round` is the last committed round. */
 export type TrainingStarted = Writable<typeof trainingStarted.Type>;
 const trainingStarted = defineMessage('TrainingStarted', { attempt: CountSchema, round: CountSchema }, ['attempt']);
 
@@ -47,7 +47,7 @@ const trainingStarted = defineMessage('TrainingStarted', { attempt: CountSchema,
 export type TrainingFollowed = Writable<typeof trainingFollowed.Type>;
 const trainingFollowed = defineMessage('TrainingFollowed', { sequence: CountSchema }, ['sequence']);
 
-/** Aggregator to followers: a round was committed and evaluated. Where sites measure no accuracy, that is 0. */
+/** Aggregator to followers: a round was committed and evaluated. `accuracy` is 0 if the sites measure no accuracy. */
 export type RoundReported = Writable<typeof roundReported.Type>;
 const roundReported = defineMessage(
   'RoundReported',
@@ -55,7 +55,7 @@ const roundReported = defineMessage(
   ['round'],
 );
 
-/** Only of a training of sites. */
+/** Only a training of sites has a result. */
 const result = Schema.optionalKey(FinishedModelSchema);
 
 export type TrainingFinished = Writable<typeof trainingFinished.Type>;
@@ -80,13 +80,13 @@ const trainingStopped = defineMessage(
   { largestBlob: largestModel },
 );
 
-/** Worker to aggregator: let me take part. `holding` names the shard that it has on its disk. */
+/** Worker to aggregator: let me take part. `holding` names the shard that the worker has on its disk. */
 export type JoinRequested = Writable<typeof joinRequested.Type>;
 const joinRequested = defineMessage('JoinRequested', { attempt: CountSchema, holding: Schema.NullOr(BlobNameSchema) }, [
   'attempt',
 ]);
 
-/** Aggregator to worker: its shard of the data. `kept` means that the worker already holds it. */
+/** Aggregator to worker: your shard of the data. `kept` means that the worker already holds the shard. */
 export type JoinAccepted = Writable<typeof joinAccepted.Type>;
 const joinAccepted = defineMessage(
   'JoinAccepted',
@@ -107,7 +107,10 @@ const joinInvited = defineMessage('JoinInvited', {});
 export type Redirected = Writable<typeof redirected.Type>;
 const redirected = defineMessage('Redirected', { to: NodeIdSchema });
 
-/** Aggregator to a worker or client, and the answer. Both overtake blobs, so they tell a slow link from a cut one. */
+/**
+ * Aggregator to a worker or client, and the answer. Both overtake blobs, so they distinguish a slow link from a cut
+ * link.
+ */
 export type ReachProbed = Writable<typeof reachProbed.Type>;
 const reachProbed = defineMessage('ReachProbed', {}, [], { isUrgent: () => true });
 
@@ -115,9 +118,9 @@ export type ReachConfirmed = Writable<typeof reachConfirmed.Type>;
 const reachConfirmed = defineMessage('ReachConfirmed', {}, [], { isUrgent: () => true });
 
 /**
- * Worker to aggregator: a heartbeat. `round` is the newest round that the worker knows, `answered` the newest
- * acknowledged to it. `failure` says why it can never deliver an update for that round. It is sent in an additional
- * frame, because a node that does not know the field rejects the frame.
+ * Worker to aggregator: a heartbeat. `round` is the newest round that the worker knows, and `answered` the newest round
+ * for which its update was acknowledged. `failure` says why the worker can never deliver an update for `round`. That
+ * field is sent in an additional frame, because a node that does not know the field rejects the frame.
  */
 export type HeartbeatSent = Writable<typeof heartbeatSent.Type>;
 const heartbeatSent = defineMessage(
@@ -129,7 +132,8 @@ const heartbeatSent = defineMessage(
 
 /**
  * Only with `resting: silent`. Aggregator to a worker that the open round does not need, in answer to a heartbeat: send
- * no more of them. `round` is that of the heartbeat, so a worker that has got a later round since ignores the message.
+ * no more heartbeats. `round` repeats the heartbeat's round, so a worker that has got a later round since ignores the
+ * message.
  */
 export type RestGranted = typeof restGranted.Type;
 const restGranted = defineMessage('RestGranted', { round: CountSchema }, ['round'], {
@@ -188,8 +192,8 @@ const updateClaimed = defineMessage(
 );
 
 /**
- * Aggregator to worker: this round needs nothing more from you. With error feedback, `late` says that it closed without
- * the update.
+ * Aggregator to worker: this round needs nothing more from you. With error feedback, `late` says that the round closed
+ * without the update.
  */
 export type UpdateReceived = Writable<typeof updateReceived.Type>;
 const updateReceived = defineMessage(

@@ -31,7 +31,7 @@ export const ProductSchema = Schema.Struct({
 export type Delivery = typeof DeliverySchema.Type;
 const DeliverySchema = Schema.Struct({ artifact: DigestSchema, model: DigestSchema });
 
-/** Three panels of the largest size. */
+/** The most seats of a dispute: three panels of the largest size. */
 const seatsMax = 15;
 
 const SeatSchema = Schema.Struct({
@@ -57,7 +57,7 @@ const RoundDisputeSchema = Schema.Struct({
 /** What a dispute costs the requester, its time to confirm or dispute a round, and how many rounds it has disputed. */
 const RecourseSchema = Schema.Struct({ deposit: AmountSchema, confirmBlocks: CountSchema, disputes: CountSchema });
 
-/** A lease copies what it needs of its product, so a later offer changes nothing in it. */
+/** A lease copies what it needs of its product, so a later offer of the product does not change the lease. */
 export type DataLease = typeof DataLeaseSchema.Type;
 export const DataLeaseSchema = Schema.Struct({
   id: DigestSchema,
@@ -77,18 +77,18 @@ export const DataLeaseSchema = Schema.Struct({
   /** The rounds that the requester has confirmed. */
   done: CountSchema,
   escrow: AmountSchema,
-  /** What the owner has got. */
+  /** What the owner has been paid. */
   spent: AmountSchema,
   status: Schema.Literals([...openStatuses, ...endStatuses]),
-  /** The last block that takes the next move; of an ended lease, the height at which it ended. */
+  /** The last block in which the next move may be made. For an ended lease, the height at which it ended. */
   deadline: CountSchema,
-  /** Why it ended. */
+  /** Why the lease ended. */
   reason: Schema.NullOr(ReasonSchema),
-  /** Round `done` + 1, if the owner has delivered it. */
+  /** The delivery of round `done` + 1, if the owner has made it. */
   delivered: Schema.NullOr(DeliverySchema),
-  /** Round `done`. */
+  /** The delivery of round `done`. */
   confirmed: Schema.NullOr(DeliverySchema),
-  /** Only an accepted lease under version 4 of the rules has it. */
+  /** Only an accepted lease under version 4 of the rules has this field. */
   recourse: Schema.optionalKey(RecourseSchema),
   dispute: Schema.optionalKey(RoundDisputeSchema),
 });
@@ -98,7 +98,7 @@ export type DisputedLease = DataLease & { readonly dispute: RoundDispute };
 /** Whether the delivered round waits for a verdict. */
 export const isDisputed = (lease: DataLease): lease is DisputedLease => lease.dispute?.verdict === null;
 
-/** `count` is the number of the account's next lease, and `leases` are those that have not ended. */
+/** `count` is the number of the account's next lease, and `leases` lists its leases that have not ended. */
 export type Lessee = { readonly count: number; readonly leases: readonly Digest[] };
 
 export const noLessee: Lessee = { count: 0, leases: [] };
@@ -106,7 +106,7 @@ export const noLessee: Lessee = { count: 0, leases: [] };
 export const isOpen = (status: DataLease['status']): status is OpenStatus =>
   openStatuses.some((open) => open === status);
 
-/** The round that an artifact is of, if the entry has its hash. */
+/** The round that an artifact belongs to, if the lease's entry has the artifact's hash. */
 export function roundOfArtifact({ done, confirmed, delivered }: DataLease, hash: Digest): number | undefined {
   if (hash === confirmed?.artifact) return done;
   return hash === delivered?.artifact ? done + 1 : undefined;
@@ -118,11 +118,11 @@ export const dataLeaseIdOf = (requester: string, number: number): Digest => dige
 export const productKey = (product: Digest): Key<Product> => `market/product/${product}`;
 export const dataLeaseKey = (lease: Digest): Key<DataLease> => `market/data-lease/${lease}`;
 export const lesseeKey = (account: string): Key<Lessee> => `market/lessee/${account}`;
-/** All products. The first has gone longest without an offer or a paid round. */
+/** All products, beginning with the product that has gone longest without an offer or a paid round. */
 export const productsKey: Key<readonly Digest[]> = 'market/products';
-/** Oldest first. */
+/** The ended leases, oldest first. */
 export const endedLeasesKey: Key<readonly Digest[]> = 'market/data-ended';
-/** The open leases whose deadline a block is. */
+/** The open leases whose deadline is this height. */
 export const dueLeasesKey = (height: number): Key<readonly Digest[]> => `market/data-due/${height}`;
 /** The leases whose disputes wait for the beacon. */
 export const undrawnDisputesKey: Key<readonly Digest[]> = 'market/data-undrawn';

@@ -45,10 +45,13 @@ export function whyProductIsWithheld(
 export const limitOfPolicy = (policy: SitePolicy | undefined): Limit | undefined =>
   typeof policy?.epsilonMax === 'number' ? { epsilon: policy.epsilonMax, delta: siteDelta } : undefined;
 
-/** `market join` stores a model's path from the node's folder, so a policy may list only the end of it. */
+/**
+ * A model's path as the policy spells it. `market join` stores the path from the node's folder, so a policy may list
+ * only the end of that path.
+ */
 function spellAsListed({ trainers = [] }: SitePolicy, module: string): string {
   const path = pathOfModule(module);
-  return trainers.find((listed) => `/${path}`.endsWith(`/${listed.replace(/^\.\//u, '')}`)) ?? path;
+  return trainers.find((listedPath) => `/${path}`.endsWith(`/${listedPath.replace(/^\.\//u, '')}`)) ?? path;
 }
 
 /** Why an owner's policy declines the model of a lease; undefined if it does not. */
@@ -57,9 +60,9 @@ export function whyLeaseIsDeclined(options: OwnerOptions, { model }: LeaseTraini
   if (policy === undefined || !hasModel(options, model)) return undefined;
 
   const code = findModelCode(options, model);
-  const named = code !== null && { trainer: model === trainerModel ? code : spellAsListed(policy, code) };
+  const trainerField = code !== null && { trainer: model === trainerModel ? code : spellAsListed(policy, code) };
   const masks = forbidsLeases(policy) ? 'required' : 'optional';
-  return whyPolicyDeclines({ ...policy, masks }, { model, ...named, privacy: { mechanism: 'dp-sgd' } });
+  return whyPolicyDeclines({ ...policy, masks }, { model, ...trainerField, privacy: { mechanism: 'dp-sgd' } });
 }
 
 /**
@@ -72,7 +75,7 @@ const scoredPersonsMin = 10;
 export const sharesScores = ({ policy, result = policy ? 'full' : 'brief' }: OwnerOptions): boolean =>
   result === 'full' && allows(policy?.metrics, 'accuracy');
 
-/** How many of a lease's persons are not trained on. */
+/** How many of a lease's persons are held out from training. */
 export function countHeldOut(options: OwnerOptions, persons: number): number {
   const { policy = defaultPolicy } = options;
   const count = heldOutCount(persons, policy);

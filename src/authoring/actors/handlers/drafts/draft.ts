@@ -14,16 +14,19 @@ import { isObject } from '../../../../kernel/user-code/user-calls.ts';
 import { checkDepth, statePartOf, type StatePart } from '../../../../kernel/values/rich-values.ts';
 import { isSameValue } from './same-value.ts';
 
-/** What the drafts of one step share. Read-only views are drafts without one. */
+/** What the drafts of one step share. Read-only views are drafts without a scope. */
 export interface Scope {
   readonly isOpen: boolean;
-  /** Rises when `store` or `isUnchanged` meets a value that could change unnoticed. Its slot must then stay pending. */
+  /**
+   * Rises when `store` or `isUnchanged` meets a value that could change unnoticed. That value's slot must then stay
+   * pending.
+   */
   readonly mutablesSeen: number;
   /** The stored form of a handler's value. `field` names it in errors. */
   store(value: unknown, field: string): Value;
   /** True only if a mutable value still has this stored form. It is quicker than `store`. */
   isUnchanged(value: unknown, stored: Value): boolean;
-  /** The stored form of a value that is read-only in depth; undefined for others. */
+  /** The stored form of a value that is read-only in depth; undefined for any other value. */
   storeIfReadOnly(value: object, field: string): Value | undefined;
   /** Notes that a handler changes or looks for an object, to warn if the state holds that object twice (aliases.ts). */
   noteRelianceOnIdentity(stored: Value, draft: ValueDraft): void;
@@ -55,14 +58,14 @@ export function addInspectHook<Target extends object>(target: Target, copyOf: (p
 
 export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> implements StatePart {
   abstract readonly proxy: object;
-  /** The read-only value of which this is a copy, if one was assigned. */
+  /** The read-only value of which this draft is a copy, if such a value was assigned. */
   origin: object | undefined;
   readonly access: DraftAccess;
-  /** The stored value from which it was opened. */
+  /** The stored value from which this draft was opened. */
   readonly storedAtOpen: Stored;
   /** The result of the last `stored`. */
   protected lastStored: Stored;
-  /** What was assigned to a slot, or opened from it. */
+  /** For each slot, the value that was assigned to it or opened from it. */
   protected slotValues: Map<Slot, unknown> | undefined;
   /** The slots that may differ from `lastStored`, with their stored form if no change is known since. */
   private pending: Map<Slot, Value | undefined> | undefined;
@@ -89,7 +92,7 @@ export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> i
     return this.parent?.fieldAt(this.slot) ?? 'state';
   }
 
-  /** Whether the place from which it was opened still has it. */
+  /** Whether the slot from which this draft was opened still holds it. */
   get isInPlace(): boolean {
     return (
       this.parent === undefined || (this.parent.slotValues?.get(this.slot) === this.proxy && this.parent.isInPlace)
@@ -154,7 +157,7 @@ export abstract class ValueDraft<Slot = unknown, Stored extends Value = Value> i
     return value;
   }
 
-  /** Comes before every change. */
+  /** Must be called before every change. */
   protected change(): void {
     const { scope } = this.access;
     if (scope === undefined) throw new TypeError('this part of node.state is read-only');
