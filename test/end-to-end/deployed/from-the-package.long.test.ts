@@ -41,7 +41,9 @@ function projectWithExamples(): Project {
 /** Simulates a scenario, deploys it, and starts one node of each role. */
 async function expectToRunAndDeploy(project: Project, scenario: string): Promise<void> {
   await command(project, 'run', scenario, '--quiet');
-  const machines = await deployApart(project, scenario);
+  // The attackers of this example overhear the honest workers, which only the simulator allows.
+  const flags = scenario.endsWith('foolsgold.yaml') ? ['--set', 'wrap={}'] : [];
+  const machines = await deployApart(project, scenario, ...flags);
   const firsts = [...machines].filter(([id]) => parseNodeId(id)?.index === 0);
   expect(firsts).not.toEqual([]);
   for (const [id, machine] of firsts) {
