@@ -8,18 +8,19 @@ import { assert, present } from '../kernel/assert.ts';
 import type { Model } from './model.ts';
 
 export interface SearchFrame<State, Action> {
-  /** The number of the state among those visited. */
+  /** The state's number in `VisitedStates`. */
   readonly number: number;
   /** Position of the action that led here from the frame below. */
   readonly action: number;
-  /** What the owner of the stack remembers of this frame. */
+  /** A number that the user of the stack may attach to the frame. */
   readonly tag: number;
-  /** Positions of the actions that are to be taken, where not all are. */
+  /** The positions of the actions to take; null if all actions are taken. */
   positions: readonly number[] | null;
-  /** How many of them were taken. */
+  /** How many of these actions have been taken. */
   taken: number;
-  /** Whether any led to a state within the model's bounds. */
+  /** Whether any action so far led to a state within the model's bounds. */
   leadsOn: boolean;
+  /** Null while the frame is so deep in the stack that its state was dropped to save memory. */
   held: { readonly state: State; readonly actions: readonly Action[] } | null;
 }
 
@@ -27,8 +28,8 @@ export class DepthFirstStack<State, Action> {
   readonly #model: Model<State, Action>;
   readonly #heldMax: number;
   readonly #frames: SearchFrame<State, Action>[] = [];
-  #first: State | undefined;
-  /** Frames below this one hold no state. */
+  #initialState: State | undefined;
+  /** Frames below this index hold no state. */
   #heldFrom = 0;
 
   constructor(model: Model<State, Action>, heldMax: number) {
@@ -49,7 +50,7 @@ export class DepthFirstStack<State, Action> {
 
   /** Puts a state on top. */
   push(state: State, number: number, action: number, tag: number): SearchFrame<State, Action> {
-    if (this.#frames.length === 0) this.#first = state;
+    if (this.#frames.length === 0) this.#initialState = state;
     const held = { state, actions: this.#model.actions(state) };
     const frame = { number, action, tag, positions: null, taken: 0, leadsOn: false, held };
     this.#frames.push(frame);
@@ -70,11 +71,11 @@ export class DepthFirstStack<State, Action> {
   top(): SearchFrame<State, Action> | null {
     const frame = this.#frames.at(-1);
     if (frame === undefined) return null;
-    if (frame.held === null) this.#remake();
+    if (frame.held === null) this.#rebuildStates();
     return frame;
   }
 
-  /** Steps from the first frame to the state with this number; −1 when it is not there. */
+  /** The index of the frame whose state has this number; −1 if the state is not on the stack. */
   placeOf(number: number): number {
     return this.#frames.findIndex((frame) => frame.number === number);
   }
@@ -84,10 +85,10 @@ export class DepthFirstStack<State, Action> {
     return this.#frames.slice(1).map((frame) => frame.action);
   }
 
-  /** Gives the topmost frames their states again. */
-  #remake(): void {
+  /** Rebuilds the states of the topmost frames by replaying the path. */
+  #rebuildStates(): void {
     const from = Math.max(0, this.#frames.length - Math.ceil(this.#heldMax / 2));
-    let state = present(this.#first, 'the first state of a path');
+    let state = present(this.#initialState, 'the first state of a path');
     for (const [place, frame] of this.#frames.entries()) {
       const actions = this.#model.actions(state);
       if (place >= from) frame.held = { state, actions };

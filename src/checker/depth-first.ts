@@ -1,9 +1,9 @@
 /**
  * Explores a model along one path at a time.
  *
- * It visits the same states as the breadth-first exploration and keeps fewer of them waiting, but
- * reports longer paths. A bound on the depth is refused, because a state that was met too deep
- * would hide what lies behind it from a shorter path.
+ * It visits the same states as the breadth-first exploration and holds fewer pending states, but reports longer paths.
+ * A bound on the depth is refused: a state that is first reached at the bound would count as visited, so a shorter path
+ * to it would never explore its successors.
  */
 import { assert } from '../kernel/assert.ts';
 import { DepthFirstStack, type SearchFrame } from './depth-first-stack.ts';
@@ -14,6 +14,9 @@ import type { Model } from './model.ts';
 import { lastStateOf, pathTo } from './path.ts';
 import { StubbornSets } from './stubborn-sets.ts';
 import { actionsMax, VisitedStates } from './visited-states.ts';
+
+/** This exploration keeps nothing in `SearchFrame.tag`. */
+const unusedTag = 0;
 
 export class DepthFirst<State, Action> implements Exploration<State> {
   readonly visited = new VisitedStates();
@@ -27,8 +30,8 @@ export class DepthFirst<State, Action> implements Exploration<State> {
   readonly #discoveries: Discoveries<State>;
   readonly #stubborn: StubbornSets<State, Action> | null;
   readonly #stack: DepthFirstStack<State, Action>;
-  readonly #firstStates: readonly State[];
-  #firstIndex = 0;
+  readonly #initialStates: readonly State[];
+  #nextInitialIndex = 0;
 
   constructor(model: Model<State, Action>, options: ExplorationOptions) {
     assert(options.depthMax === Number.POSITIVE_INFINITY, 'a depth-first exploration has no bound on its depth');
@@ -38,8 +41,8 @@ export class DepthFirst<State, Action> implements Exploration<State> {
     this.#discoveries = new Discoveries(model);
     this.#stubborn = options.reduction ? new StubbornSets(model) : null;
     this.#stack = new DepthFirstStack(model, options.heldStatesMax);
-    this.#firstStates = model.init();
-    const anyWithin = this.#firstStates.some((state) => model.within?.(state) ?? true);
+    this.#initialStates = model.init();
+    const anyWithin = this.#initialStates.some((state) => model.within?.(state) ?? true);
     assert(anyWithin, `${model.name} has no initial state within its bounds`);
   }
 
@@ -56,31 +59,35 @@ export class DepthFirst<State, Action> implements Exploration<State> {
   }
 
   advance(statesMax: number): boolean {
-    for (let left = 0; left < statesMax && this.end === null;) {
+    for (let finishedCount = 0; finishedCount < statesMax && this.end === null;) {
       const frame = this.#stack.top();
       if (frame === null) {
-        if (this.#firstIndex === this.#firstStates.length) this.end = 'complete';
-        else this.#begin();
-      } else if (this.#takeNext(frame)) {
-        left += 1;
+        if (this.#nextInitialIndex === this.#initialStates.length) this.end = 'complete';
+        else this.#visitNextInitialState();
+      } else if (this.#takeNextAction(frame)) {
+        finishedCount += 1;
       }
     }
     return this.end !== null;
   }
 
-  #begin(): void {
-    const index = this.#firstIndex;
-    this.#firstIndex += 1;
-    this.#meet(this.#firstStates[index]!, -1 - index, 0);
+  /** Visits the next initial state. */
+  #visitNextInitialState(): void {
+    const index = this.#nextInitialIndex;
+    this.#nextInitialIndex += 1;
+    // `VisitedStates` stores the n-th initial state with the parent −1 − n. No action led to it.
+    const parent = -1 - index;
+    this.#visit(this.#initialStates[index]!, parent, 0);
   }
 
-  /** Takes the next action of the top frame, or leaves the frame. Returns whether it was left. */
-  #takeNext(frame: SearchFrame<State, Action>): boolean {
+  /** Takes the next action of the top frame, or pops the frame if no action remains. Returns whether it was popped. */
+  #takeNextAction(frame: SearchFrame<State, Action>): boolean {
     const { state, actions } = frame.held!;
-    if (frame.taken === 0 && this.#stubborn !== null) this.#choose(this.#stubborn, frame);
+    if (frame.taken === 0 && this.#stubborn !== null) this.#chooseStubbornSet(this.#stubborn, frame);
     const { positions } = frame;
     if (frame.taken === (positions?.length ?? actions.length)) {
       if (!frame.leadsOn) this.#noteTerminal(frame.number);
+      // Throws if the model has changed the state in place.
       this.#fingerprints.confirm(state, this.visited, frame.number);
       this.#stack.pop();
       return true;
@@ -88,20 +95,23 @@ export class DepthFirst<State, Action> implements Exploration<State> {
     const position = positions?.[frame.taken] ?? frame.taken;
     frame.taken += 1;
     const next = this.#model.next(state, actions[position]!);
-    if (next !== null && this.#meet(next, frame.number, position)) frame.leadsOn = true;
+    if (next !== null && this.#visit(next, frame.number, position)) frame.leadsOn = true;
     return false;
   }
 
-  /** Uses the smallest stubborn set that postpones nothing: a new state is expanded after this one. */
-  #choose(stubborn: StubbornSets<State, Action>, frame: SearchFrame<State, Action>): void {
+  /**
+   * Restricts the frame to the smallest stubborn set that has an enabled action, if there is such a set. As the cycle
+   * proviso, a set that could defer other actions forever (`mayPutOff`) must lead to an unvisited state.
+   */
+  #chooseStubbornSet(stubborn: StubbornSets<State, Action>, frame: SearchFrame<State, Action>): void {
     const { state, actions } = frame.held!;
-    const chosen = stubborn.of(state, actions, this.#discoveries.open).find(({ positions, mayPutOff }) =>
+    const stubbornSet = stubborn.of(state, actions, this.#discoveries.open).find(({ positions, mayPutOff }) =>
       positions.some((position) => {
         const next = this.#model.next(state, actions[position]!);
         return next !== null && (!mayPutOff || this.#isNew(next));
       }),
     );
-    frame.positions = chosen?.positions ?? null;
+    frame.positions = stubbornSet?.positions ?? null;
   }
 
   #isNew(state: State): boolean {
@@ -109,8 +119,8 @@ export class DepthFirst<State, Action> implements Exploration<State> {
     return this.visited.find(this.#fingerprints.low, this.#fingerprints.high) < 0;
   }
 
-  /** Counts a state, and goes on from it when it is new. Returns whether it is within the model's bounds. */
-  #meet(state: State, parent: number, action: number): boolean {
+  /** Counts a state. A new state is also checked and pushed. Returns whether the state is within the model's bounds. */
+  #visit(state: State, parent: number, action: number): boolean {
     const model = this.#model;
     if (model.within !== undefined && !model.within(state)) return false;
     this.generated += 1;
@@ -121,10 +131,11 @@ export class DepthFirst<State, Action> implements Exploration<State> {
       return true;
     }
     const number = this.visited.add(low, high, parent, action);
-    if (number < 0) return true;
+    const wasVisited = number < 0;
+    if (wasVisited) return true;
     this.#discoveries.judge(state, number);
     if (this.#options.stopAtViolation && this.#discoveries.hasViolation) this.end = 'violation';
-    const frame = this.#stack.push(state, number, action, 0);
+    const frame = this.#stack.push(state, number, action, unusedTag);
     assert(
       frame.held!.actions.length <= actionsMax,
       `${model.name} offers more than ${actionsMax} actions in one state`,

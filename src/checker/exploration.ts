@@ -47,7 +47,7 @@ export interface Exploration<State> {
   readonly found: readonly Discovery[];
   /** Terminal states in visiting order: their count, and the first of them. */
   readonly terminal: { readonly count: number; readonly first: number | null };
-  /** The state whose actions are taken at present; null before the first. */
+  /** The number of the state that is being expanded; null before the first state. */
   readonly leaving: number | null;
   /** A state of a given number, rebuilt. */
   stateOf(number: number): State;

@@ -68,7 +68,7 @@ export class Fingerprints<State> {
     return this.#hash.high;
   }
 
-  /** Takes the fingerprint of `state`, with a `tag` that tells apart uses of the same state. */
+  /** Computes the fingerprint of `state` into `low` and `high`. `tag` distinguishes uses of the same state. */
   take(state: State, tag?: number): void {
     if (this.#canonical === null) {
       this.#written.clear();
@@ -81,7 +81,7 @@ export class Fingerprints<State> {
     this.#hash.of(this.words);
   }
 
-  /** Throws unless a visited state still has the fingerprint with which it was met. */
+  /** Throws unless a visited state still has the fingerprint with which it was stored. */
   confirm(state: State, visited: VisitedStates, number: number, tag?: number): void {
     if (this.#model.immutable === true) return;
     this.take(state, tag);

@@ -1,12 +1,11 @@
 /**
- * Whether a concurrent history could have happened one operation after another.
+ * Decides whether a concurrent history is linearizable (Herlihy & Wing 1990).
  *
- * A history is linearizable when its operations can be put into one order that keeps who returned
- * before whom began and in which a sequential specification gives the results that were returned
- * (Herlihy & Wing 1990). This file takes a history apart by object, asks linearization-search for each
- * object's order, and joins the orders into one. It knows no clock, client or run: src/testing reads
- * histories out of runs, src/checker/actors keeps them in the states of a model. The calls of operations,
- * which are many and often stay open, are judged in src/checker/history.
+ * It is if its operations can be put into a sequence with two properties: an operation that returned before another
+ * began comes first, and a sequential specification gives the results that were returned. This file splits a history by
+ * object, asks linearization-search.ts for each object's order, and joins the orders. It knows no clock, client or run:
+ * src/testing reads histories out of runs, and src/checker/actors keeps them in the states of a model. The calls of
+ * roles' operations, which are many and often stay open, are judged in src/checker/history.
  */
 import { assert, assertInteger } from '../kernel/assert.ts';
 import { aBoolean, aString, isObject, withCheckedCalls } from '../kernel/user-code/user-calls.ts';
@@ -16,29 +15,29 @@ import { joinedOrder, orderWithin, topologicalPositions } from './precedence.ts'
 /** One operation as its client saw it. */
 export interface HistoricOperation<Operation, Result> {
   readonly operation: Operation;
-  /** What it returned; undefined while it is pending, so that it may have taken effect or not. */
+  /** The operation's result. It is undefined for a pending operation, which may or may not have taken effect. */
   readonly result: Result | undefined;
   /**
-   * Indices of operations that had returned before this one began, as an observer with one clock saw it: of
-   * two such pairs a before b and c before d, a is before d or c before b. What follows from others
-   * through the same lists may be left out.
+   * The indices of the operations that had returned before this operation began. The relation must be an interval
+   * order, as with a single clock: if a is before b and c before d, then a is before d or c before b. Entries that
+   * follow by transitivity may be left out.
    */
   readonly after: readonly number[];
 }
 
-/** What one object does when its operations come one after another. States are values: `apply` changes none. */
+/** The behaviour of one object under sequential operations. `apply` must not change the state that it is given. */
 export interface SequentialSpecification<State, Operation, Result> {
   readonly start: State;
   readonly apply: (state: State, operation: Operation) => { readonly state: State; readonly result: Result };
-  /** Equal exactly for states that behave alike forever. */
+  /** A text that is equal for two states exactly if they behave the same under all further operations. */
   readonly key: (state: State) => string;
   readonly sameResult: (a: Result, b: Result) => boolean;
   /** Whether an operation never changes a state; where this is given, long histories take far fewer steps. */
   readonly onlyReads?: (operation: Operation) => boolean;
   /**
-   * The object that an operation concerns, where objects do not concern each other: each begins in `start`
-   * and is judged by itself. Linearizability is local (Herlihy & Wing 1990, theorem 1; Horn & Kroening
-   * 2015 call it P-compositional), and many short searches cost far less than a long one.
+   * The object that an operation concerns, if objects are independent. Each object begins in `start` and is judged by
+   * itself. Linearizability is local (Herlihy & Wing 1990, theorem 1; Horn & Kroening 2015 call it P-compositional),
+   * and many short searches cost far less than a single long search.
    */
   readonly objectOf?: (operation: Operation) => string;
 }
@@ -49,7 +48,7 @@ export interface LinearizationRequest<State, Operation, Result> extends Sequenti
   Result
 > {
   readonly operations: readonly HistoricOperation<Operation, Result>[];
-  /** Applications of operations that may be tried in all, 1 or more. */
+  /** The most applications of operations that the search may try; at least 1. */
   readonly stepsMax: number;
   /** Polled every few hundred steps; true ends the search as unknown. */
   readonly stopped?: () => boolean;
@@ -63,18 +62,18 @@ export type Linearization<Result> =
     }
   | {
       readonly verdict: 'not-linearizable';
-      /** The object that has no order; empty where the history was not taken apart. */
+      /** The object whose operations have no valid order; empty if the history was not split by object. */
       readonly object: string;
       /** Indices of the longest order found that explains a part of that object's history. */
       readonly longest: readonly number[];
-      /** What would have to follow `longest`, and the result that it would have to give there. */
+      /** The operations that could follow `longest`, each with the result that it would have had to return there. */
       readonly refused: readonly { readonly index: number; readonly expected: Result }[];
     }
   | { readonly verdict: 'unknown'; readonly because: string };
 
 const specificationAnswers = {
   apply: { words: '{ state, result }', accepts: (answer: unknown) => isObject(answer) && 'state' in answer },
-  // All objects would give the same text.
+  // Refuse a plain object as a key, because all plain objects convert to the same text.
   key: { words: aString.words, accepts: (answer: unknown) => answer !== undefined && String(answer) !== String({}) },
   sameResult: aBoolean,
   onlyReads: undefined,
@@ -82,9 +81,9 @@ const specificationAnswers = {
 };
 
 /**
- * Looks for an order that explains the history: Wing & Gong's search (1993) with Lowe's memoization of
- * what was tried (2017). The problem is NP-complete (Gibbons & Korach 1997), hence the bound. An operation
- * that is `after` a pending one, or after itself through others, is a contradiction and an assertion.
+ * Looks for an order that explains the history: Wing & Gong's search (1993) with Lowe's memoization of what was tried
+ * (2017). The problem is NP-complete (Gibbons & Korach 1997), hence the bound. An assertion fails if an operation is
+ * `after` a pending operation, or if `after` has a cycle.
  */
 export function linearize<State, Operation, Result>(
   given: LinearizationRequest<State, Operation, Result>,
@@ -102,16 +101,16 @@ export function linearize<State, Operation, Result>(
   const orders: (readonly number[])[] = [];
   let stepsLeft = stepsMax;
   for (const [object, members] of objects) {
-    const whole = members.length === operations.length;
-    const own = whole ? operations : within(operations, members, positions);
-    const found = searchOrder(own, request, stepsLeft);
-    if (found.kind === 'stopped') return { verdict: 'unknown', because: found.because };
-    const order = found.order.map((index) => members[index]!);
-    if (found.kind === 'stuck') {
-      const refused = found.refused.map(({ index, expected }) => ({ index: members[index]!, expected }));
+    const isOnlyObject = members.length === operations.length;
+    const objectHistory = isOnlyObject ? operations : historyOfObject(operations, members, positions);
+    const search = searchOrder(objectHistory, request, stepsLeft);
+    if (search.kind === 'stopped') return { verdict: 'unknown', because: search.because };
+    const order = search.order.map((index) => members[index]!);
+    if (search.kind === 'stuck') {
+      const refused = search.refused.map(({ index, expected }) => ({ index: members[index]!, expected }));
       return { verdict: 'not-linearizable', object, longest: order, refused };
     }
-    stepsLeft -= found.steps;
+    stepsLeft -= search.steps;
     orders.push(order);
   }
   if (orders.length < 2) return { verdict: 'linearizable', order: orders[0] ?? [] };
@@ -124,7 +123,10 @@ export function linearize<State, Operation, Result>(
   };
 }
 
-/** Indices of each object's operations; the object with the fewest first, so that a hard one starves no easy one. */
+/**
+ * The indices of each object's operations. Objects with fewer operations come first, so that a hard object does not use
+ * up the steps that an easy object needs.
+ */
 function operationsByObject<State, Operation, Result>({
   operations,
   objectOf,
@@ -139,8 +141,8 @@ function operationsByObject<State, Operation, Result>({
   return [...objects].sort(([, a], [, b]) => a.length - b.length);
 }
 
-/** The operations of one object as a history of its own, with what their order in time says about one another. */
-function within<Operation, Result>(
+/** The operations of one object as a history of its own, with `after` restricted to these operations. */
+function historyOfObject<Operation, Result>(
   operations: readonly HistoricOperation<Operation, Result>[],
   members: readonly number[],
   positions: Int32Array,

@@ -1,14 +1,17 @@
-/** The ports of containers that others dial from outside: those of nodes that sites join, and those of real routes. */
+/**
+ * Lists the ports of containers that must be reachable from outside a deployment: the ports that sites dial to join,
+ * and the ports of real routes.
+ */
 import type { NodeId } from '../kernel/ids.ts';
 import { isLoopback } from '../live/node/control/loopback.ts';
 import { isOnion } from '../live/node/proxy/proxy.ts';
 import { containerPortOf, publicPlacesOf, type NetworkPlan } from './network-plan.ts';
 
-/** A port outside, and where it leads. */
+/** An external port, and the container port to which it is mapped. */
 export interface PublishedPort {
   readonly node: NodeId;
   readonly protocol: 'TCP' | 'UDP';
-  /** The name or address that others dial. */
+  /** The name or address that is dialled from outside. */
   readonly host: string;
   readonly port: number;
   readonly containerPort: number;
@@ -16,7 +19,7 @@ export interface PublishedPort {
   readonly diallingRole?: string;
 }
 
-/** One for each node that sites dial. A network without invitations has none. */
+/** One port for each node that sites dial. The list is empty for a network without invitations. */
 export function portsForSites(plan: NetworkPlan): PublishedPort[] {
   return [...publicPlacesOf(plan)]
     .filter(([node]) => plan.unlinked?.has(node) !== true)
@@ -24,8 +27,8 @@ export function portsForSites(plan: NetworkPlan): PublishedPort[] {
 }
 
 /**
- * The ports on which systems listen, such as the routes of tunnels. Those whose host is known only inside the
- * deployment stay unpublished. So do those that listen on loopback, as the port of an onion name does.
+ * The ports on which systems listen, such as the routes of tunnels. A port stays unpublished if its host is known only
+ * inside the deployment, or if it listens on loopback, as the port of an onion name does.
  */
 export function portsOfSystems({ added }: NetworkPlan, isInnerHost: (host: string) => boolean): PublishedPort[] {
   return (added?.ports ?? [])

@@ -1,10 +1,16 @@
-/** The answer to `GET /runs/:run/views/:system` (api.ts): one page of a system's own view (authoring/actors/system-view.ts). */
+/**
+ * The schemas of the answer to `GET /runs/:run/views/:system` (api.ts), which is one page of a system's own view.
+ *
+ * Each `ShownX` is the JSON form of the type `ViewX` in authoring/actors/system-view.ts. `at` is a virtual time in
+ * microseconds, and `event` is the number of an event in the trace.
+ */
 import * as Schema from 'effect/Schema';
 import { viewTones } from '../authoring/actors/system-view.ts';
 
 const optional = Schema.optionalKey;
 const Tone = Schema.Literals(viewTones);
 
+/** A view that a run offers: the label of its tab, and the pages of its menu. */
 export const OfferedView = Schema.Struct({
   system: Schema.String,
   title: Schema.String,
@@ -12,6 +18,7 @@ export const OfferedView = Schema.Struct({
 });
 export type OfferedView = typeof OfferedView.Type;
 
+/** A text, a number, a text with a colour or a link, or a time that links to an event. */
 export const ShownCell = Schema.Union([
   Schema.String,
   Schema.Finite,
@@ -25,11 +32,11 @@ export const ShownCell = Schema.Union([
 ]);
 export type ShownCell = typeof ShownCell.Type;
 
-/** The part of a list that an answer holds: up to `step` of `total` items, from the index `from`. */
-const part = { title: Schema.String, from: Schema.Int, step: Schema.Int, total: Schema.Int };
+/** A list is sent in pages. An answer holds up to `step` of the list's `total` items, starting at the index `from`. */
+const paging = { title: Schema.String, from: Schema.Int, step: Schema.Int, total: Schema.Int };
 
 export const ShownTable = Schema.Struct({
-  ...part,
+  ...paging,
   columns: Schema.Array(Schema.String),
   rows: Schema.Array(Schema.Array(ShownCell)),
 });
@@ -40,19 +47,22 @@ const ShownBox = Schema.Struct({
   lines: Schema.Array(Schema.String),
   tone: Tone,
   page: Schema.String,
+  /** The column and row of an earlier box, to which a line is drawn. */
   parent: optional(Schema.Tuple([Schema.Int, Schema.Int])),
 });
 
 export const ShownGraph = Schema.Struct({
-  ...part,
+  ...paging,
   columns: Schema.Array(Schema.Struct({ label: Schema.String, boxes: Schema.Array(ShownBox) })),
 });
 export type ShownGraph = typeof ShownGraph.Type;
 
+/** A value over time. Each entry holds from `at` until the next entry. `share`, from 0 to 1, adds a gauge. */
 const Changes = Schema.Array(
   Schema.Struct({ at: Schema.Int, text: Schema.String, tone: optional(Tone), share: optional(Schema.Finite) }),
 );
 
+/** A text that grows over time: `given` is its fixed start, and each of the `pieces` is appended at its time. */
 const ShownText = Schema.Struct({
   title: Schema.String,
   given: Schema.String,
@@ -62,6 +72,10 @@ const ShownText = Schema.Struct({
   ),
 });
 
+/**
+ * A bar that covers the map's places from the index `from` up to `to`, which is excluded. It is shown from the time
+ * `at` until `untilUs`, or to the end if that is null.
+ */
 const Bar = Schema.Struct({
   from: Schema.Int,
   to: Schema.Int,
@@ -72,10 +86,14 @@ const Bar = Schema.Struct({
   isSolid: Schema.Boolean,
 });
 
+/**
+ * The part of a page that the explorer plays over time: growing texts, and a map. The map has rows of bars over a
+ * common axis of `places`, and beside the bars a value for each of the `columns`.
+ */
 export const ShownReplay = Schema.Struct({
-  texts: Schema.Struct({ ...part, items: Schema.Array(ShownText) }),
+  texts: Schema.Struct({ ...paging, items: Schema.Array(ShownText) }),
   map: Schema.Struct({
-    ...part,
+    ...paging,
     places: Schema.Array(Schema.String),
     columns: Schema.Array(Schema.String),
     rows: Schema.Array(Schema.Struct({ name: Schema.String, bars: Schema.Array(Bar), values: Schema.Array(Changes) })),
@@ -100,6 +118,6 @@ export type ShownPage = typeof ShownPage.Type;
 export interface LiveAnswer extends Omit<OfferedView, 'system'> {
   /** Why the reading is missing, or may be out of date. */
   readonly problem: string | null;
-  /** The last one that succeeded. `shown` is null if it has no such page. */
+  /** The last successful reading. `shown` is null if the requested page does not exist in it. */
   readonly reading: { readonly source: string; readonly ageMs: number; readonly shown: ShownPage | null } | null;
 }

@@ -19,16 +19,16 @@ export interface BasicEffect {
   readonly kind: string;
   /** Until the end of the run by default. */
   readonly forUs?: Micros;
-  /** Nodes that it stops start again after this time, or never. */
+  /** The nodes that the fault stops start again after this time. Without it, they stay down. */
   readonly restartAfterUs?: Micros;
 }
 
-/** The fields of an effect that are its own: its kind and how long it lasts are added to them. */
+/** The fields that are specific to one kind of effect, without the common fields of `BasicEffect`. */
 export type FieldsOf<Effect> = Omit<Effect, keyof BasicEffect>;
 
 /** One kind of fault, from its scenario syntax to its weaker forms. */
 export interface FaultKind<Effect extends BasicEffect, Words> {
-  /** Its key in a scenario, and the kind of its effect. */
+  /** The fault's key in a scenario, which is also the `kind` of its effect. */
   readonly name: Effect['kind'];
   schema(selectors: SelectorSchemas): Schema.Codec<Words, unknown>;
   /** Converts the scenario value to an effect, ignoring sibling keys. */
@@ -50,22 +50,20 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   /** Whether this effect is over once it has struck, although its kind may last. */
   isOver?(effect: Effect): boolean;
   /**
-   * Set if the fault watches from the start of the run for what it names. It then needs no `at`, and may strike
-   * nothing.
+   * Set if the fault waits from the start of the run for its target, such as one frame. It then needs no `at`, and may
+   * never hit.
    */
   readonly fromStart?: true;
 
-  // What it does: something to each node that it concerns, or something to frames.
+  // The fault's action, either on each node that it concerns or on frames.
 
-  /** Strikes one node. Returns whether that is a hit; a world reports hits that come later. */
+  /** Applies the fault to one node. Returns whether it had an effect at once; the world reports later hits itself. */
   strike?(effect: Effect, node: NodeId, nodes: NodeFaults, fault: string): boolean;
-  /** For a kind that lasts `none`: the time from one node to the next. By default it strikes all at once. */
+  /** For `lasts: 'none'`: the delay between striking one node and the next. By default all nodes are struck at once. */
   betweenNodesUs?(effect: Effect): Micros | undefined;
   /** Ends the fault on one node. A kind that leaves nothing to undo omits this. */
   relieve?(effect: Effect, node: NodeId, nodes: NodeFaults, fault: string): void;
-  /**
-   * Set if the fault strikes only the selected nodes. By default it strikes all that share a machine with one of them.
-   */
+  /** Set if the fault strikes only the selected nodes. By default it also strikes the other nodes on their machines. */
   readonly sparesMates?: true;
   /** A hit ends the node's incarnation. */
   readonly endsLives?: true;
@@ -80,7 +78,7 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   tell?(effect: Effect, who: (selection: Selection) => string): string;
   /** A suggested name for an unnamed fault. */
   nameFor?(effect: Effect): string;
-  /** The state in which charts show a node that it hits. */
+  /** The state in which charts show a node that the fault has hit. */
   readonly nodeState?: 'paused' | 'slow';
 
   // Hooks for other tools.
@@ -89,11 +87,14 @@ export interface FaultKind<Effect extends BasicEffect, Words> {
   readonly weaker?: WeakerForms<NoInfer<Effect>>;
   /** How chaos draws random faults of this kind. */
   readonly drawn?: readonly DrawnKind<NoInfer<Effect>>[];
-  /** How much of a node's limits it uses, for the bounds of a scenario. */
+  /**
+   * How far the effect shifts a node's clock or slows the node, so that a scenario's faults can be checked against
+   * limits.
+   */
   load?(effect: Effect): NodeLoad;
-  /** Why a live world cannot carry it out; undefined where it can. */
+  /** Why a live world cannot inject the effect; undefined if it can. */
   liveRefusal?(effect: Effect, world: string): string | undefined;
-  /** A live node that it strikes needs a process of its own. */
+  /** Set if a live node must run in its own process for this fault to strike it. */
   readonly needsOwnProcess?: true;
 }
 
@@ -129,7 +130,7 @@ type SelectionField<Effect> = {
 }[keyof Effect] &
   string;
 
-/** Schemas of selectors for the roles that there are. */
+/** The schemas of node selectors, for the roles of the scenario. */
 export interface SelectorSchemas {
   readonly who: Schema.Codec<SelectorWords, unknown>;
   /** The selector of one side among several, which may also be `rest`. */
@@ -141,15 +142,15 @@ type Keys = readonly (string | number)[];
 /** Scenario lookups available while a fault is parsed. Key paths are relative to the fault's value. */
 export interface FaultReader {
   /**
-   * The nodes that a selector means. Where a fault has several, each has a `name` by which its nodes are drawn, and
-   * draws none that are `taken`.
+   * Resolves a selector to nodes. If a fault has several selectors, each needs its own `name`, which keys its random
+   * draws. Nodes in `taken` are not drawn.
    */
   select(words: SelectorWords, keys?: Keys, name?: string, taken?: ReadonlySet<NodeId>): Selection;
-  /** The nodes, and all that share a machine with one of them. */
+  /** Returns `nodes` and the other nodes on their machines. */
   withMates(nodes: readonly NodeId[]): readonly NodeId[];
   /** The transport of the named messages, or of all messages if none are named. */
   transportsOf(messages: readonly string[] | undefined, keys: Keys): ReadonlySet<Transport>;
-  /** How the frame of an identity travels; undefined where there can be none. */
+  /** The transport of the frame with this identity; undefined if no such frame can exist. */
   transportOfFrame(identity: string, keys: Keys): Transport | undefined;
   readonly report: (keys: Keys, message: string) => void;
 }
@@ -157,8 +158,8 @@ export interface FaultReader {
 type Transport = ProtocolDefinition['transport'];
 
 /**
- * What faults do to nodes. The simulator and the fault injector of live nodes carry it out; each call returns whether
- * it struck.
+ * What faults can do to nodes. The simulator and the fault injector of live nodes implement this interface. A method
+ * that returns a boolean says whether it had an effect.
  */
 export interface NodeFaults {
   killNode(node: NodeId, how: 'kill' | 'powerOff', restartAfterUs: Micros | undefined): boolean;
@@ -170,28 +171,28 @@ export interface NodeFaults {
   /** Begins a fault of a node's computation, which hits whenever a task ends; null ends it. */
   faultCompute(node: NodeId, fault: string, compute: ComputeFault | null): void;
   turnClock(node: NodeId, jumpUs: number, driftPpm: number): boolean;
-  /** Begins a fault of a node's disk, which hits whenever a save or a restart meets it; null ends it. */
+  /** Begins a fault of a node's disk, which hits whenever it affects a save or a restart; null ends it. */
   faultDisk(node: NodeId, fault: string, disk: DiskFault | null): void;
-  /** Begins a fault of a program's name look-ups; null ends it. Only the simulator can. */
+  /** Begins a fault of a program's name look-ups; null ends it. Only the simulator supports this. */
   faultDns?(node: NodeId, fault: string, dns: DnsFault | null): void;
   /** Begins a fault of a node's simulated device; null ends it. */
   faultDevice?(node: NodeId, fault: string, device: DeviceFault | null): boolean;
   /** Copies a node's storage, if its role can be restored. */
   backUpNode?(node: NodeId, fault: string, restore: RestoreFault): void;
-  /** Kills the node, and starts it again from that copy, which is the hit. */
+  /** Kills the node, and restarts it from the copy that `backUpNode` made. This counts as the fault's hit. */
   restoreNode?(node: NodeId, fault: string, restore: RestoreFault): void;
-  /** Begins hostile load on a node; null ends it. Only the simulator can. */
+  /** Begins hostile load on a node; null ends it. Only the simulator supports this. */
   flood?(node: NodeId, fault: string, flood: Flood | null): boolean;
-  /** Lets the fault's attacker strike a node; only the simulator can. */
+  /** Lets the fault's attacker strike a node. Only the simulator supports this. */
   attack?(node: NodeId, fault: string): boolean;
   readonly members?: MemberFaults;
 }
 
-/** Changes which nodes belong to the network, and which code they run. Each change returns whether it struck. */
+/** Changes which nodes belong to the network, and which code they run. Each change returns whether it had an effect. */
 export interface MemberFaults {
   join(node: NodeId, fault: string): boolean;
   leave(node: NodeId, restartAfterUs: Micros | undefined): boolean;
-  /** A join, and a leave for good, that also change the roster. */
+  /** `enrol` is a join, and `remove` a permanent leave, that also changes the roster. */
   enrol(node: NodeId, fault: string): boolean;
   remove(node: NodeId): boolean;
   upgrade(node: NodeId, version: string, downUs: Micros): boolean;
@@ -202,7 +203,9 @@ export interface MemberFaults {
 export type FrameFault =
   /** Sides that cannot reach each other. */
   | { readonly on: 'cut'; readonly sides: readonly Selection[] }
-  /** A rule for frames from some nodes to others, of some kinds of messages or of all. */
+  /**
+   * A rule for the frames from the nodes `from` to the nodes `to`. `messages` restricts it to some kinds of message.
+   */
   | {
       readonly on: 'link';
       readonly from: Selection;
@@ -215,13 +218,15 @@ export type FrameFault =
 
 /** Replacements that the shrinker may try for an effect. Shorter durations and fewer nodes need not be declared. */
 export interface WeakerForms<Effect extends BasicEffect> {
-  /** Simpler effects. If the effect ends, the simpler ones must end too, so `mayStayDead` is always false. */
+  /**
+   * Simpler effects. If the effect ends, the simpler effects must end too, so `mayStayDead` is always false.
+   */
   plainer?(effect: Effect, mayStayDead: boolean): readonly Effect[];
-  /** Numbers that may be smaller, always in the same order. */
+  /** The numbers of the effect that the shrinker may reduce, always in the same order. */
   amounts?(effect: Effect): readonly Amount<Effect>[];
-  /** Effects on one kind of message each. */
+  /** Variants of the effect that each affect only one kind of message. */
   ofOneMessage?(effect: Effect, messages: readonly string[]): readonly Effect[];
-  /** The effect without its random parts: null if nothing is left, undefined if it has none. */
+  /** The effect without its random parts. It is null if nothing else is left, and undefined if no part is random. */
   withoutChance?(effect: Effect): Effect | null | undefined;
 }
 
@@ -235,7 +240,9 @@ export interface Amount<Effect> {
   readonly put: (size: number) => Effect;
 }
 
-/** What adds up where several faults strike one node: drifts and jumps as sums, factors as products. */
+/**
+ * The amounts that accumulate when several faults strike one node. Drifts and jumps are added, and factors multiplied.
+ */
 export interface NodeLoad {
   readonly driftPpm?: number;
   readonly jumpUs?: number;
@@ -248,6 +255,6 @@ export function partsOf<Settings extends object>(settings: Settings): Settings[]
   const names = Object.keys(settings);
   if (names.length < 2) return [];
   return names.map(
-    (left) => Object.fromEntries(Object.entries(settings).filter(([name]) => name !== left)) as Settings,
+    (omittedName) => Object.fromEntries(Object.entries(settings).filter(([name]) => name !== omittedName)) as Settings,
   );
 }

@@ -10,15 +10,15 @@ import type { Selection } from './faults.ts';
 export interface DrawnKind<Effect> {
   readonly name: string;
   /**
-   * Its number among all drawn kinds. Seeds choose by it, so that a new kind takes the next number and no other ever
-   * changes.
+   * A stable id among all drawn kinds. Seeds choose kinds by this number, so a new kind takes the next free number, and
+   * existing numbers never change.
    */
   readonly number: number;
-  /** Drawn only where a scenario names it. */
+  /** Set if chaos draws this kind only when the scenario names it. */
   readonly byNameOnly?: true;
   /**
-   * When it begins: at a drawn time, or at an observation too, or with chaos itself, for as long as that lasts. What
-   * would multiply when its moment is unknown begins by time alone.
+   * What starts the fault: a drawn time; either a drawn time or an observation; or the start of chaos, in which case
+   * the fault lasts as long as chaos does. Kinds whose effects would compound if they overlapped use `by time`.
    */
   readonly begins: 'by time' | 'by observation too' | 'with chaos';
   /**
@@ -28,7 +28,9 @@ export interface DrawnKind<Effect> {
   readonly strikesLinks?: true;
   /** Set if the fault's damage is permanent. A seed then always targets the same few nodes. */
   readonly sameNodes?: true;
-  /** Whether an effect of this fault is one of these; all of the fault's others are of its first drawn kind. */
+  /**
+   * Whether an effect belongs to this drawn kind. An effect that matches no drawn kind belongs to the fault's first.
+   */
   matches?(effect: Effect): boolean;
   /** Draws the effect, except its duration; undefined if it does not apply here. */
   draw(strike: DrawnStrike, field: ChaosField): FieldsOf<Effect> | undefined;
@@ -48,25 +50,25 @@ export interface ChaosField {
   readonly draws: StrikeDraws;
   readonly strength: Strength;
   readonly roles: readonly { readonly role: string; readonly nodes: readonly NodeId[]; readonly atOnceMax: number }[];
-  /** Nodes of the roles that are struck, in id order. */
+  /** The nodes that chaos may target, in id order. */
   readonly struck: readonly NodeId[];
   /** All nodes, in id order. */
   readonly all: readonly NodeId[];
   readonly transports: ReadonlySet<'stream' | 'datagram'>;
   /** The scenario's edition; 1 by default. */
   readonly version?: Edition;
-  /** The nodes of each role, also of those that chaos spares. */
+  /** The nodes of each role, including the roles that chaos spares. */
   readonly nodesByRole?: readonly (readonly NodeId[])[];
-  /** Which nodes share a machine; absent where none do. */
+  /** Which nodes share a machine. It is absent if every node has its own machine. */
   readonly ways?: MachineRoutes | undefined;
 }
 
-/** The nodes, and all that share a machine with one of them. */
+/** Returns `nodes` and their *mates*, which are the other nodes on their machines. */
 export function withMates(nodes: readonly NodeId[], { ways }: Pick<ChaosField, 'ways'>): readonly NodeId[] {
   return ways?.withMates(nodes) ?? nodes;
 }
 
-/** Draws are keyed by name, so adding or removing one changes no other. */
+/** Random draws that are keyed by name, so that adding or removing a draw does not change the other draws. */
 export interface StrikeDraws {
   /** In [0, 1). */
   uniform(name: string): number;
@@ -76,7 +78,7 @@ export interface StrikeDraws {
   pick<Item>(name: string, items: readonly Item[]): Item;
 }
 
-/** The greatest harm that is drawn, as `chaos.strength` says. */
+/** The upper bounds of the drawn effects, from `chaos.strength`. */
 export interface Strength {
   readonly loss: number;
   readonly delay: Micros;
@@ -89,7 +91,8 @@ export interface Strength {
 }
 
 /**
- * The nodes from which a strike separates its victims. Later editions draw them: all, the struck roles, or any one role.
+ * The nodes from which a strike separates its victims. Later editions choose at random between all nodes, the targeted
+ * roles and a single role.
  */
 export function farSideOf({ name, who }: Pick<DrawnStrike, 'name' | 'who'>, field: ChaosField): readonly NodeId[] {
   const { draws, all, struck, nodesByRole = [], version: edition } = field;
@@ -102,7 +105,7 @@ export function farSideOf({ name, who }: Pick<DrawnStrike, 'name' | 'who'>, fiel
   return draws.pick(`${name} far side`, withoutVictims([all, struck, draws.pick(`${name} far role`, roles)]));
 }
 
-/** The nodes of the struck roles except the victims; all nodes except the victims where there are none. */
+/** The nodes that chaos may target, except the victims. If that leaves no node, all nodes except the victims. */
 export function othersThan(who: Selection, field: ChaosField): readonly NodeId[] {
   const { struck, all } = field;
   if (who.kind === 'state') return struck;

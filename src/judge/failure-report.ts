@@ -50,33 +50,36 @@ export const reportLinesMax = 40;
 const factsMax = 6;
 const faultsMax = 5;
 const ancestorsMax = 7;
-const othersMax = 3;
+const furtherFindingsMax = 3;
 const lastLinesMax = 12;
 const framesMax = 6;
 const adviceLinesMax = 8;
 
-/** What Orrery tells the author of a program or a job. Its remedy comes last, so it is not cut like other output. */
+/**
+ * Matches Orrery's advice to the author of a program or a job. The remedy comes last, so such a line gets more room
+ * than other output.
+ */
 const advicePattern =
   /^ *orrery: |Orrery does not simulate|^If (?:this module|a supervisor) |\bjob \S+ of round \d+ failed: /u;
 
-/** Lines of a stack trace, which verdict.json has as well. */
-const placeInCode = /^\s*at /u;
+/** Matches the lines of a stack trace. The report may omit them, because verdict.json has them. */
+const stackFramePattern = /^\s*at /u;
 /** Lines of a simulated program's stack trace, whose paths are relative to its project. */
-const placeInProgram = /^ {4}at (?:.*\()?(?!node:|file:|[a-z]:|\/)[^\s()]+:\d+:\d+\)?$/iu;
+const programFramePattern = /^ {4}at (?:.*\()?(?!node:|file:|[a-z]:|\/)[^\s()]+:\d+:\d+\)?$/iu;
 
 /** The report as text, without a final line break. */
 export function failureReport(input: FailureReportInput): string {
   const { verdict, scenario, seed, world, findings } = input;
-  const [first, ...others] = findings;
+  const [first, ...furtherFindings] = findings;
   const numbers = (input.lastEvent ?? 0) === 0 ? '' : ` (numbered up to ${input.lastEvent}, with gaps)`;
   const time = `${toSecondsText(input.virtualUs)} s${world === 'sim' ? ' of virtual time' : ''}`;
   const lines = [
     ...wrapped(`${headingOf(verdict, findings)}  ${scenario}, seed ${seed}, in the world "${world}"`, '  ', 2),
     ...(first === undefined || first.property === '' ? [] : wrapped(`expectation: ${first.property}`, '  ', 2)),
     ...(first === undefined ? [] : describeFinding(first)),
-    ...listed('also found', others, othersMax, findingTitle),
+    ...formatList('also found', furtherFindings, furtherFindingsMax, findingTitle),
     ...listActiveFaults(input.faults),
-    ...listed('last steps, newest first', input.ancestors, ancestorsMax, ancestorText),
+    ...formatList('last steps, newest first', input.ancestors, ancestorsMax, ancestorText),
     `trace ${input.trace}`,
     `id ${input.id}, ${world === 'direct' ? counted(input.events, 'task') : `${input.events} events${numbers} in ${time}`}`,
   ];
@@ -86,50 +89,50 @@ export function failureReport(input: FailureReportInput): string {
     ...(input.keepsCommandsWhole === true ? [`  ${command}`] : commandLines(command)),
   ]);
   const room = Math.max(2, reportLinesMax - commands.length);
-  const kept =
+  const keptLines =
     lines.length <= room ? lines : [...withoutOpenHeading(lines.slice(0, room - 3)), '  …', ...lines.slice(-2)];
-  return [...kept, ...commands].slice(0, reportLinesMax).join('\n');
+  return [...keptLines, ...commands].slice(0, reportLinesMax).join('\n');
 }
 
-/** A heading whose items have all been cut off is left out as well. */
+/** Drops a final heading whose items have all been cut off. */
 const withoutOpenHeading = (lines: readonly string[]): readonly string[] =>
   /^[a-z][a-z ]*:$/u.test(lines.at(-1) ?? '') ? lines.slice(0, -1) : lines;
 
 /** The faults under their heading, each with its hits. */
 export function listActiveFaults(faults: readonly ActiveFault[]): string[] {
-  return listed('faults', faults, faultsMax, ({ id, words, hits }) => `${id} (${counted(hits, 'hit')}): ${words}`);
+  return formatList('faults', faults, faultsMax, ({ id, words, hits }) => `${id} (${counted(hits, 'hit')}): ${words}`);
 }
 
 /** The message of a finding with its place, and the facts or calls that show it. */
 export function describeFinding(finding: Finding): string[] {
   const { message, at, node, event, timeline } = finding;
   // The lines after the first are the stack and the last output of a process.
-  const [said, ...last] = message.split('\n');
+  const [firstLine, ...laterLines] = message.split('\n');
   const who = node === '' ? '' : ` ${node},`;
-  const saidMax = finding.class === 'invalid' || advicePattern.test(said!) ? adviceLinesMax : 3;
+  const messageLinesMax = finding.class === 'invalid' || advicePattern.test(firstLine!) ? adviceLinesMax : 3;
   return [
     ...wrapped(
-      `${said!} (${who.trimStart()} event ${event}, at ${toSecondsText(at)} s)`.replace('( ', '('),
+      `${firstLine!} (${who.trimStart()} event ${event}, at ${toSecondsText(at)} s)`.replace('( ', '('),
       '  ',
-      saidMax,
+      messageLinesMax,
     ),
     // The later lines of a stall are sentences on what the nodes wait for, and may end with a remedy too.
-    ...shownOf(last).flatMap((line) =>
+    ...selectShownLines(laterLines).flatMap((line) =>
       (finding.class === 'stalled' || advicePattern.test(line)) && line.length > reportColumnsMax
         ? wrapped(line, '  ', adviceLinesMax)
         : shortened(line),
     ),
-    ...(timeline === undefined ? listed('facts', finding.facts, factsMax, factText) : timelineLines(timeline)),
+    ...(timeline === undefined ? formatList('facts', finding.facts, factsMax, factText) : timelineLines(timeline)),
   ];
 }
 
-/** The first frames of a program's stack, and the last lines that are no frames. */
-function shownOf(lines: readonly string[]): string[] {
+/** Selects the first frames of a program's stack, the last lines that are not frames, and Orrery's advice. */
+function selectShownLines(lines: readonly string[]): string[] {
   const numbered = [...lines.entries()];
-  const frames = numbered.filter(([, line]) => placeInProgram.test(line)).slice(0, framesMax);
-  const others = numbered.filter(([, line]) => !placeInCode.test(line)).slice(-lastLinesMax);
+  const frames = numbered.filter(([, line]) => programFramePattern.test(line)).slice(0, framesMax);
+  const outputLines = numbered.filter(([, line]) => !stackFramePattern.test(line)).slice(-lastLinesMax);
   const advice = numbered.filter(([, line]) => line.startsWith('orrery: '));
-  return [...new Set([...frames, ...others, ...advice])].sort(([a], [b]) => a - b).map(([, line]) => line);
+  return [...new Set([...frames, ...outputLines, ...advice])].sort(([a], [b]) => a - b).map(([, line]) => line);
 }
 
 function factText({ node, sequence, at, words }: Fact): string {
@@ -141,12 +144,12 @@ function ancestorText({ sequence, at, node, event, happening }: Cause): string {
   return `${toSecondsText(at)} s  event ${sequence}  ${words}`;
 }
 
-/** A heading and its items, one line each, with a count of the omitted ones. */
-function listed<Item>(title: string, items: readonly Item[], max: number, text: (item: Item) => string): string[] {
+/** A heading and its items, one line each, with a count of the omitted items. */
+function formatList<Item>(title: string, items: readonly Item[], max: number, text: (item: Item) => string): string[] {
   if (items.length === 0) return [];
   const shown = items.slice(0, max).map((item) => shortened(`  ${text(item)}`));
-  const left = items.length - shown.length;
-  return [`${title}:`, ...shown, ...(left === 0 ? [] : [`  … and ${left} more`])];
+  const omittedCount = items.length - shown.length;
+  return [`${title}:`, ...shown, ...(omittedCount === 0 ? [] : [`  … and ${omittedCount} more`])];
 }
 
 function shortened(line: string): string {
@@ -154,7 +157,7 @@ function shortened(line: string): string {
   return abridged(flat, reportColumnsMax);
 }
 
-/** Breaks a text between words into at most `linesMax` lines; later ones are indented. */
+/** Breaks a text between words into at most `linesMax` lines, and indents all lines but the first. */
 export function wrapped(text: string, indent: string, linesMax: number): string[] {
   const lines: string[] = [];
   let line = '';
@@ -168,9 +171,9 @@ export function wrapped(text: string, indent: string, linesMax: number): string[
     }
   }
   lines.push(line);
-  const cut = lines.slice(0, linesMax);
-  if (lines.length > linesMax) cut[linesMax - 1] = `${cut[linesMax - 1]!} …`;
-  return cut.map(shortened);
+  const firstLines = lines.slice(0, linesMax);
+  if (lines.length > linesMax) firstLines[linesMax - 1] = `${firstLines[linesMax - 1]!} …`;
+  return firstLines.map(shortened);
 }
 
 /** A word of a shell command; spaces inside quotation marks belong to it. */

@@ -1,4 +1,4 @@
-/** The types of what the judge (evaluate.ts) counts during a run, and of what it is told at the run's end. */
+/** The types of what the judge (evaluate.ts) counts during a run, and of what it is given at the run's end. */
 import type { Fact, Observation, Property } from '../kernel/properties.ts';
 import type { Micros } from '../kernel/time.ts';
 import type { Finding } from './verdict.ts';
@@ -12,18 +12,18 @@ export interface DeclaredFault {
 /** The state of one property so far. */
 export interface PropertyTally {
   readonly property: Property;
-  /** The scenario states it, so it must be exercised. */
+  /** Whether the scenario names the property, which must then be exercised. */
   readonly stated: boolean;
   readonly breaks: boolean;
-  /** How often its antecedent fired. */
+  /** How often the property applied, that is, how often its precondition was true. */
   readonly applied: number;
-  /** How often it held when it applied. */
+  /** How often the property held when it applied. */
   readonly held: number;
-  /** An `eventually` whose bound passed before it held. */
+  /** Whether the property is an `eventually` whose deadline passed before it held. */
   readonly expired: boolean;
-  /** The first violation or the expiry; null while there is none. */
+  /** The first violation or the expiry; null until either happens. */
   readonly finding: Finding | null;
-  /** Why an `eventually` was not fulfilled, or an `always` did not apply; null when it gave no reason. */
+  /** Why an `eventually` was not fulfilled, or an `always` did not apply; null if the property gave no reason. */
   readonly standing: Standing | null;
 }
 
@@ -32,7 +32,7 @@ export type Standing = {
   readonly because: string;
   readonly facts: readonly Fact[];
   readonly isInconclusive?: boolean;
-  /** Whether `because` says what a property that holds had to let pass. */
+  /** Set if the property holds, and `because` describes an exception that it had to tolerate. */
   readonly isExcuse?: true;
 };
 
@@ -41,13 +41,13 @@ export interface RunEnd {
   readonly sequence: number;
   readonly at: Micros;
   readonly complete: boolean;
-  /** Why it ended, as the end of a sentence: `every node had finished`. */
+  /** Why the run ended, as the end of a sentence, such as `every node had finished`. */
   readonly because: string;
-  /** What ended the work of its nodes early, where something did. */
+  /** The event that stopped the nodes' work early, if any. */
   readonly stopped?: Fact;
   /** Whether a user asked for that stop. */
   readonly isStopRequested?: boolean;
-  /** The nodes whose end the run awaited in vain. */
+  /** The nodes that should have finished, but had not. */
   readonly unfinished?: readonly string[];
 }
 
@@ -56,9 +56,9 @@ export interface ExitCounts {
   readonly node: string;
   readonly crashes: number;
   readonly restarts: number;
-  /** The first line of the last crash; empty if there was none. */
+  /** The first line of the last crash's error; empty if the program never crashed. */
   readonly lastError: string;
-  /** Whether it had not recovered when the run ended. */
+  /** Whether the program had not recovered when the run ended. */
   readonly isFailing: boolean;
 }
 
@@ -67,7 +67,7 @@ export interface ExitJudge {
   /** The crash loops so far. */
   readonly loops: readonly Finding[];
   observe(observation: Observation): void;
-  /** The findings on programs that are failing at the end of a complete run. In a quiet one, no event is left. */
+  /** The findings on programs that are failing at the end of a complete run. `isQuiet` means that no event was left. */
   judgeEnd(at: Micros, event: number, isQuiet: boolean): Finding[];
   count(): ExitCounts[];
 }

@@ -1,9 +1,9 @@
 /**
- * JSON Schema (draft 2020-12) of scenario files, for editors: completion, descriptions, red lines.
+ * Generates the JSON Schema (draft 2020-12) of scenario files, with which editors complete, describe and check keys.
  *
- * Generated from the schema that Orrery itself decodes by. It knows keys, units and names; what
- * words mean together (a selector that matches nothing) only Orrery says. A file with roles of its own
- * has names that no schema can know: where `roles` stands, other names are right, too.
+ * It is derived from the schema by which Orrery decodes scenarios. It covers keys, units and names. Errors that involve
+ * several keys, such as a selector that matches nothing, are found only by Orrery. A scenario with its own roles uses
+ * names that no schema can know, so a second, *open* schema accepts further names in such files.
  */
 import * as Schema from 'effect/Schema';
 import * as AST from 'effect/SchemaAST';
@@ -21,9 +21,12 @@ const isJson = (value: unknown): value is Json => typeof value === 'object' && v
 export function scenarioJsonSchema(registry: Registry): Json {
   const document = Schema.toJsonSchemaDocument(scenarioSchema(registry), { onExcessProperty: 'error' });
   const schema = withShortForms(document.schema, scenarioSchema(registry).ast);
-  const shared = document.definitions as Readonly<Record<string, Json>>;
-  const own = new OwnRoles(registry);
-  const opened = Object.entries(shared).map(([name, definition]) => [ownName(name), own.definition(name, definition)]);
+  const definitions = document.definitions as Readonly<Record<string, Json>>;
+  const openSchemas = new OpenSchemas(registry);
+  const opened = Object.entries(definitions).map(([name, definition]) => [
+    openName(name),
+    openSchemas.definition(name, definition),
+  ]);
   return {
     $schema: 'https://json-schema.org/draft/2020-12/schema',
     title: 'Orrery scenario',
@@ -37,11 +40,16 @@ export function scenarioJsonSchema(registry: Registry): Json {
     },
     [branches.own]: { $ref: '#/$defs/ScenarioWithOwnRoles' },
     [branches.others]: { $ref: '#/$defs/Scenario' },
-    $defs: { Scenario: schema, ScenarioWithOwnRoles: own.scenario(schema), ...shared, ...Object.fromEntries(opened) },
+    $defs: {
+      Scenario: schema,
+      ScenarioWithOwnRoles: openSchemas.scenario(schema),
+      ...definitions,
+      ...Object.fromEntries(opened),
+    },
   };
 }
 
-/** Lets the maps that have short forms take them too. */
+/** Extends the schema of each map that has a short form, so that it also accepts the short form. */
 function withShortForms(schema: Json, ast: AST.AST): Json {
   const { properties, description } = schema;
   const inner = isJson(properties) ? { ...properties } : {};
@@ -50,62 +58,65 @@ function withShortForms(schema: Json, ast: AST.AST): Json {
     const property = inner[String(name)];
     if (isJson(property)) inner[String(name)] = withShortForms(property, type);
   }
-  const long = isJson(properties) ? { ...schema, properties: inner } : schema;
-  const form = shortFormOf(ast);
-  if (form === undefined) return long;
-  const values = Object.values(form).map((key) => inner[key]);
-  return { description, anyOf: [long, { enum: [true, false, 'on', 'off'] }, ...values] };
+  const longForm = isJson(properties) ? { ...schema, properties: inner } : schema;
+  const shortForm = shortFormOf(ast);
+  if (shortForm === undefined) return longForm;
+  const values = Object.values(shortForm).map((key) => inner[key]);
+  return { description, anyOf: [longForm, { enum: [true, false, 'on', 'off'] }, ...values] };
 }
 
 /** What JSON Schema calls the two sides of an `if`. */
 const branches = { own: 'then', others: 'else' } as const;
 
-const ownName = (name: string): string => `${name}OfOwn`;
+const openName = (name: string): string => `${name}OfOwn`;
 
-/** Makes the schema of files with roles of their own from that of the others. */
-class OwnRoles {
-  readonly #role: string;
+/** Derives the open schema, for scenarios with their own roles, from the schema of the other scenarios. */
+class OpenSchemas {
+  readonly #exampleRole: string;
 
   constructor({ roles }: Registry) {
-    this.#role = present([...roles.keys()][0], 'a role to take as an example');
+    this.#exampleRole = present([...roles.keys()][0], 'a role to take as an example');
   }
 
-  /** Its own roles have sections, which may have the names of built-in ones. */
+  /** The open schema of a whole scenario. Its own roles may add sections, even under the names of built-in sections. */
   scenario(schema: Json): Json {
     const { properties, ...rest } = schema;
-    const known = Object.entries(properties as Json).map(([key, value]) => [
+    const builtInProperties = Object.entries(properties as Json).map(([key, value]) => [
       key,
-      builtInKeys.has(key) ? this.#opened(value) : { anyOf: [this.#opened(value), { type: 'object' }] },
+      builtInKeys.has(key) ? this.#open(value) : { anyOf: [this.#open(value), { type: 'object' }] },
     ]);
-    return { ...rest, properties: Object.fromEntries(known), additionalProperties: { type: 'object' } };
+    return { ...rest, properties: Object.fromEntries(builtInProperties), additionalProperties: { type: 'object' } };
   }
 
-  /** Properties, measures and adversaries of its own are beside the known ones, which editors go on offering. */
+  /**
+   * The open form of a shared definition. It accepts a user's properties, measures and adversaries besides the built-in
+   * names, which editors still offer.
+   */
   definition(name: string, definition: Json): Json {
     if (name === 'Phrase') return { anyOf: [definition, { type: 'string' }] };
     if (name === 'BoundedMeasure' || name === 'FinalMeasure') {
       return { ...definition, additionalProperties: { type: 'string' } };
     }
-    const opened = this.#opened(definition) as Json;
+    const opened = this.#open(definition) as Json;
     if (name !== 'Adversary') return opened;
     const properties = opened['properties'] as Json;
     return { ...opened, properties: { ...properties, as: { anyOf: [properties['as'], { type: 'string' }] } } };
   }
 
   /**
-   * Copies a part of the schema so that it accepts any name where the keys are names of roles. What is valid for one
-   * role is valid for the others.
+   * Copies a part of the schema so that a map whose keys are roles accepts any key. A further key gets the schema of
+   * the example role.
    */
-  #opened(part: unknown): unknown {
-    if (Array.isArray(part)) return part.map((one) => this.#opened(one));
+  #open(part: unknown): unknown {
+    if (Array.isArray(part)) return part.map((item) => this.#open(item));
     if (!isJson(part)) return part;
     const { $ref } = part;
-    if (typeof $ref === 'string') return { ...part, $ref: ownName($ref) };
-    const opened = Object.fromEntries(Object.entries(part).map(([key, value]) => [key, this.#opened(value)]));
-    const roleSchema = isJson(opened['properties']) ? opened['properties'][this.#role] : undefined;
+    if (typeof $ref === 'string') return { ...part, $ref: openName($ref) };
+    const opened = Object.fromEntries(Object.entries(part).map(([key, value]) => [key, this.#open(value)]));
+    const roleSchema = isJson(opened['properties']) ? opened['properties'][this.#exampleRole] : undefined;
     if (!isJson(roleSchema)) return opened;
-    const { description: _, ...others } = roleSchema;
-    return { ...opened, additionalProperties: others };
+    const { description: _, ...anyRoleSchema } = roleSchema;
+    return { ...opened, additionalProperties: anyRoleSchema };
   }
 }
 

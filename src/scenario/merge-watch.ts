@@ -1,7 +1,8 @@
 /**
- * Follows the merges of a training, to tell what attackers have sent and what became of it.
+ * Follows the merges of a training, to report what attackers have sent and how it affected the result.
  *
- * A watch reads the inputs and the answers of tasks, and so changes no trace. The system that trains supplies it.
+ * A watch only reads the inputs and the answers of tasks, and so changes no trace. The system that trains supplies the
+ * watch.
  */
 import type { TaskAnswer, TaskRunner } from '../host/task-runner.ts';
 import type { Value } from '../kernel/codec.ts';
@@ -9,13 +10,16 @@ import type { NodeId } from '../kernel/ids.ts';
 import type { TaskContext, TaskDefinition } from '../kernel/node/tasks.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
 
-/** One merge of honest updates with those of attackers. All lengths and distances are Euclidean. */
+/** One merge of honest updates with attackers' updates. All lengths and distances are Euclidean. */
 export interface MeasuredMerge {
   readonly round: number;
   readonly node: NodeId;
   /** The name of the rule or its file, or `sum` for the job of that name. */
   readonly rule: string;
-  /** How many different merges of this round had an update of an attacker. This one lay furthest from its honest mean. */
+  /**
+   * How many different merges of this round had an attacker's update. The other fields describe the merge whose result
+   * was furthest from its honest mean.
+   */
   readonly merges: number;
   readonly honestUpdates: number;
   /** The median of the lengths of the honest updates. */
@@ -27,7 +31,7 @@ export interface MeasuredMerge {
   readonly attackerLengthMax: number;
   /** The distance of the result from the honest mean. */
   readonly distance: number;
-  /** The cosine of the angle between the result and the honest mean; null if one of the two is 0. */
+  /** The cosine of the angle between the result and the honest mean; null if either vector is 0. */
   readonly cosine: number | null;
   /** Present if an attacker has claimed another number of rows than it holds. Each number is a total. */
   readonly rows?: { readonly claimed: number; readonly held: number; readonly honest: number };
@@ -37,13 +41,13 @@ export interface MeasuredMerge {
 export interface RunMerges {
   /** The number of rounds in which any merge has succeeded. */
   readonly mergedRounds: number;
-  /** Why the first merge that failed has failed. */
+  /** The reason of the first failed merge. */
   readonly firstFailure?: string;
   /** One merge for each round in which updates of attackers were merged, in the order of the rounds. */
   readonly rounds: readonly MeasuredMerge[];
   /** How many updates of attackers were refused before any rule saw them, by the reason. */
   readonly refused: readonly { readonly reason: string; readonly updates: number }[];
-  /** What could not be measured, a sentence each. */
+  /** One sentence for each thing that could not be measured. */
   readonly notes: readonly string[];
   /** The rule that the scenario names, if no role has applied it. */
   readonly unusedRule?: string;

@@ -1,7 +1,6 @@
 /**
- * A scenario after all its words have been understood: pure data, ready to run.
- *
- * Everything that decides a run is here; the trace header carries its canonical bytes.
+ * The type of a scenario after parsing, validation and defaults: pure data, ready to run. It holds everything that
+ * decides a run, and the trace header carries its canonical bytes.
  */
 import type { OptionValues } from '../authoring/actors/adversaries/options.ts';
 import type { SiteRules } from '../authoring/protocols/sections/sites.ts';
@@ -30,28 +29,31 @@ export type Expectation =
 /** A bound on a measure. */
 export type MeasureExpectation = MeasureBound & {
   readonly measure: string;
-  /** Of a named measure: the last part of its name. */
+  /** For a named measure: the last part of its name. */
   readonly entry?: string;
 };
 
 /** Nodes of a role that one kind of adversary wraps. */
 export interface Wrap {
-  /** Its name among the faults of the scenario: `wrap.worker`, `wrap.worker.2`. */
+  /** The entry's name among the faults of the scenario, such as `wrap.worker` or `wrap.worker.2`. */
   readonly id: string;
   readonly role: string;
   readonly as: string;
-  /** In id order; empty where a file says 0. */
+  /** The wrapped nodes in id order. The list is empty if the file asks for 0 nodes. */
   readonly nodes: readonly NodeId[];
   readonly options: OptionValues;
   /** The first round of an attack on learning; left out where that is round 1. */
   readonly fromRound?: number;
-  /** Set if the data are dealt among the other nodes of the role. */
+  /** Set to false if the attackers get no data, so that the data are split among the other nodes of the role. */
   readonly holdsData?: false;
   /** The measure that the options of this entry define. Such an entry has an effect even without nodes. */
   readonly measure?: string;
 }
 
-/** The entries of `wrap` for a control run without the attackers of some. A measure that these define stays. */
+/**
+ * The entries of `wrap` for a control run, without the attackers of the entries that `isRemoved` selects. An entry that
+ * defines a measure stays, without nodes.
+ */
 export function withoutAttackers(wraps: readonly Wrap[], isRemoved: (wrap: Wrap) => boolean = () => true): Wrap[] {
   return wraps.flatMap((wrap) => {
     if (!isRemoved(wrap)) return [wrap];
@@ -74,8 +76,8 @@ export interface WarmStart {
 }
 
 /**
- * The seed that a run begins with. It decides what stays for the whole run: keys, clocks, devices, regions,
- * adversaries.
+ * The seed that a run begins with. It decides the values that stay fixed for the whole run: keys, clocks, devices,
+ * regions and adversaries.
  */
 export const startSeedOf = ({ seed, warm }: Pick<ResolvedScenario, 'seed' | 'warm'>): number => warm?.seed ?? seed;
 
@@ -92,11 +94,11 @@ export interface ResolvedScenario {
   readonly seed: number;
   readonly salt: number;
   /**
-   * The edition, under the name that trace headers and ids have. It is left out for the first edition, so that those
-   * are the same as in runs that named none.
+   * The edition. Trace headers and ids store it under the name `draws`. It is left out for the first edition, so that
+   * headers and ids equal those of runs that name no edition.
    */
   readonly draws?: Exclude<Edition, typeof firstEdition>;
-  /** Left out where it is `protected` by default. */
+  /** Left out if the scenario keeps the default, `protected`. */
   readonly siteRules?: SiteRules;
   /** Left out for a cold run. */
   readonly warm?: WarmStart;
@@ -104,19 +106,22 @@ export interface ResolvedScenario {
   /** Indices of the nodes of each role, in order; shrinking leaves gaps. */
   readonly nodes: Readonly<Record<string, readonly number[]>>;
   /**
-   * The user's code, as paths from the scenario file: roles by name, then the modules that sections name, by what they
-   * write.
+   * The user's code, as paths relative to the scenario file: first the roles by name, then the modules that sections
+   * name, keyed by the text in the section.
    */
   readonly roles: Readonly<Record<string, string>>;
   /** Decoded sections of protocols and roles, by key. */
   readonly sections: Readonly<Record<string, ValueMap>>;
-  /** Stored in the headers of traces under this name. */
+  /** The simulated environment. Trace headers store it under the name `weather`. */
   readonly weather: Environment;
   /** Left out where every node has a machine to itself. */
   readonly machines?: readonly MachineNodes[];
   /** Left out where no frame is carried. */
   readonly carry?: readonly CarryRule[];
-  /** How default time-outs follow from the network; left out before edition 5, and where no section has any. */
+  /**
+   * How default time-outs follow from the network. It is left out before edition 5, and if no section has such
+   * time-outs.
+   */
   readonly lines?: { readonly keepTimeouts: readonly string[]; readonly assumeSlow?: boolean };
   /** The roles whose nodes join by invitation; left out where the roster is not signed. */
   readonly invite?: readonly string[];
@@ -135,10 +140,10 @@ export interface ResolvedScenario {
    */
   readonly recording?: string;
   /**
-   * Where data files are looked for besides the scenario's own folder, relative to it; left out where nothing is said.
+   * A further folder in which data files are looked for, relative to the scenario's folder. It is left out by default.
    */
   readonly dataFolder?: string;
-  /** Where the command of its program is run, as seen from the scenario file. */
+  /** The working directory of the program's command, relative to the scenario file. */
   readonly programFolder?: string;
   /** The model that the calls of operations are judged by; left out where the file names none. */
   readonly linearizable?: LinearizableWords;
@@ -148,8 +153,11 @@ export interface ResolvedScenario {
   /** The run ends here even when its nodes have more to do. */
   readonly virtualTimeMaxUs: Micros;
   readonly eventsMax: number;
-  /** It ends, too, where nothing new has happened for this long and nodes have yet to finish; null for never. */
+  /**
+   * The run also ends if nothing new has happened for this long while nodes have yet to finish. Null disables this
+   * limit.
+   */
   readonly stalledAfterUs: Micros | null;
-  /** Set if it ends instead once a role knows that its wait cannot end (`RoleDefinition.stalledAfter`). */
+  /** Set if the run ends instead as soon as a role knows that its wait cannot end (`RoleDefinition.stalledAfter`). */
   readonly stallsWhenCertain?: true;
 }

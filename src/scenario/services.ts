@@ -24,13 +24,13 @@ export interface SystemServices {
   readonly frequentTasks?: (wanted: string) => Promise<readonly TaskDefinition[]>;
   /** Loads the queue in which a scenario with `invite` runs the system's work. */
   readonly queue?: () => Promise<JobQueue>;
-  /** Loads what the system's rounds can do in the world `direct`. */
+  /** Loads the description of what the world `direct` supports of the system's rounds. */
   readonly directRounds?: () => Promise<DirectRounds>;
   /** Begins to follow the merges of one run. */
   readonly watchMerges?: (attackers: FirstAttackRounds) => Promise<MergeWatch>;
   /** Loads the search for the worst case of the system's aggregation rules. */
   readonly ruleSearch?: () => Promise<RuleSearch>;
-  /** `changed` is called when a device was taken, or has failed. */
+  /** Loads the accelerator. `changed` is called when it has acquired a device, or the device has failed. */
   readonly accelerator?: (changed?: (placement: TaskPlacement) => void) => Promise<Accelerator>;
 }
 
@@ -42,7 +42,7 @@ export interface DirectRefusal {
   readonly remedy: string;
 }
 
-/** What the world `direct` runs and judges of a system (direct.ts). */
+/** The parts of a system that the world `direct` can run and judge (direct.ts). */
 export interface DirectRounds {
   readonly roles: readonly string[];
   /** The adversaries that change only what a node computes. */
@@ -51,7 +51,7 @@ export interface DirectRounds {
   readonly phrases: readonly string[];
   /** The kinds of observation that a run has equally often in both worlds, if every update arrives in its round. */
   readonly countableKinds: readonly string[];
-  /** Whether the roles tell a user the hashes of updates, so that no update may have a transient name. */
+  /** Whether the roles report the hashes of updates to a user. No update may then have a transient name. */
   statesHashesOfUpdates(sections: Readonly<Record<string, ValueMap>>): boolean;
   /** The keys of the system's sections that need time or messages. */
   listRefusals(
@@ -73,46 +73,52 @@ export interface PublishedFile {
   /** Its path under a data folder. */
   readonly name: string;
   readonly about: string;
-  /** Whether these bytes have a published checksum. */
+  /** Whether the bytes match a published checksum. */
   readonly matches: (bytes: Uint8Array) => boolean;
-  /** The command that downloads it, given all files that its section asks for. */
+  /** The command that downloads the file. `wanted` lists all files that the same section of the scenario needs. */
   readonly fetchCommand: (wanted: readonly string[]) => Promise<string | undefined>;
 }
 
-/** A folder of the user that is packed into one file, and then stored and compared like any other. */
+/** A folder of the user that is packed into one file, and then stored and compared like any other data file. */
 export interface FolderSource {
   readonly kind: 'folder';
   /** Its path as the scenario writes it. */
   readonly name: string;
-  /** Gives undefined if `parent` has no such folder. A text says why it cannot be read, and goes on from its name. */
+  /**
+   * Packs the folder. The result is undefined if `parent` has no such folder. If the folder cannot be read, the result
+   * is the reason, worded to follow the folder's name.
+   */
   readonly pack: (parent: string) => Promise<FoundFile | string | undefined>;
 }
 
 export interface FoundFile {
   readonly bytes: Uint8Array;
-  /** What the user should know of where it was found, and of what is left out of a folder. */
+  /** Notes for the user: where the file was found, and which files of a folder were left out. */
   readonly notes: readonly string[];
 }
 
 /** A model that its system finds or downloads. It is too large to copy, so a run folder has only its digest. */
 export interface ModelSource {
   readonly kind: 'model';
-  /** Its folder or its name on a hub, as the scenario writes it. */
+  /** The model's folder or its name on a hub, as the scenario writes it. */
   readonly name: string;
   /** Whether it is part of Orrery, and thus on every machine. */
   readonly isShipped: boolean;
-  /** Gives its file, with or without its blobs (kernel/storage/attached-blobs), or a sentence on why there is none. */
+  /** Returns the model's file, with or without its blobs (kernel/storage/attached-blobs), or why it is unavailable. */
   readonly read: (attachesBlobs: boolean, places: ModelPlaces) => Promise<Uint8Array | string>;
 }
 
 export interface ModelPlaces {
   /** A relative path starts from the first of these folders that has it, or else from the working directory. */
   readonly bases: readonly string[];
-  /** Whether another machine sent the scenario. It then starts no download, and names no folder outside of those. */
+  /**
+   * Whether another machine sent the scenario. Such a scenario may start no download, and name no folder outside
+   * `bases`.
+   */
   readonly isForeign?: boolean;
   /** Whether a model of the hub is read only from the cache. */
   readonly isOffline?: boolean;
-  /** Is told the progress of downloads. */
+  /** Receives lines about the progress of downloads. */
   readonly tell?: ((line: string) => void) | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -122,8 +128,8 @@ export interface Backend {
   /** A module in base64. A simulating process compiles it once for all its threads (platform/wide-vectors). */
   readonly wideKernels: string;
   /**
-   * Prepares this thread for large tasks, with the compiled `wideKernels` if there are any. May be called again.
-   * Rejects with `BackendUnavailable`.
+   * Prepares this thread for large tasks, with the compiled `wideKernels` if they are given. It may be called
+   * repeatedly, and rejects with `BackendUnavailable`.
    */
   readonly start: (compiled?: WebAssembly.Module) => Promise<void>;
 }
@@ -134,11 +140,16 @@ export interface Accelerator {
   readonly numerics: string;
   /** Where the next task will be tried, as far as is known. */
   readonly placement: TaskPlacement;
-  /** Takes a device. Rejects with `BackendUnavailable` if there is none, or the prepared sections give it no work. */
+  /**
+   * Acquires a device. Rejects with `BackendUnavailable` if there is no device, or the sections have no work for it.
+   */
   open(sections: Readonly<Record<string, ValueMap>>, registry: Registry): Promise<void>;
   /** Asks for a device in the background, so that the first task need not wait for it. */
   warmUp(): void;
-  /** A runner that leaves to `others` what the device cannot do. `placed` is called for each task meant for it. */
+  /**
+   * Returns a runner that uses the device where it can, and passes the remaining tasks to the runner `others`. `placed`
+   * is called for each task that is meant for the device.
+   */
   beside(others: TaskRunner, blobs: BlobStore, placed?: (placement: TaskPlacement) => void): TaskRunner;
   /** Ends the task under way, and releases the device. */
   close(): Promise<void>;

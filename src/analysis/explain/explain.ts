@@ -33,7 +33,7 @@ import { CallWatch, type CallMoment } from './call-watch.ts';
 import { causalPast } from './causal-past.ts';
 import { causalSliceOf, type CausalSlice, type SliceOptions } from './causal-slice.ts';
 import { ContentsComparison } from './contents/compare.ts';
-import { focusOf, isOfRecovery, predictedFocus, type Focus } from './focus.ts';
+import { focusOf, isRecoveryFinding, predictedFocus, type Focus } from './focus.ts';
 import { maskWitness } from './masked-witness.ts';
 import { needsOf, type FaultNeed, type Needs, type Reruns } from './needed-faults.ts';
 import { StandstillWatch, type Standstill } from './standstill.ts';
@@ -383,7 +383,9 @@ function basisOf(
     return { ancestors: past.size, facts, watches, options: { facts, watches, keyFields, depth }, standstill: null };
   }
   // `recovers` also watches faults and departures, which are no progress.
-  const progressKinds = isOfRecovery(finding) ? new Set([...watches].filter((kind) => !isWorldKind(kind))) : watches;
+  const progressKinds = isRecoveryFinding(finding)
+    ? new Set([...watches].filter((kind) => !isWorldKind(kind)))
+    : watches;
   const standstill = watch.end(progressKinds, waitersOf(finding, scenario, registry), details.troubles);
   const facts = standingSteps(log, standstill);
   // The shared keys come from the last progress, whether or not the property watches its kind.

@@ -29,10 +29,12 @@ export type Focus = {
 
 /** Whether something did not happen. A failure of `recovers` without a fact is a lack of progress. */
 const isAbsence = (finding: Finding): boolean =>
-  finding.class === 'stalled' || finding.class === 'vacuous' || (isOfRecovery(finding) && finding.facts.length === 0);
+  finding.class === 'stalled' ||
+  finding.class === 'vacuous' ||
+  (isRecoveryFinding(finding) && finding.facts.length === 0);
 
 /** Whether a finding is one of the ready property `recovers`. */
-export const isOfRecovery = ({ property }: Finding): boolean =>
+export const isRecoveryFinding = ({ property }: Finding): boolean =>
   property === recovers.phrase || property === builtInName(recovers.phrase);
 
 /** The steps to keep in detail for a finding. Null if it names no step, as when something failed to happen. */

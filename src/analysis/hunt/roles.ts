@@ -1,4 +1,4 @@
-/** The roles that the scenarios of a hunt use: the built-in ones and those of their own files. */
+/** Loads the roles that the scenarios of a hunt use, both built-in roles and roles from the scenarios' own files. */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { roleTitleOf } from '../../kernel/user-code/modules.ts';
@@ -7,17 +7,19 @@ import { openScenario } from '../../scenario/resolve.ts';
 import { importKnownFiles } from '../../scenario/roles/role-files.ts';
 import type { HuntPlan } from './work.ts';
 
-/** By name. The files were imported when the hunt was planned, so that none of them fails here. */
+/** The roles by name. Their files were already imported when the hunt was planned, so no import fails here. */
 export async function rolesOfPlan(
   { scenarios }: Pick<HuntPlan, 'scenarios'>,
   systems: readonly SystemDefinition[],
 ): Promise<ReadonlyMap<string, RoleDefinition>> {
   const files = scenarios.flatMap(({ roleFiles }) => roleFiles);
-  const own = await importKnownFiles(files);
-  const names = scenarios.flatMap(({ text, file, overrides }) => {
+  const fileRoles = await importKnownFiles(files);
+  const roleNames = scenarios.flatMap(({ text, file, overrides }) => {
     const opened = openScenario(text, file, overrides);
     return opened.kind === 'opened' ? roleNamesIn(opened.root) : [];
   });
-  const needed = await loadSystems(systems, names);
-  return new Map([...needed.flatMap(({ roles }) => roles), ...own].map((role) => [roleTitleOf(role), role]));
+  const neededSystems = await loadSystems(systems, roleNames);
+  return new Map(
+    [...neededSystems.flatMap(({ roles }) => roles), ...fileRoles].map((role) => [roleTitleOf(role), role]),
+  );
 }

@@ -10,20 +10,20 @@ import type { ListedFailure } from '../results/known-failures.ts';
 
 /** One of a scenario's own role files. */
 export interface HuntRoleFile {
-  /** The role that the scenario takes from it. */
+  /** The role that the scenario takes from the file. */
   readonly name: string;
-  /** Absolute, on the machine that planned the hunt. */
+  /** The absolute path on the machine that planned the hunt. */
   readonly path: string;
-  /** As the scenario file names it, relative to itself. */
+  /** The path as the scenario file writes it, relative to that file. */
   readonly written: string;
-  /** Digest of its code, with all that it imports by path (scenario/role-files): 64 hexadecimal digits. */
+  /** The digest of the file and of all files that it imports by path (scenario/role-files): 64 hexadecimal digits. */
   readonly digest: string;
 }
 
-/** One scenario of a hunt, so that any machine with the same code can resolve it for any seed. */
+/** One scenario of a hunt, with everything that another machine with the same code needs to resolve it for any seed. */
 export interface HuntScenario {
   readonly name: string;
-  /** The path of the file, as the user wrote it: for messages and lines to paste. */
+  /** The path of the file as the user wrote it, for messages and suggested commands. */
   readonly file: string;
   readonly text: string;
   /** Values of the `--set` flags, in their order. */
@@ -38,13 +38,16 @@ export interface HuntScenario {
   readonly data: Readonly<Record<string, string>>;
   /** Fault kinds that the scenario lists or that chaos may draw, named as `faultKind` names them. */
   readonly faultKinds: readonly string[];
-  /** Whether the file or a flag names a seed of its own, which `--seed` would not replace. */
+  /** Whether the file or a flag fixes a seed that `--seed` would not replace. */
   readonly namesSeed: boolean;
-  /** Whether a user's project is under test (scenario/subprocesses/projects.ts), and not the roles that run it. */
+  /**
+   * Set if the subject of the test is a user's project (scenario/subprocesses/projects.ts), and not the roles that run
+   * it.
+   */
   readonly isProject?: true;
   /** The failures that the hunt counts without failing for them. Absent if there are none. */
   readonly knownFailures?: readonly ListedFailure[];
-  /** The overrides that the user gave. It is set if a baseline run has added others to `overrides`. */
+  /** The overrides that the user gave. It is set only if a baseline run has added further entries to `overrides`. */
   readonly givenOverrides?: readonly string[];
   /** What was measured in the baseline run, if that run passed. `criteria` are the overrides of `Lesson.criteria`. */
   readonly baseline?: {
@@ -52,7 +55,10 @@ export interface HuntScenario {
     readonly rounds: readonly number[];
     readonly criteria: readonly string[];
   };
-  /** The baseline run, if it failed or was aborted. It stands for the first seed, and no other is run. */
+  /**
+   * The baseline run, if it failed or was aborted. It then counts as the run of the first seed, and no other seed is
+   * run.
+   */
   readonly failedBaseline?: RunFigures;
 }
 
@@ -71,13 +77,13 @@ export interface HuntWork {
   readonly seeds: readonly number[];
 }
 
-/** Hands out work one unit at a time, until there is none or the caller stops it. */
+/** Hands out work one unit at a time, until no work is left or the caller stops asking. */
 export interface WorkSource {
   /** The next unit; undefined when there is no more. Not called again until the previous call has resolved. */
   readonly take: () => Promise<HuntWork | undefined>;
 }
 
-/** Takes results as they come, in no order. */
+/** Receives the results of runs as they end, in any order. */
 export interface RunSink {
   readonly ended: (entry: LedgerEntry) => Promise<void>;
 }

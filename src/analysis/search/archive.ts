@@ -25,21 +25,24 @@ export interface Situation {
    * it.
    */
   leadsToProgress: boolean;
-  /** The earliest point leaves the most time for further faults. The recent one varies the circumstances. */
+  /**
+   * Two points from which a branch can reach the situation. `earliest` leaves the most time for further faults, and
+   * `recent` varies the circumstances.
+   */
   earliest: Point | undefined;
   recent: Point | undefined;
-  /** Whether the situation is among the `followUps` of another. A stored corpus does not keep these links. */
+  /** Whether the situation is among the `followUps` of another situation. A stored corpus does not keep these links. */
   isFollowUp: boolean;
   /** Whether the situation has been removed from the full archive to make room for another. */
   isEvicted: boolean;
-  /** Rare situations that arose while this one lasted. */
+  /** Rare situations that arose while this situation lasted. */
   followUps: Situation[] | undefined;
 }
 
 /** The tuning of each family, indexed by the family's number. */
 const tuningByFamily = (Object.keys(families) as (keyof typeof families)[]).map((name) => familyTuning[name]);
 
-/** Once a family has this many situations, each new one evicts an old one. */
+/** Once a family has this many situations, each new situation evicts an old one. */
 const situationsPerFamilyMax = 20_000;
 const followUpsMax = 128;
 const seenMax = 4_000_000;
@@ -47,8 +50,8 @@ const seenMax = 4_000_000;
 const situationsPerChoice = 300;
 
 /** The size of the lookup cache. It must be a power of two, because keys are masked to index it. */
-const metKeySlots = 8_192;
-/** Marks an empty slot of the cache. Keys are signed integers of 31 bits, so none has this value. */
+const cacheSlots = 8_192;
+/** Marks an empty slot of the cache. Keys are signed integers of 31 bits, so no key has this value. */
 const noKey = 0x7fff_ffff;
 
 /** The situations that a search has met, with the points from which branches can reach them again. */
@@ -57,21 +60,25 @@ export class Archive {
   readonly #untilUs: Micros;
   readonly #byKey = new Map<number, Situation>();
   readonly #families: Situation[][] = tuningByFamily.map(() => []);
-  readonly #chosen: Situation[][] = tuningByFamily.map(() => []);
+  /** For each family, the sampled situations that `choose` has yet to use. */
+  readonly #sampled: Situation[][] = tuningByFamily.map(() => []);
   readonly #weightedFamilies = tuningByFamily.flatMap(({ weight }, family) =>
     Array.from({ length: weight }, () => family),
   );
-  /** The number of runs so far. It includes those of a resumed corpus, as the counts of the situations do. */
+  /** The number of runs so far. Like the counts of the situations, it includes the runs of a resumed corpus. */
   runs = 0;
   /** What `choose` returned last, and for which situation. */
   #selection: { family: number; situation: Situation; point: Point | undefined } | undefined;
   /** The situations that the current run has met, and when it met each. */
-  #met: Situation[] = [];
-  #times: Micros[] = [];
-  /** Most keys of `#met`, by their low bits. Unlike `#byKey`, this table fits into the processor's cache. */
-  readonly #metKeys = new Int32Array(metKeySlots).fill(noKey);
-  /** The situation of each of `#metKeys`, which earlier runs leave in place. */
-  readonly #cached = Array.from<Situation | undefined>({ length: metKeySlots });
+  #currentSituations: Situation[] = [];
+  #currentTimesUs: Micros[] = [];
+  /**
+   * A cache of the keys of `#currentSituations`, indexed by their low bits. Unlike `#byKey`, it fits into the
+   * processor's cache.
+   */
+  readonly #currentKeys = new Int32Array(cacheSlots).fill(noKey);
+  /** The situation in each slot of `#currentKeys`. Unlike the keys, these entries are kept from one run to the next. */
+  readonly #cachedSituations = Array.from<Situation | undefined>({ length: cacheSlots });
   /** The keys of all situations so far, including the evicted ones. */
   readonly seen = new Set<number>();
 
@@ -94,9 +101,9 @@ export class Archive {
 
   beginRun(): void {
     this.runs += 1;
-    this.#met = [];
-    this.#metKeys.fill(noKey);
-    this.#times = [];
+    this.#currentSituations = [];
+    this.#currentKeys.fill(noKey);
+    this.#currentTimesUs = [];
   }
 
   find(family: number, hash: number): Situation | undefined {
@@ -104,18 +111,19 @@ export class Archive {
   }
 
   #lookUp(key: number): Situation | undefined {
-    const cached = this.#cached[key & (metKeySlots - 1)];
+    const cached = this.#cachedSituations[key & (cacheSlots - 1)];
     return cached !== undefined && cached.key === key && !cached.isEvicted ? cached : this.#byKey.get(key);
   }
 
   /** True only if the current run has met a situation, so that `meet` would change nothing. */
   isSurelyMet(family: number, hash: number): boolean {
     const key = mixHash(hash, family) >> 1;
-    return this.#metKeys[key & (metKeySlots - 1)] === key;
+    return this.#currentKeys[key & (cacheSlots - 1)] === key;
   }
 
   /**
-   * Records that the current run has met a situation, and counts it once per run. It becomes a follow-up of `within`.
+   * Records that the current run has met a situation, and counts it once per run. The situation becomes a follow-up of
+   * `within`, unless it already is a follow-up.
    */
   meet(family: number, hash: number, atUs: Micros, within?: Situation): Situation {
     const situation = this.situationOf(family, mixHash(hash, family) >> 1);
@@ -128,10 +136,10 @@ export class Archive {
     }
     situation.lastRun = this.runs;
     situation.runs += 1;
-    this.#met.push(situation);
-    this.#metKeys[situation.key & (metKeySlots - 1)] = situation.key;
-    this.#cached[situation.key & (metKeySlots - 1)] = situation;
-    this.#times.push(atUs);
+    this.#currentSituations.push(situation);
+    this.#currentKeys[situation.key & (cacheSlots - 1)] = situation.key;
+    this.#cachedSituations[situation.key & (cacheSlots - 1)] = situation;
+    this.#currentTimesUs.push(atUs);
     return situation;
   }
 
@@ -154,12 +162,12 @@ export class Archive {
       recent: undefined,
     };
     const members = this.#families[family]!;
-    const place = members.length < situationsPerFamilyMax ? members.length : this.#placeToFree(members);
+    const place = members.length < situationsPerFamilyMax ? members.length : this.#chooseIndexToEvict(members);
     if (place < members.length) {
       const evicted = members[place]!;
       evicted.isEvicted = true;
       this.#byKey.delete(evicted.key);
-      this.#metKeys[evicted.key & (metKeySlots - 1)] = noKey;
+      this.#currentKeys[evicted.key & (cacheSlots - 1)] = noKey;
     }
     members[place] = situation;
     this.#byKey.set(key, situation);
@@ -167,8 +175,11 @@ export class Archive {
     return situation;
   }
 
-  /** Evicts the rarest of four random situations. A common one must stay, since it would soon return and look new. */
-  #placeToFree(members: readonly Situation[]): number {
+  /**
+   * The index of the situation to evict, which is the rarest of four random situations. A common situation must stay,
+   * since it would soon return and look new.
+   */
+  #chooseIndexToEvict(members: readonly Situation[]): number {
     const places = [0, 1, 2, 3].map(() => this.#random.between(0, members.length - 1));
     return places.reduce((best, place) => (members[place]!.runs < members[best]!.runs ? place : best));
   }
@@ -181,9 +192,9 @@ export class Archive {
     this.#penalizeDeadEnd(path, progressUs);
     let point = path.from;
     const salt = this.#random.between(0, 0x7fff_ffff);
-    for (let index = 0; index < this.#met.length; index += 1) {
-      const situation = this.#met[index]!;
-      const atUs = this.#times[index]! - 1;
+    for (let index = 0; index < this.#currentSituations.length; index += 1) {
+      const situation = this.#currentSituations[index]!;
+      const atUs = this.#currentTimesUs[index]! - 1;
       if (atUs >= this.#untilUs) return;
       if (atUs > (point?.atUs ?? 0)) point = { path, atUs };
       const leadsToProgress = progressUs > atUs + 1;
@@ -214,13 +225,13 @@ export class Archive {
   }
 
   /**
-   * Chooses the point at which the next branch begins, preferring rare situations. Returns undefined if there is none
-   * yet.
+   * Chooses the point at which the next branch begins, preferring rare situations. Returns undefined if the drawn
+   * family has no point yet.
    */
   choose(): Point | undefined {
     const family = this.#random.pick(this.#weightedFamilies);
-    if (this.#chosen[family]!.length === 0) this.#chosen[family] = this.#sample(this.#families[family]!);
-    let situation = this.#chosen[family]!.pop();
+    if (this.#sampled[family]!.length === 0) this.#sampled[family] = this.#sample(this.#families[family]!);
+    let situation = this.#sampled[family]!.pop();
     if (situation === undefined) return undefined;
     if (
       situation.timesChosen > tuning.timesChosenFree + tuning.timesChosenShare * this.runs &&
@@ -249,9 +260,10 @@ export class Archive {
     const total = members.reduce((sum, situation) => sum + this.#energyOf(situation), 0);
     const spacing = total / Math.ceil(members.length / situationsPerChoice);
     const sample: Situation[] = [];
-    let left = spacing * this.#random.uniform();
+    let energyToNextSample = spacing * this.#random.uniform();
     for (const situation of members) {
-      for (left -= this.#energyOf(situation); left < 0; left += spacing) sample.push(situation);
+      for (energyToNextSample -= this.#energyOf(situation); energyToNextSample < 0; energyToNextSample += spacing)
+        sample.push(situation);
     }
     return sample;
   }

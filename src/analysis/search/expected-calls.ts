@@ -24,13 +24,15 @@ import { expectationOfCall } from '../../run/call-tally.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { earliestUs, isPermanent } from './fault-spans.ts';
 
-/** A call of a run. If its line selects several nodes, it stands for all of those calls. */
+/**
+ * A call of a run. If its line in the scenario selects several nodes, one entry represents the calls at all of them.
+ */
 export interface LoggedCall {
   readonly line: string;
   /** The call as a line of `operate` would have it. */
   readonly written: Pick<WrittenCall, 'who' | 'name' | 'input'>;
   readonly fromUs: Micros;
-  /** Infinity if it never ended. */
+  /** When the call ended; Infinity if it never did. */
   toUs: Micros;
   outcome: CallEnd['outcome'];
 }
@@ -38,7 +40,8 @@ export interface LoggedCall {
 /** A call that the search postpones gives the system at least this much time to recover. */
 const recoveryUsMin = 10 * microsPerSecond;
 /**
- * For at most this many unanswered calls, further control runs omit the call alone, and the call with all later ones.
+ * For at most this many unanswered calls, further control runs omit the call alone, and then together with all later
+ * unanswered calls.
  */
 const singleOmissionsMax = 8;
 
@@ -63,7 +66,7 @@ export class CallLog {
     }
   }
 
-  /** The call whose `expect` has this name as a property, if any. */
+  /** The call whose `expect` is judged as the property of this name, if any. */
   callOf(property: string): LoggedCall | undefined {
     return [...this.calls.values()].find(({ line }) => expectationOfCall(line) === property);
   }
@@ -76,65 +79,80 @@ export function hasExpectedCalls({ calls }: ResolvedScenario): boolean {
 
 const movedTo = (call: WrittenCall, atUs: Micros): WrittenCall => ({ ...call, trigger: { kind: 'time', atUs } });
 
-/** The scenario in which a call and all later ones wait for the system to recover, and meet no further drawn fault. */
+/**
+ * The scenario in which a call and all later calls are postponed until the system has recovered. Drawn faults that
+ * would begin after the call's original time are removed.
+ */
 export function withCallPostponed(scenario: ResolvedScenario, { line, fromUs }: LoggedCall): ResolvedScenario {
   const calls = present(scenario.calls, 'the calls of the scenario');
-  const later = (atUs: Micros): Micros => Math.min(limits.virtualTimeUsMax, atUs + Math.max(recoveryUsMin, fromUs));
+  const postpone = (atUs: Micros): Micros => Math.min(limits.virtualTimeUsMax, atUs + Math.max(recoveryUsMin, fromUs));
   const written = calls.written.map((call) => {
     const { id, trigger } = call;
-    if (id === line) return movedTo(call, later(fromUs));
-    return trigger.kind === 'time' && trigger.atUs >= fromUs ? movedTo(call, later(trigger.atUs)) : call;
+    if (id === line) return movedTo(call, postpone(fromUs));
+    return trigger.kind === 'time' && trigger.atUs >= fromUs ? movedTo(call, postpone(trigger.atUs)) : call;
   });
 
   return {
     ...scenario,
     calls: { ...calls, written },
     faults: scenario.faults.filter((fault) => !fault.drawn || earliestUs(fault) < fromUs),
-    virtualTimeMaxUs: later(scenario.virtualTimeMaxUs),
+    virtualTimeMaxUs: postpone(scenario.virtualTimeMaxUs),
   };
 }
 
 /**
- * The control runs for a call that has missed its `expect`. In them, an earlier call that was answered takes effect as
- * late as it could have. One without an answer takes effect never, or after all others.
+ * The control runs for a call that has missed its `expect`. In these runs, an earlier call that was answered takes
+ * effect as late as it could have. An earlier call without an answer takes effect either never, or after all answered
+ * calls.
  */
 export function* controlsOf(scenario: ResolvedScenario, log: CallLog, missed: LoggedCall): Generator<ResolvedScenario> {
   const plan = present(scenario.calls, 'the calls of the scenario');
   const faults = scenario.faults.filter((fault) => !fault.drawn || isPermanent(fault));
-  const earlier = [...log.calls.values()].filter(({ line, fromUs }) => fromUs < missed.fromUs && !isFinalCall(line));
-  const unanswered = earlier.filter(({ outcome }) => outcome !== 'answered');
-  const lastAnswerUs = earlier.reduce((last, call) => Math.max(last, call.outcome === 'answered' ? call.toUs : 0), 0);
+  const earlierCalls = [...log.calls.values()].filter(
+    ({ line, fromUs }) => fromUs < missed.fromUs && !isFinalCall(line),
+  );
+  const unanswered = earlierCalls.filter(({ outcome }) => outcome !== 'answered');
+  const lastAnswerUs = earlierCalls.reduce(
+    (last, call) => Math.max(last, call.outcome === 'answered' ? call.toUs : 0),
+    0,
+  );
 
   const timeOf = (call: LoggedCall): Micros => {
     if (call.fromUs >= missed.fromUs) return call.fromUs;
     return call.outcome === 'answered' ? call.toUs : Math.max(call.fromUs, lastAnswerUs + 1);
   };
-  /** `drawn` are written calls that take the place of the workloads. */
-  const without = (omitted: readonly LoggedCall[], drawn?: readonly WrittenCall[]): ResolvedScenario => {
+  /**
+   * The control run without the calls `omitted`. If `workloadCalls` are given, they replace the scenario's workloads.
+   */
+  const controlRunWithout = (
+    omitted: readonly LoggedCall[],
+    workloadCalls?: readonly WrittenCall[],
+  ): ResolvedScenario => {
     const written = plan.written.flatMap((line) => {
       const call = log.calls.get(line.id);
       const isOmitted =
         call === undefined || omitted.includes(call) || (call !== missed && call.outcome === 'declined');
       return isOmitted ? [] : [movedTo(line, timeOf(call))];
     });
-    const calls = drawn === undefined ? { written } : { written: [...written, ...drawn], workloads: [] };
+    const calls =
+      workloadCalls === undefined ? { written } : { written: [...written, ...workloadCalls], workloads: [] };
     return { ...scenario, faults, calls: { ...plan, ...calls } };
   };
 
-  const lines = new Set(plan.written.map(({ id }) => id));
-  const unansweredOfLines = unanswered.filter(({ line }) => lines.has(line));
-  const open = unansweredOfLines.filter(({ outcome }) => outcome === 'unknown');
-  yield without(open);
-  if (plan.workloads.length > 0 && unansweredOfLines.length < unanswered.length) {
-    const answered = earlier.filter(({ line, outcome }) => outcome === 'answered' && !lines.has(line));
-    yield without(open, answered.map(writeOutAtItsEnd));
+  const writtenLineIds = new Set(plan.written.map(({ id }) => id));
+  const unansweredWritten = unanswered.filter(({ line }) => writtenLineIds.has(line));
+  const callsInDoubt = unansweredWritten.filter(({ outcome }) => outcome === 'unknown');
+  yield controlRunWithout(callsInDoubt);
+  if (plan.workloads.length > 0 && unansweredWritten.length < unanswered.length) {
+    const answered = earlierCalls.filter(({ line, outcome }) => outcome === 'answered' && !writtenLineIds.has(line));
+    yield controlRunWithout(callsInDoubt, answered.map(writeOutAtItsEnd));
   }
-  if (open.length > 0) yield without([]);
-  if (open.length < 2) return;
-  for (const call of open.slice(-singleOmissionsMax)) {
-    const rest = open.slice(open.indexOf(call));
-    yield without([call]);
-    if (rest.length > 1 && rest.length < open.length) yield without(rest);
+  if (callsInDoubt.length > 0) yield controlRunWithout([]);
+  if (callsInDoubt.length < 2) return;
+  for (const call of callsInDoubt.slice(-singleOmissionsMax)) {
+    const laterCalls = callsInDoubt.slice(callsInDoubt.indexOf(call));
+    yield controlRunWithout([call]);
+    if (laterCalls.length > 1 && laterCalls.length < callsInDoubt.length) yield controlRunWithout(laterCalls);
   }
 }
 

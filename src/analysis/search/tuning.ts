@@ -10,9 +10,9 @@ import type { families } from './families.ts';
 interface FamilyTuning {
   /** The family's weight when a point to branch from is chosen. */
   readonly weight: number;
-  /** The exponent of the number of runs that met a situation. Below 1, common situations are chosen more often. */
+  /** The exponent of the number of runs that reached a situation. Below 1, common situations are chosen more often. */
   readonly runsExponent: number;
-  /** The chance that one of its follow-ups replaces the chosen situation. */
+  /** The chance that the chosen situation is replaced by one of its follow-ups. */
   readonly followUpChance: number;
 }
 
@@ -36,7 +36,7 @@ export const tuning = {
   timesChosenShare: 0.04,
   /** The chance that a branch begins at a recent point of its situation, and not at the earliest. */
   recentChance: 0.75,
-  /** How much later than the earliest point a recent one may be, as a share of `chaos.until`. */
+  /** How much later than the earliest point a recent point may be, as a share of `chaos.until`. */
   laterShare: 0.35,
   /** The chance that a branch begins at the scenario's start. */
   fromStartChance: 0.03,
@@ -56,11 +56,11 @@ export const tuning = {
   /** A branch without active faults ends after this many steps in a row that are not rare. */
   commonStepsMax: 40,
 
-  /** The share of the events of branches that is spent on running some of them to the scenario's end. */
+  /** The share of the branches' events that is spent on running some branches to the scenario's end. */
   tailShare: 0.1,
   /** Replaces `tailShare` while `StrategyScheduler.prefersWholeRuns` holds. */
   wholeTailShare: 0.75,
-  /** A branch may run to the end if it met a new situation, or made no progress for this many time-outs. */
+  /** A branch may run to the end if it reached a new situation, or made no progress for this many time-outs. */
   stuckTimeouts: 4,
   /** Of the other branches, one in this many may run to the end. */
   unstuckEvery: 8,
@@ -80,7 +80,7 @@ export const schedulerTuning = {
   },
   /** The late weights apply after this many events at the latest. */
   earlyEvents: 400_000,
-  /** The weights also move to the late ones as the number of situations grows through this range. */
+  /** The weights also move from `early` to `late` as the number of situations grows through this range. */
   earlySituations: { min: 1_000, max: 3_500 },
   /** The largest factor by which recent new situations raise or lower a strategy's weight. */
   energyMax: 1.5,
@@ -108,9 +108,9 @@ export const sweepTuning = {
   strikes: [4, 12, 24, 40],
   /** The number of link faults in such a sweep. */
   linkFaults: [2, 12, 24, 36],
-  /** The number of single datagrams that it also delays, loses or duplicates. */
+  /** The number of single datagrams that a sweep also delays, loses or duplicates. */
   noiseFaults: [0, 0, 24, 64],
-  /** Its kinds of node faults: all, only crashes, a crash and any two kinds, or a crash and disk faults. */
+  /** A sweep's kinds of node faults: all, only crashes, a crash and any two kinds, or a crash and disk faults. */
   kinds: ['usual', 'crashes', 'few', 'disks'],
   /** The chance that a sweep has no crashes. */
   crashlessChance: 0.1,
@@ -118,11 +118,11 @@ export const sweepTuning = {
   actorChance: 0.75,
   /** The chance that a rare step ends an active fault. */
   healRates: [0, 0, 0.03],
-  /** The factor for the durations of its faults. */
+  /** The factor for the durations of a sweep's faults. */
   timeScales: [0.3, 1, 1, 1, 3, 3],
   /** The share of the kinds of steps and messages that a sweep prefers as targets. */
   preferredShares: [0.25, 0.5, 1],
-  /** The weight of the other kinds, where a preferred one has 1. */
+  /** The weight of the other kinds. A preferred kind has the weight 1. */
   otherWeight: 0.03,
   /** The highest chance of a fault at one step or message. */
   chanceMax: 0.6,
@@ -151,7 +151,9 @@ export const randomTuning = {
   noiseChance: 0.25,
   /** The share of datagrams that get such a fault. */
   noiseShare: 0.3,
-  /** For each fault that is active when the branch begins: the chance that it ends, or else gets another end. */
+  /**
+   * For each fault that is active when the branch begins: the chance that it ends, or else that its end is drawn again.
+   */
   activeFaults: [
     { endChance: 0, redrawChance: 0 },
     { endChance: 0.3, redrawChance: 0.5 },
@@ -160,13 +162,13 @@ export const randomTuning = {
     { endChance: 1, redrawChance: 0 },
   ],
   /**
-   * Which frames a link fault covers, beside the one that is being sent:
+   * Which frames a link fault covers, besides the frame that is being sent:
    *
-   * - `pair`: those of its kind between the same two nodes.
-   * - `sender`, `receiver`: those of its kind from its sender, or to its receiver.
+   * - `pair`: frames of the same kind between the same two nodes.
+   * - `sender`, `receiver`: frames of the same kind from the same sender, or to the same receiver.
    * - `each`: as `pair`, and each later frame of the step gets a fault of its own.
-   * - `most`: those of its kind to all nodes of the receiver's role but one.
-   * - `all kinds`: all from its sender to its receiver.
+   * - `most`: frames of the same kind to all nodes of the receiver's role but one.
+   * - `all kinds`: all frames from the sender to the receiver.
    */
   scopes: ['pair', 'pair', 'sender', 'each', 'each', 'receiver', 'most', 'all kinds', 'all kinds'],
   /** The chance that a link fault delays datagrams. */
@@ -185,7 +187,7 @@ export const randomTuning = {
 
 /** Branches with few faults, which aim at one step and its messages (targeted-mutator.ts). */
 export const targetedTuning = {
-  /** When the messages arrive. A branch draws one list, and each receiver one item of it. */
+  /** When the messages arrive. A branch draws one of these lists, and then one item of the list for each receiver. */
   deliveries: [
     ['late'],
     ['never'],
@@ -195,25 +197,25 @@ export const targetedTuning = {
     ['prompt', 'late', 'never'],
   ],
   /**
-   * Whether that applies to this step's messages, to later ones of their kind, or to the link. It is drawn like
-   * `deliveries`.
+   * Whether the delivery applies to this step's messages, to later messages of the same kind, or to the whole link. It
+   * is drawn like `deliveries`.
    */
   scopes: [['step'], ['step'], ['step'], ['kind'], ['link'], ['step', 'link']],
   /** The longest delay of a late message, in time-outs. */
   lateTimeouts: [0.5, 1, 2.5],
-  /** Which further steps get faults: none, those that the messages cause, or similar steps of other nodes. */
+  /** Which further steps get faults: none, the steps that the messages cause, or similar steps of other nodes. */
   spreads: ['none', 'chain', 'chain', 'alike', 'alike'],
   /** The most steps that get faults. */
   targetsMax: 4,
   /** The chance that the node of such a step crashes. */
   crashChances: [0, 0, 0.6, 1],
-  /** The chance that it restarts as soon as `chaos` allows. */
+  /** The chance that a crashed node restarts as soon as `chaos` allows. */
   quickRestartChance: 0.75,
   /** The chance that the node crashes during the save of the first step, whose messages then get no faults. */
   interruptChance: 0.3,
   /** The chance that a receiver crashes in place of the sender. */
   receiverChance: 0.15,
-  /** The chance that those two nodes are then cut off from their peers. */
+  /** The chance that the sender and that receiver are then cut off from their peers. */
   isolateChance: 0.5,
   /**
    * The chance that a branch repeats the plan of one of the last `repeatedMutationsMax` targeted faults on its path.
@@ -238,7 +240,7 @@ export const isolationTuning = {
   endChance: 0.9,
   /** The chance that nodes are cut off. */
   cutChance: 0.8,
-  /** The chance that these are the nodes which hold the data of a hazard. */
+  /** The chance that the nodes to cut off are the nodes that hold the data of a hazard. */
   holderChance: 0.8,
   /** The chance that half of a role is cut off in place of a single node. */
   halfChance: 0.2,

@@ -19,13 +19,16 @@ export interface SearchSubject {
 export interface SearchOptions {
   /** Decides every choice of the search. */
   readonly seed: number;
-  /** The number of this search among parallel ones, from 0. Lanes with the same seed make different choices. */
+  /** The number of this search among parallel searches, from 0. Lanes with the same seed make different choices. */
   readonly lane: number;
   /** How many lanes divide the first seeds of `as: any` among themselves; 1 if left out. */
   readonly lanes?: number | undefined;
   /** What earlier searches of this scenario have kept (`GuidedSearch.corpus`). */
   readonly corpora?: readonly string[];
-  /** Identifies code and scenario. A corpus of this version is taken as it is; the runs of others are repeated. */
+  /**
+   * Identifies the code and scenario. A corpus of this version is used as it is; the runs of any other corpus are
+   * repeated.
+   */
   readonly version?: string;
   /** Ends the current run. */
   readonly signal?: AbortSignal;
@@ -41,11 +44,11 @@ export interface Find {
   readonly shape: string;
   /** The trace hash that `orrery run` prints for the scenario. */
   readonly trace: string;
-  /** The number of the run that first met the failure, from 1. */
+  /** The number of the run that first found the failure, from 1. */
   readonly run: number;
 }
 
-/** The counts of a search so far. A *run* goes on from a checkpoint, or from the start. */
+/** The counts of a search so far. A *run* starts from a checkpoint, or from the scenario's start. */
 export interface SearchTally {
   readonly runs: number;
   /** Runs that went on to the scenario's end after their faults had healed. Only these judge liveness. */
@@ -56,13 +59,13 @@ export interface SearchTally {
   /** How the work was divided, by the name of each strategy. */
   readonly strategies: Readonly<Record<string, Readonly<StrategyTally>>>;
   readonly situations: number;
-  /** Situations that only one run has met. */
+  /** Situations that only one run has reached. */
   readonly situationsMetOnce: number;
   /** How `situations` grew; at most 200 points. */
   readonly curve: readonly { readonly runs: number; readonly situations: number }[];
   /** The most faults on the way to a kept checkpoint. */
   readonly faultsMax: number;
-  /** For each permitted kind of fault: how many were injected, and how many of them hit something. */
+  /** For each permitted kind of fault: how many faults were injected (`there`), and how many of them hit something. */
   readonly faultKinds: Readonly<Record<string, { readonly there: number; readonly hit: number }>>;
   /** In how many runs each `sometimes` held. */
   readonly sometimes: Readonly<Record<string, number>>;
@@ -76,11 +79,13 @@ export interface SearchTally {
   readonly inputs: Readonly<Record<string, Readonly<Record<string, number>>>>;
   /** Failed runs by the shape of their find. */
   readonly failures: Readonly<Record<string, number>>;
-  /** The runs that met each known failure, by its place in the list. Absent if none did. */
+  /**
+   * The number of runs with each known failure, by its index in the list. It is absent if no known failure occurred.
+   */
   readonly knownFailures?: Readonly<Record<string, number>>;
   /** Failed runs that passed from a cold start, usually because a role or property keeps state elsewhere. */
   readonly unconfirmed: number;
-  /** How the first of them failed; empty if there was none. */
+  /** How the first unconfirmed run failed; empty if there was no such run. */
   readonly firstUnconfirmed: string;
   /** The bounds of faults, as the value of `chaos` in one line of YAML. */
   readonly bounds: string;

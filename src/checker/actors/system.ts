@@ -1,8 +1,8 @@
 /**
- * What a system of actors is to the checker: its nodes, its network, and what may go wrong how often.
+ * Declares a system of actors for the checker: its nodes, its network, and how often each kind of fault may happen.
  *
- * These are declarations only. Roles are the same definitions that the simulator runs; what a checker
- * has to be told beyond them is where chance and computation come from, since it tries every outcome.
+ * The roles are the same definitions that the simulator runs. Because the checker tries every outcome, it also needs
+ * finite lists of the possible random values and task results.
  */
 import * as Schema from 'effect/Schema';
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
@@ -17,7 +17,7 @@ import { warnOnce } from '../../kernel/user-code/user-calls.ts';
 import type { ModelChoice } from '../history/choose-model.ts';
 import type { UniformValues } from './choices.ts';
 
-/** One node: a role, unaltered, and what it is configured with. */
+/** One node: an unmodified role, and its configuration. */
 export interface CheckedNode {
   readonly id: NodeId;
   readonly role: RoleDefinition;
@@ -25,27 +25,28 @@ export interface CheckedNode {
 }
 
 /**
- * How frames travel. Each may take as long as it likes and so may never arrive; no action is needed for
- * that.
+ * How frames travel. A frame may be delayed without limit, so it may never arrive even if no action loses it.
+ *
  * - `unordered`: in any order, each at most once.
- * - `unordered-duplicating`: in any order, and again and again.
- * - `ordered`: those of one incarnation of a sender to one receiver in the order of sending.
+ * - `unordered-duplicating`: in any order, and any number of times.
+ * - `ordered`: the frames from one incarnation of a sender to one receiver arrive in the order of sending.
  */
 export type NetworkKind = 'unordered' | 'unordered-duplicating' | 'ordered';
 
-/** How often something may happen on one path, over all nodes together; what is left out never does. */
+/** How often each event may happen on one path, summed over all nodes. The default is 0, except for `firings`. */
 export interface Budgets {
-  /** A frame is taken out of the network. Only states without it differ: see `NetworkKind`. */
+  /** A frame is removed from the network. This only adds states that lack the frame, since no frame has to arrive. */
   readonly losses?: number;
   /** A frame is delivered and stays in the network. */
   readonly duplications?: number;
   /**
-   * A node of `crashing` stops, with any prefix of its unanswered saves on its disk. It may start again at any time.
+   * A node of `crashing` stops, and its disk keeps any prefix of its unanswered saves. The node may restart at any
+   * time.
    */
   readonly crashes?: number;
-  /** The network falls into two sides, until it heals. */
+  /** The network splits into two sides, until the partition heals. */
   readonly partitions?: number;
-  /** A timer fires. Left out, armed timers fire without a bound. */
+  /** A timer fires. By default, armed timers fire without a bound. */
   readonly firings?: number;
   /** A client calls an operation, with an input that `calls` lists. */
   readonly calls?: number;
@@ -83,24 +84,24 @@ export interface StatePredicate {
 }
 
 /**
- * What a scenario needs to know besides the nodes, so that a path can be replayed by `orrery run`. The
- * file of the model exports the roles of its nodes, which the scenario takes from there.
+ * What a scenario needs besides the nodes, so that `orrery run` can replay a path. The scenario imports the roles from
+ * the model's file, which must export them.
  */
 export interface ScenarioFrame {
   readonly name: string;
   /** Roles that are not taken from the model's file, because every scenario has them. */
   readonly builtIn?: readonly string[];
-  /** Sections in the words of a scenario file, by key. */
+  /** Sections as a scenario file writes them, by key. */
   readonly sections?: Readonly<Record<string, ValueMap>>;
-  /** A `sometimes` that the path fulfils: a scenario states at least one. */
+  /** A `sometimes` property that holds on the path. It is needed because a scenario must state at least one. */
   readonly sometimes: string;
 }
 
 /** What the clients of a checked system may ask. */
 export interface CheckedCalls {
-  /** By operation, the inputs that stand for all. Each may be used any number of times. */
+  /** For each operation, a list of representative inputs. Each input may be used any number of times. */
   readonly inputs: Readonly<Record<string, readonly object[]>>;
-  /** Nodes that may be called; when left out, all whose role has the operation. */
+  /** The nodes that may be called. By default these are all nodes whose role has the operation. */
   readonly nodes?: readonly NodeId[];
   /** How many calls may be under way at once; any number when left out. */
   readonly clients?: number;
@@ -117,22 +118,23 @@ export interface CheckedSystem {
   readonly calls?: CheckedCalls;
   /** The model by which the calls are judged, as in a scenario. `true` infers it from the operations. */
   readonly linearizable?: boolean | NonNullable<ModelChoice['model']> | ModelChoice;
-  /** Folds over observations, as in a run. Left out: what the roles' protocols promise `always`. */
+  /** Properties of observations, as in a run. By default these are the `always` properties of the roles' protocols. */
   readonly properties?: readonly Property[];
   readonly predicates?: readonly StatePredicate[];
   /** States outside the bounds are not counted, checked or expanded. */
   readonly within?: (view: SystemView) => boolean;
-  /** What a task may answer, by its name: a finite list that stands for everything it might. */
+  /** For each task by name, a finite list of representative answers. */
   readonly computes?: Readonly<Record<string, (input: Value, node: NodeId) => readonly RichTaskAnswer[]>>;
   /**
-   * Values that stand for all of `uniform`, by purpose. Where one stretches a delay, the shortest is the one to name.
+   * Representative values of `uniform`, by purpose. If a value stretches a delay, list the value that gives the
+   * shortest delay.
    */
   readonly uniforms?: UniformValues;
-  /** Nodes of one role that are interchangeable. */
+  /** Groups of interchangeable nodes. The nodes of a group have the same role. */
   readonly interchangeable?: readonly (readonly NodeId[])[];
   /**
-   * Fields of contexts, messages, records and properties whose lists of nodes are sets, written in id
-   * order: there a renaming sorts them again. Lists of other fields keep their order.
+   * The fields of contexts, messages, records and properties that hold a set of nodes as a list in id order. A renaming
+   * of nodes sorts these lists again, while the lists in other fields keep their order.
    */
   readonly setsOfNodes?: readonly string[];
   /** The signature of a frame of a signed kind: 128 hexadecimal digits. */
@@ -140,7 +142,7 @@ export interface CheckedSystem {
   readonly scenario?: ScenarioFrame;
 }
 
-/** How many nodes of a role. */
+/** A role, and the number of its nodes. */
 export interface Population {
   readonly role: RoleDefinition;
   readonly count: number;
@@ -148,7 +150,7 @@ export interface Population {
 
 /**
  * The nodes of some roles, configured as a run configures them: `counts`, `known`, and the sections of their protocols
- * and roles. Sections are decoded ones, in the form in which actors see them.
+ * and roles. `sections` must be decoded, as actors see them (see `decodedSections`).
  *
  * @example
  * ```ts
@@ -163,24 +165,24 @@ export function nodesOf(
   sections: Readonly<Record<string, ValueMap>> = {},
 ): CheckedNode[] {
   const counts = Object.fromEntries(populations.map(({ role, count }) => [role.name, count]));
-  const ids = (role: string) => Array.from({ length: counts[role] ?? 0 }, (_, index) => makeNodeId(role, index));
+  const nodeIdsOf = (role: string) => Array.from({ length: counts[role] ?? 0 }, (_, index) => makeNodeId(role, index));
   return populations.flatMap(({ role }) => {
-    const known = Object.fromEntries(role.knows.map((name) => [name, ids(name)]));
+    const known = Object.fromEntries(role.knows.map((name) => [name, nodeIdsOf(name)]));
     for (const name of role.knows.filter((other) => !(other in counts))) {
-      const meant = Object.keys(counts).find((other) => editDistance(name, other) <= 2);
-      if (meant !== undefined) {
-        warnOnce(`the role ${role.name} knows "${name}", which has no nodes: did you mean "${meant}"?`);
+      const similarName = Object.keys(counts).find((other) => editDistance(name, other) <= 2);
+      if (similarName !== undefined) {
+        warnOnce(`the role ${role.name} knows "${name}", which has no nodes: did you mean "${similarName}"?`);
       }
     }
     const keys = [...role.protocols, role].flatMap(({ section }) => (section === undefined ? [] : [section.key]));
     for (const key of keys) assert(key in sections, `the nodes of ${role.name} need the section "${key}"`);
     const config = { counts, known, ...Object.fromEntries(keys.map((key) => [key, sections[key]!])) };
-    return ids(role.name).map((id) => ({ id, role, config }));
+    return nodeIdsOf(role.name).map((id) => ({ id, role, config }));
   });
 }
 
 /**
- * For `nodesOf`: sections in the words of a scenario, decoded and with their defaults. A section's `prepare` is not
+ * Decodes sections as a scenario file writes them, and adds their defaults, for `nodesOf`. A section's `prepare` is not
  * run.
  */
 export function decodedSections(

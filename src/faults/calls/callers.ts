@@ -1,6 +1,6 @@
 /**
- * Keeps the state of the simulated users who call a program's HTTP service: each one's session with each role, and the
- * ids that earlier answers gave it.
+ * Keeps the state of the simulated users who call a program's HTTP service: each caller's session with each role, and
+ * the ids that earlier answers gave the caller.
  */
 import {
   keptIdsMax,
@@ -18,24 +18,24 @@ import type { CallWorld } from './call-world.ts';
 import { pickOf } from './drawn-values.ts';
 import { callerOf, operationOf, operationsOf, type NextCall } from './plan.ts';
 
-/** The most calls whose reports are awaited; those of a stopped node never come. */
+/** The most calls whose reports are awaited. A bound is needed because a stopped node never reports. */
 const awaitedMax = 4_096;
-/** The owner of the ids under `share`. */
+/** The owner of the ids that the option `share` makes available to all callers. */
 const everyone = '';
 
 /** Ids from one answer, and the caller that may use them. */
-type Known = { readonly owner: string; readonly ids: Ids };
+type IdRecord = { readonly owner: string; readonly ids: Ids };
 /** An operation at a node, and who calls it. */
 type Use = Pick<NextCall, 'node' | 'name'> & { readonly caller: string };
 
 /** What a checkpoint keeps of `Callers`. */
 export type SavedCallers = {
   readonly sessions: readonly (readonly [string, CallerSession])[];
-  readonly known: readonly Known[];
+  readonly known: readonly IdRecord[];
   readonly awaited: readonly NextCall[];
 };
 
-const kindOf = ({ owner, ids }: Known): string => `${owner} ${Object.keys(ids).sort().join()}`;
+const kindOf = ({ owner, ids }: IdRecord): string => `${owner} ${Object.keys(ids).sort().join()}`;
 
 /** Whether `ids` and `input` are equal in each field that both have. */
 const agree = (ids: Ids, input: ValueMap): boolean =>
@@ -46,16 +46,22 @@ export class Callers {
   readonly #world: CallWorld;
   /** By `ROLE CALLER`. */
   #sessions = new Map<string, CallerSession>();
-  /** The newest last. */
-  #known: readonly Known[] = [];
-  /** By the id of the attempt. A report also counts after the time-out, so that a slow login is made only once. */
+  /** The ids that answers have given, with the newest last. */
+  #idRecords: readonly IdRecord[] = [];
+  /**
+   * The calls whose reports are awaited, by the id of the attempt. A report counts even after the call's time-out, so
+   * that a slow login is made only once.
+   */
   #awaited = new Map<string, NextCall>();
 
   constructor(world: CallWorld) {
     this.#world = world;
   }
 
-  /** Undefined unless the operation is that of a service whose callers are users. */
+  /**
+   * How an operation uses sessions and ids. It is undefined unless the operation belongs to a service with simulated
+   * users.
+   */
   traitsOf({ node, name }: Pick<NextCall, 'node' | 'name'>): HttpTraits | undefined {
     const http = operationOf(this.#world.roleOf(node), name)?.http;
     if (http === undefined || http.hasSessions) return http;
@@ -66,32 +72,37 @@ export class Callers {
     return `${this.#world.roleOf(node).name} ${caller}`;
   }
 
-  /** Whether the service of a node can tell this caller from others. */
+  /** Whether the caller has a session with the node's role, by which the service can tell it from other callers. */
   isKnownAt(node: NodeId, caller: string): boolean {
     return this.#sessions.has(this.#keyOf(node, caller));
   }
 
-  /** The input with the ids that it lacks, as far as the caller has them: drawn ones, or else the newest. */
-  fillIds(use: Use, given: ValueMap, random?: () => number): ValueMap {
+  /**
+   * Adds to an input the ids that the operation needs, as far as the caller knows them. Among equally fitting ids it
+   * chooses with `random`, or else takes the newest.
+   */
+  fillIds(use: Use, givenInput: ValueMap, random?: () => number): ValueMap {
     const { needs = [] } = this.traitsOf(use) ?? {};
-    if (needs.length === 0) return given;
-    const input = { ...given };
-    const own = this.#known.filter(({ owner }) => owner === use.caller || owner === everyone).map(({ ids }) => ids);
-    const listNew = (ids: Ids): string[] => needs.filter((field) => field in ids && !(field in input));
-    // Each turn takes the record that fills the most fields, so that a comment's id comes with that of its article.
+    if (needs.length === 0) return givenInput;
+    const input = { ...givenInput };
+    const usableIds = this.#idRecords
+      .filter(({ owner }) => owner === use.caller || owner === everyone)
+      .map(({ ids }) => ids);
+    const listMissingFields = (ids: Ids): string[] => needs.filter((field) => field in ids && !(field in input));
+    // Each pass takes the record that fills the most fields, so that a comment's id comes with the id of its article.
     for (;;) {
-      const chosen = Object.fromEntries(Object.entries(input).filter(([field]) => needs.includes(field)));
-      const fitting = own.filter((ids) => agree(ids, chosen));
-      const most = Math.max(0, ...fitting.map((ids) => listNew(ids).length));
-      if (most === 0) return input;
+      const chosenIds = Object.fromEntries(Object.entries(input).filter(([field]) => needs.includes(field)));
+      const fitting = usableIds.filter((ids) => agree(ids, chosenIds));
+      const mostFilled = Math.max(0, ...fitting.map((ids) => listMissingFields(ids).length));
+      if (mostFilled === 0) return input;
 
-      const best = fitting.filter((ids) => listNew(ids).length === most);
+      const best = fitting.filter((ids) => listMissingFields(ids).length === mostFilled);
       const ids = random === undefined ? best.at(-1)! : pickOf(best, random);
-      for (const field of listNew(ids)) input[field] = ids[field]!;
+      for (const field of listMissingFields(ids)) input[field] = ids[field]!;
     }
   }
 
-  /** The operations of a node that give an id without needing it, by name. */
+  /** The names of a node's operations that return the id `field` without needing it as input. */
   listSources(node: NodeId, field: string): string[] {
     return Object.keys(operationsOf(this.#world.roleOf(node)))
       .sort()
@@ -101,7 +112,7 @@ export class Callers {
       });
   }
 
-  /** Takes note of an attempt, and returns the input that its node gets. */
+  /** Records that an attempt is sent, and returns its input with the caller's session added. */
   send(call: NextCall, input: ValueMap): ValueMap {
     const traits = this.traitsOf(call);
     if (traits === undefined) return input;
@@ -109,17 +120,20 @@ export class Callers {
     // The deletion may take effect even if it is not answered.
     if (deletes !== undefined) {
       const deleted = Object.fromEntries(needs.map((field) => [field, input[field] ?? '']));
-      this.#known = this.#known.filter(({ ids }) => !(deletes in ids && agree(ids, deleted)));
+      this.#idRecords = this.#idRecords.filter(({ ids }) => !(deletes in ids && agree(ids, deleted)));
     }
     this.#awaited.set(call.id, call);
     if (this.#awaited.size > awaitedMax) this.#awaited.delete(this.#awaited.keys().next().value!);
 
     const caller = callerOf(call);
-    const first: CallerSession = { caller: `user${caller}`, stage: 'new', tokens: {}, cookies: [] };
-    return { ...input, [sessionField]: this.#sessions.get(this.#keyOf(call.node, caller)) ?? first };
+    const newSession: CallerSession = { caller: `user${caller}`, stage: 'new', tokens: {}, cookies: [] };
+    return { ...input, [sessionField]: this.#sessions.get(this.#keyOf(call.node, caller)) ?? newSession };
   }
 
-  /** Takes the report of an attempt. Returns its call once for each record of ids that it gave, with those as input. */
+  /**
+   * Records the session and ids that an attempt reports. Returns one copy of the call for each record of ids, with that
+   * record as its input.
+   */
   receive(attempt: string, { session, ids = [] }: CallerReport): NextCall[] {
     const call = this.#awaited.get(attempt);
     const traits = call && this.traitsOf(call);
@@ -129,21 +143,27 @@ export class Callers {
 
     const owner = traits.isShared ? everyone : callerOf(call);
     const parents = Object.fromEntries(traits.needs.map((field) => [field, call.input[field] as KeptValue]));
-    const records = ids.map((given) => ({ ...parents, ...given }));
+    const records = ids.map((reportedIds) => ({ ...parents, ...reportedIds }));
     // An update whose answer has another value for one of its ids, such as a new slug, has replaced that id.
     const isUpdate = traits.method === 'PUT' || traits.method === 'PATCH';
     if (isUpdate && records.length === 1 && !agree(records[0]!, parents)) {
-      this.#known = this.#known.filter((old) => !traits.needs.every((field) => old.ids[field] === parents[field]));
+      this.#idRecords = this.#idRecords.filter(
+        (old) => !traits.needs.every((field) => old.ids[field] === parents[field]),
+      );
     }
     for (const record of records) this.#remember({ owner, ids: record });
     return records.map((input) => ({ ...call, input }));
   }
 
-  #remember(added: Known): void {
+  /**
+   * Adds a record of ids. It replaces an agreeing record with the same owner and fields, or the oldest if they are too
+   * many.
+   */
+  #remember(added: IdRecord): void {
     const kind = kindOf(added);
-    const alike = this.#known.filter((other) => kindOf(other) === kind);
-    const dropped = alike.find(({ ids }) => agree(ids, added.ids)) ?? alike.at(-keptIdsMax);
-    this.#known = [...this.#known.filter((other) => other !== dropped), added];
+    const sameKindRecords = this.#idRecords.filter((other) => kindOf(other) === kind);
+    const dropped = sameKindRecords.find(({ ids }) => agree(ids, added.ids)) ?? sameKindRecords.at(-keptIdsMax);
+    this.#idRecords = [...this.#idRecords.filter((other) => other !== dropped), added];
   }
 
   /** Makes a caller log in before its next call. */
@@ -153,15 +173,15 @@ export class Callers {
     if (session?.stage === 'loggedIn') this.#sessions.set(key, { ...session, stage: 'signedUp' });
   }
 
-  /** Undefined while there is nothing to keep. */
+  /** The state for a checkpoint; undefined if it is empty. */
   save(): SavedCallers | undefined {
-    if (this.#sessions.size + this.#known.length + this.#awaited.size === 0) return undefined;
-    return { sessions: [...this.#sessions], known: this.#known, awaited: [...this.#awaited.values()] };
+    if (this.#sessions.size + this.#idRecords.length + this.#awaited.size === 0) return undefined;
+    return { sessions: [...this.#sessions], known: this.#idRecords, awaited: [...this.#awaited.values()] };
   }
 
   load(saved: SavedCallers | undefined): void {
     this.#sessions = new Map(saved?.sessions);
-    this.#known = saved?.known ?? [];
+    this.#idRecords = saved?.known ?? [];
     this.#awaited = new Map(saved?.awaited.map((call) => [call.id, call]));
   }
 }

@@ -1,4 +1,4 @@
-/** Sides of a network that cannot reach each other. */
+/** The fault `partition`, which divides the network into sides that cannot reach each other. */
 import * as Schema from 'effect/Schema';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -9,6 +9,7 @@ import { isObserver, selectorWordsOf, type SelectorWords } from '../selector-wor
 
 export interface PartitionEffect {
   readonly kind: 'partition';
+  /** If a node matches several sides, the last of these sides wins. */
   readonly sides: readonly Selection[];
   readonly forUs?: Micros;
 }
@@ -25,30 +26,35 @@ export const partition = defineFault({
   drawn: [{ name: 'partition', number: 5, begins: 'by observation too', draw: drawnPartition }],
 });
 
-/** Sides are drawn one after another and share no node; `rest` is resolved last. */
+/**
+ * Resolves the selectors in order, with `rest` last. A selector that picks nodes at random avoids the earlier sides.
+ */
 function readSides(words: readonly SelectorWords[], reader: FaultReader): Selection[] {
-  const taken = new Set<NodeId>();
+  const placedNodes = new Set<NodeId>();
   const sides: Selection[] = [];
-  const isRest = (side: SelectorWords): number => (side === 'rest' ? 1 : 0);
-  const restLast = [...words.entries()].sort(([a, left], [b, right]) => isRest(left) - isRest(right) || a - b);
-  for (const [index, side] of restLast) {
-    const selection = reader.select(side, [index], `side ${index}`, taken);
+  const restEntries = [...words.entries()].filter(([, side]) => side === 'rest');
+  const otherEntries = [...words.entries()].filter(([, side]) => side !== 'rest');
+  for (const [index, side] of [...otherEntries, ...restEntries]) {
+    const selection = reader.select(side, [index], `side ${index}`, placedNodes);
     const nodes = selection.kind === 'nodes' ? selection.nodes : [];
-    const twice = nodes.find((node) => taken.has(node));
-    if (twice !== undefined) reader.report([index], whyNotOnTwoSides(twice, sides, reader));
+    const nodeOnTwoSides = nodes.find((node) => placedNodes.has(node));
+    if (nodeOnTwoSides !== undefined) reader.report([index], whyNotOnTwoSides(nodeOnTwoSides, sides, reader));
     if (side === 'rest' && nodes.length === 0) {
       reader.report([index], 'matches nothing: the other sides hold every node');
     }
-    for (const node of reader.withMates(nodes)) taken.add(node);
+    for (const node of reader.withMates(nodes)) placedNodes.add(node);
     sides[index] = selection;
   }
   if (words.length < 2) reader.report([], 'expected at least two sides, such as [{worker: 0..9}, rest]');
   if (!words.includes('rest') || !sides.some(({ kind }) => kind === 'state')) return sides;
-  // The last side that names a node is its side, so a side by state takes its nodes from the rest before it.
-  return restLast.toSorted(([, left], [, right]) => isRest(right) - isRest(left)).map(([index]) => sides[index]!);
+  // `rest` goes first, so that a side that is selected by state at run time overrides it.
+  return [...restEntries, ...otherEntries].map(([index]) => sides[index]!);
 }
 
-/** The last side that names a node is its side, so the observer leaves any other side that has it. */
+/**
+ * Moves the side `observer` to the end, so that it overrides the other sides. The observer is the node whose
+ * observation triggers the fault.
+ */
 function withObserverLast(sides: readonly Selection[], reader: FaultReader): Selection[] {
   const observers = sides.filter(isObserver);
   if (observers.length > 1) reader.report([], 'the observer is on two sides');
@@ -63,34 +69,37 @@ function whyNotOnTwoSides(node: NodeId, sides: readonly Selection[], reader: Fau
 }
 
 /** The probability that another node joins an isolated node. */
-const companyChance = 0.2;
+const alsoIsolatedChance = 0.2;
 
-/** A victim selected by name may be isolated together with nodes of roles that have no limit. */
+/**
+ * Draws a partition for chaos. If the victims are known in advance, further nodes may be isolated with them, but only
+ * where `chaos.atOnce` does not limit how many nodes of their role may be faulty at once.
+ */
 function drawnPartition(
   { name, who }: DrawnStrike,
   field: ChaosField,
 ): { readonly sides: readonly Selection[] } | undefined {
-  const { draws, roles, struck } = field;
+  const { draws, roles, struck: candidates } = field;
   if (who.kind === 'state') {
-    // The last side that names a node is its side.
+    // The victims' side goes last, so that it overrides the far side.
     return { sides: [{ kind: 'nodes', nodes: farSideOf({ name, who }, field) }, who] };
   }
-  const free = new Set(roles.filter(({ atOnceMax }) => atOnceMax === Infinity).flatMap(({ nodes }) => nodes));
-  const limited = new Set(
+  const unlimitedNodes = new Set(roles.filter(({ atOnceMax }) => atOnceMax === Infinity).flatMap(({ nodes }) => nodes));
+  const limitedNodes = new Set(
     withMates(
-      struck.filter((node) => !free.has(node)),
+      candidates.filter((node) => !unlimitedNodes.has(node)),
       field,
     ),
   );
-  const company = new Set(
-    struck.filter((node) => !limited.has(node) && draws.chance(`${name} with ${node}`, companyChance)),
+  const alsoIsolated = new Set(
+    candidates.filter((node) => !limitedNodes.has(node) && draws.chance(`${name} with ${node}`, alsoIsolatedChance)),
   );
-  const side = struck.filter((node) => who.nodes.includes(node) || company.has(node));
-  const others = farSideOf({ name, who: { kind: 'nodes', nodes: side } }, field);
-  if (others.length === 0) return undefined;
+  const side = candidates.filter((node) => who.nodes.includes(node) || alsoIsolated.has(node));
+  const farSide = farSideOf({ name, who: { kind: 'nodes', nodes: side } }, field);
+  if (farSide.length === 0) return undefined;
   return {
     sides: [
-      { kind: 'nodes', nodes: others },
+      { kind: 'nodes', nodes: farSide },
       { kind: 'nodes', nodes: side },
     ],
   };

@@ -26,13 +26,16 @@ import type { Play } from './supervisor/play.ts';
 
 export interface LiveServices extends SystemServices {
   /**
-   * Starts what takes a node's frames in place of libp2p, except the local and carried ones. Undefined for a node that
-   * uses libp2p. Rejects with `NodeRefused`.
+   * Starts a transport that replaces libp2p for a node's frames, except for local and carried frames. Returns undefined
+   * for a node that uses libp2p. Rejects with `NodeRefused`.
    */
   readonly transport?: (request: TransportRequest) => Promise<Transport> | undefined;
   /** What `orrery deploy` adds for this scenario, if anything. Rejects with `SectionRefused`. */
   readonly deployed?: (request: DeploymentRequest) => Promise<SystemDeployment> | undefined;
-  /** Undefined for the carrier of another system. Rejects with `NodeRefused`. */
+  /**
+   * Sends a joining site's first question over a carrier. Returns undefined if the carrier belongs to another system.
+   * Rejects with `NodeRefused`.
+   */
   readonly askOverCarrier?: (contact: FirstContact) => Promise<AnswerOfPeer> | undefined;
   /**
    * Loads a node whose steward decides which scenarios it runs. Undefined if the network or the node is not this
@@ -43,7 +46,10 @@ export interface LiveServices extends SystemServices {
     request: NodeConfigurationRequest,
     options: LoadNodeOptions & { readonly membership: Membership; readonly deployed: LoadedScenario | undefined },
   ) => Promise<MemberLoaded | undefined>;
-  /** Judges the code of a scenario by its tree, before a node that may be a site imports any of that code. */
+  /**
+   * Decides from a scenario's syntax tree whether its code is approved, before a node that may be a site imports any of
+   * that code.
+   */
   readonly approveCode?: (
     node: NodeConfiguration & { readonly hasBuiltInName: boolean },
     root: SourceNode,
@@ -56,7 +62,10 @@ export interface LiveServices extends SystemServices {
   ) => Promise<NodeLoaded>;
   /** May watch and change a deployed node before it begins a scenario. Rejects with `NodeRefused`. */
   readonly extendPlay?: (play: Play) => Promise<PlayExtension | undefined>;
-  /** Keeps records beside those of one incarnation's actor (host-records.ts), in live runs too. */
+  /**
+   * Returns a watcher that stores further records beside the records of an incarnation's actor (host-records.ts). It
+   * applies in live runs too.
+   */
   readonly watchRecords?: (
     role: RoleDefinition,
     store: RecordStore,
@@ -65,33 +74,38 @@ export interface LiveServices extends SystemServices {
   readonly nodeFiles?: NodeFiles;
 }
 
-/** The names of what a system writes into a node's folder. */
+/** The names of the files and folders that a system writes into a node's folder. */
 export interface NodeFiles {
-  /** Archived when the node joins another network, which may use the names again. */
+  /** Files that are archived when the node joins another network, which may use the same names again. */
   readonly ofNetwork: readonly string[];
-  /** Archived when its id changes. */
+  /** Files that are archived when the node's id changes. */
   readonly ofMember: readonly string[];
-  /** They stay under every id. */
+  /** Files that stay in place when the node's id changes. */
   readonly kept: readonly string[];
-  /** Files that a backup takes as they are. Each is replaced as a whole when it changes, or only grows. */
+  /**
+   * Files that a backup copies as they are. Each is either replaced as a whole when it changes, or only appended to.
+   */
   readonly backedUp: readonly string[];
   /** Documents that the registrar signs, of which members keep a copy under the same name. */
   readonly signed?: readonly string[];
-  /** In a folder that the user shares, the paths under a name that are surely the node's; undefined for all. */
+  /**
+   * For a folder that also holds the user's files: the paths under `name` that certainly belong to the node. Undefined
+   * means that all of them do.
+   */
   readonly ownPathsUnder: (name: string, list: (path: string) => readonly string[]) => string[] | undefined;
 }
 
-/** What a system changes in a node's run in one scenario (supervisor/play.ts). */
+/** What a system changes in a *play*, which is a node's run in one scenario (supervisor/play.ts). */
 export interface PlayExtension {
   /** The node as it must run. */
   readonly loaded: LoadedNode;
-  /** Is called while the node's folder is still locked. */
+  /** Called when an incarnation has ended, while the node's folder is still locked. */
   readonly incarnationEnded: () => void;
   /** Whether the next incarnation must not begin with the data in `loaded`. Throws `NodeRefused`. */
   readonly isStale?: () => boolean;
   /** Renews a stale `loaded`. No incarnation runs then, and all tasks and programs of the node have ended. */
   readonly reload?: () => Promise<void>;
-  /** Takes each operation of the node's owner in place of the actor. `toActor` passes it on. */
+  /** Intercepts each operation that the node's owner calls. `toActor` passes the operation on to the actor. */
   readonly operate?: (
     name: string,
     input: ValueMap,
@@ -100,12 +114,12 @@ export interface PlayExtension {
   readonly close?: () => Promise<void>;
 }
 
-/** The roster's question of a site that `orrery node join` must carry to the registrar. */
+/** A site's first request to the registrar, which `orrery node join` must send over a carrier. */
 export interface FirstContact {
   readonly route: CarrierRoute;
   /** The site's carrier. */
   readonly mate: NodeId;
-  /** What libp2p would get. The only peer is the registrar. */
+  /** The options that libp2p would get. The only peer is the registrar. */
   readonly options: TransportOptions;
   readonly question: Value;
   readonly signal: AbortSignal;
@@ -119,7 +133,7 @@ export interface TransportRequest {
   readonly folder: string;
   readonly isDeployed: boolean;
   readonly host: TransportHost;
-  /** What libp2p would get. */
+  /** The options that libp2p would get. */
   readonly options: TransportOptions;
   /** For a transport that leaves some peers to libp2p. */
   readonly startLibp2p: (options: TransportOptions) => Promise<Transport>;
@@ -129,14 +143,17 @@ export interface DeploymentRequest {
   readonly scenario: ResolvedScenario;
   /** The seed of a node's key; undefined if a site keeps it. */
   readonly secretOf: (node: NodeId) => Uint8Array | undefined;
-  /** One of the `files` as the deployment's folder has it now. */
+  /** Reads the current text of one of the system's `files` from the deployment's folder. */
   readonly present: (name: string) => string | undefined;
 }
 
 export interface SystemDeployment {
   /** Texts by their names, which every node finds beside its scenario. They hold no secret. */
   readonly files: ReadonlyMap<string, string>;
-  /** Where its transports listen. Containers publish a port with `outside`: its node, and the host that others dial. */
+  /**
+   * The ports on which the system's transports listen. Containers publish a port that has `outside`, which names its
+   * node and the host that other nodes dial.
+   */
   readonly ports: readonly {
     readonly protocol: 'TCP' | 'UDP';
     readonly port: number;

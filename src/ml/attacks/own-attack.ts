@@ -1,4 +1,4 @@
-/** A user's attack in a TypeScript file: what it is given, and the checks of what it returns. */
+/** Runs an attack that a user wrote in a TypeScript file: builds its context, and checks the update that it returns. */
 import { TaskRefused } from '../../kernel/node/tasks.ts';
 import type { ModuleExports } from '../../kernel/user-code/modules.ts';
 import { callUser, describeValue, UserMistake } from '../../kernel/user-code/user-calls.ts';
@@ -9,27 +9,27 @@ import { rowsFactorMax } from './worst-case/plan.ts';
 export interface OwnAttackContext {
   /** The update that the attacker would send if it were honest. */
   readonly own: Float32Array;
-  /** The honest updates that it has overheard, at least one, in the order of their senders' ids. */
+  /** The honest updates that the attacker has overheard, in the order of their senders' ids. There is at least one. */
   readonly honest: Float32Array[];
-  /** The model that its training started from. */
+  /** The model from which the attacker's training started. */
   readonly weights: Float32Array;
   /** n: the workers of the round, attackers included. */
   readonly workers: number;
-  /** f: how many of them run this attack. */
+  /** f: how many of the workers run this attack. */
   readonly byzantine: number;
   /**
-   * Which of these f attackers this one is, from 0 in the order of their ids, so that they can play different parts. A run
-   * gives it from edition 7 on, and a context that a test builds may leave it out.
+   * This attacker's index among the f attackers, from 0 in the order of their ids, so that they can play different
+   * parts. A run provides it from edition 7 on, and a context that a test builds may leave it out.
    */
   readonly rank?: number;
   readonly round: number;
-  /** `options` of its entry under `wrap`. */
+  /** The `options` of the attack's entry under `wrap`. */
   readonly options: Readonly<Record<string, number | string | boolean>>;
   /** Uniform in [0, 1), from the training seed, the attacker and the round. */
   readonly random: () => number;
   /**
-   * What the rule would make of the honest updates if every attacker sent `forged`. A list of f forgeries gives each rank
-   * its own.
+   * Returns what the aggregation rule would compute from the honest updates if every attacker sent `forged`. A list of
+   * f forgeries gives one forgery to each rank.
    */
   tryRule(this: void, forged: AnyForgery | readonly AnyForgery[]): Float32Array;
 }
@@ -53,8 +53,8 @@ export type OwnAttack<Forgery extends AnyForgery = ArrayLike<number>> = (context
 export function findOwnAttack(file: string, exports: ModuleExports): OwnAttack<AnyForgery> {
   const attack = exports['attack'] ?? exports['default'];
   if (typeof attack === 'function') return attack as OwnAttack<AnyForgery>;
-  const found = Object.keys(exports).join(', ') || 'nothing';
-  throw new UserMistake(`${file} exports ${found}: expected "export function attack(context)"`);
+  const exportNames = Object.keys(exports).join(', ') || 'nothing';
+  throw new UserMistake(`${file} exports ${exportNames}: expected "export function attack(context)"`);
 }
 
 /** What the caller of an attack knows. */
@@ -67,19 +67,19 @@ export interface AttackInputs extends Omit<OwnAttackContext, 'honest' | 'tryRule
   readonly rehearse: Rehearsal | undefined;
 }
 
-const whereUnheard =
+const whenNothingIsOverheard =
   'it overhears none under secureAggregation, with patience: 0s, or in the sections asynchronous, swarm and gossip-averaging';
 
 /**
- * Calls the attack `title`. Throws `UserMistake` unless it returns an update, and `TaskRefused` if it needs honest
- * updates, of which none came in this round.
+ * Calls an attack, which errors name by `title`. Throws `UserMistake` unless the attack returns an update, and
+ * `TaskRefused` if it reads the honest updates although none arrived in this round.
  */
 export function runOwnAttack(title: string, attack: OwnAttack<AnyForgery>, inputs: AttackInputs): SentUpdate {
   const { own, honest, weights, workers, byzantine, round, options, random, rehearse, readRank } = inputs;
   const where = `${title}, in round ${round},`;
   let copies: Float32Array[] | undefined;
   const requireHonest = (): readonly Float32Array[] => {
-    if (honest === undefined) throw new UserMistake(`${where} needs honest updates, and ${whereUnheard}`);
+    if (honest === undefined) throw new UserMistake(`${where} needs honest updates, and ${whenNothingIsOverheard}`);
     if (honest.length === 0) throw new TaskRefused(`${title} needs honest updates, and knows none`);
     return honest;
   };
@@ -116,16 +116,17 @@ export function runOwnAttack(title: string, attack: OwnAttack<AnyForgery>, input
   return readRank === undefined && sent.rowsFactor !== 1 ? refuse('lies about its rows') : sent;
 }
 
+/** Checks the argument of `tryRule`, and returns one forgery for each attacker. */
 function checkTried(
   given: unknown,
   { dimensions, byzantine }: { readonly dimensions: number; readonly byzantine: number },
   subject: string,
 ): SentUpdate[] {
   if (!Array.isArray(given) || typeof given[0] !== 'object' || given[0] === null) {
-    const ofAll = checkForgery(given, dimensions, subject);
-    return Array.from({ length: byzantine }, () => ofAll);
+    const sharedForgery = checkForgery(given, dimensions, subject);
+    return Array.from({ length: byzantine }, () => sharedForgery);
   }
-  if (given.length === byzantine) return given.map((one) => checkForgery(one, dimensions, subject));
+  if (given.length === byzantine) return given.map((forgery) => checkForgery(forgery, dimensions, subject));
   throw new UserMistake(
     `${subject} a list of ${given.length} forgeries: expected one for each of ${byzantine} attackers`,
   );
@@ -135,9 +136,10 @@ function checkForgery(given: unknown, dimensions: number, subject: string): Sent
   if (typeof given !== 'object' || given === null || !('update' in given)) {
     return { update: checkUpdate(given, dimensions, subject), rowsFactor: 1 };
   }
-  const { update, rowsFactor, ...others } = given as Partial<ForgeryWithRows>;
-  const [other] = Object.keys(others);
-  if (other !== undefined) throw new UserMistake(`${subject} the field ${other}: expected { update, rowsFactor }`);
+  const { update, rowsFactor, ...unknownFields } = given as Partial<ForgeryWithRows>;
+  const [unknownField] = Object.keys(unknownFields);
+  if (unknownField !== undefined)
+    throw new UserMistake(`${subject} the field ${unknownField}: expected { update, rowsFactor }`);
   if (typeof rowsFactor !== 'number' || !(rowsFactor >= 0 && rowsFactor <= rowsFactorMax)) {
     const expected = `expected a number from 0 to ${rowsFactorMax}, by which the attacker's rows are multiplied`;
     throw new UserMistake(`${subject} ${describeValue(rowsFactor)} as rowsFactor: ${expected}`);
@@ -151,9 +153,11 @@ function checkUpdate(given: unknown, dimensions: number, subject: string): Float
     throw new UserMistake(`${subject} ${describeValue(given)}: ${expected}`);
   }
   if (given.length !== dimensions) throw new UserMistake(`${subject} ${given.length} values: ${expected}`);
-  const unfit = given.findIndex((value: unknown) => !Number.isFinite(value));
-  if (unfit < 0) return new Float32Array(given);
-  throw new UserMistake(`${subject} ${describeValue(given[unfit])} at coordinate ${unfit}: expected a finite number`);
+  const nonFiniteIndex = given.findIndex((value: unknown) => !Number.isFinite(value));
+  if (nonFiniteIndex < 0) return new Float32Array(given);
+  throw new UserMistake(
+    `${subject} ${describeValue(given[nonFiniteIndex])} at coordinate ${nonFiniteIndex}: expected a finite number`,
+  );
 }
 
 /** Turns the mistake of a user's attack into a result, so that it reaches the adversary from any thread. */

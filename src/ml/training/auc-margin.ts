@@ -1,12 +1,12 @@
 /**
- * How far the AUC that follows from groups of scores may be from the AUC of the rows themselves.
+ * Estimates how far the AUC that is computed from groups of scores may be from the AUC of the individual rows.
  *
- * A group states only the mean and the deviation of its scores, and many arrangements of its rows have those. The
- * margin tries the most uneven arrangements of each group, and sees how many pairs change their order. It adds these
- * errors by their squares, as independent errors add. Equal groups of different sites have been merged by then, and so
- * count as erring together.
+ * A group states only the mean and the deviation of its scores, and many arrangements of its rows fit these two
+ * numbers. The estimate tries the most uneven arrangements of each group, and counts the pairs of rows that change
+ * their order. It adds these errors in quadrature, as independent errors. Equal groups of different sites have already
+ * been merged, so their errors count as correlated.
  *
- * The margin is an estimate on the safe side, and no proven bound. A bound must assume that all groups err in the same
+ * The margin is a conservative estimate, not a proven bound. A bound must assume that all groups err in the same
  * direction, and is then more than twenty times the usual error.
  */
 import { addUp } from './held-out-sums.ts';
@@ -26,14 +26,14 @@ const safetyFactor = 3;
 /** The rows of one class, as groups in the order of their scores, and as they are placed for the AUC. */
 type ClassRows = { readonly groups: readonly ScoreGroup[]; readonly placed: readonly ScoreGroup[] };
 
-/** The rows that have a lower score, and half of those that have this one. */
+/** The number of rows with a lower score, plus half the number of rows with an equal score. */
 const rankAmong = ({ placed }: ClassRows, score: number): number =>
   placed.reduce((rank, [other, rows]) => rank + (rows * (1 + Math.sign(score - other))) / 2, 0);
 
-const sumRanks = (placed: readonly ScoreGroup[], others: ClassRows): number =>
-  addUp(placed.map(([score, rows]) => rows * rankAmong(others, score)));
+const sumRanks = (placed: readonly ScoreGroup[], otherClass: ClassRows): number =>
+  addUp(placed.map(([score, rows]) => rows * rankAmong(otherClass, score)));
 
-/** The two scores that give a group its mean and its deviation, if `lowerRows` of its rows have the lower one. */
+/** Splits a group into two scores that have the group's mean and deviation. `lowerRows` rows get the lower score. */
 function splitInTwo([score, rows, deviation]: ScoreGroup, lowerRows: number): ScoreGroup[] {
   const upperRows = rows - lowerRows;
   return [
@@ -48,20 +48,23 @@ const reachOf = ([, rows, deviation]: ScoreGroup): number => deviation * Math.sq
 const mayOverlap = (first: ScoreGroup, second: ScoreGroup): boolean =>
   Math.abs(first[0] - second[0]) <= reachOf(first) + reachOf(second);
 
-/** By how many pairs the arrangement of a group's rows may change the wins. `placed` is the assumed arrangement. */
-function estimateErrorOfSpread(group: ScoreGroup, placed: readonly ScoreGroup[], others: ClassRows): number {
+/**
+ * How many pairs may change their order with the arrangement of a group's rows. `placed` is the assumed arrangement.
+ */
+function estimateErrorOfSpread(group: ScoreGroup, placed: readonly ScoreGroup[], otherClass: ClassRows): number {
   const [, rows] = group;
-  const assumed = sumRanks(placed, others);
+  const assumed = sumRanks(placed, otherClass);
   const arrangements = [1, Math.floor(rows / 2), rows - 1].map((lowerRows) => splitInTwo(group, lowerRows));
-  const change = Math.max(...arrangements.map((arranged) => Math.abs(sumRanks(arranged, others) - assumed)));
-  // The rows of two groups may also pass each other only when both move.
-  const overlaps = others.groups.filter((other) => mayOverlap(group, other)).length;
+  const change = Math.max(...arrangements.map((arranged) => Math.abs(sumRanks(arranged, otherClass) - assumed)));
+  // Rows of two overlapping groups may also change their order only when both groups are rearranged.
+  const overlaps = otherClass.groups.filter((other) => mayOverlap(group, other)).length;
   return Math.sqrt(change * change + overlaps / 2);
 }
 
 /**
- * A group of two persons states no deviation. Its scores lie between the neighbouring groups of its site, which are
- * about as many places away as there are `sites`. Undefined if the class has too few groups to tell.
+ * Estimates the deviation of a group of two persons, which states none. The group's scores lie between the neighbouring
+ * groups of its site, which are about `sites` places away in the merged list. Returns undefined if the class has too
+ * few groups.
  */
 function assumeDeviationOfPair({ groups }: ClassRows, place: number, sites: number): number | undefined {
   const [score] = groups[place]!;
@@ -70,33 +73,46 @@ function assumeDeviationOfPair({ groups }: ClassRows, place: number, sites: numb
 }
 
 /** The most pairs that the absorbed rows of a tie can change. Their scores lie before the next tie of their class. */
-function boundErrorOfTie([score, rows]: ScoreGroup, own: ClassRows, others: ClassRows, sites: number): number {
-  const tiedScores = listTiedScores(own.groups);
+function boundErrorOfTie(
+  [score, rows]: ScoreGroup,
+  thisClass: ClassRows,
+  otherClass: ClassRows,
+  sites: number,
+): number {
+  const tiedScores = listTiedScores(thisClass.groups);
   const below = tiedScores.findLast((other) => other < score) ?? -Infinity;
   const above = tiedScores.find((other) => other > score) ?? Infinity;
-  const rank = rankAmong(others, score);
-  const passedRows = Math.max(rank - rankAmong(others, below), rankAmong(others, above) - rank);
+  const rank = rankAmong(otherClass, score);
+  const passedRows = Math.max(rank - rankAmong(otherClass, below), rankAmong(otherClass, above) - rank);
   return countAbsorbedRowsMax(rows, sites) * passedRows;
 }
 
-/** Under `groupMin: 1` most groups have one row, and a group of two is a tie. Under `groupMin: 2` most have two. */
+/**
+ * Whether a group of two rows may hold different scores. Under `groupMin: 1` most groups have one row, and a group of
+ * two is a tie. Under `groupMin: 2` most groups have two rows.
+ */
 function mayPairsDiffer(groups: readonly ScoreGroup[]): boolean {
   const countOfSize = (size: number): number => groups.filter(([, rows]) => rows === size).length;
   return countOfSize(2) > countOfSize(1);
 }
 
 /** The error of each group of one class, in pairs. */
-function listErrors(own: ClassRows, others: ClassRows, sites: number, tiedScores: readonly number[]): number[] {
-  const arePairsInDoubt = mayPairsDiffer([...own.groups, ...others.groups]);
-  return own.groups.map((group, place) => {
+function listErrors(
+  thisClass: ClassRows,
+  otherClass: ClassRows,
+  sites: number,
+  tiedScores: readonly number[],
+): number[] {
+  const arePairsInDoubt = mayPairsDiffer([...thisClass.groups, ...otherClass.groups]);
+  return thisClass.groups.map((group, place) => {
     const [score, rows, deviation] = group;
     if (rows === 1) return 0;
-    if (deviation > 0) return safetyFactor * estimateErrorOfSpread(group, placeRows(group, tiedScores), others);
-    if (rows > 2 || !arePairsInDoubt) return boundErrorOfTie(group, own, others, sites);
+    if (deviation > 0) return safetyFactor * estimateErrorOfSpread(group, placeRows(group, tiedScores), otherClass);
+    if (rows > 2 || !arePairsInDoubt) return boundErrorOfTie(group, thisClass, otherClass, sites);
 
-    const assumed = assumeDeviationOfPair(own, place, sites);
-    if (assumed === undefined) return countGroupedRows(others.groups);
-    return safetyFactor * estimateErrorOfSpread([score, rows, assumed], [group], others);
+    const assumed = assumeDeviationOfPair(thisClass, place, sites);
+    if (assumed === undefined) return countGroupedRows(otherClass.groups);
+    return safetyFactor * estimateErrorOfSpread([score, rows, assumed], [group], otherClass);
   });
 }
 

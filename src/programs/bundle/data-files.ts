@@ -1,17 +1,20 @@
-/** Reads the files that a program's `files` names. Run folders get copies of them, so nothing is taken by accident. */
+/**
+ * Reads the files that a program's option `files` names. Run folders get copies of these files, so secrets must not be
+ * included by accident.
+ */
 import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { isAbsolute, join, relative, resolve, sep } from 'node:path';
 import { groupDigits } from '../../kernel/text/plain-words.ts';
 import { programLimits } from '../limits.ts';
 import { simulatedPath } from './project.ts';
 
-/** Hidden files, packages and keys: these are taken only by their own names. */
+/** Hidden files, packages and keys. They are included only if `files` names them directly. */
 const leftOutPattern = /^\.|^node_modules$|^id_(?:rsa|dsa|ecdsa|ed25519)|\.(?:env|pem|key|p12|pfx|jks|keystore)$/iu;
 
 /** Whether a file of this name is left out of a folder or a pattern. */
 export const isLeftOut = (name: string): boolean => leftOutPattern.test(name);
 
-/** Links are not followed. */
+/** Yields all files below a folder, without following links. */
 function* filesBelow(folder: string): Generator<string> {
   const entries = readdirSync(folder, { withFileTypes: true }).filter(({ name }) => !isLeftOut(name));
   for (const entry of entries) {
@@ -20,28 +23,32 @@ function* filesBelow(folder: string): Generator<string> {
   }
 }
 
+/** The files that one entry of `files` names, or why the entry is invalid. */
 function filesAt(root: string, written: string): Iterable<string> | string {
   const path = resolve(root, written);
-  const inside = relative(root, path);
-  if (inside === '') return 'is the whole project: name its files or folders';
-  if (isAbsolute(inside) || inside.split(sep)[0] === '..') return `is outside of the project ${root}: copy it there`;
+  const relativePath = relative(root, path);
+  if (relativePath === '') return 'is the whole project: name its files or folders';
+  if (isAbsolute(relativePath) || relativePath.split(sep)[0] === '..')
+    return `is outside of the project ${root}: copy it there`;
   const status = statSync(path, { throwIfNoEntry: false });
   if (status?.isDirectory() === true) return filesBelow(path);
   return status?.isFile() === true ? [path] : `does not exist: paths begin at the project's folder, ${root}`;
 }
 
-/** Whether an entry of `files` lies below node_modules. An image has those among its packages. */
+/** Whether an entry of `files` is below node_modules. An image already has such files among its packages. */
 export const namesPackage = (written: string): boolean => /^(?:\.\/)?node_modules\/[^.]/u.test(written);
 
-/** The files of the project that `list` names. Its mistakes are reported when the files are read. */
+/**
+ * The files of the project that `list` names. Invalid entries are skipped here, and reported when the files are read.
+ */
 export function listDataFiles(root: string, list: readonly string[]): string[] {
-  const found = list
+  const pathsByEntry = list
     .filter((one) => !namesPackage(one) && existsSync(resolve(root, one)))
     .map((one) => filesAt(root, one));
-  return found.flatMap((paths) => (typeof paths === 'string' ? [] : [...paths])).sort();
+  return pathsByEntry.flatMap((paths) => (typeof paths === 'string' ? [] : [...paths])).sort();
 }
 
-function read(root: string, list: readonly string[], inputs: Set<string>): Record<string, string> | string {
+function readDataFiles(root: string, list: readonly string[], inputs: Set<string>): Record<string, string> | string {
   const { dataFilesMax, dataFileBytesMax } = programLimits;
   const sizes = new Map<string, number>();
   for (const written of list) {
@@ -60,15 +67,18 @@ function read(root: string, list: readonly string[], inputs: Set<string>): Recor
   return Object.fromEntries(paths.map((path) => [simulatedPath(root, path), readFileSync(path, 'base64')]));
 }
 
-/** The files as a bundle has them, or what is wrong, as the end of a sentence. They are added to `inputs`. */
+/**
+ * Returns the files as a bundle stores them, and adds their paths to `inputs`. On failure it returns the reason, as the
+ * end of a sentence.
+ */
 export function dataFilesOf(
   root: string,
   list: readonly string[],
   inputs: Set<string>,
 ): Record<string, string> | string {
-  let files: ReturnType<typeof read>;
+  let files: ReturnType<typeof readDataFiles>;
   try {
-    files = read(root, list, inputs);
+    files = readDataFiles(root, list, inputs);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
     files = (error as Error).message;

@@ -1,11 +1,14 @@
 /**
- * A caller's cookies for one service. All its nodes count as one site behind TLS, so `Domain` and `Secure` are ignored.
- * A cookie stays until the service removes it: a caller has no clock.
+ * A simulated caller's cookies for one service. All nodes of the service count as one site behind TLS, so `Domain` and
+ * `Secure` are ignored. A caller has no clock, so a cookie stays until the service removes it.
  */
 import type { Cookie } from '../../authoring/protocols/http-callers.ts';
 
 const cookiesMax = 180;
-/** Simulated clocks start on 1 January 2030, and may jump back into this year. */
+/**
+ * An `Expires` before this year removes a cookie. Simulated clocks start on 1 January 2030, and may jump back into
+ * 2029.
+ */
 const earliestYear = 2029;
 
 function splitPair(text: string): [name: string, value: string] {
@@ -20,22 +23,29 @@ export function setCookie(cookies: readonly Cookie[], header: string, requestPat
   const [pair, ...rest] = header.split(';').map(splitPair);
   const [name, value] = pair!;
   const attributes = new Map(rest.map(([key, text]) => [key.toLowerCase(), text]));
-  const stated = attributes.get('path') ?? '';
-  const path = stated.startsWith('/') ? stated : withoutQuery(requestPath).replace(/\/[^/]*$/u, '') || '/';
+  const pathAttribute = attributes.get('path') ?? '';
+  const path = pathAttribute.startsWith('/')
+    ? pathAttribute
+    : withoutQuery(requestPath).replace(/\/[^/]*$/u, '') || '/';
 
   const isExpired = attributes.has('max-age')
     ? Number(attributes.get('max-age')) <= 0
     : Number(/\d{4}/u.exec(attributes.get('expires') ?? '')?.[0]) < earliestYear;
-  const others = cookies.filter((other) => other.name !== name || other.path !== path);
-  return isExpired || value === '' ? others : [...others, { name, value, path }].slice(-cookiesMax);
+  const otherCookies = cookies.filter((other) => other.name !== name || other.path !== path);
+  return isExpired || value === '' ? otherCookies : [...otherCookies, { name, value, path }].slice(-cookiesMax);
 }
 
-/** The header `Cookie` of a request; empty if there is none. A cookie that the scenario has `written` wins. */
+/**
+ * The `Cookie` header of a request; empty without cookies. `written` is the scenario's own header, whose cookies win.
+ */
 export function writeCookies(cookies: readonly Cookie[], requestPath: string, written = ''): string {
-  const wanted = `${withoutQuery(requestPath)}/`;
-  const taken = new Set(written.split(';').map((pair) => splitPair(pair)[0]));
+  const requestDirectory = `${withoutQuery(requestPath)}/`;
+  const writtenNames = new Set(written.split(';').map((pair) => splitPair(pair)[0]));
   const pairs = cookies
-    .filter(({ name, path }) => !taken.has(name) && wanted.startsWith(path.endsWith('/') ? path : `${path}/`))
+    .filter(
+      ({ name, path }) =>
+        !writtenNames.has(name) && requestDirectory.startsWith(path.endsWith('/') ? path : `${path}/`),
+    )
     .sort((a, b) => b.path.length - a.path.length)
     .map(({ name, value }) => `${name}=${value}`);
   return [written, ...pairs].filter(Boolean).join('; ');

@@ -1,4 +1,7 @@
-/** What `why` learns of programs. One step may serve several requests, so it is divided into activities. */
+/**
+ * The types of what `orrery why` records about programs. One step of a program may serve several requests, so a step is
+ * divided into *activities*.
+ */
 import type { ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -15,7 +18,7 @@ export interface StepPlace {
 export interface Wait {
   readonly activity: Activity;
   readonly origin: Origin;
-  /** Grows with each wait of a run. */
+  /** A counter that orders all waits of a run. */
   readonly order: number;
   /** The waits whose end made this code run, the most direct first. */
   readonly earlier: readonly Wait[];
@@ -25,19 +28,21 @@ export interface Wait {
   readonly isSettlement?: true;
 }
 
-/** The writes in a row to one connection, or a datagram. */
+/** Consecutive writes to one connection, or one datagram. */
 export interface Write {
   readonly type: 'write';
   readonly activity: Activity;
-  /** Undefined on the loopback. */
+  /** The receiving node; undefined for a write to the loopback address. */
   readonly to: NodeId | undefined;
   span: Span;
   readonly wait: Wait | undefined;
-  /** The older promises that were settled when its answer was read, each with the number of its callback. */
+  /**
+   * The older promises that were settled when the answer to this write was read, each with the number of its callback.
+   */
   readonly settled: { readonly made: Wait; readonly turn: number }[];
-  /** Where its last byte arrived. */
+  /** The activity in which the write's last byte arrived. */
   receiver?: Activity;
-  /** The first write of the peer after that. */
+  /** The peer's first write after that arrival. */
   answer?: Write;
 }
 
@@ -47,7 +52,7 @@ export interface Statement {
   readonly activity: Activity;
   readonly text: string;
   readonly wait: Wait | undefined;
-  /** Absent if the process was stopped within it. */
+  /** Absent if the process was stopped during the statement. */
   result?: string;
 }
 
@@ -56,11 +61,11 @@ export interface FileCall {
   readonly type: 'file';
   readonly words: string;
   isDone: boolean;
-  /** Present if it destroyed the value that the failure names (erasures.ts). */
+  /** Present if the call destroyed the value that the failure names (erasures.ts). */
   erased?: { readonly value: string; readonly paths: readonly string[] };
 }
 
-/** What an activity did that can be seen from outside. */
+/** An effect of an activity that can be seen from outside the program. */
 export type Deed =
   | { readonly type: 'record'; readonly kind: string; readonly data: ValueMap }
   | { readonly type: 'answer'; readonly call: string }
@@ -73,27 +78,30 @@ export type Deed =
 export interface Request {
   /** Its path and query. */
   readonly target: string;
-  /** The step in which it came. */
+  /** The number of the step in which the request arrived. */
   readonly sequence: number;
 }
 
 /** A callback or a continuation, with the ticks and microtasks that follow from it alone. */
 export interface Activity extends StepPlace {
-  /** What it reacts to, as `a timer of Node fires`; empty for bytes, and where that says nothing. */
+  /**
+   * Describes the activity's input, such as `a timer of Node fires`. It is empty for bytes, and if there is nothing to
+   * say.
+   */
   readonly words: string;
-  /** The bytes that it reacts to. `from` is undefined on the loopback. */
+  /** The bytes to which the activity reacts. `from` is undefined if they came over the loopback address. */
   readonly received?: { readonly span: Span; readonly from: NodeId | undefined };
-  /** The name of the connection with whose end it begins, if its node had opened that. */
+  /** If the activity reacts to the end of a connection that its node had opened: the name of that connection. */
   readonly lostConnection?: string;
-  /** Whether it is worth telling even without deeds. */
+  /** Whether a story should show the activity even if it has no deeds. */
   isNotable: boolean;
-  /** What made it run: the sender of its bytes, the setter of its timer, or what settled its promise. */
+  /** The activity that made this activity run, by sending its bytes, setting its timer or settling its promise. */
   readonly trigger: Activity | undefined;
-  /** Where it began to wait. */
+  /** The activity in which the program began to wait for this one. */
   readonly waiter: Activity | undefined;
-  /** Earlier activities that had settled the promises that it awaits. */
+  /** Earlier activities that had already settled the promises that this activity awaits. */
   readonly sources: Set<Activity>;
-  /** The `await` or `then` in the program's own files at which it goes on, after an earlier step. */
+  /** The `await` or `then` in the program's own files at which the activity continues the work of an earlier step. */
   resumes: string | undefined;
   /** The request that it serves. */
   readonly request: Request | undefined;
@@ -104,16 +112,19 @@ export interface Activity extends StepPlace {
 
 const deedsMax = 32;
 
-/** An activity serves what its waiter served, or else its trigger on the same node. */
+/**
+ * Creates an activity. It inherits the request and call of its waiter, or else of its trigger if that is on the same
+ * node.
+ */
 export function newActivity(step: StepPlace, parts: Partial<Activity>): Activity {
   const { trigger, waiter } = parts;
-  const before = waiter ?? (trigger?.node === step.node ? trigger : undefined);
-  const inherited = { request: before?.request, call: before?.call };
-  const blank = { words: '', isNotable: false, resumes: undefined, sources: new Set<Activity>(), deeds: [] };
-  return { ...step, ...blank, ...inherited, trigger, waiter, ...parts };
+  const predecessor = waiter ?? (trigger?.node === step.node ? trigger : undefined);
+  const inherited = { request: predecessor?.request, call: predecessor?.call };
+  const defaults = { words: '', isNotable: false, resumes: undefined, sources: new Set<Activity>(), deeds: [] };
+  return { ...step, ...defaults, ...inherited, trigger, waiter, ...parts };
 }
 
-/** Keeps the latest deeds. */
+/** Adds a deed to an activity, which keeps only its latest `deedsMax` deeds. */
 export function addDeed({ deeds }: Activity, deed: Deed): void {
   if (deeds.push(deed) > deedsMax) deeds.shift();
 }

@@ -1,5 +1,6 @@
 /**
- * What a hunt of either kind says about the seeds of sections: which ones it has varied, and which it held constant.
+ * Describes for a hunt's report which seed keys of sections, such as the seed of a training, the hunt varied, and which
+ * it held constant.
  */
 import type { SearchOutcome } from '../../analysis/hunt/guided/outcome.ts';
 import { isVaryingSeed, listSeedKeys, youngerKey, type PlacedSeedKey } from '../../scenario/registry.ts';
@@ -8,7 +9,7 @@ import type { DigestFact } from './digest.ts';
 
 type Subject = Pick<SearchOutcome['subject'], 'root' | 'scenario' | 'registry'>;
 
-/** The keys that even seeds change. A key that the scenario writes keeps its value. */
+/** The keys that vary in runs with an even seed. A key that the scenario writes keeps its value. */
 function listVaried({ root, scenario, registry }: Subject): PlacedSeedKey[] {
   const node = nodeAt(root, [youngerKey('vary', registry)]);
   const paths = node?.kind === 'list' ? node.items.map(plainValue) : [];
@@ -19,13 +20,14 @@ function listVaried({ root, scenario, registry }: Subject): PlacedSeedKey[] {
 
 const describeKey = ({ decides, path }: PlacedSeedKey): string => `${decides} (${path})`;
 
-/** The lines `varied` and `constant`. `seeds` are those of a hunt of seeds; a guided hunt draws its own. */
+/** The report's lines `varied` and `constant`. `seeds` is undefined for a guided hunt, which draws its own seeds. */
 export function listSeedKeyFacts(subject: Subject, seeds?: readonly number[]): DigestFact[] {
   const { sections } = subject.scenario;
   const hasVaried = seeds?.some((seed) => seed !== 0 && isVaryingSeed(seed)) ?? true;
   const varied = hasVaried ? listVaried(subject) : [];
   const constant = listSeedKeys(sections, subject.registry).filter(
-    ({ section, path, isUsed }) => !varied.some((one) => one.path === path) && isUsed?.(sections[section]!) !== false,
+    ({ section, path, isUsed }) =>
+      !varied.some((variedKey) => variedKey.path === path) && isUsed?.(sections[section]!) !== false,
   );
   return [
     ...(varied.length > 0
@@ -37,7 +39,7 @@ export function listSeedKeyFacts(subject: Subject, seeds?: readonly number[]): D
   ];
 }
 
-/** A line with the values that a failed run had because of its seed; none if it had the usual ones. */
+/** A line with the values that a failed run had because of its seed. There is no line if the seed varied no key. */
 export function describeVariedRun(subject: Subject, seed: number): string[] {
   const values = isVaryingSeed(seed) ? listVaried(subject).map(({ path }) => `${path}=${seed}`) : [];
   return values.length === 0 ? [] : [`this run has ${values.join(' and ')}`];

@@ -1,4 +1,7 @@
-/** The table of what a model consists of, for a run's report, a hunt's page and the explorer. */
+/**
+ * Renders the factor with which each learner's update of each round entered a model, beside the factors in the run
+ * without faults. A run's report, a hunt's page and the explorer show this table.
+ */
 import { h, type JSX } from 'preact';
 import {
   describeRow,
@@ -29,34 +32,39 @@ export const contentsStyle = `
 }
 `;
 
-/** The table with its heading and its notes. Nothing unless the story has one. */
+/** The table with its heading and its notes. It renders nothing if the story has no table. */
 export function StoryContents({ table }: { readonly table: ContentsTable | undefined }): JSX.Element | null {
   if (table === undefined) return null;
-  const heads = ['round', '', ...table.columns].map((column) => h('th', { scope: 'col' }, column));
+  const headerCells = ['round', '', ...table.columns].map((column) => h('th', { scope: 'col' }, column));
   const rows = table.rows.map((row) => renderRow(table, row));
   return h(
     'div',
     { class: 'story-contents' },
     h('p', null, h('b', null, titleContents(table))),
-    rows.length > 0 && h('div', null, h('table', null, h('thead', null, h('tr', null, ...heads)), ...rows)),
+    rows.length > 0 && h('div', null, h('table', null, h('thead', null, h('tr', null, ...headerCells)), ...rows)),
     ...table.notes.map((note) => h('p', { class: 'story-note' }, note)),
   );
 }
 
+/** One row of factors. If they differ from the run without faults, the factors of that run follow in a second line. */
 function renderRow(table: ContentsTable, row: ContentsRow): JSX.Element {
   const differs = row.differingRounds > 0;
-  const usual = row.withoutFaults?.map(formatFactor);
-  const cells = (row.factors ?? []).map(formatFactor).map((text, column) => {
-    return h('td', null, usual === undefined || usual[column] === text ? text : h('b', null, text));
+  const faultFreeFactors = row.withoutFaults?.map(formatFactor);
+  const factorCells = (row.factors ?? []).map(formatFactor).map((text, column) => {
+    return h(
+      'td',
+      null,
+      faultFreeFactors === undefined || faultFreeFactors[column] === text ? text : h('b', null, text),
+    );
   });
   const rounds = differs ? h('b', null, `${nameRounds(row)} ≠`) : nameRounds(row);
   const colSpan = row.factors === null ? table.columns.length + 1 : undefined;
-  const own = [h('th', { scope: 'row' }, rounds), h('td', { class: 'words', colSpan }, describeRow(table, row))];
-  const second = usual && [
+  const labelCells = [h('th', { scope: 'row' }, rounds), h('td', { class: 'words', colSpan }, describeRow(table, row))];
+  const faultFreeCells = faultFreeFactors && [
     h('th', null),
     h('td', { class: 'words' }, 'without faults'),
-    ...usual.map((text) => h('td', { class: 'usual' }, text)),
+    ...faultFreeFactors.map((text) => h('td', { class: 'usual' }, text)),
   ];
-  const lines = [h('tr', null, ...own, ...cells), second && h('tr', null, ...second)];
+  const lines = [h('tr', null, ...labelCells, ...factorCells), faultFreeCells && h('tr', null, ...faultFreeCells)];
   return h('tbody', { class: differs ? 'differs' : undefined }, ...lines);
 }

@@ -1,9 +1,9 @@
 /**
- * Decides what happens to an existing run when a new one is written to the same path.
+ * Decides what happens to an existing run when a new run is written to the same path.
  *
  * A simulated run can be reproduced from its scenario and seed, so it may be replaced. Runs that cannot be reproduced
  * are kept: live runs, nondeterministic runs, and runs ended by a failure of the machine. A complete run is never
- * replaced by a partial one.
+ * replaced by a partial run.
  */
 import { existsSync, lstatSync, readFileSync, readdirSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -12,7 +12,9 @@ import { draftOf } from '../../platform/whole-file.ts';
 import { isLiveWorld } from '../../scenario/resolved.ts';
 import { parseVerdictFile, type VerdictFile } from './verdict-file.ts';
 
-/** What is known of a run by its folder; `unreadable` for a verdict of another version. */
+/**
+ * The verdict in a run's folder. It is `none` without a verdict file, and `unreadable` for a file of another version.
+ */
 export type StoredVerdict = VerdictFile | 'none' | 'unreadable';
 
 export function storedVerdict(folder: string): StoredVerdict {
@@ -22,31 +24,35 @@ export function storedVerdict(folder: string): StoredVerdict {
   return 'verdict' in parsed ? parsed.verdict : 'unreadable';
 }
 
-/** Whether a run is complete. An `invalid` one, which the machine could not execute, is not. */
-const isWhole = (run: VerdictFile): boolean => run.partial !== true && run.verdict !== 'invalid';
+/** Whether a run is complete. An `invalid` run, which the machine could not execute, counts as incomplete. */
+const isComplete = (run: VerdictFile): boolean => run.partial !== true && run.verdict !== 'invalid';
 
 /** Whether the same scenario, seed and code reproduce the run. */
 function isRepeatable({ world, verdict, findings }: VerdictFile): boolean {
   // A crash in a role's step names its node; any other crash is attributed to the machine.
-  const isOfMachine =
+  const isMachineFailure =
     verdict === 'crash' && findings.some((finding) => finding.class === 'crash' && finding.node === '');
-  return !isLiveWorld(world) && verdict !== 'nondeterministic' && !isOfMachine;
+  return !isLiveWorld(world) && verdict !== 'nondeterministic' && !isMachineFailure;
 }
 
 /**
- * The fate of the earlier run. `replaced`: it is removed. `before`: it is moved aside until the next such run replaces
- * it. `kept`: it is moved aside permanently. `stays`: it stays, and the new run is put next to it.
+ * What becomes of the earlier run:
+ *
+ * - `replaced`: it is removed.
+ * - `before`: it is moved aside, until the next run with this fate replaces it.
+ * - `kept`: it is moved aside permanently.
+ * - `stays`: it stays in place, and the new run is put next to it.
  */
 export type Fate = 'replaced' | 'before' | 'kept' | 'stays';
 
 /** Decides from the two verdicts what becomes of the earlier run in a folder when a new run ends. */
 export function fateOf(earlier: StoredVerdict, now: StoredVerdict): Fate {
   if (earlier === 'none') return 'replaced';
-  const isCutShort = typeof now === 'object' && !isWhole(now);
+  const isCutShort = typeof now === 'object' && !isComplete(now);
   if (earlier === 'unreadable') return isCutShort ? 'stays' : 'kept';
-  if (isWhole(earlier) && isCutShort) return 'stays';
+  if (isComplete(earlier) && isCutShort) return 'stays';
   if (typeof now !== 'object' || !isRepeatable(earlier)) return isSame(earlier, now) ? 'replaced' : 'kept';
-  if (!isWhole(earlier) || isSame(earlier, now)) return 'replaced';
+  if (!isComplete(earlier) || isSame(earlier, now)) return 'replaced';
   // Two differing runs with the same id show nondeterminism, which a rerun may not reproduce.
   return earlier.id === now.id && !isLiveWorld(now.world) ? 'kept' : 'before';
 }
@@ -64,7 +70,7 @@ export function fateOfFolder(earlier: string, now: string): Fate {
   return isChanged ? 'kept' : fateOf(before, after);
 }
 
-/** Whether a folder has another scenario than the new run, or more files in its subfolders. */
+/** Whether the folder `earlier` has another scenario than the new run in `now`, or further files in its subfolders. */
 function isChangedByUser(earlier: string, now: string): boolean {
   if (!existsSync(earlier)) return false;
   const [edited, written] = [earlier, now]
@@ -76,8 +82,8 @@ function isChangedByUser(earlier: string, now: string): boolean {
 }
 
 /**
- * Removes a folder. It is renamed first, because a kill may leave it half removed, and the rest would then look like
- * the user's own files.
+ * Removes a folder. The folder is renamed first, because a kill may leave it half removed, and the remaining files
+ * would then look like the user's own.
  */
 export function discard(folder: string): void {
   if (lstatSync(folder, { throwIfNoEntry: false }) === undefined) return;
@@ -98,45 +104,47 @@ function isSame(earlier: VerdictFile, now: StoredVerdict): boolean {
 }
 
 /**
- * A free path next to a run: `1-partial`, or `1-partial-2` if that is taken. A folder that `mayGo` accepts is removed
- * to free it.
+ * Returns a free path next to a run, such as `1-partial`, or `1-partial-2` if that is taken. An existing folder is
+ * removed to free its path if `mayRemove` accepts it.
  */
-export function placeBeside(path: string, word: string, mayGo: (folder: string) => boolean): string {
+export function placeBeside(path: string, word: string, mayRemove: (folder: string) => boolean): string {
   for (let number = 1; ; number += 1) {
     const place = number === 1 ? `${path}-${word}` : `${path}-${word}-${number}`;
     if (!existsSync(place)) return place;
-    if (!mayGo(place)) continue;
+    if (!mayRemove(place)) continue;
     orRefuse('replace', place, () => discard(place));
     return place;
   }
 }
 
 /** Whether a run that was moved aside may be replaced by the next such run. */
-export const mayGiveWay = (there: StoredVerdict): boolean => typeof there === 'object' && isRepeatable(there);
+export const mayGiveWay = (storedRun: StoredVerdict): boolean =>
+  typeof storedRun === 'object' && isRepeatable(storedRun);
 
 /** Whether a partial run may be replaced by the next partial run. */
-export const isRepeatablePart = (there: StoredVerdict): boolean => mayGiveWay(there) && !isWhole(there as VerdictFile);
+export const isRepeatablePart = (storedRun: StoredVerdict): boolean =>
+  mayGiveWay(storedRun) && !isComplete(storedRun as VerdictFile);
 
 const liveWord = 'live';
 
 /**
- * The folder of the newest live run of a scenario and seed, whether it has ended or not, and that of the next one:
- * `1-live-3`.
+ * The folders of the newest live run of a scenario and seed, which may still be running, and of the next live run. They
+ * have names such as `1-live-3`.
  */
 export function livePaths(path: string): { readonly newest: string | undefined; readonly next: string } {
   const folder = dirname(path);
   const names = existsSync(folder) ? orRefuse('read', folder, () => readdirSync(folder)) : [];
-  const begin = `${basename(path)}-${liveWord}-`;
+  const prefix = `${basename(path)}-${liveWord}-`;
   const numbers = names
-    .filter((one) => one.startsWith(begin))
-    .map((one) => Number.parseInt(one.slice(begin.length), 10) || 0);
-  const last = Math.max(0, ...numbers);
+    .filter((one) => one.startsWith(prefix))
+    .map((one) => Number.parseInt(one.slice(prefix.length), 10) || 0);
+  const highestNumber = Math.max(0, ...numbers);
   const numbered = (number: number): string => `${path}-${liveWord}-${number}`;
-  return { newest: last === 0 ? undefined : numbered(last), next: numbered(last + 1) };
+  return { newest: highestNumber === 0 ? undefined : numbered(highestNumber), next: numbered(highestNumber + 1) };
 }
 
-/** Whether a link at a run's path leads to a live run beside it, as Orrery makes them. */
+/** Whether `target`, the target of a link at a run's path, has the name of a live run beside that path. */
 export function leadsToLiveRun(path: string, target: string): boolean {
-  const begin = `${basename(path)}-${liveWord}-`;
-  return target.startsWith(begin) && /^\d+$/u.test(target.slice(begin.length));
+  const prefix = `${basename(path)}-${liveWord}-`;
+  return target.startsWith(prefix) && /^\d+$/u.test(target.slice(prefix.length));
 }

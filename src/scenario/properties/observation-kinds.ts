@@ -4,12 +4,12 @@
  * A role need not declare what it records, and a property may watch an undeclared kind. So an undeclared kind is
  * refused only in these cases.
  *
- * A *watched* kind is refused if it looks like a typo of a declared one. It is also refused if the code of the
+ * A *watched* kind is refused if it looks like a typo of a declared kind. It is also refused if the code of the
  * scenario's roles neither mentions it elsewhere nor computes any kind, because nothing can record it then. Invariants
  * are an exception: they come with every role of their protocol, and a role outside the scenario may record what they
- * watch. That is only reported.
+ * watch. Such a kind is reported, but not refused.
  *
- * A *recorded* kind is refused if it looks like a typo of one that a property or a measure waits for.
+ * A *recorded* kind is refused if it looks like a typo of a kind that a property or a measure waits for.
  *
  * A property written with `on` and no protocol has a stricter rule: a role must declare each kind, or a program print
  * it.
@@ -25,13 +25,13 @@ import { nearestWord } from '../nearest-word.ts';
 import type { Registry } from '../registry.ts';
 import { unprintedWords } from '../resolve-context.ts';
 
-/** What looks at observations, and the kinds that it looks at. */
+/** A property or a measure, and the kinds of observation that it reads. */
 interface Reader {
   readonly what: 'expectation' | 'measure';
   readonly name: string;
   readonly isInvariant: boolean;
   readonly kinds: readonly string[];
-  /** Those of `kinds` for which a property names no protocol. */
+  /** The members of `kinds` for which the property names no protocol. */
   readonly undeclared?: readonly string[];
 }
 
@@ -43,7 +43,7 @@ const readerOf = ({ name, watches, watchesUndeclared = [] }: Property, isInvaria
   undeclared: watchesUndeclared,
 });
 
-/** A role, or a file of properties in the form of one. */
+/** A role, or a file of properties that is treated as a role. */
 type ReaderOwner = Pick<RoleDefinition, 'protocols' | 'invariants' | 'phrases' | 'measures' | 'isProgram'>;
 
 function readersOf(role: ReaderOwner): Reader[] {
@@ -54,26 +54,26 @@ function readersOf(role: ReaderOwner): Reader[] {
   ]);
 }
 
-/** A kind that is looked at and cannot come, as a sentence that follows the name of the role's file. */
+/** A watched kind that cannot occur. `message` is worded to follow the name of the role's file. */
 export interface UnknownKind {
   readonly message: string;
   readonly nearest: string | undefined;
-  /** Whether it is surely a mistake. */
+  /** Whether the kind is certainly a mistake. */
   readonly isWrong: boolean;
 }
 
-/** What is known where a role is checked against the observations of its scenario. */
+/** What is known of a scenario's observations when one of its roles is checked. */
 export interface KindsKnown {
   /** All kinds that roles declare. */
   readonly declared: readonly string[];
-  /** Names of phrases and measures that the scenario asks for; invariants hold without that. */
+  /** The names of the properties and measures that the scenario asks for. Invariants apply without being named. */
   readonly asked: ReadonlySet<string>;
-  /** The code of the scenario's own roles; undefined where it is not at hand, or not all of it. */
+  /** The source code of the scenario's own roles; undefined unless all of it is available. */
   readonly texts: () => readonly string[] | undefined;
   readonly printed: readonly PrintedKinds[];
 }
 
-/** The kinds that something of a role is judged by and that cannot come. */
+/** Yields the kinds that a role's properties or measures watch, but that cannot occur. */
 export function* unknownKindsOf(
   role: ReaderOwner,
   { declared, asked, texts, printed }: KindsKnown,
@@ -82,11 +82,11 @@ export function* unknownKindsOf(
     if (!isInvariant && !asked.has(name)) continue;
     for (const kind of kinds) {
       if (declared.includes(kind) || Object.hasOwn(worldKinds, kind)) continue;
-      const isOfWorld = isWorldKind(kind);
+      const comesFromWorld = isWorldKind(kind);
       const subject = `the ${what} "${name}" ${what === 'expectation' ? 'watches' : 'reads'} "${kind}"`;
-      if (printed.some((some) => some.has(kind))) continue;
-      if (!isOfWorld && role.isProgram === true) {
-        const nearest = nearestWord(kind, [...declared, ...printed.flatMap((some) => some.near(kind))]);
+      if (printed.some((printedKinds) => printedKinds.has(kind))) continue;
+      if (!comesFromWorld && role.isProgram === true) {
+        const nearest = nearestWord(kind, [...declared, ...printed.flatMap((printedKinds) => printedKinds.near(kind))]);
         yield { message: `${subject}, but ${unprintedWords}`, isWrong: true, nearest };
         continue;
       }
@@ -95,75 +95,80 @@ export function* unknownKindsOf(
         yield { message, isWrong: true, nearest: nearestWord(kind, declared) };
         continue;
       }
-      if (!isOfWorld && mayBeRecorded(kind, declared, texts())) continue;
-      const reason = isOfWorld
+      if (!comesFromWorld && mayBeRecorded(kind, declared, texts())) continue;
+      const reason = comesFromWorld
         ? 'which no world observes: `orrery doctor --properties` lists what worlds do'
         : 'which no role declares under "records"';
       const message = `${subject}, ${reason}`;
-      const isWrong = isOfWorld || !isInvariant || declared.some((right) => mayMean(kind, right));
+      const isWrong = comesFromWorld || !isInvariant || declared.some((declaredKind) => mayMean(kind, declaredKind));
       yield {
         message,
         isWrong,
-        nearest: isWrong ? nearestWord(kind, isOfWorld ? Object.keys(worldKinds) : declared) : undefined,
+        nearest: isWrong ? nearestWord(kind, comesFromWorld ? Object.keys(worldKinds) : declared) : undefined,
       };
     }
   }
 }
 
-/** Where a text names kinds to look at, and not to record: lists of properties, and measures. */
-const lookedAtPattern = /\bwatches\s*:\s*\[[^\]]*\]|\bkind\s*:\s*(['"`])[^'"`\n]*\1\s*,\s*field\b/gu;
+/**
+ * Matches the places where source code names kinds to read and not to record: a property's `watches`, and a measure's
+ * `kind`.
+ */
+const readKindsPattern = /\bwatches\s*:\s*\[[^\]]*\]|\bkind\s*:\s*(['"`])[^'"`\n]*\1\s*,\s*field\b/gu;
 
 /**
- * Where a kind is observed whose name is computed: `observe(kindOf(round), …)`. A property's method `observe(…) {` is
- * no such call.
+ * Matches a call that observes a kind with a computed name, such as `observe(kindOf(round), …)`. It does not match the
+ * declaration of a property's method `observe(…) {`.
  */
-const workedOutPattern = /\b(?:record|observe(?!\([^()]*\)\s*(?::\s*\w+\s*)?\{))\(\s*(?!\s|(['"])[^'"\n]*\1|`[^`$]*`)/u;
+const computedKindPattern =
+  /\b(?:record|observe(?!\([^()]*\)\s*(?::\s*\w+\s*)?\{))\(\s*(?!\s|(['"])[^'"\n]*\1|`[^`$]*`)/u;
 
-/** Where a kind is recorded by its name. */
+/** Matches a call that records a kind by a literal name. */
 const recordedPattern = /\b(?:record|observe)\(\s*(['"`])(?<kind>[^'"`\n]*)\1/gu;
 
 function mayBeRecorded(kind: string, declared: readonly string[], texts: readonly string[] | undefined): boolean {
-  const isMisspelt = declared.some((right) => looksLike(kind, right));
+  const isMisspelt = declared.some((declaredKind) => looksLike(kind, declaredKind));
   if (texts === undefined) return !isMisspelt;
   const quoted = ["'", '"', '`'].map((quote) => `${quote}${kind}${quote}`);
-  const others = texts.map((text) => text.replaceAll(lookedAtPattern, ''));
-  const recorded = others.flatMap((text) =>
+  const textsWithoutReads = texts.map((text) => text.replaceAll(readKindsPattern, ''));
+  const recorded = textsWithoutReads.flatMap((text) =>
     Array.from(text.matchAll(recordedPattern), ({ groups }) => groups!['kind']!),
   );
   if (recorded.includes(kind)) return true;
   return (
-    !isMisspelt && others.some((text) => workedOutPattern.test(text) || quoted.some((word) => text.includes(word)))
+    !isMisspelt &&
+    textsWithoutReads.some((text) => computedKindPattern.test(text) || quoted.some((word) => text.includes(word)))
   );
 }
 
 /** Follows what the nodes of a run record, and finds misspelt kinds. */
 export class RecordedKinds {
   readonly findings: Finding[] = [];
-  readonly #known: Set<string>;
-  readonly #awaited: readonly string[];
+  readonly #knownKinds: Set<string>;
+  readonly #awaitedKinds: readonly string[];
   readonly #files: Readonly<Record<string, string>>;
   readonly #roles: Registry['roles'];
 
-  /** `vocabulary` is that of the run; `files` are those of its own roles, by name. */
+  /** `vocabulary` is the run's registry, and `files` has the paths of the scenario's own roles, by role. */
   constructor(vocabulary: Registry, files: Readonly<Record<string, string>>) {
     const awaited = new Set(
       [...vocabulary.roles.values()].flatMap((role) => readersOf(role).flatMap(({ kinds }) => kinds)),
     );
-    this.#awaited = [...awaited];
-    this.#known = new Set([...vocabulary.records.keys(), ...awaited]);
+    this.#awaitedKinds = [...awaited];
+    this.#knownKinds = new Set([...vocabulary.records.keys(), ...awaited]);
     this.#files = files;
     this.#roles = vocabulary.roles;
   }
 
   observe({ kind, role, node, at, sequence }: Observation): void {
-    if (this.#known.has(kind) || isWorldKind(kind)) return;
-    // A program cannot declare a kind. What is waited for has been found in its code.
+    if (this.#knownKinds.has(kind) || isWorldKind(kind)) return;
+    // A program cannot declare kinds. The awaited kinds have already been found in its code.
     if (this.#roles.get(role)?.isProgram === true) return;
-    this.#known.add(kind);
-    const meant = this.#awaited.find((awaited) => looksLike(kind, awaited));
-    if (meant === undefined) return;
-    const who = this.#files[role] ?? `the role ${role}`;
-    const message = `${who} records "${kind}", which it does not declare, and "${meant}" is waited for: correct the name, or declare it`;
+    this.#knownKinds.add(kind);
+    const intendedKind = this.#awaitedKinds.find((awaited) => looksLike(kind, awaited));
+    if (intendedKind === undefined) return;
+    const recorder = this.#files[role] ?? `the role ${role}`;
+    const message = `${recorder} records "${kind}", which it does not declare, and "${intendedKind}" is waited for: correct the name, or declare it`;
     this.findings.push({ class: 'invalid', property: '', at, node, event: sequence, message, facts: [] });
   }
 }

@@ -27,7 +27,7 @@ import type { ResolvedScenario } from '../resolved.ts';
 import { checkImports } from './approved-code.ts';
 import { fileNear, importWords } from './import-words.ts';
 import { findMovedModules } from './moved-modules.ts';
-import { addressOfStored } from './stored-role-imports.ts';
+import { urlOfStored } from './stored-role-imports.ts';
 import {
   filesNamedBy,
   isInside,
@@ -217,7 +217,7 @@ function moduleAt(path: string): FoundModule | undefined {
   const digest = toHex(roleFileDigest(file));
   const isAsImported = (importedDigests.get(file) ?? digest) === digest;
   if (stored !== undefined && (file === path || !isAsImported)) {
-    return { file: path, address: addressOfStored(path, stored) };
+    return { file: path, address: urlOfStored(path, stored) };
   }
   return isAsImported ? { file, address: pathToFileURL(file).href, digest } : undefined;
 }

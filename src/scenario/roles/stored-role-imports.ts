@@ -1,9 +1,15 @@
 /**
- * Imports copies of role files (stored-roles.ts) in a place where their project is not.
+ * Imports the copies of role files that a run folder keeps (stored-roles.ts), outside their original project.
  *
- * What a copy imports by path is another copy, a module of Orrery, or still stands where it stood. Packages come from
- * the folders around the copy, from where the original stood, or from beside Orrery; those that Orrery shares with its
- * roles are always its own, since what two copies of a library make does not fit together.
+ * A resolve hook looks for a file that a copy imports by path in this order:
+ *
+ * 1. among the other copies;
+ * 2. among Orrery's modules;
+ * 3. in the original project.
+ *
+ * It looks for a package around the copy, then around the original file, and then around Orrery. For the libraries that
+ * Orrery shares with roles it looks around Orrery first, because objects from two instances of a library are
+ * incompatible.
  */
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -14,17 +20,20 @@ import { sha256Node } from '../../platform/sha256.ts';
 import { exportOfOrrery, orreryModule, resolveOwn, type ResolveHook } from './moved-modules.ts';
 import { isInside, type StoredRoles } from './stored-roles.ts';
 
-/** Copies whose modules were asked for, by the text behind their addresses. */
-const known = new Map<string, StoredRoles>();
+/** The folders of copies that are in use, by the `?run=` tag in the URLs of their modules. */
+const storedRolesByTag = new Map<string, StoredRoles>();
 
-const parameter = 'run';
+const tagParameter = 'run';
 
-/** The address of a copy. Another run may take the place of this one, and its modules are others then. */
-export function addressOfStored(path: string, stored: StoredRoles): string {
+/**
+ * The URL from which to import a copy. Node caches modules by URL, and another run may overwrite the folder, so the URL
+ * carries a digest of the folder.
+ */
+export function urlOfStored(path: string, stored: StoredRoles): string {
   const tag = digestOf(stored.folder);
-  if (known.size === 0) registerHooks({ resolve: resolveHook });
-  known.set(tag, stored);
-  return `${pathToFileURL(path).href}?${parameter}=${tag}`;
+  if (storedRolesByTag.size === 0) registerHooks({ resolve: resolveHook });
+  storedRolesByTag.set(tag, stored);
+  return `${pathToFileURL(path).href}?${tagParameter}=${tag}`;
 }
 
 function digestOf(folder: string): string {
@@ -35,42 +44,48 @@ function digestOf(folder: string): string {
 
 const resolveHook: ResolveHook = (specifier, context, next) => {
   const parent = context.parentURL?.startsWith('file:') === true ? new URL(context.parentURL) : undefined;
-  const tag = parent?.searchParams.get(parameter) ?? '';
-  const stored = known.get(tag);
+  const tag = parent?.searchParams.get(tagParameter) ?? '';
+  const stored = storedRolesByTag.get(tag);
   if (parent === undefined || stored === undefined || specifier.startsWith('node:')) return next(specifier, context);
-  const inside = (file: string): ReturnType<ResolveHook> =>
-    next(`${pathToFileURL(file).href}?${parameter}=${tag}`, context);
-  if (!/^(?:\.{0,2}\/|file:)/u.test(specifier)) {
+  const resolveCopy = (file: string): ReturnType<ResolveHook> =>
+    next(`${pathToFileURL(file).href}?${tagParameter}=${tag}`, context);
+  const isPackage = !/^(?:\.{0,2}\/|file:)/u.test(specifier);
+  if (isPackage) {
     return resolvePackage(specifier, context, next, originalUrl(fileURLToPath(parent), stored));
   }
   const path = fileURLToPath(new URL(specifier, parent));
-  if (isInside(stored.folder, path) && existsSync(path)) return inside(path);
-  const own = isInside(stored.source, path) ? orreryModule(relative(stored.source, path)) : undefined;
-  if (own !== undefined) return resolveOwn(own, context, next);
-  const original = join(stored.from, relative(stored.folder, path));
-  return next(existsSync(original) ? pathToFileURL(original).href : specifier, context);
+  if (isInside(stored.folder, path) && existsSync(path)) return resolveCopy(path);
+  const moduleOfOrrery = isInside(stored.source, path) ? orreryModule(relative(stored.source, path)) : undefined;
+  if (moduleOfOrrery !== undefined) return resolveOwn(moduleOfOrrery, context, next);
+  const originalPath = join(stored.from, relative(stored.folder, path));
+  return next(existsSync(originalPath) ? pathToFileURL(originalPath).href : specifier, context);
 };
 
 const originalUrl = (copy: string, { folder, from }: StoredRoles): string =>
   pathToFileURL(join(from, relative(folder, copy))).href;
 
 /** Packages whose values roles hand to Orrery. */
-const shared = /^(?:effect|xstate|fast-check)(?:\/|$)/u;
+const sharedPackages = /^(?:effect|xstate|fast-check)(?:\/|$)/u;
 
 function resolvePackage(
-  ...[specifier, context, next, original]: [...Parameters<ResolveHook>, string]
+  specifier: string,
+  context: Parameters<ResolveHook>[1],
+  next: Parameters<ResolveHook>[2],
+  originalFileUrl: string,
 ): ReturnType<ResolveHook> {
-  const own = exportOfOrrery(specifier);
-  if (own !== undefined) return resolveOwn(own, context, next);
-  const here = import.meta.url;
-  const parents = shared.test(specifier) ? [here, context.parentURL, original] : [context.parentURL, original, here];
-  let refusal: unknown;
+  const moduleOfOrrery = exportOfOrrery(specifier);
+  if (moduleOfOrrery !== undefined) return resolveOwn(moduleOfOrrery, context, next);
+  const orreryUrl = import.meta.url;
+  const parents = sharedPackages.test(specifier)
+    ? [orreryUrl, context.parentURL, originalFileUrl]
+    : [context.parentURL, originalFileUrl, orreryUrl];
+  let firstError: unknown;
   for (const parentURL of parents) {
     try {
       return next(specifier, { ...context, parentURL });
     } catch (error) {
-      refusal ??= error;
+      firstError ??= error;
     }
   }
-  throw refusal;
+  throw firstError;
 }

@@ -38,13 +38,13 @@ export interface InvitedNetwork extends FirstRoster {
   readonly placing: Placing;
   /** What the first roster says of a founder's machine. */
   readonly placeOf: (founder: NodeId) => { readonly isDialled: boolean; readonly beside?: NodeId };
-  /** The machines of `invited`, and those that come later. */
+  /** The sites of `invited`, and the sites that are invited later. */
   readonly sites: readonly InvitedSite[];
-  /** The sites that wait for a call of `roster.join`. Any other joins as soon as it has an invitation. */
+  /** The sites that wait for a call of `roster.join`. Every other site joins as soon as it has an invitation. */
   readonly joinsOnCall: readonly NodeId[];
   /** Carriers, their relays and proxies. They run before their site has joined, and the roster stops none of their frames. */
   readonly relays: ReadonlySet<NodeId>;
-  /** What a scenario may call at any node. */
+  /** The operations that a scenario may call at any node. */
   readonly operations: OperationDefinitions;
   readonly superviseWork?: ((supervisor: SimSupervisor) => SupervisedWork) | undefined;
 }
@@ -61,33 +61,39 @@ export interface SupervisorParts extends LifecycleParts {
   };
 }
 
-/** The supervisor's side of a `StewardExtension`, such as the queue of trainings. Its ids are those of nodes. */
+/**
+ * The supervisor's side of a `StewardExtension`, such as the queue of trainings. It takes the ids of nodes, not of
+ * their stewards.
+ */
 export interface SupervisedWork {
   /** Whether the registrar has work left. */
   readonly isPending: boolean;
-  /** Whether only this part starts the node. */
+  /** Whether this extension alone starts the node. */
   controls(node: NodeId): boolean;
-  /** Whether an order takes time, so that later ones may overtake it. */
+  /** Whether an order takes time, so that later orders may overtake it. */
   isSlow(task: string): boolean;
   /** Whether an operation has the same effect if it is called twice. */
   isRepeatable(operation: string): boolean;
   /** Gives the result of an order, or undefined to answer it later. */
   carryOut(node: NodeId, order: ComputeCommand): Value | undefined;
-  /** Answers a call that is meant for a node's owner; undefined if it is meant for the steward. */
+  /** Answers a call that is meant for a node's owner. Returns undefined if the call is meant for the steward. */
   callOwner(node: NodeId, operation: OwnerOperation): OperationOutcome | undefined;
-  /** A new incarnation of the node's steward begins, which has given no orders. */
+  /** Called when a new incarnation of the node's steward begins, before it has given any order. */
   stewardStarts(node: NodeId): void;
-  /** What `rosterChanged` tells the node's actor of decliners, if anything. */
+  /** The decliners that the event `rosterChanged` reports to the node's actor, if any. */
   declinersFor(node: NodeId): readonly NodeId[] | undefined;
-  /** A node or its steward has observed something. */
+  /** Called when a node or its steward has made an observation. */
   observed(node: NodeId, kind: string, data: ValueMap): void;
-  /** The node's actor has reached its end. */
+  /** Called when the node's actor has finished. */
   finished(node: NodeId): void;
   backUp(node: NodeId, fault: string): void;
   restore(node: NodeId, fault: string): void;
-  /** The nodes that are awaited until a deadline, each with a value that keeps changing. Such a run has not stalled. */
+  /**
+   * The nodes that are awaited until a deadline. Each comes with a value that keeps changing, so that the run does not
+   * count as stalled.
+   */
   listTimedWaits(): (readonly [NodeId, ValueMap])[];
-  /** What a running member lacks, as the end of a sentence; undefined if nothing. */
+  /** What a running member still lacks, as the end of a sentence; undefined if it lacks nothing. */
   describeLag(node: NodeId): string | undefined;
   save(): Value;
   load(saved: Value): void;

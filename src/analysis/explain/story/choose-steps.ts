@@ -3,7 +3,7 @@ import type { Value } from '../../../kernel/codec.ts';
 import type { Micros } from '../../../kernel/time.ts';
 import { causalPast, directCauses } from '../causal-past.ts';
 import type { CausalSlice } from '../causal-slice.ts';
-import { isOfRecovery } from '../focus.ts';
+import { isRecoveryFinding } from '../focus.ts';
 import type { Disputed, Evidence } from './disputed.ts';
 import type { FaultImpact } from './fault-moments.ts';
 import { rankOf, type Reason, type StepRemark } from './moments.ts';
@@ -58,7 +58,7 @@ export function chooseSteps(material: Material): Map<number, Reason> {
   const begin = [...main, ...hits].reduce((first, { at }) => Math.min(first, at), Infinity);
   take(causesOf([...chosen], material));
   take(repeatedRequests(material));
-  if (isOfRecovery(material.finding)) take(findLastChanges(material));
+  if (isRecoveryFinding(material.finding)) take(findLastChanges(material));
   take(stepsOfSlice(material));
   take(rareSteps(material, begin));
   return chosen;

@@ -10,7 +10,7 @@ import { leavesOfChange } from './disputed.ts';
 import type { ValueHistory } from './ignored-arrivals.ts';
 import type { StepRemark } from './moments.ts';
 import { isGain, type Move } from './moves.ts';
-import { fewOf } from './step-moments.ts';
+import { formatShortList } from './step-moments.ts';
 import type { FullStep, Said } from './step-watch.ts';
 
 /** The sends that are told for one lost value, or for the other losses of one restart. */
@@ -28,7 +28,7 @@ const listOutputs = ({ sent, observed }: FullStep): Said[] => [
 function describeOutputs(outputs: readonly Said[]): string {
   const kinds = outputs.map(({ kind }) => kind).filter((kind) => kind !== endedKind);
   const answers = kinds.length < outputs.length ? ['ANSWERS'] : [];
-  return [...answers, ...(kinds.length > 0 ? [`SENDS ${fewOf(kinds)}`] : [])].join(' and ');
+  return [...answers, ...(kinds.length > 0 ? [`SENDS ${formatShortList(kinds)}`] : [])].join(' and ');
 }
 
 /** Remarks on the early sends before each restart. `blamed` are the restarts after faults that the failure needs. */
@@ -136,7 +136,7 @@ function remarkOnOutputs(step: FullStep, unsaved: readonly string[]): StepRemark
     {
       sequence: step.sequence,
       reason: 'value',
-      words: `${describeOutputs(outputs)} before its save of ${fewOf(unsaved)}`,
+      words: `${describeOutputs(outputs)} before its save of ${formatShortList(unsaved)}`,
     },
   ];
 }

@@ -5,7 +5,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { Needs } from '../needed-faults.ts';
 import type { Disputed } from './disputed.ts';
 import { fateOf, type FaultImpact } from './fault-moments.ts';
-import type { FaultWatch, MetMessage, NodeStrike } from './fault-watch.ts';
+import type { FaultWatch, DisruptedMessage, NodeStrike } from './fault-watch.ts';
 import type { Move } from './moves.ts';
 import type { Routine } from './routine.ts';
 import type { FullStep } from './step-watch.ts';
@@ -28,7 +28,7 @@ const mainFaultsMax = 50;
 /** The nodes and messages that each fault hit. `moves` are those of the disputed values. */
 export function collectFaultImpacts(
   { needs, faults, hits, steps, endAt, programNodes }: FaultSources,
-  messages: readonly MetMessage[],
+  messages: readonly DisruptedMessage[],
   moves: readonly Move[],
   routine: Routine,
 ): FaultImpact[] {

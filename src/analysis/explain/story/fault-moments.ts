@@ -6,9 +6,9 @@ import { microsPerMs, microsPerSecond, type Micros } from '../../../kernel/time.
 import type { FaultNeed } from '../needed-faults.ts';
 import { keptBack } from '../step-details.ts';
 import type { Disputed } from './disputed.ts';
-import type { MetMessage, NodeStrike } from './fault-watch.ts';
+import type { DisruptedMessage, NodeStrike } from './fault-watch.ts';
 import type { Moment, Reason } from './moments.ts';
-import { fewOf, saidWords } from './step-moments.ts';
+import { formatShortList, saidWords } from './step-moments.ts';
 import type { FullStep } from './step-watch.ts';
 
 /** A fault with what it did up to the failure. */
@@ -17,7 +17,7 @@ export interface FaultImpact extends FaultNeed {
   readonly fault: Fault | undefined;
   /** The first one, if it stops or pauses a node, with that node's last step that was no routine. */
   readonly strikes: readonly (NodeStrike & { readonly lastStep: FullStep | undefined })[];
-  readonly messages: readonly MetMessage[];
+  readonly messages: readonly DisruptedMessage[];
   /** The disputed values in the memory of the nodes that it stopped. */
   readonly held: readonly string[];
   /** Whether it had more hits than were kept. */
@@ -33,7 +33,7 @@ function durationWords(us: Micros): string {
 }
 
 /** What had become of a message by the time of the failure. */
-export function fateOf({ fates, arrivals }: MetMessage): string {
+export function fateOf({ fates, arrivals }: DisruptedMessage): string {
   if (fates.has('altered')) return 'altered';
   if (fates.has('duplicated')) return 'duplicated';
   if (arrivals.length > 0) return 'delayed';
@@ -41,9 +41,9 @@ export function fateOf({ fates, arrivals }: MetMessage): string {
 }
 
 /** A phrase for each kind and fate: those with disputed values first, and then the rare ones. `node` is implied. */
-export function messageWords(messages: readonly MetMessage[], node: NodeId, disputed: Disputed): string[] {
+export function messageWords(messages: readonly DisruptedMessage[], node: NodeId, disputed: Disputed): string[] {
   const groups = Map.groupBy(messages, (one) => `${fateOf(one)} ${one.kind} ${disputed.areIn(one.fields)}`);
-  const weight = ([first]: readonly MetMessage[]): number => Number(disputed.areIn(first!.fields));
+  const weight = ([first]: readonly DisruptedMessage[]): number => Number(disputed.areIn(first!.fields));
   const sorted = [...groups.values()].sort((a, b) => weight(b) - weight(a) || a.length - b.length);
   return sorted.slice(0, groupsMax).map((group) => {
     const first = group[0]!;
@@ -55,17 +55,17 @@ export function messageWords(messages: readonly MetMessage[], node: NodeId, disp
     const lateUs = Math.max(...group.map(({ at, arrivals }) => (arrivals.at(-1)?.at ?? at) - at));
     const late = fateOf(first) === 'delayed' ? ` (took ${times && 'up to '}${durationWords(lateUs)})` : '';
     const ends = (['from', 'to'] as const).map((end) =>
-      group.every((one) => one[end] === node) ? '' : ` ${end} ${fewOf(group.map((one) => one[end]))}`,
+      group.every((one) => one[end] === node) ? '' : ` ${end} ${formatShortList(group.map((one) => one[end]))}`,
     );
     return `${fateOf(first)} ${times}${what}${ends.join('')}${late}`;
   });
 }
 
-function carriedWords(group: readonly MetMessage[], disputed: Disputed): string {
+function carriedWords(group: readonly DisruptedMessage[], disputed: Disputed): string {
   const carried = disputed.values.filter((value) =>
     group.some(({ fields }) => disputed.within(fields).includes(value)),
   );
-  return carried.length === 0 ? '' : ` with ${fewOf(carried.map(({ words }) => words))}`;
+  return carried.length === 0 ? '' : ` with ${formatShortList(carried.map(({ words }) => words))}`;
 }
 
 export function faultMoment(
@@ -80,7 +80,7 @@ export function faultMoment(
   const lasting = fault === undefined ? '' : lastingWords(fault);
   const effects = [
     ...strikeWords(strikes),
-    ...(held.length > 0 ? [`it had ${fewOf(held)}`] : []),
+    ...(held.length > 0 ? [`it had ${formatShortList(held)}`] : []),
     ...messageWords(messages, node, disputed),
   ];
   if (effects.length === 0) effects.push('hit no node and no message before the failure');
@@ -112,7 +112,7 @@ function strikeWords(strikes: FaultImpact['strikes']): string[] {
     ([what, alike]) => {
       const { at, isDeath, lastStep } = alike[0]!;
       if (alike.length > 1) {
-        return `${what}: ${counted(alike.length, 'time')}, at ${fewOf(alike.map(({ node }) => node))}`;
+        return `${what}: ${counted(alike.length, 'time')}, at ${formatShortList(alike.map(({ node }) => node))}`;
       }
       const deed = isDeath ? 'stops it' : `hits it (${what})`;
       if (lastStep === undefined) return deed;

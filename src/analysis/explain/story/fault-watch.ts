@@ -1,4 +1,4 @@
-/** Notes what each fault did: the nodes that it struck, and what became of the messages that it met. */
+/** Records the hits of each fault: the nodes that it struck, and what became of the messages that it affected. */
 import { isDeepStrictEqual } from 'node:util';
 import { frameIdentityText, type Frame } from '../../../host/frames.ts';
 import type { Input } from '../../../kernel/contract.ts';
@@ -10,7 +10,8 @@ import { spanOf, type Span } from '../../../programs/wire/traffic.ts';
 import { keptBack, type Strike } from '../step-details.ts';
 import { messageOf, type Said } from './step-watch.ts';
 
-export interface MetMessage extends Said {
+/** A message that a fault or the network has disrupted. */
+export interface DisruptedMessage extends Said {
   readonly at: Micros;
   readonly from: NodeId;
   readonly to: NodeId;
@@ -18,19 +19,19 @@ export interface MetMessage extends Said {
   readonly span?: Span | undefined;
   /** The step that sent it. */
   readonly cause: number;
-  /** Empty where the network itself did it. */
+  /** The faults that hit the message. It is empty if the network disrupted the message without a fault. */
   readonly faults: Set<string>;
   readonly fates: Set<string>;
   readonly arrivals: { readonly sequence: number; readonly at: Micros }[];
 }
 
 export interface NodeStrike extends Strike {
-  /** The latest step of the run. */
+  /** The number of the run's latest step at the time of the strike. */
   readonly after: number;
   readonly isDeath: boolean;
 }
 
-/** The hits that are kept of one fault, and of all. Beyond the second limit, a fault still keeps its first few. */
+/** The most hits that are kept of one fault, and of all faults. Beyond `allHitsMax`, a fault still keeps `hitsMin`. */
 const hitsMax = 2_000;
 const allHitsMax = 100_000;
 const hitsMin = 10;
@@ -43,19 +44,19 @@ export class FaultWatch {
   /** The faults with more hits than were kept. */
   readonly overflowing = new Set<string>();
   /** By the identity of the frame. */
-  readonly #messages = new Map<string, MetMessage>();
+  readonly #messages = new Map<string, DisruptedMessage>();
   /** By the step that sent them. */
-  readonly #byCause = new Map<number, MetMessage[]>();
+  readonly #byCause = new Map<number, DisruptedMessage[]>();
   readonly #counts = new Map<string, number>();
   /** By sender and receiver, the fault that blocks their stream. */
   readonly #blocking = new Map<string, string>();
-  /** The nodes that are down, with the fault that stopped each; null if none is known to have. */
+  /** The nodes that are down, with the fault that stopped each; null if no fault is known to be the cause. */
   readonly #down = new Map<NodeId, string | null>();
   /** By node that has restarted: the fault that had stopped it, and the peers whose messages reach it again. */
   readonly #restarted = new Map<NodeId, { readonly fault: string; readonly heard: Set<unknown> }>();
   #latest = 0;
 
-  get messages(): MetMessage[] {
+  get messages(): DisruptedMessage[] {
     return [...this.#messages.values()];
   }
 
@@ -105,7 +106,7 @@ export class FaultWatch {
     return restart === undefined || restart.heard.has(from) ? '' : restart.fault;
   }
 
-  #meet(at: Micros, frame: Frame, fault: string): MetMessage | undefined {
+  #meet(at: Micros, frame: Frame, fault: string): DisruptedMessage | undefined {
     const identity = frameIdentityText(frame);
     let met = this.#messages.get(identity);
     if (met === undefined) {

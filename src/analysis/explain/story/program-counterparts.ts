@@ -1,6 +1,6 @@
 /**
  * Finds the earlier observations with which a program's violating observation conflicts, its *counterparts*. A property
- * that only returns false names one observation, although it has usually compared that one with an earlier one.
+ * that only returns false names a single observation, although it has usually compared it with an earlier one.
  */
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { applyProperty, PropertyFailed, type Observation, type Property } from '../../../kernel/properties.ts';
@@ -8,16 +8,19 @@ import { separateLoggerFields } from '../../../kernel/user-code/program-lines.ts
 import type { Activity } from '../../../programs/causes/activity.ts';
 import { leavesOf, sketchOf } from './sketches.ts';
 
-interface Printed {
+/** An observation that a program has printed, and the activity in which it did so. */
+interface PrintedObservation {
   readonly activity: Activity;
   readonly observation: Observation;
 }
 
-/** The latest `comparedMax` observations are compared, and the story tells those of at most `nodesMax` nodes. */
+/**
+ * The latest `comparedMax` observations are compared, and the story shows counterparts from at most `nodesMax` nodes.
+ */
 const comparedMax = 2_000;
 const nodesMax = 3;
 
-function printedBy(activity: Activity, { watches }: Property): Printed[] {
+function printedBy(activity: Activity, { watches }: Property): PrintedObservation[] {
   const { sequence, at, node, deeds } = activity;
   const place = { sequence, at, node, role: parseNodeId(node)?.role ?? '', honest: true };
   return deeds.flatMap((deed) =>
@@ -27,8 +30,8 @@ function printedBy(activity: Activity, { watches }: Property): Printed[] {
   );
 }
 
-/** Whether the last observation violates a property that has seen no others than these. */
-function isViolatedBy(property: Property, ...all: readonly Printed[]): boolean {
+/** Whether the last of `all` violates the property when the property sees only these observations. */
+function isViolatedBy(property: Property, ...all: readonly PrintedObservation[]): boolean {
   const state = property.start();
   try {
     const { applies, holds } = all.map(({ observation }) => applyProperty(property, state, observation)).at(-1)!;
@@ -40,55 +43,64 @@ function isViolatedBy(property: Property, ...all: readonly Printed[]): boolean {
   }
 }
 
-function valuesOf({ observation }: Printed): Set<string> {
+function valuesOf({ observation }: PrintedObservation): Set<string> {
   const leaves = leavesOf(sketchOf(separateLoggerFields(observation.data).own));
   return new Set(leaves.map(({ name, value }) => (typeof value === 'string' ? `"${value}"` : `${name}=${value}`)));
 }
 
-/** How much each earlier observation has in common with the last. A value counts the less, the more of them have it. */
-function likenesses(earlier: readonly Printed[], last: Printed): Map<Printed, number> {
-  const wanted = valuesOf(last);
-  const shared = earlier.flatMap((one) =>
-    [...valuesOf(one)].flatMap((value) => (wanted.has(value) ? { one, value } : [])),
+/** Scores how much each earlier observation has in common with `last`. A value that n of them share counts 1/n. */
+function likenesses(earlier: readonly PrintedObservation[], last: PrintedObservation): Map<PrintedObservation, number> {
+  const lastValues = valuesOf(last);
+  const shared = earlier.flatMap((candidate) =>
+    [...valuesOf(candidate)].flatMap((value) => (lastValues.has(value) ? { candidate, value } : [])),
   );
-  const found = new Map<Printed, number>();
+  const scores = new Map<PrintedObservation, number>();
   for (const sharers of Map.groupBy(shared, ({ value }) => value).values()) {
-    for (const { one } of sharers) found.set(one, (found.get(one) ?? 0) + 1 / sharers.length);
+    for (const { candidate } of sharers) scores.set(candidate, (scores.get(candidate) ?? 0) + 1 / sharers.length);
   }
-  return found;
+  return scores;
 }
 
-/** The earlier observations that violate the property together with one of `suspects`, which does not do so alone. */
-function conflictsOf(property: Property, all: readonly Printed[], suspects: readonly Printed[]): Printed[] {
+/**
+ * Finds the first of `suspects` that violates the property only together with an earlier observation, and returns all
+ * such earlier observations.
+ */
+function conflictsOf(
+  property: Property,
+  all: readonly PrintedObservation[],
+  suspects: readonly PrintedObservation[],
+): PrintedObservation[] {
   for (const suspect of suspects) {
     if (isViolatedBy(property, suspect)) continue;
-    const conflicts = all.slice(0, all.indexOf(suspect)).filter((one) => isViolatedBy(property, one, suspect));
+    const conflicts = all
+      .slice(0, all.indexOf(suspect))
+      .filter((candidate) => isViolatedBy(property, candidate, suspect));
     if (conflicts.length > 0) return conflicts;
   }
   return [];
 }
 
-function mostAlike(all: readonly Printed[], last: Printed): Printed[] {
+function mostAlike(all: readonly PrintedObservation[], last: PrintedObservation): PrintedObservation[] {
   const earlier = all.slice(0, all.indexOf(last));
   const likeness = likenesses(earlier, last);
-  const most = Math.max(...likeness.values());
-  return earlier.filter((one) => likeness.get(one) === most);
+  const highestScore = Math.max(...likeness.values());
+  return earlier.filter((candidate) => likeness.get(candidate) === highestScore);
 }
 
 /**
- * The activities whose observations conflict with those of `facts`, the latest of each node. Where no two observations
- * violate the property by themselves, they are those that share the rarest values.
+ * The activities whose observations conflict with the observations of `facts`, at most one for each node. If no pair of
+ * observations violates the property, it returns the activities that share the rarest values with the last fact.
  */
 export function counterpartsOf(
   property: Property,
   facts: readonly Activity[],
   activities: readonly Activity[],
 ): Activity[] {
-  const upToFacts = activities.slice(0, activities.findLastIndex((one) => facts.includes(one)) + 1);
+  const upToFacts = activities.slice(0, activities.findLastIndex((activity) => facts.includes(activity)) + 1);
   const all = upToFacts.flatMap((activity) => printedBy(activity, property)).slice(-comparedMax);
   const suspects = all.filter(({ activity }) => facts.includes(activity));
   if (suspects.length === 0) return [];
   const conflicts = conflictsOf(property, all, suspects);
-  const found = conflicts.length > 0 ? conflicts : mostAlike(all, suspects.at(-1)!);
-  return [...new Map(found.map(({ activity }) => [activity.node, activity])).values()].slice(-nodesMax);
+  const counterparts = conflicts.length > 0 ? conflicts : mostAlike(all, suspects.at(-1)!);
+  return [...new Map(counterparts.map(({ activity }) => [activity.node, activity])).values()].slice(-nodesMax);
 }

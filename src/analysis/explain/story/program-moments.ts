@@ -1,8 +1,10 @@
 /**
  * Chooses the steps of programs for a failure's story (story.ts).
  *
- * It goes back from the steps that the finding names, along messages, timers, callbacks and promises. Requests that
- * merely ran at the same time are thereby left out. It cannot see data that pass through a plain variable.
+ * A step of a program consists of *activities*, and an activity's *deeds* are its visible effects, such as answers,
+ * observations and file calls. The choice goes back from the activities that the finding names, along messages, timers,
+ * callbacks and promises. Requests that merely ran at the same time are thereby left out. Data that pass through a
+ * plain variable cannot be followed.
  */
 import { callOfAttempt } from '../../../faults/calls/plan.ts';
 import type { Finding } from '../../../judge/verdict.ts';
@@ -32,22 +34,24 @@ export interface ProgramSources extends DeliverySources {
 type Calls = ReadonlySet<string | undefined>;
 type Chosen = Map<Activity, Reason>;
 
-/**
- * Counting back from a fact, the story tells up to `distanceMax` steps, and the nearest `mainDistance` are main ones.
- */
+/** The story shows causes up to `distanceMax` steps before a fact. Causes within `mainDistance` are main causes. */
 const mainDistance = 6;
 const distanceMax = 14;
-/** A chain ends once it has met the same thing this often, as in a loop. */
+/** A chain of causes ends once the same input has occurred this often, as it does in a loop. */
 const repeatsMax = 3;
+/** The most *rivals* that are shown, which are concurrent requests for the same target. */
 const rivalsMax = 3;
 const cutShortMax = 2;
 
-const isTold = ({ isNotable, resumes, deeds }: Activity): boolean =>
+const isShown = ({ isNotable, resumes, deeds }: Activity): boolean =>
   isNotable || resumes !== undefined || deeds.some(({ type }) => type !== 'answer');
 
 const hasErased = ({ deeds }: Activity): boolean => deeds.some((deed) => deed.type === 'file' && 'erased' in deed);
 
-/** The activities that the finding names. The world may see a deed some steps later, if the program has blocked. */
+/**
+ * The activities that the finding names. If the program was blocked, the world sees a deed some steps after its
+ * activity.
+ */
 function factsOf({ programs, finding, facts, watches, log }: ProgramSources, calls: Calls): Activity[] {
   const { activities, crashed } = programs;
   const isNamed = (deed: Deed): boolean =>
@@ -60,18 +64,18 @@ function factsOf({ programs, finding, facts, watches, log }: ProgramSources, cal
     const earlier = activities.filter(({ node, sequence }) => node === step?.node && sequence <= fact);
     const isLate = step?.event === 'saved' || isUnblockEvent(step?.event ?? '');
     const last = isLate ? earlier.findLast(({ deeds }) => deeds.some(isNamed))?.sequence : undefined;
-    const momentsOfStep = earlier.filter(({ sequence }) => sequence === (last ?? fact));
-    const named = momentsOfStep.filter(({ deeds }) => deeds.some(isNamed));
-    return named.length > 0 ? named : momentsOfStep.slice(-1);
+    const activitiesOfStep = earlier.filter(({ sequence }) => sequence === (last ?? fact));
+    const namedActivities = activitiesOfStep.filter(({ deeds }) => deeds.some(isNamed));
+    return namedActivities.length > 0 ? namedActivities : activitiesOfStep.slice(-1);
   });
 }
 
 /** The calls that show why a history is not linearizable. */
 function namedCalls({ programs, finding: { timeline } }: ProgramSources): Calls {
-  const named = programs.calls.filter(({ node, at }) =>
+  const namedCallList = programs.calls.filter(({ node, at }) =>
     timeline?.calls.some((call) => call.node === node && call.calledAt === at),
   );
-  return new Set(named.map(({ id }) => id));
+  return new Set(namedCallList.map(({ id }) => id));
 }
 
 function requestsAndAnswersOf(calls: Calls, activities: readonly Activity[]): Activity[] {
@@ -82,48 +86,55 @@ function requestsAndAnswersOf(calls: Calls, activities: readonly Activity[]): Ac
   );
 }
 
-/** The other side of a violation that names one observation only. */
-function otherSideOf({ property, finding, programs }: ProgramSources, facts: readonly Activity[]): Activity[] {
+/** The earlier activities that conflict with a violation whose finding names only one observation. */
+function findCounterparts({ property, finding, programs }: ProgramSources, facts: readonly Activity[]): Activity[] {
   const isOneSided = finding.class === 'fail' && finding.facts.length === 1 && finding.timeline === undefined;
   return isOneSided && property?.kind === 'always' ? counterpartsOf(property, facts, programs.activities) : [];
 }
 
-/** The calls of `fs` that were under way when a needed fault took what a node had written. */
-function cutShortOf(moments: readonly Moment[], { activities, losses }: FollowedPrograms): Activity[] {
+/**
+ * The activities whose `fs` calls were still pending when a needed fault destroyed data that their node had written.
+ */
+function findPendingFileCalls(moments: readonly Moment[], { activities, losses }: FollowedPrograms): Activity[] {
   const isPending = ({ deeds }: Activity): boolean => deeds.some((deed) => deed.type === 'file' && !deed.isDone);
   return losses
-    .filter(({ at, node }) => moments.some((one) => one.reason === 'fault' && one.at === at && one.node === node))
+    .filter(({ at, node }) =>
+      moments.some((moment) => moment.reason === 'fault' && moment.at === at && moment.node === node),
+    )
     .flatMap(({ at, node }) => {
-      const own = activities.filter((one) => one.node === node && one.at <= at);
-      const start = own.findLastIndex(({ words }) => words === 'starts');
-      return own.slice(Math.max(0, start)).filter(isPending).slice(-cutShortMax);
+      const nodeActivities = activities.filter((activity) => activity.node === node && activity.at <= at);
+      const start = nodeActivities.findLastIndex(({ words }) => words === 'starts');
+      return nodeActivities.slice(Math.max(0, start)).filter(isPending).slice(-cutShortMax);
     });
 }
 
-/** The latest activities in whose file calls a program was stopped, unless by a spare fault. */
-function interruptedOf({ programs: { activities }, impacts }: ProgramSources): Activity[] {
+/**
+ * The latest activities during whose file calls a program was stopped, except by a fault that the failure does not
+ * need.
+ */
+function findInterrupted({ programs: { activities }, impacts }: ProgramSources): Activity[] {
   const isInterruption = (deed: Deed): boolean => deed.type === 'record' && deed.kind === interruptedKind;
-  const spare = impacts.filter(({ need }) => need === 'spare').flatMap(({ strikes }) => strikes);
+  const unneededStrikes = impacts.filter(({ need }) => need === 'spare').flatMap(({ strikes }) => strikes);
   return activities
     .filter(({ deeds }) => deeds.some(isInterruption))
-    .filter(({ at, node }) => !spare.some((strike) => strike.at === at && strike.node === node))
+    .filter(({ at, node }) => !unneededStrikes.some((strike) => strike.at === at && strike.node === node))
     .slice(-cutShortMax);
 }
 
-/** Adds the causes of `effects`. Those up to `mainDistanceMax` are main ones. */
+/** Adds the causes of `effects` to `chosen`. Causes within `mainDistanceMax` steps become main causes. */
 function addCauses(chosen: Chosen, effects: Iterable<Activity>, words: ProgramWords, mainDistanceMax: number): void {
-  const met = new Map<string, number>();
+  const repeatCounts = new Map<string, number>();
   let nearest = [...effects];
   for (let distance = 1; distance <= distanceMax; distance += 1) {
     const next: Activity[] = [];
-    // The list grows: what is not told, or lies in the same step, adds no distance.
+    // `nearest` grows during the loop, because a cause that is not shown, or is in the same step, adds no distance.
     for (const effect of nearest) {
       for (const cause of [effect.waiter, effect.trigger, ...effect.sources]) {
         if (cause === undefined || chosen.has(cause)) continue;
-        const isFarther = isTold(cause) && cause.sequence !== effect.sequence;
+        const isFarther = isShown(cause) && cause.sequence !== effect.sequence;
         const likeness = `${cause.node} ${lineTemplateOf(words.describeInput(cause))} ${cause.resumes}`;
-        if (isFarther) met.set(likeness, (met.get(likeness) ?? 0) + 1);
-        if (isFarther && distance > 2 && met.get(likeness)! > repeatsMax) continue;
+        if (isFarther) repeatCounts.set(likeness, (repeatCounts.get(likeness) ?? 0) + 1);
+        if (isFarther && distance > 2 && repeatCounts.get(likeness)! > repeatsMax) continue;
         chosen.set(cause, distance <= mainDistanceMax ? 'value' : 'related');
         (isFarther ? next : nearest).push(cause);
       }
@@ -132,7 +143,7 @@ function addCauses(chosen: Chosen, effects: Iterable<Activity>, words: ProgramWo
   }
 }
 
-/** Adds what each of some activities reacted to at its node: bytes, the end of a connection or a timer. */
+/** Adds to `chosen` the input to which each activity reacted at its node: bytes, the end of a connection or a timer. */
 function addInputs(chosen: Chosen, activities: Iterable<Activity>): void {
   for (const activity of activities) {
     let cause = activity;
@@ -144,33 +155,43 @@ function addInputs(chosen: Chosen, activities: Iterable<Activity>): void {
 }
 
 /**
- * Adds what the main requests did beside their answers, and gives the requests for the same target that ran meanwhile,
- * which may share variables with them.
+ * Adds to `chosen` the file operations of the main requests, and the activities of their rivals. A rival is a
+ * concurrent request for the same target, which may share variables with a main request. Returns the rivals.
  */
 function addRequests(chosen: Chosen, activities: readonly Activity[]): Set<Request | undefined> {
-  const served = Map.groupBy(activities, ({ request }) => request);
+  const activitiesByRequest = Map.groupBy(activities, ({ request }) => request);
   const main = [...chosen].filter(([{ request }, reason]) => request !== undefined && reason !== 'related');
-  const ends = new Map(main.toSorted(([a], [b]) => a.sequence - b.sequence).map(([one]) => [one.request!, one]));
-  const rivals = [...served].filter(
-    ([other, own]) =>
+  const lastActivityByRequest = new Map(
+    main.toSorted(([a], [b]) => a.sequence - b.sequence).map(([activity]) => [activity.request!, activity]),
+  );
+  const rivals = [...activitiesByRequest].filter(
+    ([other, otherActivities]) =>
       other !== undefined &&
-      !ends.has(other) &&
-      [...ends].some(
+      !lastActivityByRequest.has(other) &&
+      [...lastActivityByRequest].some(
         ([{ target, sequence: from }, { node, sequence: to }]) =>
-          target === other.target && own.some((one) => one.node === node && one.sequence > from && one.sequence < to),
+          target === other.target &&
+          otherActivities.some(
+            (activity) => activity.node === node && activity.sequence > from && activity.sequence < to,
+          ),
       ),
   );
-  const told = rivals.slice(-rivalsMax);
-  const aside = [...ends.keys()].flatMap((request) =>
-    (served.get(request) ?? []).filter(({ deeds }) => deeds.some(({ type }) => type === 'file')).slice(0, mainDistance),
+  const shownRivals = rivals.slice(-rivalsMax);
+  const fileActivities = [...lastActivityByRequest.keys()].flatMap((request) =>
+    (activitiesByRequest.get(request) ?? [])
+      .filter(({ deeds }) => deeds.some(({ type }) => type === 'file'))
+      .slice(0, mainDistance),
   );
-  for (const one of [...aside, ...told.flatMap(([, own]) => own.filter(isTold).slice(0, mainDistance))]) {
-    if (rankOf(chosen.get(one) ?? 'related') > rankOf('cause')) chosen.set(one, 'cause');
+  for (const activity of [
+    ...fileActivities,
+    ...shownRivals.flatMap(([, rivalActivities]) => rivalActivities.filter(isShown).slice(0, mainDistance)),
+  ]) {
+    if (rankOf(chosen.get(activity) ?? 'related') > rankOf('cause')) chosen.set(activity, 'cause');
   }
-  return new Set(told.map(([request]) => request));
+  return new Set(shownRivals.map(([request]) => request));
 }
 
-/** What a failure says of itself, and then the values that its facts have printed. */
+/** The first line of the failure's message, followed by the values that its facts have printed. */
 function listFailureTexts({ message }: Finding, facts: readonly Activity[], watches: ReadonlySet<string>): string[] {
   const printed = facts
     .flatMap(({ deeds }) => deeds)
@@ -180,38 +201,47 @@ function listFailureTexts({ message }: Finding, facts: readonly Activity[], watc
   return [firstLine, ...printed.toReversed()];
 }
 
-/** The activities that the failure names, those that its faults hit directly, and those that erased its value. */
+/** Chooses the activities that the failure names, that its faults hit directly, or that erased data in a file. */
 function chooseNamed(moments: readonly Moment[], sources: ProgramSources): Chosen {
   const { programs } = sources;
   const chosen: Chosen = new Map();
   const calls = namedCalls(sources);
   const facts = factsOf(sources, calls);
   const affected = [
-    ...otherSideOf(sources, facts),
-    ...cutShortOf(moments, programs),
-    ...interruptedOf(sources),
+    ...findCounterparts(sources, facts),
+    ...findPendingFileCalls(moments, programs),
+    ...findInterrupted(sources),
     ...programs.activities.filter(hasErased),
   ];
 
-  for (const one of requestsAndAnswersOf(calls, programs.activities)) chosen.set(one, 'value');
-  for (const one of affected) chosen.set(one, 'effect');
-  for (const one of facts) chosen.set(one, 'fact');
+  for (const activity of requestsAndAnswersOf(calls, programs.activities)) chosen.set(activity, 'value');
+  for (const activity of affected) chosen.set(activity, 'effect');
+  for (const activity of facts) chosen.set(activity, 'fact');
   return chosen;
 }
 
-/** `own` are the chosen activities of one step. Of the lines that they log, the first and the last are told. */
-function describeStep(own: readonly Activity[], chosen: Chosen, isRival: boolean, words: ProgramWords): Moment {
-  const { at, sequence, node } = own[0]!;
-  const [reason = 'related'] = own.map((one) => chosen.get(one)!).sort((a, b) => rankOf(a) - rankOf(b));
+/** Describes the chosen activities of one step. Of the lines that they log, only the first and the last are shown. */
+function describeStep(
+  stepActivities: readonly Activity[],
+  chosen: Chosen,
+  isRival: boolean,
+  words: ProgramWords,
+): Moment {
+  const { at, sequence, node } = stepActivities[0]!;
+  const [reason = 'related'] = stepActivities
+    .map((activity) => chosen.get(activity)!)
+    .sort((a, b) => rankOf(a) - rankOf(b));
   const isSenderShown = ({ trigger }: Activity): boolean =>
     trigger !== undefined && trigger.node !== node && rankOf(chosen.get(trigger) ?? 'related') <= rankOf('value');
-  const reacting = own.some(({ isNotable }) => isNotable)
-    ? own.filter((one) => one.isNotable || one.received === undefined)
-    : own;
-  const inputs = [...new Set(reacting.flatMap((one) => words.describeInput(one, isSenderShown(one)) || []))];
-  const resumes = words.describeResumption(own);
+  const reacting = stepActivities.some(({ isNotable }) => isNotable)
+    ? stepActivities.filter((activity) => activity.isNotable || activity.received === undefined)
+    : stepActivities;
+  const inputs = [
+    ...new Set(reacting.flatMap((activity) => words.describeInput(activity, isSenderShown(activity)) || [])),
+  ];
+  const resumes = words.describeResumption(stepActivities);
 
-  const deeds = own.flatMap((one) => one.deeds);
+  const deeds = stepActivities.flatMap((activity) => activity.deeds);
   const answer = deeds.find((deed) => deed.type === 'answer');
   const fallback = answer === undefined ? 'goes on' : `call ${callOfAttempt(answer.call)} returns`;
   const input = (isRival ? 'meanwhile: ' : '') + ([...inputs.slice(-2), ...resumes].join(', ') || fallback);
@@ -221,14 +251,17 @@ function describeStep(own: readonly Activity[], chosen: Chosen, isRival: boolean
   return { at, event: sequence, mark: reason === 'fact' ? '*' : ' ', node, reason, words: input, effects };
 }
 
-/** Adds to a loss of power what it took. That comes before the lost messages, because later effects may find no room. */
+/**
+ * Adds the lost data to the moment of a power failure. They go before the lost messages, because later effects may be
+ * cut for lack of room.
+ */
 function addLosses(moment: Moment, { losses }: FollowedPrograms): Moment {
   const loss = losses.find(({ at, node }) => moment.mark === '!' && at === moment.at && node === moment.node);
   if (loss === undefined) return moment;
   return { ...moment, effects: moment.effects.toSpliced(1, 0, `lost: ${loss.lost.join(', ')}`) };
 }
 
-/** The moments of a story, with those of programs told in their own terms. */
+/** The moments of a story, in which the steps of programs are replaced by descriptions in the programs' own terms. */
 export function withProgramMoments(moments: readonly Moment[], sources: ProgramSources): Moment[] {
   const { finding, watches, endAt } = sources;
   const activities = sources.programs.activities.filter(({ at }) => at <= endAt);
@@ -236,40 +269,47 @@ export function withProgramMoments(moments: readonly Moment[], sources: ProgramS
 
   // Begin with what the failure names, and with the changes that carry its values.
   const chosen = chooseNamed(moments, { ...sources, programs });
-  const facts = [...chosen.keys()].filter((one) => chosen.get(one) === 'fact');
+  const facts = [...chosen.keys()].filter((activity) => chosen.get(activity) === 'fact');
   const changes = selectChanges(listChanges(activities, programs.written), listFailureTexts(finding, facts, watches));
   const traced = traceChanges(changes, programs);
 
-  // The changes of a store explain its data. Farther causes and overlapping requests then only distract.
-  // A history names its calls, and needs not even the direct causes of its facts.
+  // If the changes went to a store, they explain its data, and farther causes and overlapping requests only distract. A
+  // finding about a history names its calls, so it does not even need the direct causes of its facts.
   const words = new ProgramWords(sources, changes);
-  const isOfStore = changes.some((change) => goesToStore(change, programs.written));
-  if (isOfStore) addCauses(chosen, facts, words, finding.timeline === undefined ? 1 : 0);
+  const reachesStore = changes.some((change) => goesToStore(change, programs.written));
+  if (reachesStore) addCauses(chosen, facts, words, finding.timeline === undefined ? 1 : 0);
   else addCauses(chosen, chosen.keys(), words, mainDistance);
-  for (const one of traced) if ((chosen.get(one) ?? 'related') === 'related') chosen.set(one, 'value');
+  for (const activity of traced) if ((chosen.get(activity) ?? 'related') === 'related') chosen.set(activity, 'value');
   addInputs(chosen, traced);
-  const rivals = isOfStore ? new Set() : addRequests(chosen, activities);
+  const rivals = reachesStore ? new Set() : addRequests(chosen, activities);
 
   const restarts = new Set(moments.filter(({ reason }) => reason === 'effect').map(({ event }) => event));
-  const isRestart = (one: Activity): boolean => one.words === 'starts' && restarts.has(one.sequence);
-  for (const one of activities.filter(isRestart)) if (chosen.get(one) !== 'fact') chosen.set(one, 'effect');
+  const isRestart = (activity: Activity): boolean => activity.words === 'starts' && restarts.has(activity.sequence);
+  for (const activity of activities.filter(isRestart))
+    if (chosen.get(activity) !== 'fact') chosen.set(activity, 'effect');
 
   const steps = Map.groupBy(
-    activities.filter((one) => chosen.has(one)),
+    activities.filter((activity) => chosen.has(activity)),
     ({ sequence }) => sequence,
   );
-  const told = [...steps.values()]
-    .filter((own) => own.some((one) => isTold(one) || isRestart(one) || chosen.get(one) === 'fact'))
-    .map((own) =>
+  const programMoments = [...steps.values()]
+    .filter((stepActivities) =>
+      stepActivities.some((activity) => isShown(activity) || isRestart(activity) || chosen.get(activity) === 'fact'),
+    )
+    .map((stepActivities) =>
       describeStep(
-        own,
+        stepActivities,
         chosen,
-        own.every(({ request }) => rivals.has(request)),
+        stepActivities.every(({ request }) => rivals.has(request)),
         words,
       ),
     );
 
   const isKept = ({ event, node, mark }: Moment): boolean =>
-    event === null || !programs.nodes.has(node) || (mark === '*' && !told.some((one) => one.node === node));
-  return [...moments.filter(isKept).map((moment) => addLosses(moment, programs)), ...told].sort((a, b) => a.at - b.at);
+    event === null ||
+    !programs.nodes.has(node) ||
+    (mark === '*' && !programMoments.some((moment) => moment.node === node));
+  return [...moments.filter(isKept).map((moment) => addLosses(moment, programs)), ...programMoments].sort(
+    (a, b) => a.at - b.at,
+  );
 }

@@ -8,16 +8,16 @@ import { findOwnWait, type Writes } from '../../../programs/causes/writes.ts';
 import { quote, type Span, type Traffic } from '../../../programs/wire/traffic.ts';
 import { observationWords } from '../step-words.ts';
 import { fateOf } from './fault-moments.ts';
-import type { FaultWatch, MetMessage } from './fault-watch.ts';
+import type { FaultWatch, DisruptedMessage } from './fault-watch.ts';
 import { belongsTo, contentOf, type DataChange } from './program-changes.ts';
 import type { FollowedPrograms } from './program-watch.ts';
-import { fewOf } from './step-moments.ts';
+import { formatShortList } from './step-moments.ts';
 
 /** What is known of how the writes of programs were delivered. */
 export interface DeliverySources {
   readonly programs: FollowedPrograms;
   /** The messages that a fault or the network disrupted. */
-  readonly messages: readonly MetMessage[];
+  readonly messages: readonly DisruptedMessage[];
   readonly hits: FaultWatch;
   /** When the failure was complete. */
   readonly endAt: Micros;
@@ -154,7 +154,7 @@ export class ProgramWords {
     }
 
     const met = messages.filter((message) => message.span !== undefined && overlaps(message.span, span));
-    const faults = fewOf(met.flatMap((message) => [...message.faults]));
+    const faults = formatShortList(met.flatMap((message) => [...message.faults]));
     if (receiver === undefined && met.length > 0) return `, which NEVER ARRIVES${faults && ` (fault ${faults})`}`;
     if (faults === '') return '';
     return ` (${fateOf(met[0]!) === 'altered' ? 'altered' : 'delayed'} by fault ${faults})`;

@@ -29,7 +29,7 @@ export function saidWords({ kind, fields }: Said, disputed: Disputed): string {
 }
 
 /** `a, b, c and 4 more`. */
-export function fewOf(all: Iterable<string>): string {
+export function formatShortList(all: Iterable<string>): string {
   const names = [...new Set(all)];
   const more = names.length > namesShown ? ` and ${names.length - namesShown} more` : '';
   return `${names.slice(0, namesShown).join(', ')}${more}`;
@@ -38,12 +38,12 @@ export function fewOf(all: Iterable<string>): string {
 const movedWords = ({ value, from }: Move): string =>
   from === undefined ? value.words : `${value.words} from ${from}`;
 
-export function toldOf(step: FullStep, moves: readonly Move[], telling: Telling): Told {
+export function describeFullStep(step: FullStep, moves: readonly Move[], telling: Telling): Told {
   const { disputed, watches } = telling;
   const { saves, sent, isRestart } = step;
   const verbs = Array.from(
     Map.groupBy(moves.filter(isMajor), ({ verb }) => verb),
-    ([verb, alike]) => `${verb.toUpperCase()} ${fewOf(alike.map(movedWords))}`,
+    ([verb, alike]) => `${verb.toUpperCase()} ${formatShortList(alike.map(movedWords))}`,
   );
   const weight = ({ kind, fields }: Said): number => 2 * Number(watches.has(kind)) + Number(disputed.areIn(fields));
   const byKind = Map.groupBy(
@@ -53,7 +53,7 @@ export function toldOf(step: FullStep, moves: readonly Move[], telling: Telling)
   const observed = Array.from(byKind.values(), (alike) => alike[0]!).slice(0, namesShown);
   const isNews = ({ kind, fields }: Said): boolean =>
     verbs.length === 0 || telling.facts.includes(step.sequence) || !watches.has(kind) || disputed.areIn(fields);
-  const keys = fewOf(saves.map(({ path }) => String(path[0])));
+  const keys = formatShortList(saves.map(({ path }) => String(path[0])));
   const effects = [
     ...verbs,
     ...telling.remarks.filter(({ sequence }) => sequence === step.sequence).map(({ words }) => words),
@@ -64,7 +64,7 @@ export function toldOf(step: FullStep, moves: readonly Move[], telling: Telling)
       ? [`${saves.every(({ after }) => after === undefined) ? 'removes' : 'saves'} ${keys}`]
       : []),
     ...observed.filter((one) => !isNews(one)).map((one) => observedWords(one, disputed)),
-    ...(sent.length > 0 ? [`sends ${fewOf(sent.map(({ kind }) => kind))}`] : []),
+    ...(sent.length > 0 ? [`sends ${formatShortList(sent.map(({ kind }) => kind))}`] : []),
   ];
   if (effects.length === 0 && step.input.kind === 'operation') effects.push('no answer, message or change of state');
   return { words: inputWordsOf(step, disputed), effects };
@@ -77,12 +77,15 @@ function inputWordsOf({ input, from, isSealed, words }: FullStep, disputed: Disp
 }
 
 /** A step before the window of full steps, from what the causal slice knows of it. */
-export function toldOfSlice(one: SliceStep, watches: ReadonlySet<string>): Told {
+export function describeSliceStep(one: SliceStep, watches: ReadonlySet<string>): Told {
   const { records = [], saves = [] } = one.detail ?? {};
   const said = records.filter(({ kind }) => kind === endedKind || !kind.startsWith('world-'));
   said.sort((a, b) => Number(watches.has(b.kind)) - Number(watches.has(a.kind)));
   const effects = said.map(({ kind, data }) => observationWords(kind, data));
-  return { words: givenWords(one), effects: saves.length === 0 ? effects : [...effects, `saves ${fewOf(saves)}`] };
+  return {
+    words: givenWords(one),
+    effects: saves.length === 0 ? effects : [...effects, `saves ${formatShortList(saves)}`],
+  };
 }
 
 function observedWords({ kind, fields }: Said, disputed: Disputed): string {

@@ -1,44 +1,50 @@
 /**
- * The story of a failure: its faults, and the steps that made the disputed values, in the order of time.
+ * Builds the *story* of a failure, which is the timeline that `orrery why` prints: the faults, and the steps that
+ * produced the disputed values.
  *
  * It needs no knowledge of a protocol. Which faults matter is tested (needed-faults.ts); which steps matter is inferred
  * from equal values and from rarity. The terms of this folder:
  *
  * - The *facts* are the steps that the finding names. A single fact's *counterpart* is the earlier step that observed
  *   most of the same values.
+ * - A *disputed value* is a value that the facts observed, such as a lost key or the id of a second leader.
  * - A *move* is a step in which a node creates, stores or loses a disputed value.
  * - The *routine* counts what each node usually does, so that rare steps stand out.
+ * - A fault has a *hit* whenever it affects a node or a message. A hit on a node is a *strike*. A fault's *impact*
+ *   collects its hits up to the failure.
+ * - A *remark* points out a likely mistake of a step, such as ignoring a value.
+ * - A *moment* is one entry of the timeline.
  */
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Property } from '../../../kernel/properties.ts';
 import type { Traffic } from '../../../programs/wire/traffic.ts';
 import type { CallMoment } from '../call-watch.ts';
 import type { CausalSlice } from '../causal-slice.ts';
-import { isOfRecovery } from '../focus.ts';
+import { isRecoveryFinding } from '../focus.ts';
 import { payloadLettersMax } from '../step-words.ts';
 import { chooseSteps, type Material } from './choose-steps.ts';
 import { counterpartOf, Disputed, disputedValuesOf, type Evidence } from './disputed.ts';
 import { findEarlySends } from './early-sends.ts';
 import { collectFaultImpacts, rankFaults, type FaultSources } from './fault-impacts.ts';
 import { fateOf, faultMoment, messageWords, type FaultImpact } from './fault-moments.ts';
-import type { MetMessage } from './fault-watch.ts';
+import type { DisruptedMessage } from './fault-watch.ts';
 import { findIgnoredArrivals } from './ignored-arrivals.ts';
 import { rankOf, type Moment, type StepRemark } from './moments.ts';
 import { movesOf, type Move } from './moves.ts';
 import { withProgramMoments } from './program-moments.ts';
 import type { FollowedPrograms } from './program-watch.ts';
 import { Routine } from './routine.ts';
-import { fewOf, toldOf, toldOfSlice } from './step-moments.ts';
+import { formatShortList, describeFullStep, describeSliceStep } from './step-moments.ts';
 
-/** What `why` tells of a failure. */
+/** The timeline that `orrery why` prints for a failure. */
 export interface Story {
-  /** The values that it follows, as `"x"` or `id=4`. */
+  /** The disputed values, written as `"x"` or `id=4`. */
   readonly disputed: readonly string[];
   /** In the order of time. */
   readonly moments: readonly Moment[];
   /** Present if the run has programs: whether their promises and callbacks could be followed. */
   readonly programs?: 'followed' | 'unfollowed';
-  /** Present if the system has told it in its own words (narration.ts). */
+  /** Present if the system has described the steps in its own terms (narration.ts). */
   readonly isNarrated?: true;
 }
 
@@ -51,9 +57,12 @@ export interface Sources extends Evidence, FaultSources {
   readonly phases: readonly CallMoment[];
   /** Whether the failure is that something did not happen. Then no value is in dispute. */
   readonly isAbsence: boolean;
-  /** Whether the system tells the steps itself. They then show the effects of all faults, needed or not. */
+  /** Whether the system describes the steps itself. The story then shows the effects of all faults, needed or not. */
   readonly isNarrated?: boolean;
-  /** Nodes whose steps only carry the messages of others. They are told if a fact is at one of them. */
+  /**
+   * Nodes that only forward the messages of other nodes. Their steps appear in the story only if a fact occurred at one
+   * of these nodes, or if the failure is an absence.
+   */
   readonly carriers: ReadonlySet<NodeId>;
   readonly programs?: FollowedPrograms | undefined;
   /** What the programs sent, if the run has any. */
@@ -78,8 +87,8 @@ const segmentNames: Readonly<Record<string, string>> = {
 export function buildStory(sources: Sources): Story {
   const { steps, isAbsence, programs, carriers } = sources;
 
-  // Follow the values of the failure through the run, and keep those that it is most about.
-  const hasValues = !isAbsence && !isOfRecovery(sources.finding);
+  // Follow the disputed values through the run, and keep the values that are closest to the failure.
+  const hasValues = !isAbsence && !isRecoveryFinding(sources.finding);
   const counterpart = hasValues ? counterpartOf(sources) : [];
   const moves = hasValues ? followValues(sources, counterpart) : [];
   const disputed = selectMainValues(moves);
@@ -91,7 +100,7 @@ export function buildStory(sources: Sources): Story {
   const impacts = collectFaultImpacts(sources, messages, mainMoves, routine);
   const faults = rankFaults(impacts, disputed, sources.isNarrated);
 
-  // Choose the steps to tell, and merge them with the calls and faults.
+  // Choose the steps to show, and merge them with the calls and faults.
   const remarks = collectRemarks(sources, disputed, mainMoves, faults.main);
   const material = { ...sources, disputed, moves, routine, counterpart, remarks, mainFaults: faults.main };
   const stepMoments = describeSteps(material, mainMoves, messages);
@@ -112,12 +121,12 @@ export function buildStory(sources: Sources): Story {
     moments,
   };
   if (programs === undefined) return story;
-  const told = withProgramMoments(moments, { ...sources, programs, messages, impacts });
-  return { ...story, moments: told, programs: 'followed' };
+  const allMoments = withProgramMoments(moments, { ...sources, programs, messages, impacts });
+  return { ...story, moments: allMoments, programs: 'followed' };
 }
 
-/** When a fault first hit a node or a message; 0 if none did. */
-function findFirstHitUs({ hits }: Sources, messages: readonly MetMessage[]): number {
+/** The time at which a fault first hit a node or a message; 0 if no fault hit. */
+function findFirstHitUs({ hits }: Sources, messages: readonly DisruptedMessage[]): number {
   const firstHits = [hits.strikes[0], messages.find(({ faults }) => faults.size > 0)];
   const timesUs = firstHits.flatMap((hit) => hit?.at ?? []);
   return timesUs.length === 0 ? 0 : Math.min(...timesUs);
@@ -127,7 +136,7 @@ function findFirstHitUs({ hits }: Sources, messages: readonly MetMessage[]): num
  * The messages that a fault or the network disrupted before the failure. A program's messages are named by their
  * content.
  */
-function listDisruptedMessages({ hits, endAt, traffic, programNodes }: Sources): MetMessage[] {
+function listDisruptedMessages({ hits, endAt, traffic, programNodes }: Sources): DisruptedMessage[] {
   return hits.messages
     .filter(({ at }) => at <= endAt)
     .map((message) => {
@@ -176,25 +185,29 @@ function collectRemarks(
 }
 
 /** The steps with the strongest reasons, as moments. */
-function describeSteps(material: Material, mainMoves: readonly Move[], messages: readonly MetMessage[]): Moment[] {
-  const { steps, cut, watches, mainFaults } = material;
+function describeSteps(
+  material: Material,
+  mainMoves: readonly Move[],
+  messages: readonly DisruptedMessage[],
+): Moment[] {
+  const { steps, cut: causalSlice, watches, mainFaults } = material;
   const movesByStep = Map.groupBy(mainMoves, ({ step }) => step);
-  const sliceSteps = new Map(cut.steps.map((one) => [one.step.sequence, one]));
+  const sliceSteps = new Map(causalSlice.steps.map((sliceStep) => [sliceStep.step.sequence, sliceStep]));
   const messagesByArrival = new Map(messages.map((message) => [message.arrivals.at(-1)?.sequence, message]));
 
-  const chosen = [...chooseSteps(material)]
-    .sort(([a, left], [b, right]) => rankOf(left) - rankOf(right) || b - a)
+  const chosenSteps = [...chooseSteps(material)]
+    .sort(([eventA, reasonA], [eventB, reasonB]) => rankOf(reasonA) - rankOf(reasonB) || eventB - eventA)
     .slice(0, stepsMax)
-    .sort(([a], [b]) => a - b);
+    .sort(([eventA], [eventB]) => eventA - eventB);
 
-  return chosen.map(([event, reason]) => {
+  return chosenSteps.map(([event, reason]) => {
     // A step before the window of full steps is known only from the causal slice.
     const step = steps.get(event);
     const { at, node } = step ?? sliceSteps.get(event)!.step;
     const { words: input, effects } =
       step === undefined
-        ? toldOfSlice(sliceSteps.get(event)!, watches)
-        : toldOf(step, movesByStep.get(step) ?? [], material);
+        ? describeSliceStep(sliceSteps.get(event)!, watches)
+        : describeFullStep(step, movesByStep.get(step) ?? [], material);
 
     const message = messagesByArrival.get(event);
     const fate = message === undefined ? '' : describeFate(message, mainFaults);
@@ -202,26 +215,33 @@ function describeSteps(material: Material, mainMoves: readonly Move[], messages:
   });
 }
 
-/** What happened to a message on its way. A mere delay is told only if one of the main faults caused it. */
-function describeFate(message: MetMessage, mainFaults: readonly FaultImpact[]): string {
+/** What happened to a message on its way. A mere delay is mentioned only if one of the main faults caused it. */
+function describeFate(message: DisruptedMessage, mainFaults: readonly FaultImpact[]): string {
   const fate = fateOf(message);
-  const mainIds = fewOf(mainFaults.flatMap(({ id }) => (message.faults.has(id) ? id : [])));
-  if (fate === 'delayed' && mainIds === '') return '';
-  return ` (${fate} by ${mainIds || fewOf(message.faults) || 'the network'})`;
+  const mainFaultsText = formatShortList(mainFaults.flatMap(({ id }) => (message.faults.has(id) ? id : [])));
+  if (fate === 'delayed' && mainFaultsText === '') return '';
+  return ` (${fate} by ${mainFaultsText || formatShortList(message.faults) || 'the network'})`;
 }
 
-/** Messages that the network lost without a fault, if they had a disputed value or the causal slice misses them. */
-function describeRandomLosses(messages: readonly MetMessage[], disputed: Disputed, { missing }: CausalSlice): Moment[] {
-  const missed = new Set(missing.map(({ cause, to }) => `${cause} ${to}`));
-  const lost = messages.filter(
+/**
+ * Messages that the network lost without a fault, if they carried a disputed value or the causal slice lists them as
+ * missing.
+ */
+function describeRandomLosses(
+  messages: readonly DisruptedMessage[],
+  disputed: Disputed,
+  { missing }: CausalSlice,
+): Moment[] {
+  const missingKeys = new Set(missing.map(({ cause, to }) => `${cause} ${to}`));
+  const lostMessages = messages.filter(
     ({ faults, arrivals, fields, cause, to }) =>
-      faults.size === 0 && arrivals.length === 0 && (disputed.areIn(fields) || missed.has(`${cause} ${to}`)),
+      faults.size === 0 && arrivals.length === 0 && (disputed.areIn(fields) || missingKeys.has(`${cause} ${to}`)),
   );
 
-  const groups = Map.groupBy(lost, ({ from, to, kind }) => `${from} ${to} ${kind}`);
+  const groups = Map.groupBy(lostMessages, ({ from, to, kind }) => `${from} ${to} ${kind}`);
   return Array.from(groups.values(), (group): Moment => {
     const { at, from, fates } = group[0]!;
-    const words = `${messageWords(group, from, disputed)[0]!}${fates.has('lost') ? '' : ` (${fewOf(fates)})`}`;
+    const words = `${messageWords(group, from, disputed)[0]!}${fates.has('lost') ? '' : ` (${formatShortList(fates)})`}`;
     return { at, event: null, mark: '-', node: from, reason: 'other fault', words, effects: [] };
   }).slice(-stepsMax);
 }

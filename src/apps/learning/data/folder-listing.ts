@@ -10,9 +10,9 @@ import { isJobMarker } from '../../../platform/site-folders.ts';
 import { readSparkLog } from './spark-log.ts';
 
 const entriesMax = 500_000;
-/** What operating systems and editors leave behind, and no user needs to be told of. */
+/** Files that operating systems and editors leave behind. They are skipped without a note. */
 const litter = /^(?:\.|~\$|__MACOSX$|Thumbs\.db$|desktop\.ini$)/iu;
-/** Hive writes Parquet files without an ending, and the manual of pandas with that of their codec. */
+/** Hive writes Parquet files without an extension, and the manual of pandas adds the extension of the codec. */
 const mayBeParquet = /^[^.]*$|\.parquet\.(?:gzip|gz|snappy|zstd)$/iu;
 
 export interface ListedFile {
@@ -25,11 +25,13 @@ export interface ListedFile {
 
 export interface Listing {
   readonly files: readonly ListedFile[];
-  /** Files of other formats, and inner folders that were not entered. Among tables these end in "/". */
+  /**
+   * Files of other formats, and inner folders that were not entered. In a listing of tables, such folders end in "/".
+   */
   readonly strays: readonly string[];
 }
 
-/** What lies in one folder, by the paths in the listed one. */
+/** The files and folders directly in one folder, by their paths relative to the root of the listing. */
 export interface Neighbours {
   readonly files: readonly string[];
   readonly folders: readonly string[];
@@ -51,7 +53,10 @@ export function beginsAsParquet(path: string): boolean {
   return head.toString('latin1') === 'PAR1';
 }
 
-/** The files from `first` on lie in `folder`. If Spark keeps a log there, only those that it lists stay. */
+/**
+ * If Spark keeps a commit log in `folder`, removes the files that it does not list. The folder's files begin at the
+ * index `first`.
+ */
 function dropUncommitted(files: ListedFile[], first: number, folder: string, prefix: string): void {
   const isCommitted = readSparkLog(folder);
   if (isCommitted === undefined) return;
@@ -59,8 +64,9 @@ function dropUncommitted(files: ListedFile[], first: number, folder: string, pre
 }
 
 /**
- * The files of some formats in the order of their names, and the others. `entered` chooses the inner folders that are
- * read, from what lies in each folder. Throws `DatasetRefused`, and the errors of the file system.
+ * Lists the files of the given formats in the order of their names, and all other files as `strays`. `entered` gets the
+ * contents of each folder, and returns the inner folders to read. Throws `DatasetRefused`, and the errors of the file
+ * system.
  */
 export async function listFolder(
   root: string,
@@ -70,40 +76,41 @@ export async function listFolder(
   const files: ListedFile[] = [];
   const strays: string[] = [];
   const hasTables = formats.some(isTableFormat);
-  const isIgnored = (own: string): boolean => litter.test(own) || (hasTables && isJobMarker(own));
-  let seen = 0;
+  const isIgnored = (entryName: string): boolean => litter.test(entryName) || (hasTables && isJobMarker(entryName));
+  let entryCount = 0;
 
-  const walk = async (folder: string, prefix: string, above: readonly string[]): Promise<void> => {
+  const walk = async (folder: string, prefix: string, ancestors: readonly string[]): Promise<void> => {
     const real = await realpath(folder);
-    if (above.includes(real)) return; // A link that leads back up.
+    if (ancestors.includes(real)) return; // A link that leads back up.
     const names = await readdir(folder);
-    seen += names.length;
-    if (seen > entriesMax) throw new DatasetRefused(root, `it has more than ${entriesMax} files`);
+    entryCount += names.length;
+    if (entryCount > entriesMax) throw new DatasetRefused(root, `it has more than ${entriesMax} files`);
 
     const folders: { name: string; path: string }[] = [];
     const filesBefore = files.length;
-    for (const own of names.filter((one) => !isIgnored(one))) {
-      const name = prefix + own.normalize('NFC');
-      const path = join(folder, own);
-      const named = formats.find((format) => fileEndings[format].test(own));
-      const stats = statSync(path, { throwIfNoEntry: named !== undefined });
+    for (const entryName of names.filter((name) => !isIgnored(name))) {
+      const name = prefix + entryName.normalize('NFC');
+      const path = join(folder, entryName);
+      const formatByExtension = formats.find((format) => fileEndings[format].test(entryName));
+      const stats = statSync(path, { throwIfNoEntry: formatByExtension !== undefined });
       if (stats?.isDirectory() === true) {
         folders.push({ name, path });
         continue;
       }
 
       const isFile = stats?.isFile() === true;
-      if (isFile && stats.size === 0 && hasTables && isPartFile(own)) continue;
-      const isUnnamed = isFile && formats.includes('parquet') && mayBeParquet.test(own) && beginsAsParquet(path);
-      const format = isUnnamed ? 'parquet' : named;
+      if (isFile && stats.size === 0 && hasTables && isPartFile(entryName)) continue;
+      const isParquetByContent =
+        isFile && formats.includes('parquet') && mayBeParquet.test(entryName) && beginsAsParquet(path);
+      const format = isParquetByContent ? 'parquet' : formatByExtension;
       if (isFile && format !== undefined) files.push({ name, path, bytes: stats.size, format });
       else strays.push(name);
     }
 
     const ownFiles = files.slice(filesBefore).map(({ name }) => name);
-    const chosen = new Set(entered({ files: ownFiles, folders: folders.map(({ name }) => name) }));
+    const enteredFolders = new Set(entered({ files: ownFiles, folders: folders.map(({ name }) => name) }));
     for (const { name, path } of folders) {
-      if (chosen.has(name)) await walk(path, `${name}/`, [...above, real]);
+      if (enteredFolders.has(name)) await walk(path, `${name}/`, [...ancestors, real]);
       else strays.push(hasTables ? `${name}/` : name);
     }
     if (hasTables) dropUncommitted(files, filesBefore, folder, prefix);

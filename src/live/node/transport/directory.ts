@@ -15,15 +15,15 @@ import type { Roster } from './roster.ts';
 
 export const directoryStreamName = '/orrery/directory/1';
 
-/** Size limit of a record; one with about twenty addresses takes half of it. */
+/** The size limit of a record. A record with about twenty addresses takes half of it. */
 const recordBytesMax = 4_096;
 
-/** Maximum number of peers looked up in one request, and (below) of connected peers that the request is sent to. */
+/** The most peers that one request looks up, and the most connected peers to which it is sent. */
 const recordsPerAnswerMax = 64;
-const askedMax = 3;
+const askedPeersMax = 3;
 
-/** The asker's own record or null, and the peer ids that it asks about. */
-type Question = readonly [told: Uint8Array | null, wanted: readonly Uint8Array[]];
+/** A request: the asker's own record or null, and the ids of the peers that it looks up. */
+type Question = readonly [ownRecord: Uint8Array | null, wanted: readonly Uint8Array[]];
 
 interface KnownRecord {
   readonly sequence: bigint;
@@ -43,9 +43,9 @@ export interface DirectoryParts {
   readonly limits: TransportLimits;
   /** Milliseconds since 1970. */
   readonly wallClock: () => number;
-  /** Called if the connected peers have no new record of a peer that is dialed. */
+  /** Called when a peer is dialed, and no connected peer has a new record of it. */
   readonly missed?: (peer: PeerId) => void;
-  /** The node of this directory, which is created after it. */
+  /** The libp2p node that uses this directory. It is a function because the node is created later. */
   node(): Libp2p;
 }
 
@@ -53,17 +53,20 @@ export class Directory {
   readonly #parts: DirectoryParts;
   /** The newest known record of each peer of the roster, by peer id. */
   readonly #records = new Map<string, KnownRecord>();
-  /** Peers that many others know, by peer id; they are asked first. */
-  readonly #wellKnown = new Set<string>();
+  /** The ids of the bootstraps, which know many peers and are therefore asked first. */
+  readonly #bootstrapIds = new Set<string>();
   /**
-   * The peers to look up in the next round of requests, by peer id. `#next` is that round; `#round` is the current or
-   * last one.
+   * The peers to look up in the next round of requests, by peer id. `#nextRound` is that round, and `#latestRound` the
+   * current or last round.
    */
   #wanted = new Map<string, PeerId>();
-  #next: Promise<ReadonlySet<string>> | undefined;
-  #round: Promise<ReadonlySet<string>> | undefined;
-  #own: OwnRecord | undefined;
-  /** The sequence number of this node's newest record: the time of the wall clock, as long as that increases. */
+  #nextRound: Promise<ReadonlySet<string>> | undefined;
+  #latestRound: Promise<ReadonlySet<string>> | undefined;
+  #latestOwnRecord: OwnRecord | undefined;
+  /**
+   * The sequence number of this node's newest record. It is the wall clock's time, or the previous number plus 1 if
+   * that is higher.
+   */
   #sequence = 0n;
 
   constructor(parts: DirectoryParts) {
@@ -77,9 +80,9 @@ export class Directory {
         await this.ask(id);
         return { id, multiaddrs: [...this.addressesOf(id)] };
       },
-      // libp2p's search for relays walks from peer to peer, without a pause where there are none. Here all
-      // peers are in the roster, and libp2p finds relays among the connected ones by itself, so the walk has
-      // nothing to do and waits.
+      // libp2p searches for relays by a random walk over peers, which spins without a pause if it finds no peers. Here
+      // all peers are in the roster, and libp2p finds relays among the connected peers by itself. So the walk only
+      // waits until it is aborted.
       async *getClosestPeers(_key, options) {
         await new Promise((resolve) => options?.signal?.addEventListener('abort', resolve, { once: true }));
         yield* [];
@@ -101,77 +104,80 @@ export class Directory {
 
   forget(peer: PeerId): void {
     this.#records.delete(peer.toString());
-    this.#wellKnown.delete(peer.toString());
+    this.#bootstrapIds.delete(peer.toString());
   }
 
-  /** Sends this node's record to a bootstrap. All nodes do so, and therefore bootstraps are asked before others. */
+  /**
+   * Sends this node's record to a bootstrap. All nodes do so, and therefore bootstraps are asked before other peers.
+   */
   async tell(connection: Connection): Promise<void> {
-    this.#wellKnown.add(connection.remotePeer.toString());
+    this.#bootstrapIds.add(connection.remotePeer.toString());
     const self = this.#parts.node().peerId.toMultihash().bytes;
     try {
-      const told = await this.#ownRecord();
-      const answer = await this.#question(connection, [told.bytes, [self]]);
-      const [held] = (Array.isArray(answer) ? answer : []) as readonly Value[];
-      if (held instanceof Uint8Array && (await this.#isOvertaken(told.sequence, held))) {
-        await this.#question(connection, [(await this.#ownRecord()).bytes, []]);
+      const sentRecord = await this.#ownRecord();
+      const answer = await this.#sendQuestion(connection, [sentRecord.bytes, [self]]);
+      const [storedRecord] = (Array.isArray(answer) ? answer : []) as readonly Value[];
+      if (storedRecord instanceof Uint8Array && (await this.#isOvertaken(sentRecord.sequence, storedRecord))) {
+        await this.#sendQuestion(connection, [(await this.#ownRecord()).bytes, []]);
       }
     } catch {
-      // A peer that does not receive it now gets it with the next connection.
+      // A peer that does not receive the record now gets it with the next connection.
     }
   }
 
   /** Sends this node's record to connected bootstraps, if its addresses have changed. */
   async tellNews(): Promise<void> {
     const node = this.#parts.node();
-    if (this.#own?.addresses === node.getMultiaddrs().join(' ')) return;
-    const wellKnown = node.getPeers().filter((peer) => this.#wellKnown.has(peer.toString()));
-    const connections = wellKnown.flatMap((peer) => node.getConnections(peer).slice(0, 1));
+    if (this.#latestOwnRecord?.addresses === node.getMultiaddrs().join(' ')) return;
+    const bootstraps = node.getPeers().filter((peer) => this.#bootstrapIds.has(peer.toString()));
+    const connections = bootstraps.flatMap((peer) => node.getConnections(peer).slice(0, 1));
     await Promise.all(connections.map((connection) => this.tell(connection)));
   }
 
   /**
-   * Asks connected peers about one peer; returns whether there was a new record. When a cluster starts, every
-   * node looks for all others at once, so requests during a round are combined into the next one.
+   * Asks the connected peers for the record of `wanted`, and returns whether a new record came. When a cluster starts,
+   * every node looks for all other nodes at once, so the look-ups that arise during a round are combined into the next
+   * round.
    */
   async ask(wanted: PeerId): Promise<boolean> {
     this.#wanted.set(wanted.toString(), wanted);
-    const askNow = (): Promise<ReadonlySet<string>> => this.#ask();
-    this.#next ??= (this.#round ?? Promise.resolve()).then(askNow, askNow);
-    const isNew = (await this.#next).has(wanted.toString());
+    const askNow = (): Promise<ReadonlySet<string>> => this.#runRound();
+    this.#nextRound ??= (this.#latestRound ?? Promise.resolve()).then(askNow, askNow);
+    const isNew = (await this.#nextRound).has(wanted.toString());
     if (!isNew) this.#parts.missed?.(wanted);
     return isNew;
   }
 
   /** One round of requests; returns the peers with a new record. */
-  async #ask(): Promise<ReadonlySet<string>> {
-    this.#round = this.#next;
-    this.#next = undefined;
+  async #runRound(): Promise<ReadonlySet<string>> {
+    this.#latestRound = this.#nextRound;
+    this.#nextRound = undefined;
     const wanted = [...this.#wanted.values()].slice(0, recordsPerAnswerMax);
     for (const peer of wanted) this.#wanted.delete(peer.toString());
     const node = this.#parts.node();
     const peers = node.getPeers();
-    const isWellKnown = (peer: PeerId): boolean => this.#wellKnown.has(peer.toString());
-    // A silent stranger would delay every round.
-    const others = peers.filter((peer) => !isWellKnown(peer) && this.#parts.roster.strangerOf(peer) === undefined);
-    const asked = [...peers.filter(isWellKnown), ...others].slice(0, askedMax);
+    const isBootstrap = (peer: PeerId): boolean => this.#bootstrapIds.has(peer.toString());
+    // Strangers are not asked, because a silent stranger would delay every round.
+    const otherPeers = peers.filter((peer) => !isBootstrap(peer) && this.#parts.roster.strangerOf(peer) === undefined);
+    const askedPeers = [...peers.filter(isBootstrap), ...otherPeers].slice(0, askedPeersMax);
     const question: Question = [null, wanted.map((peer) => peer.toMultihash().bytes)];
-    const news = new Set<string>();
+    const updatedPeerIds = new Set<string>();
     await Promise.all(
-      asked.map(async (peer) => {
+      askedPeers.map(async (peer) => {
         const connection = node.getConnections(peer)[0];
         const answer =
-          connection === undefined ? undefined : await this.#question(connection, question).catch(() => {});
+          connection === undefined ? undefined : await this.#sendQuestion(connection, question).catch(() => {});
         if (!Array.isArray(answer)) return;
         for (const record of (answer as readonly Value[]).slice(0, wanted.length)) {
-          const about = record instanceof Uint8Array ? await this.learn(record) : undefined;
-          if (about !== undefined) news.add(about);
+          const peerIdText = record instanceof Uint8Array ? await this.learn(record) : undefined;
+          if (peerIdText !== undefined) updatedPeerIds.add(peerIdText);
         }
       }),
     );
-    return news;
+    return updatedPeerIds;
   }
 
-  #question(connection: Connection, question: Question): Promise<Value | undefined> {
+  #sendQuestion(connection: Connection, question: Question): Promise<Value | undefined> {
     return ask(connection, directoryStreamName, question, AbortSignal.timeout(this.#parts.limits.questionTimeoutMs));
   }
 
@@ -179,8 +185,8 @@ export class Directory {
   async reply(question: Value | undefined, asker: PeerId): Promise<Value> {
     // A gateway gives a link to the carrier of a guest, but no addresses.
     if (this.#parts.roster.guestOf(asker) !== undefined) return [];
-    const [told, wanted] = (Array.isArray(question) ? question : []) as readonly Value[];
-    if (told instanceof Uint8Array) await this.learn(told, asker);
+    const [askerRecord, wanted] = (Array.isArray(question) ? question : []) as readonly Value[];
+    if (askerRecord instanceof Uint8Array) await this.learn(askerRecord, asker);
     const peers = Array.isArray(wanted) ? (wanted as readonly Value[]).slice(0, recordsPerAnswerMax) : [];
     return peers.flatMap((peer) => {
       const peerId = peer instanceof Uint8Array ? this.#parts.roster.peerIdOf(peer) : undefined;
@@ -190,33 +196,36 @@ export class Directory {
   }
 
   /**
-   * Stores a record if it is newer than the known one, and signed by the peer that it is about. Returns the
-   * id of that peer; undefined when there was nothing new. `signer` is the peer whose record it must be.
+   * Stores a record if it is newer than the known record, and signed by the peer that it describes. If `signer` is
+   * given, the record must be that peer's. Returns the peer's id, or undefined if nothing was stored.
    */
   async learn(bytes: Uint8Array, signer?: PeerId): Promise<string | undefined> {
     const record = await signedRecord(bytes, ({ peerId, seqNumber }) => {
       if (!this.#parts.roster.knows(peerId) || signer?.equals(peerId) === false) return false;
-      const known = this.#records.get(peerId.toString());
-      return known === undefined || known.sequence < seqNumber;
+      const knownRecord = this.#records.get(peerId.toString());
+      return knownRecord === undefined || knownRecord.sequence < seqNumber;
     });
     if (record === undefined || !this.#parts.roster.knows(record.peerId)) return undefined;
-    const about = record.peerId.toString();
-    this.#records.set(about, { sequence: record.seqNumber, addresses: record.multiaddrs, bytes: bytes.slice() });
-    return about;
+    const peerIdText = record.peerId.toString();
+    this.#records.set(peerIdText, { sequence: record.seqNumber, addresses: record.multiaddrs, bytes: bytes.slice() });
+    return peerIdText;
   }
 
   /**
-   * Whether a peer has an earlier record of this node with a higher number, because this node's wall clock
-   * was set back since. The next record then gets a higher number than that.
+   * Whether a peer holds an earlier record of this node with a higher number than the record just sent. That happens
+   * after this node's wall clock was set back. The next record then gets a still higher number.
    */
-  async #isOvertaken(told: bigint, held: Uint8Array): Promise<boolean> {
+  async #isOvertaken(sentSequence: bigint, storedBytes: Uint8Array): Promise<boolean> {
     const { peerId } = this.#parts.node();
-    const earlier = await signedRecord(held, (record) => record.peerId.equals(peerId) && record.seqNumber > told);
+    const earlier = await signedRecord(
+      storedBytes,
+      (record) => record.peerId.equals(peerId) && record.seqNumber > sentSequence,
+    );
     if (earlier === undefined) return false;
-    // Another peer may have reported it already.
+    // Another peer may already have reported the same record.
     if (earlier.seqNumber >= this.#sequence) {
       this.#sequence = earlier.seqNumber;
-      this.#own = undefined;
+      this.#latestOwnRecord = undefined;
     }
     return true;
   }
@@ -227,20 +236,20 @@ export class Directory {
     const { peerId } = node();
     const multiaddrs = node().getMultiaddrs();
     const addresses = multiaddrs.join(' ');
-    if (this.#own?.addresses === addresses) return this.#own;
+    if (this.#latestOwnRecord?.addresses === addresses) return this.#latestOwnRecord;
     const now = BigInt(Math.floor(this.#parts.wallClock()));
     const sequence = (this.#sequence = now > this.#sequence ? now : this.#sequence + 1n);
     const envelope = await RecordEnvelope.seal(new PeerRecord({ peerId, multiaddrs, seqNumber: sequence }), key);
     const record = { addresses, sequence, bytes: envelope.marshal() };
     // A newer record may have been made meanwhile.
-    if (sequence === this.#sequence) this.#own = record;
+    if (sequence === this.#sequence) this.#latestOwnRecord = record;
     return record;
   }
 }
 
 /**
- * Parses a record, if it is of interest and signed by the peer that it is about; undefined otherwise.
- * Checking a signature is the most expensive part, so `isOfInterest` comes first.
+ * Parses a record. Returns undefined unless it is of interest and signed by the peer that it describes. `isOfInterest`
+ * is called first, because checking the signature is the most expensive part.
  */
 async function signedRecord(
   bytes: Uint8Array,

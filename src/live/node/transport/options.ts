@@ -16,7 +16,7 @@ import type { WallClock } from './wall-clock.ts';
 /** Sockets, or queues between nodes of one process. */
 export type Medium = 'tcp' | 'memory';
 
-/** A protocol that the node accepts, and its major version; a `ProtocolDefinition` is one. */
+/** A protocol that the node accepts, and its major version. A `ProtocolDefinition` fits this type. */
 export interface SpokenProtocol {
   readonly name: string;
   readonly version: number;
@@ -24,7 +24,7 @@ export interface SpokenProtocol {
 
 /** Settings for peers that cannot be dialed. */
 export interface Relaying {
-  /** Whether this node relays connections between others. */
+  /** Whether this node relays connections between other nodes. */
   readonly serves: boolean;
   /** Whether this node looks for relays among its peers, and is reached through them. */
   readonly isServed: boolean;
@@ -34,11 +34,11 @@ export interface TransportOptions {
   readonly id: NodeId;
   /** The secret seed of this node's Ed25519 key, 32 bytes. */
   readonly secret: Uint8Array;
-  /** All nodes that may connect to this one, by key; others are rejected. */
+  /** All nodes that may connect to this node, by key. Any other node is rejected. */
   readonly peers: readonly Peer[];
-  /** Where `peers` can change while the node runs. */
+  /** Set if `peers` can change while the node runs. */
   readonly changing?: ChangingRoster | undefined;
-  /** Where strangers may connect too. */
+  /** Set if strangers may connect too. */
   readonly open?: OpenOptions | undefined;
   /** Answers to the questions that peers `ask`, by name. */
   readonly answers?: Readonly<Record<string, (peer: NodeId, question: Value) => Value | Promise<Value>>>;
@@ -47,9 +47,9 @@ export interface TransportOptions {
   readonly medium: Medium;
   /** Multiaddrs to listen on, such as `/ip4/127.0.0.1/tcp/0` or `/memory/worker-00`. */
   readonly listen: readonly string[];
-  /** Multiaddrs under which others reach this node, where they cannot use those it listens on. */
+  /** The multiaddrs at which peers reach this node, if they cannot use the addresses in `listen`. */
   readonly announce?: readonly string[];
-  /** Multiaddrs of nodes through which others are found; a peer id at their end is optional. */
+  /** The multiaddrs of the nodes through which other peers are found. A peer id at their end is optional. */
   readonly bootstrap?: readonly string[];
   readonly events: TransportEvents;
   readonly blobs: BlobStore;
@@ -62,18 +62,18 @@ export interface TransportOptions {
   /** A secret of 32 bytes that all nodes of a private network share; without it a handshake fails. */
   readonly networkKey?: Uint8Array;
   /**
-   * Makes all outgoing connections. The node then announces only onion and relay addresses, and never tries for a
-   * direct connection.
+   * The proxy through which all outgoing connections are made. The node then announces only onion and relay addresses,
+   * and never attempts a direct connection.
    */
   readonly proxy?: Proxy;
   readonly limits?: Partial<TransportLimits>;
   /** A monotonic clock in milliseconds, for rates and time limits. */
   readonly now?: MonotonicClock;
-  /** This node's wall clock, which is compared with that of each peer. */
+  /** This node's wall clock, which is compared with each peer's wall clock. */
   readonly wallClock?: WallClock;
-  /** Receives whether peers can dial this node; without it no peer is asked. */
+  /** A callback that learns whether peers can dial this node. Without it, no peer is asked to try. */
   readonly reach?: HearReach;
-  /** Is told when a dialed peer has proved its key. If no link follows, that peer has refused this node's key. */
+  /** Called when a dialed peer has proved its key. If no link follows, that peer has refused this node's key. */
   readonly proved?: (peer: NodeId) => void;
   /** Receives log lines about errors that the node survived. */
   readonly log?: (line: string) => void;
@@ -91,13 +91,12 @@ export interface TransportLimits extends GuardLimits, OpenLimits {
   /** Interval between attempts within that time for a peer that does not answer, as for a lost SYN. */
   readonly dialRetryMs: number;
   /**
-   * Time limit for a peer's answer to a short request, such as for the address of another one or the version
-   * of a protocol.
+   * Time limit for a peer's answer to a short request, such as for another peer's address or the version of a protocol.
    */
   readonly questionTimeoutMs: number;
   /** Delay before a bootstrap address is dialed again after a failure or a closed connection. */
   readonly bootstrapRetryMs: number;
-  /** How many dials of a bootstrap address may fail in a row before one is logged. */
+  /** How many dials of a bootstrap address may fail in a row before a failure is logged. */
   readonly bootstrapQuietFailures: number;
   /**
    * How long a node waits for an incoming connection before it asks peers to dial it; each further wait is
@@ -109,9 +108,9 @@ export interface TransportLimits extends GuardLimits, OpenLimits {
   readonly keepAliveTimeoutMs: number;
   /** How long `close` waits for peers to receive what was sent. */
   readonly closeTimeoutMs: number;
-  /** Time limit from the request for the blobs of a message to their last byte, and a second longer for each kB. */
+  /** Time limit from the request for a message's blobs to their last byte. Each kB adds a second. */
   readonly blobTimeoutMs: number;
-  /** How long a node waits for a blob from one peer before it also asks another one that named it. */
+  /** How long a node waits for a blob from one peer before it also asks another peer that referred to the blob. */
   readonly blobPatienceMs: number;
   /** Maximum number of frames that wait for one peer. */
   readonly sendQueueFramesMax: number;

@@ -14,9 +14,9 @@ import type { Message } from '../../../kernel/contract.ts';
 import type { NodeId, KeyedNode } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 
-/** A node as others know it. */
+/** A node as its peers know it. */
 export interface Peer extends KeyedNode {
-  /** Multiaddrs that are known in advance; often none, and then they are looked up. */
+  /** The multiaddrs that are known in advance. If the list is empty, as it often is, they are looked up. */
   readonly addresses: readonly string[];
 }
 
@@ -25,22 +25,22 @@ export interface ArrivedFrame extends Pick<
   Frame,
   'from' | 'incarnation' | 'protocol' | 'key' | 'occurrence' | 'bytes' | 'signature' | 'isData'
 > {
-  /** The number of the input that caused it, in the sender's journal. */
+  /** The number, in the sender's journal, of the input that caused the frame. */
   readonly cause: number;
-  /** Set only by a transport that makes the message itself. Then `bytes` are only counted. */
+  /** Set only by a transport that builds the message itself. `bytes` are then used only to count the size. */
   readonly decoded?: Message;
 }
 
 export interface Transport {
-  /** Multiaddrs, with this node's peer id, under which others reach it. */
+  /** The multiaddrs, including this node's peer id, at which peers reach this node. */
   readonly addresses: readonly string[];
   /** Peers with a connection to this node. */
   readonly connected: readonly NodeId[];
   /** The connected peers whose connection leads through a relay. */
   readonly relayed: readonly NodeId[];
-  /** The actor has started, and takes events from now on. */
+  /** Called when the actor has started and can take events. */
   begin?(): void;
-  /** The node is about to shut down. Its actor goes on until the promise, if there is one, has resolved. */
+  /** Called before the node shuts down. If a promise is returned, the actor keeps running until it has resolved. */
   windDown?(): Promise<void> | undefined;
   /** Sends a frame to a peer, and connects first where necessary. Never throws. */
   send(frame: Frame): void;
@@ -49,9 +49,15 @@ export interface Transport {
    * `BlobsMissing` where the peer no longer has them, is gone, or takes too long.
    */
   fetch(peer: NodeId, blobs: readonly BlobRef[]): Promise<void>;
-  /** Asks a peer one of its `answers`, and connects first where necessary. Rejects unless it answers. */
+  /**
+   * Sends a question that the peer handles by its option `answers`, and connects first if necessary. Rejects without an
+   * answer.
+   */
   ask?(peer: NodeId, name: string, question: Value, signal?: AbortSignal): Promise<Value>;
-  /** The host has refused a frame of a peer. Resolves when the next one may be checked, or the link is `gone`. */
+  /**
+   * Reports that the host has refused a peer's frame. Resolves when the peer's next frame may be checked, or when
+   * `gone` signals the end of the link.
+   */
   blame?(peer: NodeId, reason: string, gone: AbortSignal): Promise<void>;
   /** Whether this node has sent a frame to a stranger of an open network. */
   hasAddressed?(stranger: NodeId): boolean;
@@ -69,25 +75,28 @@ export interface Transport {
 /** The events that a transport reports to its node. */
 export interface TransportEvents {
   /**
-   * A frame was received. The next one of this sender and protocol follows when the promise has settled,
-   * unless it is urgent.
+   * A frame was received. The next frame of this sender and protocol is delivered when the promise has settled, unless
+   * that frame is urgent.
    */
   arrived(frame: ArrivedFrame, gone: AbortSignal): Promise<void>;
-  /** Whether a frame may pass others of its protocol that wait for their blobs; without this function no frame may. */
+  /** Whether a frame may overtake earlier frames of its protocol that wait for their blobs. By default no frame may. */
   isUrgent?(frame: ArrivedFrame): boolean;
   /**
-   * Runs `receive` once there is memory for a large message. Resolves to false if the link is `gone` before, or if the
-   * node takes no message of that size. Without this function it takes none.
+   * Runs `receive` once there is memory for a large message. Resolves to false if the link is `gone` first, or if the
+   * node accepts no message of that size. Without this function the node accepts no large messages.
    */
   withRoom?(peer: NodeId, bytes: number, gone: AbortSignal, receive: () => Promise<void>): Promise<boolean>;
   /** There is a connection to a peer, dialed by either side. */
   linkUp(peer: NodeId): void;
   /**
-   * A connection has ended: `closed` by a peer that shut down gracefully, `reset` by one that did not, `broken` by
-   * `disconnect`, `keepAlive` or `stalled` when the peer was silent or read nothing, `replaced` when it
-   * reconnected first. Or no connection could be made for a waiting frame: `refused`, `unreachable`,
-   * `timeout`. The simulator uses the same terms; `version` is an additional one, for a peer with another
-   * major version of a protocol.
+   * A connection has ended, or none could be made for a waiting frame. The reasons, which the simulator uses too:
+   *
+   * - `closed`: the peer shut down gracefully; `reset`: it did not.
+   * - `broken`: `disconnect` was called.
+   * - `keepAlive`: the peer was silent; `stalled`: it read nothing.
+   * - `replaced`: the peer has reconnected.
+   * - `refused`, `unreachable`, `timeout`: the dial failed.
+   * - `version`, only in live runs: the peer has another major version of a protocol.
    */
   linkDown(peer: NodeId, reason: string): void;
   /**
@@ -96,10 +105,13 @@ export interface TransportEvents {
    */
   refused(frame: Frame, reason: string): void;
   /**
-   * A connection or frame was rejected. Connections: a key that is not in the roster (`stranger`), no proof
-   * of a key in time (`handshake`). From a peer: `malformed` or `tooLarge` frames, another `version`. From
-   * either, more than its rate allows (`flood`), or too many offences (`greylisted`). A handshake that
-   * made room for another is `evicted`. Failures of a proxy are counted here too (`ProxyFailure`).
+   * A connection or frame was rejected. The reasons:
+   *
+   * - `stranger`: the key is not in the roster.
+   * - `handshake`: no key was proved in time; `evicted`: the handshake had to make room for another.
+   * - `malformed`, `tooLarge`, `version`: a peer's frame was invalid, too large, or of another version.
+   * - `flood`: a rate was exceeded; `greylisted`: there were too many offences.
+   * - A `ProxyFailure`: the proxy has failed.
    */
   turnedAway(reason: string, peer: NodeId | undefined): void;
 }

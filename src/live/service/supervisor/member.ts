@@ -23,9 +23,12 @@ import type { Play } from './play.ts';
 export interface LoadedMember {
   readonly configuration: NodeConfiguration;
   readonly loaded: LoadedNode;
-  /** Set if the node's steward decides which scenarios it runs. The first of them must not wait for other members. */
+  /**
+   * Set if the node's steward decides which scenarios the node runs. Its first scenario must not wait for other
+   * members.
+   */
   readonly openService?: (member: MemberHandle) => Promise<StewardService>;
-  /** The work of its network; by default that of the scenario of `loaded`. */
+  /** The work of the node's network. By default it comes from the scenario of `loaded`. */
   readonly work?: WorkDefinition;
 }
 
@@ -33,9 +36,9 @@ export interface LoadedMember {
 export interface LoadedMachine {
   /** In id order. */
   readonly members: readonly LoadedMember[];
-  /** It has a folder for each member. A lone node has none besides its own. */
+  /** The machine's folder, which has a subfolder for each member. A lone node has only its own folder. */
   readonly folder?: string;
-  /** The members that only carry the frames of others. */
+  /** The members that only forward the frames of other nodes. */
   readonly carriers?: ReadonlySet<NodeId>;
 }
 
@@ -50,8 +53,9 @@ export type MemberLoaded =
   | Extract<MachineLoaded, { kind: 'refused' }>;
 
 /**
- * `scenario` is the one that the node's configuration names; a site may have none. `layout` is the scenario that has
- * the network's `machines` and `carry`. It differs from `scenario` only at a site whose invitation has a route.
+ * Loads one member. `scenario` is the scenario that the node's configuration names, which a site may lack. `layout` is
+ * the scenario that has the network's `machines` and `carry`. The two differ only at a site whose invitation has a
+ * route.
  */
 export type LoadMember = (
   configuration: NodeConfiguration,
@@ -59,7 +63,7 @@ export type LoadMember = (
   layout?: LoadedScenario,
 ) => Promise<MemberLoaded>;
 
-/** What a `StewardService` adds to one play. */
+/** What a `StewardService` adds to one *play*, which is a node's run in one scenario. */
 export interface PlayOptions {
   readonly linkLog?: LinkLog | undefined;
   /** Gets the play before its first incarnation begins. */
@@ -69,10 +73,13 @@ export interface PlayOptions {
 /** The supervisor's handle on one member. */
 export interface MemberHandle extends Pick<LoadedMember, 'configuration' | 'loaded'> {
   readonly log: NodeLog;
-  /** Runs the node in one scenario until it ends or the signal fires; one at a time. Throws `NodeRefused`. */
+  /** Runs the node in one scenario until it ends or the signal fires. Plays must not overlap. Throws `NodeRefused`. */
   play(loaded: LoadedNode, signal: AbortSignal, options?: PlayOptions): Promise<NodeEnd>;
   /** Puts a question to a peer over the current incarnation's transport. Undefined unless the peer answers. */
   ask(peer: NodeId, name: string, question: Value, signal?: AbortSignal): Promise<Value | undefined>;
-  /** Adds operations to the control API, from the next play on. Of two with one name, the later counts. */
+  /**
+   * Adds operations to the control API, from the next play on. A later operation replaces an earlier one of the same
+   * name.
+   */
   addOperations(operations: ServedOperations): void;
 }

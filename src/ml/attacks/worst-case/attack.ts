@@ -10,7 +10,7 @@ import { climb } from './climb.ts';
 import type { HonestRound } from './honest-round.ts';
 import type { ForgeryPlan } from './plan.ts';
 
-/** What the attackers know when they search. All of them know the same, and so find the same plan. */
+/** What the attackers know when they search. Every attacker knows the same, and so finds the same plan. */
 export interface RoundToSearch {
   readonly honest: HonestRound;
   readonly attackers: number;
@@ -19,26 +19,29 @@ export interface RoundToSearch {
   readonly rehearse: Rehearsal;
 }
 
-/** Stands in for the honest updates of the attackers, since none of them knows those of the others. */
+/**
+ * Substitutes for the attackers' own honest updates, which are needed because no attacker knows the other attackers'
+ * updates.
+ */
 export const listStandIns = ({ updates }: HonestRound, attackers: number): Float32Array[] =>
   Array.from({ length: attackers }, (_, rank) => updates[rank % updates.length]!);
 
 /** The plan that does the most harm in this round. */
 export function searchRound({ honest, attackers, round, trials, rehearse }: RoundToSearch): ForgeryPlan {
-  const own = listStandIns(honest, attackers);
+  const standIns = listStandIns(honest, attackers);
   const score = (plan: ForgeryPlan): number => {
     try {
-      return honest.measureHarm(rehearse(honest.forge(plan, own, 1)));
+      return honest.measureHarm(rehearse(honest.forge(plan, standIns, 1)));
     } catch (error) {
       if (error instanceof TaskRefused) return -Infinity;
       throw error;
     }
   };
   // Most sound rules suffer most from a short step against the mean, which few drawn plans take.
-  const known = [-1, -2].map((spreads): ForgeryPlan => ({
+  const startingPlans = [-1, -2].map((spreads): ForgeryPlan => ({
     placement: 'first',
     parts: [{ attackers, start: 'mean', along: { mean: spreads } }],
   }));
   const random = streamOf(numberedKey(seedKey(0, 0), round));
-  return climb({ attackers, known, trials, random, score, reach: 10 * honest.reachMax, rounds: 1 });
+  return climb({ attackers, known: startingPlans, trials, random, score, reach: 10 * honest.reachMax, rounds: 1 });
 }

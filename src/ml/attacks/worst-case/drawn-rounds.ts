@@ -7,22 +7,28 @@ import { normOf } from '../../rules/geometry.ts';
 import { streamOf } from '../../streams.ts';
 
 /**
- * How the honest updates lie. A `cloud` stands for data that are dealt evenly. In `camps`, a minority as large as that
- * of the attackers differs from the rest, which gives the least κ that any rule can have. In `halves`, the minority is
- * just large enough to form a majority with the attackers, which is hardest for medians. `uneven` stands for skewed
- * data late in a training: the mean is short, and the workers differ in their rows and in their distance from the mean.
+ * How the honest updates are distributed:
+ *
+ * - `cloud` models evenly split data.
+ * - In `camps`, a minority of as many workers as there are attackers differs from the rest. This gives the least κ
+ *   that any rule can have.
+ * - In `halves`, the minority is just large enough to form a majority with the attackers, which is hardest for
+ *   medians.
+ * - `uneven` models skewed data late in a training: the mean is short, and the workers differ in their rows and in
+ *   their distance from the mean.
  */
 export const drawnShapes = ['cloud', 'camps', 'halves', 'uneven'] as const;
 
 const drawnDimensions = 8;
 
 /**
- * Some flaws grow with the size of the model, such as a margin that attackers can use up in each coordinate. So `wide` is
- * a cloud with this many coordinates, of which a few have most of the variance, as those of real updates have.
+ * The number of coordinates of the shape `wide`, which is a cloud in which a few coordinates have most of the variance,
+ * as in real updates. It exposes flaws that grow with the size of the model, such as a margin that attackers can use up
+ * in each coordinate.
  */
 const wideDimensions = 256;
 
-/** About the spread of drawn updates. It is so small that a forgery of 10,000 spreads stays within ±64. */
+/** The approximate spread of drawn updates. It is so small that a forgery of 10,000 spreads stays within ±64. */
 const spread = 0.005;
 
 /** What to draw. `tightness` multiplies the distances of the updates from their centre. */
@@ -46,17 +52,21 @@ export function drawRounds({ shape, workers, attackers, rounds, tightness }: Dra
     scales.map((scale) => (scale * length * inverseNormal(0.001 + 0.998 * random())) / norm);
   const centre = drawVector(shape === 'uneven' ? 0.5 * spread : 2 * spread);
   const otherCamp = drawVector(2.2 * spread);
-  const minority = { camps: attackers, halves: Math.floor(workers / 2) + 1 - attackers, cloud: 0, uneven: 0, wide: 0 }[
-    shape
-  ];
+  const minoritySize = {
+    camps: attackers,
+    halves: Math.floor(workers / 2) + 1 - attackers,
+    cloud: 0,
+    uneven: 0,
+    wide: 0,
+  }[shape];
   const members = Array.from({ length: workers }, (_, place) => {
     const radius = spread * { cloud: 0.7, wide: 0.7, camps: 0.04, halves: 0.04, uneven: 0.2 * pow(8, random()) }[shape];
-    const isApart = place % 2 === 0 && place < 2 * minority;
+    const isInMinority = place % 2 === 0 && place < 2 * minoritySize;
     return {
       worker: makeNodeId('worker', place),
       samples: shape === 'uneven' ? Math.round(60 * pow(3, random())) : 100,
       radius,
-      offset: drawVector(radius).map((value, index) => value + (isApart ? otherCamp[index]! : 0)),
+      offset: drawVector(radius).map((value, index) => value + (isInMinority ? otherCamp[index]! : 0)),
     };
   });
   return Array.from({ length: rounds }, () =>

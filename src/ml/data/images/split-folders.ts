@@ -1,4 +1,4 @@
-/** Finds the folders for training and testing among those of images, by names such as `train`, `seg_test` or `eval`. */
+/** Finds the training and test folders of an image data set, by names such as `train`, `seg_test` or `eval`. */
 import { DatasetRefused } from '../dataset.ts';
 import { fewOf } from '../own-samples.ts';
 import type { FolderEntry } from '../packed-folder.ts';
@@ -11,68 +11,77 @@ export interface ImageFolder {
 
 /** The names of the folders in an entry's path, the outermost first. */
 export const foldersOf = ({ name }: FolderEntry): readonly string[] => name.split('/').slice(0, -1);
-const topsOf = ({ entries }: ImageFolder): string[] => [
+const topFoldersOf = ({ entries }: ImageFolder): string[] => [
   ...new Set(entries.flatMap((entry) => foldersOf(entry).slice(0, 1))),
 ];
 
-/** The names that are one of the words, and then those that contain one; each in the order of the words. */
-function namedBy(words: readonly string[], names: readonly string[]): string[] {
+/**
+ * The names that equal one of `words`, followed by the names that contain such a word. Both parts are in the order of
+ * `words`.
+ */
+function matchNames(words: readonly string[], names: readonly string[]): string[] {
   const exact = words.flatMap((word) => names.filter((name) => name.toLowerCase() === word));
   return [...new Set([...exact, ...words.flatMap((word) => names.filter((name) => hasWord(name, [word])))])];
 }
 
-function inside({ path, entries }: ImageFolder, top: string): ImageFolder {
-  const own = entries.filter(({ name }) => name.startsWith(`${top}/`));
+function subfolderOf({ path, entries }: ImageFolder, top: string): ImageFolder {
+  const innerEntries = entries.filter(({ name }) => name.startsWith(`${top}/`));
   return {
     path: `${path}/${top}`,
-    entries: own.map((entry) => ({ ...entry, name: entry.name.slice(top.length + 1) })),
+    entries: innerEntries.map((entry) => ({ ...entry, name: entry.name.slice(top.length + 1) })),
   };
 }
 
-/** Descends through folders that only wrap another, as archives leave them: seg_train/seg_train/forest. */
-function unwrapped(folder: ImageFolder, byClient: boolean, classes: readonly string[] = []): ImageFolder {
-  const [only, ...others] = topsOf(folder);
-  if (only === undefined || others.length > 0 || classes.includes(only)) return folder;
-  const inner = inside(folder, only);
-  const isWrapper = hasWord(only, splitWords) || (!byClient && topsOf(inner).length > 0);
-  return isWrapper ? unwrapped(inner, byClient, classes) : folder;
+/** Descends through folders that only wrap another folder, as in the unpacked archive seg_train/seg_train/forest. */
+function skipWrappers(folder: ImageFolder, byClient: boolean, classes: readonly string[] = []): ImageFolder {
+  const [top, ...furtherTops] = topFoldersOf(folder);
+  if (top === undefined || furtherTops.length > 0 || classes.includes(top)) return folder;
+  const inner = subfolderOf(folder, top);
+  const isWrapper = hasWord(top, splitWords) || (!byClient && topFoldersOf(inner).length > 0);
+  return isWrapper ? skipWrappers(inner, byClient, classes) : folder;
 }
 
-/** The name of the folder for training. Beside `bus` or `test_tube`, `train` is an ordinary class. */
-function trainingTop(whole: ImageFolder): string | undefined {
-  const tops = topsOf(whole);
-  const [train, ...rivals] = namedBy(trainWords, tops);
+/**
+ * The name of the training folder, if there is one. Beside classes such as `bus` or `test_tube`, `train` is an ordinary
+ * class.
+ */
+function findTrainingFolder(root: ImageFolder): string | undefined {
+  const tops = topFoldersOf(root);
+  const [train, ...rivals] = matchNames(trainWords, tops);
   if (train === undefined || (rivals.length > 0 && !trainWords.includes(train.toLowerCase()))) return undefined;
-  const classes = topsOf(inside(whole, train));
+  const classes = topFoldersOf(subfolderOf(root, train));
   const isCounterpart = (top: string): boolean =>
-    stemOf(top) === stemOf(train) || topsOf(inside(whole, top)).some((name) => classes.includes(name));
-  const heldOut = namedBy([...testWords, ...unlabelledWords], tops).filter((top) => top !== train);
+    stemOf(top) === stemOf(train) || topFoldersOf(subfolderOf(root, top)).some((name) => classes.includes(name));
+  const heldOut = matchNames([...testWords, ...unlabelledWords], tops).filter((top) => top !== train);
   return heldOut.some(isCounterpart) ? train : undefined;
 }
 
-/** The folders for training and testing. `given` is that of `testData`. Adds to `notes`. Throws `DatasetRefused`. */
+/**
+ * The folders for training and testing. `testData` is the folder that the option of that name gives. Adds to `notes`,
+ * and throws `DatasetRefused`.
+ */
 export function splitFolders(
-  named: ImageFolder,
-  given: ImageFolder | undefined,
+  dataFolder: ImageFolder,
+  testData: ImageFolder | undefined,
   byClient: boolean,
   notes: string[],
 ): [ImageFolder, ImageFolder | undefined] {
-  const whole = unwrapped(named, byClient);
-  const top = trainingTop(whole);
-  const train = top === undefined ? whole : unwrapped(inside(whole, top), byClient);
-  const classes = topsOf(train);
-  const others = top === undefined ? [] : topsOf(whole).filter((other) => other !== top);
-  const labelled = namedBy(testWords, others)
-    .map((name) => unwrapped(inside(whole, name), byClient, classes))
-    .filter((folder) => topsOf(folder).length > 0);
-  const fitting = labelled.find((folder) => byClient || topsOf(folder).some((name) => classes.includes(name)));
-  const test = given === undefined ? (fitting ?? labelled[0]) : unwrapped(given, byClient, classes);
-  if (train === named) return [train, test];
+  const root = skipWrappers(dataFolder, byClient);
+  const top = findTrainingFolder(root);
+  const train = top === undefined ? root : skipWrappers(subfolderOf(root, top), byClient);
+  const classes = topFoldersOf(train);
+  const otherFolders = top === undefined ? [] : topFoldersOf(root).filter((other) => other !== top);
+  const labelled = matchNames(testWords, otherFolders)
+    .map((name) => skipWrappers(subfolderOf(root, name), byClient, classes))
+    .filter((folder) => topFoldersOf(folder).length > 0);
+  const fitting = labelled.find((folder) => byClient || topFoldersOf(folder).some((name) => classes.includes(name)));
+  const test = testData === undefined ? (fitting ?? labelled[0]) : skipWrappers(testData, byClient, classes);
+  if (train === dataFolder) return [train, test];
   if (classes.length === 0) {
-    throw new DatasetRefused(named.path, 'its training images need one folder per class, as in train/cat/1.png');
+    throw new DatasetRefused(dataFolder.path, 'its training images need one folder per class, as in train/cat/1.png');
   }
   notes.push(`${train.path} is for training, and ${test?.path ?? 'a fifth of it'} for testing.`);
-  const unused = others.filter((name) => !`${test?.path}/`.startsWith(`${whole.path}/${name}/`));
+  const unused = otherFolders.filter((name) => !`${test?.path}/`.startsWith(`${root.path}/${name}/`));
   if (unused.length > 0) notes.push(`Folders that are left out: ${fewOf(unused)}.`);
   return [train, test];
 }

@@ -1,11 +1,13 @@
 /**
- * Fills a site's gaps and misfits, so that no choice of columns and categories sets a few persons apart.
+ * Fills the gaps and misfits of a site's table, so that no choice of columns and categories singles out a few persons.
+ * A *gap* is a missing value (NaN), and a *misfit* is a value that does not fit its column (Infinity).
  *
  * The coordinator declares the columns. If a single gap dropped its row, the trainings with and without that column
- * would differ by one person. If a single person had a category, the update's weights for it would be that person's.
- * So rows are dropped only for the gaps of many persons, and a value that very few have becomes the usual one.
+ * would differ by one person. If a single person had a category, the update's weights for that category would reveal
+ * that person. So rows are dropped only for the gaps of many persons, and a value that very few persons have is
+ * replaced by the column's typical value.
  *
- * DP-SGD covers all this by its noise, but only if each row is treated without regard to the others.
+ * The noise of DP-SGD protects against all this, but only if each row is treated independently of the other rows.
  */
 import { compareText } from '../../../kernel/ids.ts';
 import type { Split } from '../splits.ts';
@@ -16,28 +18,33 @@ import { countPersons, type Persons } from './site-split.ts';
 export interface FillRules {
   readonly policy: SitePolicy;
   readonly persons: Persons;
-  /** Set where noise protects each row. What becomes of a row must then not depend on the others. */
+  /** Set if noise protects each row. The treatment of a row must then not depend on the other rows. */
   readonly treatsRowsSingly?: boolean | undefined;
 }
 
-/** The rows that remain. A column whose gaps are those of few persons drops none. */
+/**
+ * Returns the rows that remain. A column drops no rows if only a few persons have gaps in it, unless
+ * `treatsRowsSingly`.
+ */
 export function dropRowsWithGaps(
   rows: readonly number[],
   columns: readonly DeclaredColumn[],
   { policy, treatsRowsSingly, persons }: FillRules,
 ): readonly number[] {
-  let kept = rows;
+  let keptRows = rows;
   const unfilled = columns.filter(({ fill }) => fill === undefined);
-  // The order of the scenario's columns must not decide.
+  // Sort by name, so that the result does not depend on the order of the scenario's columns.
   for (const { values } of unfilled.toSorted((a, b) => compareText(a.name, b.name))) {
     const hasGap = (row: number): boolean => Number.isNaN(values[row]);
-    const isDropped = treatsRowsSingly === true || countPersons(kept.filter(hasGap), persons) >= policy.personsMin;
-    if (isDropped) kept = kept.filter((row) => !hasGap(row));
+    const isDropped = treatsRowsSingly === true || countPersons(keptRows.filter(hasGap), persons) >= policy.personsMin;
+    if (isDropped) keptRows = keptRows.filter((row) => !hasGap(row));
   }
-  return kept;
+  return keptRows;
 }
 
-/** Changes the features of the split's rows until all fit. Gives the names of those that had rare values. */
+/**
+ * Replaces gaps, misfits and rare values in the features of the split's rows. Returns the columns that had rare values.
+ */
 export function fillFeatures(columns: readonly DeclaredColumn[], split: Split, rules: FillRules): string[] {
   const withRareValues: string[] = [];
   for (const column of columns.filter(({ isLearned, prose }) => !isLearned && prose === undefined)) {
@@ -45,7 +52,7 @@ export function fillFeatures(columns: readonly DeclaredColumn[], split: Split, r
       fillAsDeclared(column);
       continue;
     }
-    // Rare values go first, or filled gaps could make a group of them large enough.
+    // Rare values are merged first. Otherwise filled gaps could make a rare group look large enough.
     if (mergeRareValues(column, split, rules)) withRareValues.push(column.name);
     fillFromSite(column, split, rules);
   }
@@ -56,32 +63,35 @@ function fillAsDeclared({ values, fill, scale }: DeclaredColumn): void {
   values.set(values.map((value) => (Number.isFinite(value) ? value : (fill ?? scale.mean))));
 }
 
-/** The declared value for gaps may be extreme, so it goes to no misfit, and not to the gaps of a few persons. */
+/**
+ * Fills gaps and misfits with the site's typical value. The declared value for gaps may be extreme, so it is used only
+ * for the gaps of many persons.
+ */
 function fillFromSite(column: DeclaredColumn, { train, test }: Split, { policy, persons }: FillRules): void {
   const { values, fill } = column;
   if (values.every((value) => Number.isFinite(value))) return;
-  const usual = usualValue(train, column);
+  const typical = typicalValue(train, column);
   for (const rows of [train, test]) {
     const gaps = rows.filter((row) => Number.isNaN(values[row]));
-    const gapFill = countPersons(gaps, persons) >= policy.groupMin ? (fill ?? usual) : usual;
+    const gapFill = countPersons(gaps, persons) >= policy.groupMin ? (fill ?? typical) : typical;
     for (const row of gaps) values[row] = gapFill;
-    for (const row of rows) if (values[row] === Infinity) values[row] = usual;
+    for (const row of rows) if (values[row] === Infinity) values[row] = typical;
   }
 }
 
-/** Gives whether any value was replaced. */
+/** Replaces the values that too few persons have by the typical value. Returns whether any value was replaced. */
 function mergeRareValues(column: DeclaredColumn, split: Split, rules: FillRules): boolean {
   const { values, categories } = column;
-  const known = (rows: readonly number[]): number[] => rows.filter((row) => Number.isFinite(values[row]));
-  const train = known(split.train);
-  const test = known(split.test);
-  const usual = categories.length === 0 ? majorityValue(train, values) : usualValue(train, column);
+  const rowsWithValue = (rows: readonly number[]): number[] => rows.filter((row) => Number.isFinite(values[row]));
+  const train = rowsWithValue(split.train);
+  const test = rowsWithValue(split.test);
+  const typical = categories.length === 0 ? majorityValue(train, values) : typicalValue(train, column);
 
-  // Numbers set persons apart if nearly all are equal, as in a column of 0 and 1.
-  const groupOf = (row: number): number => (categories.length === 0 ? Number(values[row] !== usual) : values[row]!);
-  const rare = rowsOfSmallGroups({ train, test }, groupOf, rules).filter((row) => values[row] !== usual);
-  for (const row of rare) values[row] = usual;
-  return rare.length > 0;
+  // In a numeric column, a value singles out persons if nearly all other values are equal, as in a column of 0 and 1.
+  const groupOf = (row: number): number => (categories.length === 0 ? Number(values[row] !== typical) : values[row]!);
+  const rareRows = rowsOfSmallGroups({ train, test }, groupOf, rules).filter((row) => values[row] !== typical);
+  for (const row of rareRows) values[row] = typical;
+  return rareRows.length > 0;
 }
 
 /**
@@ -112,7 +122,7 @@ function largeGroups(
   return new Set([...members].filter(([, group]) => group.size >= policy.groupMin).map(([group]) => group));
 }
 
-/** The value of more than half of the rows, if there is one (the majority vote of Boyer and Moore). */
+/** The value of more than half of the rows, if such a value exists (the majority vote of Boyer and Moore). */
 function majorityValue(rows: readonly number[], values: Float64Array): number {
   let candidate = 0;
   let lead = 0;
@@ -124,12 +134,12 @@ function majorityValue(rows: readonly number[], values: Float64Array): number {
 }
 
 /** The median of numbers, or the most common category. */
-function usualValue(rows: readonly number[], column: DeclaredColumn): number {
-  const known = Float64Array.from(rows, (row) => column.values[row]!).filter((value) => Number.isFinite(value));
-  if (known.length === 0) return column.scale.mean;
-  if (column.categories.length === 0) return known.sort()[known.length >> 1]!;
+function typicalValue(rows: readonly number[], column: DeclaredColumn): number {
+  const finiteValues = Float64Array.from(rows, (row) => column.values[row]!).filter((value) => Number.isFinite(value));
+  if (finiteValues.length === 0) return column.scale.mean;
+  if (column.categories.length === 0) return finiteValues.sort()[finiteValues.length >> 1]!;
 
   const counts = column.categories.map(() => 0);
-  for (const place of known) counts[place]! += 1;
+  for (const place of finiteValues) counts[place]! += 1;
   return counts.indexOf(Math.max(...counts));
 }

@@ -3,17 +3,19 @@
  */
 
 /**
- * - `streams` keep the order of messages, and lose those on their way when a connection breaks;
- * - `datagrams` overtake each other, and need not arrive;
- * - `echoes` do that, too, and arrive any number of times: see echoes.ts.
+ * The kinds of network:
+ *
+ * - `streams` keep the order of messages, and lose the messages in flight when a connection breaks;
+ * - `datagrams` may overtake each other, and need not arrive;
+ * - `echoes` are datagrams that may also arrive any number of times (echoes.ts).
  */
 export type Network = 'streams' | 'datagrams' | 'echoes';
 
-/** What is explored. */
+/** The bounds of the exploration. */
 export interface CommitteeBounds {
   /** No member stands for election in a term above this one. */
   readonly terms: number;
-  // How often these happen, over all members; at most 15 each.
+  // How often each of these events may happen, summed over all members; at most 15 each.
   readonly candidacies: number;
   readonly heartbeats: number;
   readonly crashes: number;
@@ -22,7 +24,10 @@ export interface CommitteeBounds {
   /** Only committee-change.ts has these steps; at most 7 each. */
   readonly changes?: number;
   readonly checkpoints?: number;
-  /** How often a leader proposes to close round 1; none does that has such an entry in its log. */
+  /**
+   * How often a leader may propose to close round 1. A leader that already has such an entry in its log does not
+   * propose.
+   */
   readonly proposals: number;
   readonly network: Network;
   readonly disks: 'prompt' | 'late';
@@ -35,15 +40,15 @@ export type Delivery = {
   readonly what: 'deliver';
   readonly from: number;
   readonly to: number;
-  /** Where the message is in its channel, if it does, and its number. */
+  /** The message's position in its channel, where that matters, and the message's number. */
   readonly position: number;
   readonly message: number;
   readonly crash: Interruption | null;
 };
 export type Save = { readonly what: 'save'; readonly member: number };
 /**
- * What comes of a disk that is late: it refuses its oldest save; its member asks again for what was refused;
- * a leader that waits for its disk leaves the lead to others.
+ * The actions that a late disk makes possible: the disk refuses its oldest save, its member repeats a refused save, or
+ * a leader that waits for its disk resigns.
  */
 export type DiskTrouble = { readonly what: 'refuse' | 'saveAgain' | 'resign'; readonly member: number };
 export type Cut = { readonly what: 'cut'; readonly member: number };
@@ -54,7 +59,7 @@ export type Action =
   | Save
   | DiskTrouble
   | Cut
-  /** Keeps the first `kept` of the saves that the disk has not answered; below 0 the disk is empty afterwards. */
+  /** The disk keeps the first `kept` of its unanswered saves. If `kept` is negative, the crash empties the disk. */
   | { readonly what: 'crash'; readonly member: number; readonly kept: number };
 
 export function isDiskTrouble(action: Action): action is DiskTrouble {

@@ -1,10 +1,10 @@
 /**
  * The network `echoes`: a message that was sent once may be delivered at any time, any number of times, or never.
  *
- * The messages in flight are then the set of all that were ever sent, as in the TLA+ specifications of Raft (D. Ongaro)
+ * The messages in flight are then all messages that were ever sent, as in the TLA+ specifications of Raft (D. Ongaro)
  * and Paxos (L. Lamport). Members reach every state that they can reach over datagrams that are late, lost or cut off,
- * and hardly any others. States do not differ by whether a message was already delivered, and an answer that does not
- * change its sender counts as sent at once.
+ * and hardly any further states. States do not differ by whether a message was already delivered, and an answer that
+ * does not change its sender counts as sent at once.
  *
  * Two further events may happen at any moment. In a run, heartbeats and pre-votes cause them, and the other networks
  * omit or count them. First, a member is refused something, and so learns of a later term or of members that lost their
@@ -24,7 +24,10 @@ import type { NumberedReaction, Parts } from './parts.ts';
 export class Echoes {
   readonly leftOut: LeftOut;
   readonly #parts: Parts;
-  /** What a seat says to the messages of a channel without changing: places in the list below. */
+  /**
+   * A cache of the answers that a member's state gives to a channel's messages without changing, as indices into
+   * `#answers`.
+   */
   readonly #answersTo = new PairTable();
   readonly #answers: (readonly NumberedReaction[])[] = [];
 
@@ -34,8 +37,8 @@ export class Echoes {
   }
 
   /**
-   * What a member may hear at any time: refusals that tell of a later term, or of lives in which others have
-   * lost their memory, as far as any member knows of them.
+   * The refusals that a member may receive at any time. They report a later term, or that other members have lost their
+   * memory, as far as any member knows of that.
    */
   newsTo(
     to: number,
@@ -44,56 +47,62 @@ export class Echoes {
   ): readonly { readonly from: number; readonly message: number }[] {
     const states = Array.from(committee.members.keys(), (place) => committee.seatAt(state, place).state);
     const { term, crashVector } = states[to]!;
-    const terms = range(term, Math.max(...states.map((one) => one.term)));
+    const terms = range(term, Math.max(...states.map((member) => member.term)));
     const vectors = crashVector.reduce<readonly CrashVector[]>(
-      (begun, life, place) => {
-        const lives = place === to ? [life] : range(life, Math.max(...states.map((one) => one.crashVector[place]!)));
-        return begun.flatMap((vector) => lives.map((one) => [...vector, one]));
+      (prefixes, life, place) => {
+        const lives =
+          place === to ? [life] : range(life, Math.max(...states.map((member) => member.crashVector[place]!)));
+        return prefixes.flatMap((vector) => lives.map((laterLife) => [...vector, laterLife]));
       },
       [[]],
     );
     const from = (to + 1) % states.length;
-    const news = terms.flatMap((heard) =>
-      vectors.map((vector) => ({ from, message: this.leftOut.refusalIn(heard, vector) })),
+    const news = terms.flatMap((heardTerm) =>
+      vectors.map((vector) => ({ from, message: this.leftOut.refusalIn(heardTerm, vector) })),
     );
     return news.filter(({ message }) => !this.isIdle(state, to, this.#parts.hearing(from, message)));
   }
 
-  /** Whether nothing comes of an input but what counts as said already. */
+  /**
+   * Whether an input neither changes the member's state nor records anything new. Its answers already count as sent.
+   */
   isIdle(state: State, member: number, input: number): boolean {
     const { seat, recorded } = this.#parts.react(state[member]!, input);
     return seat === state[member] && this.#parts.memories.knows(state.at(-2)!, recorded);
   }
 
-  /** Completes the state `after` a step from `before`; null for a first state. */
+  /** Completes the state `after` in place. It resulted from a step in `before`, which is null for an initial state. */
   complete(after: number[], before: State | null, committee: Committee): void {
     const terms = termsOf(after, committee);
-    const earlier = before === null ? terms : termsOf(before, committee);
+    const earlierTerms = before === null ? terms : termsOf(before, committee);
     assert(
-      terms.every((term, place) => term >= earlier[place]!),
+      terms.every((term, place) => term >= earlierTerms[place]!),
       'a member went back to an earlier term',
     );
     for (const place of committee.members.keys()) this.leftOut.see(place, after[place]!);
-    this.#resound(after, before, committee);
+    this.#addAllAnswers(after, before, committee);
     after[committee.width - 2] = this.#parts.memories.electionsSince(after.at(-2)!, Math.min(...terms));
   }
 
-  /** Says all that members can say without changing, until nothing is new; what is as it was `before` adds nothing. */
-  #resound(after: number[], before: State | null, committee: Committee): void {
-    const heard = before !== null && after.at(-2) === before.at(-2) ? before.slice() : [];
+  /**
+   * Adds every answer that members can send without changing their state, until no new answer arises. It skips the
+   * channels whose content and receiver are as they were in `before`.
+   */
+  #addAllAnswers(after: number[], before: State | null, committee: Committee): void {
+    const handled = before !== null && after.at(-2) === before.at(-2) ? before.slice() : [];
     for (let isNew = true; isNew;) {
       isNew = false;
       for (const { from, to, at } of committee.channels) {
-        if (heard[at] === after[at] && heard[to] === after[to]) continue;
-        heard[at] = after[at]!;
+        if (handled[at] === after[at] && handled[to] === after[to]) continue;
+        handled[at] = after[at]!;
         isNew = true;
-        this.#answer(after, from, to, committee);
+        this.#addAnswers(after, from, to, committee);
       }
-      for (const place of committee.members.keys()) heard[place] = after[place]!;
+      for (const place of committee.members.keys()) handled[place] = after[place]!;
     }
   }
 
-  #answer(after: number[], from: number, to: number, committee: Committee): void {
+  #addAnswers(after: number[], from: number, to: number, committee: Committee): void {
     const parts = this.#parts;
     const outlives = committee.left(after, 'crashes') > 0;
     for (const { sent, recorded } of this.#answersOf(after[to]!, after[committee.channelAt(from, to)]!, from)) {
@@ -108,16 +117,16 @@ export class Echoes {
   #answersOf(seat: number, channel: number, from: number): readonly NumberedReaction[] {
     const parts = this.#parts;
     const index = this.#answersTo.get(seat, channel * parts.members.length + from, () => {
-      const heard = [...parts.channel(channel), ...this.leftOut.requestsTo(seat)];
-      const reactions = heard.map((message) => parts.react(seat, parts.hearing(from, message)));
-      return this.#answers.push(reactions.filter((one) => one.seat === seat && one.sent.length > 0)) - 1;
+      const messages = [...parts.channel(channel), ...this.leftOut.requestsTo(seat)];
+      const reactions = messages.map((message) => parts.react(seat, parts.hearing(from, message)));
+      return this.#answers.push(reactions.filter((reaction) => reaction.seat === seat && reaction.sent.length > 0)) - 1;
     });
     return this.#answers[index]!;
   }
 }
 
 const range = (first: number, last: number): readonly number[] =>
-  Array.from({ length: last - first + 1 }, (_, more) => first + more);
+  Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
 
 function termsOf(state: State, committee: Committee): readonly number[] {
   return Array.from(committee.members.keys(), (place) => committee.seatAt(state, place).state.term);
