@@ -148,7 +148,7 @@ function historyOfObject<Operation, Result>(
   positions: Int32Array,
 ): readonly HistoricOperation<Operation, Result>[] {
   const after = orderWithin(
-    operations.map((one) => one.after),
+    operations.map((operation) => operation.after),
     members,
     positions,
   );

@@ -1,41 +1,42 @@
 /**
- * Chooses which actions of a state suffice: strong stubborn sets over the model's groups of actions.
+ * Partial-order reduction by strong stubborn sets: chooses a subset of a state's actions that suffices for the check.
  *
- * A set of groups T is closed when (1) with a group that can do something in this state it has every
- * group in conflict with it, and (2) with every group those that could make more of its actions
- * possible. The actions of T then stay possible under all actions of the others and come to the same
- * before or after them, so that T's first action on any path may be taken at once. Two kinds of
- * closed sets do:
- * - aimed: T holds, for each property still open, all groups that could change what it awaits. A path
- *   to a state that decides the property has an action of T, and taking it at once leaves a path that
- *   is one step shorter: nothing is postponed, and shortest paths stay as short (Schmidt, "Stubborn sets
+ * The sets consist of the model's groups of actions. A set T is *closed* if (1) for each of its groups with an enabled
+ * action it contains all conflicting groups, and (2) for each of its groups it contains the groups that could enable
+ * more of that group's actions. The actions of T then stay enabled under all actions outside T and commute with them.
+ * So the first action of T on any path may be taken at once. Two kinds of closed set suffice:
+ *
+ * - *Aimed*: for each undecided property, T contains all groups that could change a variable that the property
+ *   awaits. A path to a state that decides the property has an action of T, and taking that action at once leaves a
+ *   path that is one step shorter. Nothing is postponed, and shortest paths keep their length (Schmidt, "Stubborn sets
  *   for standard properties", 1999; Kristensen and Valmari 2000).
- * - unseen: T holds no visible group that can do something, or all visible groups (C2). Its actions
- *   may be taken before those that matter, and an explorer must see to it that they do not put the
- *   others off forever (C3): at least one has to lead to a state that is not expanded yet (Valmari,
- *   "The state explosion problem", 1998, §5 and §7; Bošnački, Leue, Lluch-Lafuente 2009).
- * Either kind has an action wherever there is one (C0), so that states without successors are kept.
- * `eventually` speaks of whole paths, and is refused together with it (refusals.ts).
+ * - *Unseen*: T contains either no visible group with an enabled action, or all visible groups (C2). The explorer
+ *   must ensure that such sets do not postpone the other actions forever (C3): at least one action of T has to lead to
+ *   a state that is not expanded yet (Valmari, "The state explosion problem", 1998, §5 and §7; Bošnački, Leue,
+ *   Lluch-Lafuente 2009).
+ *
+ * Either kind has an action whenever the state has any (C0), so that states without successors are preserved.
+ * `eventually` concerns whole paths, and is refused together with this reduction (refusals.ts).
  */
 import { present } from '../kernel/assert.ts';
 import type { ActionGroup, Model, ModelProperty, Reduction } from './model.ts';
 
 /** Actions that suffice in a state. */
 export interface StubbornSet {
-  /** Their positions among those of the state, ascending. */
+  /** The positions of the set's actions among the state's actions, in ascending order. */
   readonly positions: readonly number[];
-  /** Whether one of them must lead to a state that is not expanded yet. */
+  /** Whether the set could postpone other actions forever. One of its actions must then lead to an unexpanded state. */
   readonly mayPutOff: boolean;
 }
 
 export class StubbornSets<State, Action> {
   readonly #reduction: Reduction<State, Action>;
-  /** For each group, those in conflict with it. */
+  /** For each group, the groups that conflict with it. */
   readonly #conflicts: readonly (readonly number[])[];
   /** For each variable, the groups that write it or add to it. */
   readonly #changers: ReadonlyMap<string, readonly number[]>;
   /** How many actions each group has in the present state. */
-  readonly #offered: Int32Array;
+  readonly #actionCounts: Int32Array;
   readonly #isInSet: Uint8Array;
   readonly #set: number[] = [];
   #open: readonly ModelProperty<State>[] = [];
@@ -49,41 +50,44 @@ export class StubbornSets<State, Action> {
       groups.flatMap((other, at) => (at !== index && conflict(group, other) ? [at] : [])),
     );
     this.#changers = changersOf(groups);
-    this.#offered = new Int32Array(groups.length);
+    this.#actionCounts = new Int32Array(groups.length);
     this.#isInSet = new Uint8Array(groups.length);
     this.#isVisible = new Uint8Array(groups.length);
   }
 
-  /** Sets of fewer than all actions, each of which suffices to decide the `open` properties; the smallest first. */
+  /**
+   * The stubborn sets that leave out at least one action, the smallest first. Each suffices to decide the `open`
+   * properties.
+   */
   of(state: State, actions: readonly Action[], open: readonly ModelProperty<State>[]): readonly StubbornSet[] {
     if (actions.length < 2) return [];
-    if (open !== this.#open) this.#see(open);
+    if (open !== this.#open) this.#setOpenProperties(open);
     const groupsOfActions = actions.map((action) => this.#reduction.groupOf(action));
-    this.#offered.fill(0);
-    for (const group of groupsOfActions) this.#offered[group] = this.#offered[group]! + 1;
+    this.#actionCounts.fill(0);
+    for (const group of groupsOfActions) this.#actionCounts[group] = this.#actionCounts[group]! + 1;
     const sets: StubbornSet[] = [];
-    const note = (mayPutOff: boolean): number => {
+    const recordSet = (mayPutOff: boolean): number => {
       const positions = [...groupsOfActions.keys()].filter((index) => this.#isInSet[groupsOfActions[index]!] === 1);
       if (positions.length > 0 && positions.length < actions.length) sets.push({ positions, mayPutOff });
       return positions.length;
     };
-    this.#beginAimed(state);
+    this.#startAimedSet(state);
     this.#close(state, false);
-    const aimed = note(false);
-    if (aimed === 1) return sets;
+    const aimedActionCount = recordSet(false);
+    if (aimedActionCount === 1) return sets;
     for (const seed of new Set(groupsOfActions)) {
-      // Where nothing can decide a property any more, any closed set with an action will do.
-      if (aimed > 0) this.#begin();
-      else this.#beginAimed(state);
+      // If no action can decide a property any more, any closed set with an action suffices.
+      if (aimedActionCount > 0) this.#clearSet();
+      else this.#startAimedSet(state);
       this.#add(seed);
-      this.#close(state, aimed > 0);
-      note(aimed > 0);
+      this.#close(state, aimedActionCount > 0);
+      recordSet(aimedActionCount > 0);
     }
     return sets.sort((a, b) => a.positions.length - b.positions.length || Number(a.mayPutOff) - Number(b.mayPutOff));
   }
 
-  /** Takes note of the properties that are still open. */
-  #see(open: readonly ModelProperty<State>[]): void {
+  /** Stores the undecided properties, and finds the groups that are visible to them. */
+  #setOpenProperties(open: readonly ModelProperty<State>[]): void {
     const { groups } = this.#reduction;
     this.#open = open;
     this.#visibleGroups = groups.flatMap((group, index) => (isVisible(group, open) ? [index] : []));
@@ -91,14 +95,17 @@ export class StubbornSets<State, Action> {
     for (const group of this.#visibleGroups) this.#isVisible[group] = 1;
   }
 
-  #begin(): void {
+  #clearSet(): void {
     this.#isInSet.fill(0);
     this.#set.length = 0;
   }
 
-  /** Begins with the groups that could decide an open property; with all when one says nothing of variables. */
-  #beginAimed(state: State): void {
-    this.#begin();
+  /**
+   * Starts a set with the groups that could decide an open property. A property that declares no variables adds all
+   * groups.
+   */
+  #startAimedSet(state: State): void {
+    this.#clearSet();
     for (const property of this.#open) {
       const awaited = property.awaits?.(state) ?? property.reads;
       if (awaited === undefined) for (const group of this.#reduction.groups.keys()) this.#add(group);
@@ -106,11 +113,11 @@ export class StubbornSets<State, Action> {
     }
   }
 
-  /** Closes the set; with `unseen`, a visible group that can do something brings all visible ones. */
+  /** Closes the set. With `unseen`, a visible group with an enabled action adds all visible groups. */
   #close(state: State, unseen: boolean): void {
     for (let next = 0; next < this.#set.length; next += 1) {
       const group = this.#set[next]!;
-      if (this.#offered[group]! > 0) {
+      if (this.#actionCounts[group]! > 0) {
         for (const other of this.#conflicts[group]!) this.#add(other);
         if (unseen && this.#isVisible[group] === 1) for (const other of this.#visibleGroups) this.#add(other);
       }
@@ -134,7 +141,7 @@ export function conflict(a: ActionGroup, b: ActionGroup): boolean {
   return disturbs(a, b) || disturbs(b, a);
 }
 
-/** Whether what `writer` changes matters to `group`. */
+/** Whether `writer` changes a variable in a way that conflicts with `group`. */
 function disturbs(writer: ActionGroup, group: ActionGroup): boolean {
   const added = group.adds ?? [];
   return (
@@ -148,7 +155,7 @@ export function changedBy(group: ActionGroup): readonly string[] {
   return group.adds === undefined ? group.writes : [...group.writes, ...group.adds];
 }
 
-/** Whether a property may hold before an action of the group and not after, or the other way about. */
+/** Whether an action of the group may change the truth of one of the properties. */
 function isVisible(group: ActionGroup, properties: readonly ModelProperty<never>[]): boolean {
   const changed = changedBy(group);
   return properties.some(({ reads }) => reads === undefined || changed.some((name) => reads.includes(name)));
@@ -158,9 +165,9 @@ function changersOf(groups: readonly ActionGroup[]): ReadonlyMap<string, readonl
   const changers = new Map<string, number[]>();
   for (const [index, group] of groups.entries()) {
     for (const name of new Set(changedBy(group))) {
-      const known = changers.get(name);
-      if (known === undefined) changers.set(name, [index]);
-      else known.push(index);
+      const groupIndices = changers.get(name);
+      if (groupIndices === undefined) changers.set(name, [index]);
+      else groupIndices.push(index);
     }
   }
   return changers;

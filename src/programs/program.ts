@@ -19,7 +19,7 @@ export interface ProgramOptions {
   readonly hostAliases?: Readonly<Record<string, string>>;
 }
 
-/** A program with all of its packages. Nothing in it depends on where the project lies. */
+/** A program with all of its packages. Nothing in it depends on the location of the project. */
 export interface Bundle {
   /** The program's first file, as the program sees it. */
   readonly main: string;
@@ -35,11 +35,11 @@ export interface Bundle {
   readonly postgres?: { readonly sql: string };
   /** Set in a run folder that lacks the contents of ignored files. */
   readonly withheld?: {
-    /** Named as for `Program.onRead`. */
+    /** The withheld files, named as for `Program.onRead`. */
     readonly files: readonly string[];
     /** The kinds of observations that the scenario names, and that these files may print. */
     readonly kinds: readonly string[];
-    /** The digest of the bundle with them. */
+    /** The digest of the bundle including the withheld files. */
     readonly wholeDigest: string;
   };
 }
@@ -48,21 +48,21 @@ export interface Bundle {
 export interface StockServer {
   readonly hasEnded: boolean;
   readonly openHandles: number;
-  /** Runs what is due, and says when the next step is needed. */
+  /** Runs the work that is due, and returns when the next step is needed. */
   run(): Micros;
-  /** Takes SIGTERM. */
+  /** Handles SIGTERM. */
   leave(): void;
   dispose(): void;
 }
 
-/** The files below node_modules, by absolute path. Null stands for an installed file whose contents were left out. */
+/** The files below node_modules, by absolute path. Null marks an installed file whose contents were left out. */
 export type PackageFiles = Readonly<
   Record<string, { readonly text?: string; readonly base64?: string; readonly link?: string } | null>
 >;
 
 type Texts = Readonly<Record<string, string>>;
 
-/** A command of a start script that changes files. Its paths begin at `folder`, or else at `programFolder`. */
+/** A command of a start script that changes files. Its paths are relative to `folder`, or else to `programFolder`. */
 export type FileAction = { readonly path: string; readonly folder?: string } & (
   | { readonly kind: 'remove'; readonly sparesFolders?: true }
   | { readonly kind: 'makeFolder' }
@@ -76,7 +76,7 @@ export interface Start extends Readonly<Record<'args' | 'requires' | 'imports' |
   readonly env: Texts;
   /** The working directory, unless it is `programFolder`. */
   readonly folder?: string;
-  /** Those of `envFiles` in whose values `${NAME}` stands for another variable. */
+  /** The members of `envFiles` in whose values `${NAME}` is replaced by another variable. */
   readonly expandedFiles?: readonly string[];
   /** What the script does to files before each start of this process. */
   readonly actions?: readonly FileAction[];
@@ -94,18 +94,18 @@ export interface Image extends Bundle {
   readonly packages: PackageFiles;
   /** The JavaScript that runs in the place of each file of TypeScript, and of other adapted modules. */
   readonly compiled: Texts;
-  /** Why a file of TypeScript has none. */
+  /** For each file of TypeScript that could not be compiled, the reason. */
   readonly failures: Texts;
   /** Source maps, as JSON. */
   readonly maps: Texts;
-  /** For each importer, the files of those names that only TypeScript's rules resolve. */
+  /** For each importing file, a map from the specifiers that only TypeScript's rules resolve to their files. */
   readonly aliases: Readonly<Record<string, Texts>>;
   readonly start: Start;
   /** The steps run one after the other at each start of a node. */
   readonly steps?: readonly StartStep[];
   /** Lines for the log of each process. */
   readonly notes: readonly string[];
-  /** The commands of the start script that are not run, each with what follows from that. */
+  /** The commands of the start script that are not run, each with the consequence of skipping it. */
   readonly skipped?: readonly string[];
   /** Present if imports also work as they do in a script, or under tsx. */
   readonly lenient?: {
@@ -126,13 +126,16 @@ export interface Program {
   readonly bundle: Bundle;
   readonly startServer?: (machine: Machine) => StockServer;
   readonly options: ProgramOptions;
-  /** Is told what a process reads of the bundle: a file by its absolute path, a module of a script by its name. */
+  /**
+   * Called for each part of the bundle that a process reads, with a file's absolute path or the name of a script's
+   * module.
+   */
   readonly onRead?: (file: string) => void;
-  /** Is told the absolute path of each file that a process looks for in vain. */
+  /** Called with the absolute path of each file that a process looks for and does not find. */
   readonly onMissing?: (path: string) => void;
   /** Warns the user, and changes no trace. The text is the end of a sentence about the program. */
   readonly warn?: (text: string) => void;
 }
 
-/** The folder in which a program finds itself, and its working directory. */
+/** The folder of a program's files on its simulated disk, which is also its working directory. */
 export const programFolder = '/app';

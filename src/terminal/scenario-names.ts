@@ -14,13 +14,16 @@ export interface KnownScenario extends FoundScenario {
   readonly shipped: boolean;
 }
 
-/** A path relative to the working folder if it is inside of it, and absolute otherwise. */
+/** A path relative to the working folder if it is inside that folder, and absolute otherwise. */
 export function shownPath(path: string): string {
-  const near = relative('.', path);
-  return near.startsWith('..') ? resolve(path) : near;
+  const relativePath = relative('.', path);
+  return relativePath.startsWith('..') ? resolve(path) : relativePath;
 }
 
-/** The shipped example or study that a missing `examples/FILE` or `sims/FILE` means; any other path stays as it is. */
+/**
+ * If `examples/FILE` or `sims/FILE` does not exist, the shipped example or study of that name. Other paths are
+ * unchanged.
+ */
 export function orShippedExample(file: string): string {
   if (!/^(?:examples|sims)\//u.test(file) || existsSync(file)) return file;
   // An installed package has the examples among its code, and the repository has them beside it.
@@ -36,14 +39,14 @@ function orMovedBenchmark(file: string): string {
   return moved !== file && !existsSync(file) && existsSync(moved) ? moved : file;
 }
 
-/** The paths in a stored scenario begin at its own folder, not at a link to it such as runs/latest. */
+/** Resolves a link such as runs/latest, because the paths in a stored scenario are relative to its real folder. */
 function followRunLink(file: string): string {
   const isStored = basename(file) === 'scenario.resolved.yaml' && existsSync(file);
   if (!isStored || !lstatSync(dirname(file)).isSymbolicLink()) return file;
   return shownPath(join(realpathSync(dirname(file)), basename(file)));
 }
 
-async function ownScenarios(stem?: string): Promise<KnownScenario[]> {
+async function findLocalScenarios(stem?: string): Promise<KnownScenario[]> {
   return (await findScenarios('.', stem)).map((found) => ({ ...found, shipped: false }));
 }
 
@@ -53,12 +56,12 @@ async function shippedScenarios(stem?: string): Promise<KnownScenario[]> {
     .map((found) => ({ ...found, file: shownPath(join(shippedFolder, found.file)), shipped: true }));
 }
 
-/** The scenarios of the working folder, then the shipped ones that are not among them. */
+/** The scenarios of the working folder, followed by the shipped scenarios that are not among them. */
 export async function knownScenarios(): Promise<KnownScenario[]> {
-  const own = await ownScenarios();
-  const paths = new Set(own.map(({ file }) => resolve(file)));
+  const localScenarios = await findLocalScenarios();
+  const paths = new Set(localScenarios.map(({ file }) => resolve(file)));
   const shipped = (await shippedScenarios()).filter(({ file }) => !paths.has(resolve(file)));
-  return [...own, ...shipped];
+  return [...localScenarios, ...shipped];
 }
 
 /** One aligned row for each scenario. The description is cut to fit `columns`; the name and the path never are. */
@@ -73,15 +76,21 @@ export function scenarioRows(scenarios: readonly KnownScenario[], columns: numbe
   });
 }
 
-/** Outputs of `shrink`, which must not make the scenario that they came from ambiguous. */
+/**
+ * Drops the outputs of `shrink`, so that they do not make the name of their source ambiguous. They stay if nothing else
+ * matches.
+ */
 function withoutShrunk(scenarios: readonly KnownScenario[]): readonly KnownScenario[] {
-  const written = scenarios.filter(
+  const originals = scenarios.filter(
     ({ file }) => !/(?:^|\/)scenarios\/found\/|\.shrunk(?:\.unfinished)?\.ya?ml$/u.test(file),
   );
-  return written.length > 0 ? written : scenarios;
+  return originals.length > 0 ? originals : scenarios;
 }
 
-/** The file that stands for the project in a folder (scenario/subprocesses/projects.ts); undefined for any other path. */
+/**
+ * The file that marks the project in a folder (scenario/subprocesses/projects.ts); undefined if `path` is no such
+ * folder.
+ */
 export async function projectFileIn(path: string): Promise<string | undefined> {
   if (!existsSync(path) || !statSync(path).isDirectory()) return undefined;
   // A run folder must start no command, even if its sender has put a project into it.
@@ -91,34 +100,33 @@ export async function projectFileIn(path: string): Promise<string | undefined> {
 
 /** The only scenario of the working folder, or its project. Throws `CommandRefused`, with a list if there are several. */
 export async function onlyScenario(verb: string, terminal: Terminal): Promise<string> {
-  const own = withoutShrunk(await ownScenarios());
-  if (own.length === 1) return own[0]!.file;
-  if (own.length === 0) {
+  const localScenarios = withoutShrunk(await findLocalScenarios());
+  if (localScenarios.length === 1) return localScenarios[0]!.file;
+  if (localScenarios.length === 0) {
     const project = await projectFileIn('.');
     if (project !== undefined) return project;
     throw new CommandRefused(
       'this folder has no scenario: "npx orrery init" creates one, and "npx orrery list" shows the shipped ones',
     );
   }
-  const rows = scenarioRows(own, terminal.screen?.columns());
+  const rows = scenarioRows(localScenarios, terminal.screen?.columns());
   throw new CommandRefused(
-    [`this folder has ${own.length} scenarios:`, ...rows, `Choose one: npx orrery ${verb} NAME`].join('\n'),
+    [`this folder has ${localScenarios.length} scenarios:`, ...rows, `Choose one: npx orrery ${verb} NAME`].join('\n'),
   );
 }
 
 /**
- * The file that an argument means. A path stays as it is, unless it is the folder of a project.
- * A name is that of a file or of the scenario in it, first in
- * the working folder and then among the shipped ones. Throws `CommandRefused` for an ambiguous name, and for an unknown
- * one unless `mayBeRun`.
+ * Resolves a command's argument to a scenario file. A path stays as it is, unless it is the folder of a project. A name
+ * may be a file's name or a scenario's `name`, and is looked up first in the working folder and then among the shipped
+ * scenarios. Throws `CommandRefused` for an ambiguous name, and for an unknown name unless `mayBeRun`.
  */
 export async function scenarioFile(argument: string, mayBeRun: boolean = false): Promise<string> {
   const isPath =
     !/^(?!\.)[\w.\P{ASCII}-]{1,201}$/u.test(argument) || /\.(?:ya?ml|json|project|[cm]?[jt]s)$/u.test(argument);
   if (isPath) return (await projectFileIn(argument)) ?? followRunLink(orShippedExample(orMovedBenchmark(argument)));
-  const there = statSync(argument, { throwIfNoEntry: false });
-  if (there?.isDirectory() === false) return argument;
-  for (const find of [ownScenarios, shippedScenarios]) {
+  const stats = statSync(argument, { throwIfNoEntry: false });
+  if (stats?.isDirectory() === false) return argument;
+  for (const find of [findLocalScenarios, shippedScenarios]) {
     const byFile = await find(argument);
     const matches = withoutShrunk(
       byFile.length > 0 ? byFile : (await find()).filter(({ name }) => isSameName(name, argument)),
@@ -128,7 +136,7 @@ export async function scenarioFile(argument: string, mayBeRun: boolean = false):
     const files = matches.map(({ file }) => file).join(', ');
     throw new CommandRefused(`${matches.length} scenarios are named "${argument}"; give the path of one: ${files}`);
   }
-  if (there !== undefined || mayBeRun) return (await projectFileIn(argument)) ?? argument;
+  if (stats !== undefined || mayBeRun) return (await projectFileIn(argument)) ?? argument;
   const nearest = nearestWord(
     argument,
     (await knownScenarios()).map(({ name }) => name),

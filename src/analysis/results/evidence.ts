@@ -1,4 +1,7 @@
-/** Adds up the evidence of runs, for hunts of both kinds and for tests. The order of the runs does not matter. */
+/**
+ * Adds up the *evidence* of runs, which counts what they have exercised: judged expectations, faults that hit, answered
+ * calls and attacks. Hunts and tests use it. The order of the runs does not matter.
+ */
 import * as Schema from 'effect/Schema';
 import type { Judgement } from '../../judge/evaluate.ts';
 import { compareText } from '../../kernel/ids.ts';
@@ -21,7 +24,7 @@ const WorstValue = Schema.Struct({
   missedRuns: Count,
   /** Absent if no run has a finite value. */
   value: Schema.optionalKey(Schema.Finite),
-  /** The attack with the strength that it had in the run of that value. */
+  /** The attack, with its strength, in the run that had this value. */
   attack: Schema.String,
 });
 
@@ -34,9 +37,9 @@ const AttackCounts = Schema.Struct({
   failedRuns: Count,
   /** The quality of the worst model. Absent if no run has such a figure. */
   qualityMin: Schema.optionalKey(Schema.Finite),
-  /** The attack with the strength that it had in the run of that model. */
+  /** The attack, with its strength, in the run that had the worst model. */
   worst: Schema.String,
-  /** In the order of the scenario's bounds. Absent if it has none. */
+  /** The worst value of each bounded measure, in the order of the scenario's bounds. It is absent without bounds. */
   bounded: Schema.optionalKey(Schema.Array(WorstValue)),
   /** The rule that the scenario names. Present only if no role has applied it in any of these runs. */
   unusedRule: Schema.optionalKey(Schema.String),
@@ -48,31 +51,32 @@ export const Evidence = Schema.Struct({
     Schema.Struct({
       kind: Schema.String,
       name: Schema.String,
-      /** Whether a hunt that never judges it is vacuous. */
+      /** Whether a hunt is vacuous if no run judges the expectation. */
       isRequired: Schema.Boolean,
-      /** The runs that judged it; for a `sometimes`, those in which it held. */
+      /** The runs that judged the expectation; for a `sometimes`, the runs in which it held. */
       runs: Count,
-      /** The runs that missed it, but under faults that a search does not hold against it. */
+      /** The runs that missed the expectation, but under faults that excuse the miss in a search. */
       excusedRuns: Count,
       /**
-       * For an `eventually` on a measure: how many runs met its bound but missed it at their end. Absent if none did.
+       * For an `eventually` on a measure: how many runs met its bound once, but missed it at their end. It is absent if
+       * 0.
        */
       lapsedRuns: Schema.optionalKey(Count),
       /** For an `always`: whether it applied after a fault in some complete run. Absent if no such run had a fault. */
       isJudgedAfterFault: Schema.optionalKey(Schema.Boolean),
-      /** Why one of the other runs could not judge it; empty if none gave a reason. */
+      /** Why some run could not judge the expectation; empty if no run gave a reason. */
       because: Schema.String,
     }),
   ),
-  /** What the calls had to show, with the complete runs in which they did not. */
+  /** The requirements that the calls of runs failed to meet, each with the number of complete runs that failed to. */
   shortfalls: Schema.Array(Schema.Struct({ name: Schema.String, runs: Count, because: Schema.String })),
-  /** The runs that reached the end of their scenario. The counts below are of these. */
+  /** The runs that reached the end of their scenario. The three counts below include only such runs. */
   completeRuns: Count,
   /** The runs in which a fault hit. */
   faultedRuns: Count,
   /** The runs that had to make progress after a fault. */
   livenessRuns: Count,
-  /** The runs that made calls after their last fault, and got no answer to any. */
+  /** The runs that made calls after their last fault, of which none was answered. */
   unrecoveredRuns: Count,
   operations: OperationsEntry,
   /** The crashes of programs with a restart policy, by node. Absent if there were none. */
@@ -89,7 +93,7 @@ export const Evidence = Schema.Struct({
       }),
     ),
   ),
-  /** What the simulation could not show, with the runs that say so. Absent if there is nothing. */
+  /** What the simulation could not explore, each with the number of runs that reported it. It is absent if empty. */
   unexplored: Schema.optionalKey(Schema.Array(Schema.Struct({ name: Schema.String, runs: Count }))),
   /** By the name of the attack. Absent if no run had an attack on learning. */
   attacks: Schema.optionalKey(Schema.Array(AttackCounts)),
@@ -124,7 +128,10 @@ export const noEvidence: Evidence = {
   operations: {},
 };
 
-/** The shortfall of a run that was not judged while its service was broken. One such run makes a hunt vacuous. */
+/**
+ * The name of the shortfall of a run that was not judged while its service was broken. One such run makes a hunt
+ * vacuous.
+ */
 const outageName = 'every run with a broken service is judged';
 
 /** The counts of one expectation in one run. */
@@ -132,7 +139,7 @@ function countJudgement({ isJudged, lapse, ...expectation }: Judgement): Evidenc
   return { ...expectation, runs: Number(isJudged), excusedRuns: 0, ...(lapse !== undefined && { lapsedRuns: 1 }) };
 }
 
-/** A rule learns badly if its baseline is lower than that of the mean by more than this. */
+/** A rule learns badly if its baseline is lower than the baseline of the mean by more than this. */
 export const baselineGapMax = 0.15;
 
 /** The quality of the worst model under an attack. It is 1, the best, if no attacked run has such a figure. */
@@ -197,7 +204,9 @@ export function countEvidence(
   { evidence, complete, summary, findings = [] }: CountedRun,
   isHeldTo: (name: string) => boolean = () => true,
 ): Evidence {
-  const missed = new Set(summary.findings.filter((one) => one.class !== 'vacuous').map(({ property }) => property));
+  const missed = new Set(
+    summary.findings.filter((finding) => finding.class !== 'vacuous').map(({ property }) => property),
+  );
   const expectations = evidence.expectations.map(countJudgement).map((counts) => {
     if (counts.kind === 'sometimes' || isHeldTo(counts.name)) return counts;
     return { ...counts, runs: 0, excusedRuns: Number(missed.has(counts.name)) };
@@ -205,7 +214,8 @@ export function countEvidence(
   const unexplored = evidence.unexplored && { unexplored: evidence.unexplored.map((name) => ({ name, runs: 1 })) };
   const weakened = evidence.weakened && { weakened: evidence.weakened.map(countWeakening) };
   const laws = evidence.brokenLaws && { brokenLaws: evidence.brokenLaws.map((law) => ({ ...law, runs: 1 })) };
-  const hasFailed = [...missed].some(isHeldTo) || findings.some((one) => ['stalled', 'crash'].includes(one.class));
+  const hasFailed =
+    [...missed].some(isHeldTo) || findings.some((finding) => ['stalled', 'crash'].includes(finding.class));
   // A run that was interrupted has not shown what its attack does.
   const attacks = (complete || hasFailed) &&
     evidence.attacks && { attacks: evidence.attacks.map((attack) => countAttack(attack, hasFailed)) };
@@ -218,13 +228,13 @@ export function countEvidence(
   const isHidden = outage !== undefined && isUnjudged && missed.size === 0;
   const shortfalls = [...evidence.shortfalls, ...(isHidden ? [{ name: outageName, because: outage }] : [])];
   const crashes = (evidence.exits ?? [])
-    .filter((one) => one.crashes > 0)
-    .map((one) => ({
-      name: one.node,
-      times: one.crashes,
+    .filter((exit) => exit.crashes > 0)
+    .map((exit) => ({
+      name: exit.node,
+      times: exit.crashes,
       runs: 1,
-      failingRuns: Number(one.isFailing),
-      because: one.lastError,
+      failingRuns: Number(exit.isFailing),
+      because: exit.lastError,
     }));
   const afterFaults = Object.values(operations).flatMap(({ after }) => (countCalls(after) > 0 ? [after] : []));
   return {
@@ -250,8 +260,8 @@ export function sumEvidence(parts: readonly Evidence[]): Evidence {
     runs: sum(group, 'runs'),
     excusedRuns: sum(group, 'excusedRuns'),
     ...(sum(group, 'lapsedRuns') > 0 && { lapsedRuns: sum(group, 'lapsedRuns') }),
-    ...(group.some((one) => one.isJudgedAfterFault !== undefined) && {
-      isJudgedAfterFault: group.some((one) => one.isJudgedAfterFault === true),
+    ...(group.some((counts) => counts.isJudgedAfterFault !== undefined) && {
+      isJudgedAfterFault: group.some((counts) => counts.isJudgedAfterFault === true),
     }),
     because: chooseReason(group),
   }));
@@ -305,7 +315,7 @@ function groupByName<Item extends { readonly name: string }>(items: readonly Ite
   return [...Map.groupBy(items, ({ name }) => name).values()];
 }
 
-/** Takes the longest reason, which is usually that of the run that came closest. */
+/** Takes the longest reason, which usually comes from the run that got furthest. */
 function chooseReason(items: readonly { readonly because: string }[]): string {
   const reasons = items.map(({ because }) => because);
   return reasons.sort((a, b) => b.length - a.length || compareText(a, b))[0]!;
@@ -314,14 +324,14 @@ function chooseReason(items: readonly { readonly because: string }[]): string {
 function sumAttack(group: readonly AttackCounts[]): AttackCounts {
   const qualityOf = ({ qualityMin = Number.MAX_VALUE }: AttackCounts): number => qualityMin;
   const [worst] = group.toSorted((a, b) => qualityOf(a) - qualityOf(b) || compareText(a.worst, b.worst));
-  const { bounded: _values, unusedRule: _rule, ...ofWorst } = worst!;
+  const { bounded: _values, unusedRule: _rule, ...worstCounts } = worst!;
   const values = group.flatMap(({ bounded = [] }) => bounded);
   const unusedRule = findCommonUnusedRule(group);
   return {
-    ...ofWorst,
+    ...worstCounts,
     runs: sum(group, 'runs'),
     failedRuns: sum(group, 'failedRuns'),
-    ...(values.length > 0 && { bounded: chooseWorstValues(values, (same) => sum(same, 'missedRuns')) }),
+    ...(values.length > 0 && { bounded: chooseWorstValues(values, (sameMeasure) => sum(sameMeasure, 'missedRuns')) }),
     ...(unusedRule !== undefined && { unusedRule }),
   };
 }
@@ -341,8 +351,8 @@ function sumOperations(parts: readonly Evidence[]): Evidence['operations'] {
 }
 
 /**
- * The names of what makes these runs vacuous together: expectations that none judged, and what the calls of all
- * lacked. Each `sometimes` is left to the caller.
+ * The names of the gaps that make these runs vacuous together: required expectations that no run judged, and shortfalls
+ * that all complete runs had. `sometimes` expectations are left to the caller.
  */
 export function findUnjudged({ expectations, shortfalls, completeRuns }: Evidence): string[] {
   return [
@@ -351,9 +361,9 @@ export function findUnjudged({ expectations, shortfalls, completeRuns }: Evidenc
   ].map(({ name }) => name);
 }
 
-/** The name of something that no run showed, with the reason if a run gave one. */
+/** A name from `findUnjudged`, with the reason if a run gave one. */
 export function explainUnjudged({ expectations, shortfalls }: Evidence, name: string): string {
-  const because = [...shortfalls, ...expectations].find((one) => one.name === name)?.because ?? '';
+  const because = [...shortfalls, ...expectations].find((entry) => entry.name === name)?.because ?? '';
   return because === '' ? name : `${name} (${because})`;
 }
 

@@ -1,7 +1,7 @@
 /**
  * Sets aside the findings of a run that its scenario lists as known failures. Pure.
  *
- * A run keeps its own verdict, also in the ledger, and a hunt applies the list only when it reads the run. So no run
+ * A run keeps its own verdict, even in the ledger, and a hunt applies the list only when it reads the run. So no run
  * has to be repeated when the list changes, and the command of a known failure still reproduces that failure.
  */
 import type { KnownFailure } from '../../authoring/protocols/sections/hunt-keys.ts';
@@ -12,24 +12,26 @@ import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { nodeAt, plainValue, type SourceNode } from '../../scenario/text/source.ts';
 import type { LedgerEntry } from './entry.ts';
 
-/** An entry of a hunt's list. `isBuiltIn` marks one that a section has added, and that the user has not written. */
+/** An entry of a hunt's list of known failures. `isBuiltIn` marks an entry that a section has added, not the user. */
 export type ListedFailure = KnownFailure & { readonly isBuiltIn?: true };
 
-/** An entry with the runs that met it. Only a hunt of seeds has a `firstSeed`. */
+/** An entry with the number of runs that matched it. Only a hunt of seeds has a `firstSeed`. */
 export type CountedKnownFailure = ListedFailure & { readonly runs: number; readonly firstSeed?: number };
 
 type StatedFinding = Pick<Finding, 'class' | 'property' | 'message'>;
 type StatedExpectation = { readonly kind: string; readonly name: string };
 
-/** The findings of one run, divided by a list. */
+/** The findings of one run, divided into known failures and the rest. */
 export interface SortedFindings<Found> {
-  /** The places in the list of the entries that the run has met. */
+  /** The indices of the list's entries that match a finding of the run. */
   readonly met: readonly number[];
-  /** The findings that are neither listed nor follow from a listed one, in their order. */
+  /** The findings that are neither listed nor a consequence of a listed failure, in their order. */
   readonly others: readonly Found[];
 }
 
-/** The known failures of a scenario that has resolved: those that it lists, and then those of its sections. */
+/**
+ * The known failures of a resolved scenario: first the failures that it lists, then the failures that its sections add.
+ */
 export function listKnownFailures(subject: {
   readonly root: SourceNode;
   readonly scenario: ResolvedScenario;
@@ -44,7 +46,10 @@ export function listKnownFailures(subject: {
   return [...written, ...builtIn.map((failure): ListedFailure => ({ ...failure, isBuiltIn: true }))];
 }
 
-/** A run that is invalid, aborted or nondeterministic says nothing about the scenario, so no entry accepts it. */
+/**
+ * Whether a finding matches an entry. An invalid, aborted or nondeterministic run says nothing about the scenario, and
+ * never matches.
+ */
 function isMatch({ expectation, message = [] }: KnownFailure, finding: StatedFinding): boolean {
   if (!isOwnFailure(finding.class)) return false;
   if (expectation !== undefined && expectation !== finding.property) return false;
@@ -89,8 +94,8 @@ export interface AcceptedRun<Run> {
   readonly run: Run;
   readonly met: readonly number[];
   /**
-   * Whether the run still fails, although its most severe finding is a known one. The run's stored shape and story then
-   * describe the known failure.
+   * Whether the run still fails, although its most severe finding is a known failure. The run's stored shape and story
+   * then describe the known failure.
    */
   readonly isBehindKnown: boolean;
 }

@@ -1,14 +1,14 @@
 /**
- * When the steps of a path would have to happen, so that timers and disks of real time keep its order.
+ * Assigns times to the steps of a checker's path, so that the simulator's timers and disks keep the path's order.
  *
- * A path of the checker is an order without times. Run by the simulator, a timer fires exactly its
- * delay after it was armed, and a disk answers exactly its time after a save. These are difference
- * constraints between the times of steps, together with a gap between one step and the next; the
- * earliest solution comes from longest paths (Bellman 1958), and where there is none, no times are right.
+ * A path of the checker is an order without times. In the simulator, a timer fires exactly its delay after it was
+ * armed, and a disk answers a fixed time after a save. These rules, and a gap between consecutive steps, are difference
+ * constraints on the times of the steps. The earliest solution comes from longest paths (Bellman 1958). If the
+ * constraints have no solution, no times can reproduce the path.
  */
 import type { Micros } from '../../kernel/time.ts';
 
-/** The time of step `later` is at least `byUs` after that of step `earlier`; −1 is the beginning, at 0. */
+/** Step `later` happens at least `byUs` after step `earlier`. The step −1 is the start of the run, at time 0. */
 export interface TimeConstraint {
   readonly earlier: number;
   readonly later: number;
@@ -27,7 +27,7 @@ export function exactly(earlier: number, later: number, byUs: Micros): TimeConst
   ];
 }
 
-/** `later` comes before `byUs` after `earlier` have gone by, with the gap of a step to spare. */
+/** `later` comes less than `byUs` after `earlier`, by a margin of `stepGapUs`. */
 export function before(earlier: number, later: number, byUs: Micros): TimeConstraint {
   return { earlier: later, later: earlier, byUs: stepGapUs - byUs };
 }
@@ -35,15 +35,15 @@ export function before(earlier: number, later: number, byUs: Micros): TimeConstr
 /** The earliest times of `steps` steps under the constraints; undefined where they contradict each other. */
 export function earliestTimes(steps: number, constraints: readonly TimeConstraint[]): readonly Micros[] | undefined {
   const inOrder = Array.from({ length: steps }, (_, step) => ({ earlier: step - 1, later: step, byUs: stepGapUs }));
-  const all = [...inOrder, ...constraints];
+  const allConstraints = [...inOrder, ...constraints];
   // Position 0 is the beginning, so that step n is at n + 1.
   const times = Array.from({ length: steps + 1 }, () => 0);
   for (let round = 0; round <= steps + 1; round += 1) {
     let changed = false;
-    for (const { earlier, later, byUs } of all) {
-      const least = times[earlier + 1]! + byUs;
-      if (times[later + 1]! >= least) continue;
-      times[later + 1] = least;
+    for (const { earlier, later, byUs } of allConstraints) {
+      const earliestUs = times[earlier + 1]! + byUs;
+      if (times[later + 1]! >= earliestUs) continue;
+      times[later + 1] = earliestUs;
       changed = true;
     }
     if (!changed) return times[0] === 0 ? times.slice(1) : undefined;

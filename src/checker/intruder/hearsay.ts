@@ -1,6 +1,7 @@
 /**
  * The intruder's knowledge in one state: the frames that it has overheard, the terms that it can derive from them, and
- * the values that it can put into a field of a forged message.
+ * the values that it can put into a *slot*, which is a field of a forged message. A *hole* is a placeholder for a
+ * ciphertext, MAC or signature, which is filled once a vault's act tests it.
  */
 import type { Atom } from '../../authoring/protocols/security.ts';
 import { keyBytes, tagBytes } from '../../crypto/primitives.ts';
@@ -20,7 +21,7 @@ import type { Intruder } from './system.ts';
 export interface Filling {
   readonly key: string | number;
   readonly value: Value;
-  /** Of a byte string. */
+  /** The symbolic term, if the value is a byte string. */
   readonly term?: Term;
 }
 
@@ -32,7 +33,7 @@ export interface HeardField extends Filling {
 
 export interface HeardFrame extends CheckedFrame {
   readonly number: number;
-  /** Equal for equal messages. */
+  /** A key that is equal for equal messages. */
   readonly key: string;
   readonly fields: readonly HeardField[];
   readonly given: readonly Given[];
@@ -58,20 +59,27 @@ export function heardFrame(terms: Terms, number: number, { from, incarnation, to
   };
   const fields = fieldsIn(message, `@${number}`);
   const given = fields.flatMap(({ term, value, recipe }): Given[] => {
-    const shown = typeof value === 'string' ? terms.readHex(value) : undefined;
-    return term !== undefined ? [[term, recipe]] : shown === undefined ? [] : [[shown, recipeOf('fromHex', recipe)]];
+    const hexTerm = typeof value === 'string' ? terms.readHex(value) : undefined;
+    return term !== undefined
+      ? [[term, recipe]]
+      : hexTerm === undefined
+        ? []
+        : [[hexTerm, recipeOf('fromHex', recipe)]];
   });
   return { from, incarnation, to, message, number, key: keyOf(message), fields, given };
 }
 
-/** Tried in a plain field for which the model lists no values, where the schema allows them. */
-const madeUp: readonly Value[] = ['intruder', 0, []];
+/** The values that are tried in a plain field for which the model lists no values, as far as its schema allows them. */
+const defaultInventedValues: readonly Value[] = ['intruder', 0, []];
 
 const holeKinds: Readonly<Record<string, Term['is']>> = { mac: 'mac', signature: 'sign', sealed: 'seal' };
 const testedKinds: ReadonlySet<Term['is']> = new Set([...Object.values(holeKinds), 'hash']);
 
 export class Hearsay {
-  /** In an order that does not depend on the search, so that a path means the same in every process. */
+  /**
+   * The overheard frames, in an order that does not depend on the search, so that a path means the same in every
+   * process.
+   */
   readonly frames: readonly HeardFrame[];
   readonly knowledge: Knowledge;
   readonly #terms: Terms;
@@ -79,7 +87,7 @@ export class Hearsay {
   readonly #keys: readonly Given[];
   readonly #fillings = new Map<Slot, readonly Filling[]>();
 
-  /** `keys` are the static keys that it has: all public ones, and the secret ones that have leaked. */
+  /** `keys` are the static keys that the intruder has: all public keys, and the secret keys that have leaked. */
   constructor(terms: Terms, intruder: Required<Intruder>, frames: readonly HeardFrame[], keys: readonly Given[]) {
     this.#terms = terms;
     this.#intruder = intruder;
@@ -89,32 +97,36 @@ export class Hearsay {
     this.#refuseReusedNonce();
   }
 
-  /** Real ciphers then reveal plaintexts and allow forgeries, which terms cannot express. */
+  /**
+   * Refuses the check if two ciphertexts share a key and a nonce. Real ciphers then reveal plaintexts and allow
+   * forgeries, which terms cannot express.
+   */
   #refuseReusedNonce(): void {
-    const secure = this.#held('seal').filter(({ parts }) => !this.knowledge.has(parts[1]!));
-    const twice = secure.find((term) =>
+    const secure = this.#knownTermsOfKind('seal').filter(({ parts }) => !this.knowledge.has(parts[1]!));
+    const reused = secure.find((term) =>
       secure.some((other) => other !== term && isSealedWith(other, term.parts.slice(0, 3))),
     );
-    if (twice === undefined) return;
-    const frame = this.frames.find(({ given }) => given.some(([term]) => piecesOf(term).includes(twice)));
+    if (reused === undefined) return;
+    const frame = this.frames.find(({ given }) => given.some(([term]) => piecesOf(term).includes(reused)));
     const where = frame === undefined ? '' : `, one of them in a ${frame.message.kind}`;
     throw new CheckRefused(
       `two ciphertexts have the same key and nonce${where}. That breaks the cipher: use each nonce once`,
     );
   }
 
-  /** What a slot may hold. Ciphertexts, MACs and signatures are holes at first. */
+  /** The values that the intruder may put into a slot. Ciphertexts, MACs and signatures are holes at first. */
   fillings(slot: Slot): readonly Filling[] {
     let fillings = this.#fillings.get(slot);
     if (fillings === undefined) {
-      const all = slot.meaning === undefined ? this.#plain(slot) : this.#cryptographic(slot).map(fillingOf);
+      const all =
+        slot.meaning === undefined ? this.#plainFillings(slot) : this.#cryptographicTerms(slot).map(fillingOf);
       fillings = [...new Map(all.map((filling) => [filling.key, filling])).values()];
       this.#fillings.set(slot, fillings);
     }
     return fillings;
   }
 
-  /** Everything that it can make and that passes an act's test. */
+  /** All terms that the intruder can make and that pass an act's test. */
   meeting(demand: Demand, { meaning }: Slot): readonly Term[] {
     const { knowledge } = this;
     if ('exactly' in demand) return knowledge.has(demand.exactly) ? [demand.exactly] : [];
@@ -126,7 +138,7 @@ export class Hearsay {
         ? meaning.contents
             .flatMap((atoms) => product(atoms.map((atom) => this.#atoms(atom))))
             .map((atoms) => this.#terms.concat(atoms))
-        : this.#held('seal')
+        : this.#knownTermsOfKind('seal')
             .map(({ parts }) => parts[4]!)
             .filter((plaintext) => knowledge.has(plaintext));
     return [
@@ -136,8 +148,8 @@ export class Hearsay {
   }
 
   /**
-   * For a hole that no act tests: what it has heard there or of that kind, and the digests among `computed` that it can
-   * make.
+   * The terms to try in a hole that no act tests: the terms that the intruder has heard in that slot or of that kind,
+   * and the digests among `computed` that it can make.
    */
   guesses(slot: Slot, computed: readonly Term[]): readonly Term[] {
     const { meaning } = slot;
@@ -148,15 +160,17 @@ export class Hearsay {
     return [...this.knowledge.held.filter(({ is }) => kinds.includes(is)), ...heard, ...digests];
   }
 
-  #heardIn({ path }: Slot): readonly HeardField[] {
+  #heardFields({ path }: Slot): readonly HeardField[] {
     return this.frames.flatMap(({ fields }) => fields.filter(({ name }) => name === path.at(-1)));
   }
 
   #heardTerms(slot: Slot): readonly Term[] {
-    return this.#heardIn(slot).flatMap(({ term, value }) => (term !== undefined && slot.accepts(value) ? [term] : []));
+    return this.#heardFields(slot).flatMap(({ term, value }) =>
+      term !== undefined && slot.accepts(value) ? [term] : [],
+    );
   }
 
-  #held(is: Term['is']): readonly Term[] {
+  #knownTermsOfKind(is: Term['is']): readonly Term[] {
     return this.knowledge.held.filter((term) => term.is === is);
   }
 
@@ -164,7 +178,7 @@ export class Hearsay {
     return this.#terms.leaf('hole', path.join('.'), length);
   }
 
-  #cryptographic(slot: Slot): readonly Term[] {
+  #cryptographicTerms(slot: Slot): readonly Term[] {
     const meaning = slot.meaning!;
     if (meaning.is === 'sealed') {
       return meaning.contents.map((atoms) => this.#hole(slot, keyBytes * atoms.length + tagBytes));
@@ -177,39 +191,39 @@ export class Hearsay {
 
   #atoms(atom: Atom): readonly Term[] {
     const name = atom === 'nonce' ? 'nonce' : 'key';
-    const own = Array.from({ length: this.#intruder.ownValues }, (_, index) =>
+    const ownValues = Array.from({ length: this.#intruder.ownValues }, (_, index) =>
       this.#terms.leaf('own', `${name}${index + 1}`, keyBytes),
     );
     if (atom !== 'nonce') {
-      return [...own.map((secret) => this.#terms.apply(atom, keyBytes, secret)), ...this.#held(atom)];
+      return [...ownValues.map((secret) => this.#terms.apply(atom, keyBytes, secret)), ...this.#knownTermsOfKind(atom)];
     }
-    const known = (['random', 'hash', 'deriveKey'] as const).flatMap((is) => this.#held(is));
+    const knownTerms = (['random', 'hash', 'deriveKey'] as const).flatMap((is) => this.#knownTermsOfKind(is));
     return [
-      ...own,
-      ...known.filter((term) => term.bytes.length === keyBytes && !this.#keys.some(([key]) => key === term)),
+      ...ownValues,
+      ...knownTerms.filter((term) => term.bytes.length === keyBytes && !this.#keys.some(([key]) => key === term)),
     ];
   }
 
-  #plain(slot: Slot): readonly Filling[] {
+  #plainFillings(slot: Slot): readonly Filling[] {
     const name = slot.path.at(-1)!;
-    const heard = this.#heardIn(slot).map((field) => this.#withHole(slot, field));
-    const invented = [...slot.listed, ...(this.#intruder.values[name] ?? madeUp)].map((value) =>
+    const heard = this.#heardFields(slot).map((field) => this.#withHole(slot, field));
+    const invented = [...slot.listed, ...(this.#intruder.values[name] ?? defaultInventedValues)].map((value) =>
       fillingOfValue(this.#terms, value),
     );
-    return [...heard, ...invented, ...this.#inferred(slot).map(fillingOf)].filter(({ value }) => slot.accepts(value));
+    return [...heard, ...invented, ...this.#inferTerms(slot).map(fillingOf)].filter(({ value }) => slot.accepts(value));
   }
 
   /**
-   * For bytes whose schema does not say what they are: values like those that it has heard there, or else of every
-   * kind.
+   * Guesses values for bytes whose schema does not say what they mean. They resemble the values that the intruder has
+   * heard in that slot. If it has heard none, they are keys and nonces.
    */
-  #inferred(slot: Slot): readonly Term[] {
+  #inferTerms(slot: Slot): readonly Term[] {
     if (slot.isOfSession === true) return [];
     const heard = this.#heardTerms(slot);
     if (heard.length === 0) {
       return (['publicKey', 'verifyingKey', 'nonce'] as const).flatMap((atom) => this.#atoms(atom));
     }
-    const alike = (term: Term): readonly Term[] => {
+    const listSimilarTerms = (term: Term): readonly Term[] => {
       const {
         is,
         bytes: { length },
@@ -219,13 +233,12 @@ export class Hearsay {
       return length === keyBytes ? this.#atoms('nonce') : [term, this.#terms.leaf('own', 'nonce1', length)];
     };
     return heard
-      .flatMap((term) => product(piecesOf(term).map(alike)))
+      .flatMap((term) => product(piecesOf(term).map(listSimilarTerms)))
       .map((pieces) => this.#withHole(slot, fillingOf(this.#terms.concat(pieces))).term!);
   }
 
   /**
-   * Bytes that end in a ciphertext, as the body of a sealed frame does, or in a digest or signature, keep what stands
-   * before it.
+   * If bytes end in a ciphertext, digest or signature, as the body of a sealed frame does, replaces that end by a hole.
    */
   #withHole(slot: Slot, field: Filling): Filling {
     const pieces = field.term === undefined ? [] : piecesOf(field.term);

@@ -1,4 +1,4 @@
-/** The calls of a scenario as data: those that it writes out, and the workloads that draw more. */
+/** The calls of a scenario as data: the calls that it writes out, and the workloads that draw further calls. */
 import { isCarrying } from '../../authoring/actors/carrier.ts';
 import type { HostedOperation, OperationDefinitions, RoleDefinition } from '../../authoring/actors/role-definition.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
@@ -13,13 +13,16 @@ export const retriedKind = 'world-operation-retried';
 
 export type CallEnd = WorldData[typeof endedKind];
 
-/** How a call has to end. `declined` is a part of the reason. */
+/** How a call has to end. The text in `declined` must be part of the reason. */
 export type ExpectedEnd = CallEnd['outcome'] | { readonly result: Value } | { readonly declined: string };
 
 /** How often a call is repeated while it is not answered. With `failover`, each retry goes to the role's next node. */
 export type RetryPolicy = { readonly retries: number; readonly failover: boolean };
 
-/** One line under `operate`. Its values stay as the file has them (written-values.ts), so that 1 MiB is a few words. */
+/**
+ * One line under `operate`. Its values stay in their written form (written-values.ts), so that a value of 1 MiB takes
+ * only a few words.
+ */
 export interface WrittenCall {
   readonly id: string;
   readonly trigger: Trigger;
@@ -47,7 +50,7 @@ export interface Workload {
   readonly untilStop?: boolean;
   readonly timeoutUs: Micros;
   readonly retry?: RetryPolicy;
-  /** The weight of each operation; equal ones if left out. */
+  /** The weight of each operation. By default all weights are equal. */
   readonly mix?: Readonly<Record<string, number>>;
   readonly keys?: number;
   /** By `FIELD` or `OPERATION.FIELD`. */
@@ -56,7 +59,9 @@ export interface Workload {
   readonly generator?: string;
 }
 
-/** One line under `finally.verify`. With `until`, it is repeated at each of its nodes until it ends so. */
+/**
+ * One line under `finally.verify`. With `until`, the call is repeated at each of its nodes until it has that outcome.
+ */
 export type FinalCall = WrittenCall & { readonly until?: ExpectedEnd };
 
 /** What a run without faults has shown of the operations of services. */
@@ -114,7 +119,7 @@ export interface MadeCall {
 
 /** A call that is about to be made. */
 export type NextCall = Omit<MadeCall, 'atUs' | 'isValid'> & {
-  /** Whose session a final call or probe uses. */
+  /** For a final call or a probe: the caller whose session it uses. */
   readonly caller?: string;
 };
 
@@ -122,7 +127,10 @@ export type NextCall = Omit<MadeCall, 'atUs' | 'isValid'> & {
 export const finalCallId = (index: number): string => `final:${index + 1}`;
 export const probeId = (index: number): string => `probe:${index + 1}`;
 
-/** The id under which a node gets a call again: `c1-7~2` for the second attempt. The first has the id of the call. */
+/**
+ * The id under which a node gets a repeated call, such as `c1-7~2` for the second attempt. The first attempt has the id
+ * of the call.
+ */
 export const attemptId = (call: string, attempt: number): string => `${call}~${attempt}`;
 
 /** The id of the call that an attempt belongs to. */
@@ -146,7 +154,7 @@ export const hasOrdinaryCalls = (plan: CallPlan | undefined): boolean =>
 export const expectsAnswer = ({ expect = 'answered' }: WrittenCall): boolean =>
   typeof expect === 'object' ? 'result' in expect : expect === 'answered';
 
-/** The longest chain of operations of which each needs an id from the one before. */
+/** The longest chain of operations of which each needs an id from the previous operation. */
 export const idDepthMax = 8;
 
 export const writtenTimeoutDefaultUs = 10_000_000;
@@ -156,23 +164,29 @@ export const endsAfterDefaultUs = 5_000_000;
 export const generatorsOf = (plan: CallPlan | undefined): string[] =>
   plan?.workloads.flatMap(({ generator }) => generator ?? []) ?? [];
 
-/** The clients of all workloads, `c1`, `c2` and so on. `place` counts those of one workload from 0. */
+/** The clients of all workloads, `c1`, `c2` and so on. `place` is a client's index within its workload. */
 export function clientsOf(workloads: readonly Workload[]): { name: string; workload: number; place: number }[] {
   return workloads
     .flatMap(({ clients }, workload) => Array.from({ length: clients }, (_, place) => ({ workload, place })))
     .map((client, index) => ({ name: `c${index + 1}`, ...client }));
 }
 
-/** The call `c2-7` is the seventh of the client `c2`, also once it is written out. Any other is its own client. */
+/**
+ * The client of a call. `c2-7` is the seventh call of the client `c2`, even once it is written out. A call with any
+ * other id is its own client.
+ */
 export const clientOf = (call: string): string => /^(c\d+)-\d+$/u.exec(call)?.[1] ?? call;
 
-/** Whose session a call uses: that of its client in a workload. All lines of a scenario are the caller `c0`. */
+/** The caller whose session a call uses. In a workload it is the call's client, and for a written line it is `c0`. */
 export function callerOf({ id, caller }: Pick<NextCall, 'id' | 'caller'>): string {
   const call = callOfAttempt(id);
   return caller ?? (clientOf(call) === call ? 'c0' : clientOf(call));
 }
 
-/** A line that selects several nodes calls the first as `ID`, and the others as `ID.NODE`. */
+/**
+ * The id of the line that made a call. A line that selects several nodes calls the first as `ID`, and each further node
+ * as `ID.NODE`.
+ */
 export const lineOf = (call: string): string => call.split('.', 1)[0]!;
 
 /** All operations of a role that a scenario can call. */
@@ -184,20 +198,23 @@ export function operationOf(role: RoleDefinition, name: string): HostedOperation
   return Object.hasOwn(operations, name) ? operations[name] : undefined;
 }
 
-/** Whether a run lasts until a node has finished. */
+/** Whether a run waits for this node to finish. */
 export const isAwaited = (
   { role, config }: { readonly role: RoleDefinition; readonly config: ValueMap },
   hasCalls: boolean,
 ): boolean => role.concludes === true && !isCarrying(config) && !(hasCalls && role.staysForCalls?.(config) === true);
 
-/** The plan for the header of a trace. Beside a role with private fields it has no values, which may be secrets. */
+/**
+ * The plan for the header of a trace. If a role may get private fields, all values are removed, because they may be
+ * secrets.
+ */
 export function withoutSecrets(plan: CallPlan, roles: readonly RoleDefinition[]): CallPlan {
-  const named = [
+  const calledOperations = [
     ...[...plan.written, ...(plan.ending?.verify ?? [])].map(({ name }) => name),
     ...plan.workloads.flatMap(({ mix }) => Object.keys(mix ?? {})),
   ];
   const getsSecrets = ({ hostedOperations, operations = {} }: RoleDefinition): boolean =>
-    hostedOperations !== undefined || named.some((name) => operations[name]?.privateFields !== undefined);
+    hostedOperations !== undefined || calledOperations.some((name) => operations[name]?.privateFields !== undefined);
   if (!roles.some(getsSecrets)) return plan;
   const withoutValues = ({ expect: _expect, until: _until, ...call }: FinalCall): WrittenCall => ({
     ...call,

@@ -3,7 +3,7 @@
  *
  * The active states alone decide which states a transition leaves and enters, and in which order its actions run.
  * Context and event play no part. So this file needs none of the rules of statecharts. It makes a copy of the chart
- * whose actions only take notes, and lets xstate's interpreter take the chosen transitions once in that copy.
+ * whose actions only record that they ran, and lets xstate's interpreter take the chosen transitions once in that copy.
  */
 import type { AnyStateMachine, AnyStateNode, AnyTransitionDefinition } from 'xstate';
 import { scopeOf, type ActorScope } from './reference.ts';
@@ -16,12 +16,12 @@ export interface RaisedEvent {
   readonly type: string;
 }
 
-/** What was noted of one microstep. */
+/** The record of one microstep. `cues` are its effects, in their order. */
 export interface RecordedMicrostep {
   readonly cues: readonly RecordedEffect[];
-  /** The transitions that took place: those that were asked for, without the ones that others override. */
+  /** The requested transitions that took place. A transition that another overrides is left out. */
   readonly taken: readonly AnyTransitionDefinition[];
-  /** The states after it, in a snapshot without a context; undefined where it leaves them as they are. */
+  /** The states after the microstep, as a snapshot without a context; undefined if the states are unchanged. */
   readonly after: ChartSnapshot | undefined;
 }
 
@@ -34,9 +34,9 @@ export class MicrostepRecorder {
   readonly #machine: AnyStateMachine;
   readonly #copy: AnyStateMachine;
   readonly #scope: ActorScope = scopeOf({ carry: () => {}, took: () => {} });
-  /** From each state to the same one of the other chart, both ways. */
+  /** Maps each state of the chart to the same state of the copy, and back. */
   readonly #counterparts = new Map<AnyStateNode, AnyStateNode>();
-  readonly #copies = new Map<AnyTransitionDefinition, AnyTransitionDefinition>();
+  readonly #transitionCopies = new Map<AnyTransitionDefinition, AnyTransitionDefinition>();
   #chosen: readonly AnyTransitionDefinition[] | undefined;
   #cues: RecordedEffect[] = [];
   #taken: AnyTransitionDefinition[] = [];
@@ -48,14 +48,14 @@ export class MicrostepRecorder {
     this.#machine = machine;
     this.#copy = machine.provide({});
     this.#copy.config = { ...this.#copy.config, context: {} };
-    this.#copy.getTransitionData = (_snapshot, event) => this.#choose(event as RaisedEvent);
-    this.#pair(machine.root, this.#copy.root);
+    this.#copy.getTransitionData = (_snapshot, event) => this.#selectTransitions(event as RaisedEvent);
+    this.#pairStates(machine.root, this.#copy.root);
     for (const [node, counterpart] of this.#counterparts) {
-      if (node.machine === machine) this.#annotate(node, counterpart);
+      if (node.machine === machine) this.#instrument(node, counterpart);
     }
   }
 
-  /** The first microstep: from nothing into the initial states. */
+  /** Records the first microstep, which enters the initial states. */
   start(): RecordedMicrostep & { readonly after: ChartSnapshot } {
     this.#reset();
     const snapshot = this.#copy.getInitialSnapshot(this.#scope as never) as ChartSnapshot;
@@ -66,7 +66,7 @@ export class MicrostepRecorder {
   /** The microstep that takes these transitions from the states of a snapshot. */
   take(snapshot: ChartSnapshot, transitions: readonly AnyTransitionDefinition[]): RecordedMicrostep {
     this.#reset();
-    this.#chosen = transitions.map((transition) => this.#copies.get(transition)!);
+    this.#chosen = transitions.map((transition) => this.#transitionCopies.get(transition)!);
     const before = this.#translate(snapshot, this.#copy);
     const after = this.#copy.transition(before, { type: 'rehearsed' }, this.#scope) as ChartSnapshot;
     return {
@@ -76,7 +76,7 @@ export class MicrostepRecorder {
     };
   }
 
-  /** Transitions of one state for an event, in the order in which their guards are asked. */
+  /** The transitions of one state for an event, in the order in which xstate evaluates their guards. */
   candidates(node: AnyStateNode, type: string): readonly AnyTransitionDefinition[] {
     this.#candidates = [];
     const copy = this.#counterparts.get(node)! as AnyStateNode & {
@@ -94,10 +94,10 @@ export class MicrostepRecorder {
     this.#raisedHandled = 0;
   }
 
-  #pair(node: AnyStateNode, copy: AnyStateNode): void {
+  #pairStates(node: AnyStateNode, copy: AnyStateNode): void {
     this.#counterparts.set(node, copy).set(copy, node);
     for (const [key, child] of Object.entries(node.states)) {
-      this.#pair(child as AnyStateNode, copy.states[key] as AnyStateNode);
+      this.#pairStates(child as AnyStateNode, copy.states[key] as AnyStateNode);
     }
   }
 
@@ -105,7 +105,7 @@ export class MicrostepRecorder {
    * Fills a state of the copy with the original's transitions, and with actions that only record their turn. Eventless
    * transitions are kept out of the state, so that xstate takes them only when `take` chooses them.
    */
-  #annotate(node: AnyStateNode, copy: AnyStateNode): void {
+  #instrument(node: AnyStateNode, copy: AnyStateNode): void {
     copy.entry = node.entry.map(this.#makeActionNote);
     copy.exit = node.exit.map(this.#makeActionNote);
     if (node.type === 'compound') {
@@ -133,14 +133,14 @@ export class MicrostepRecorder {
       guard,
       actions: [note, ...transition.actions.map(this.#makeActionNote)],
     };
-    this.#copies.set(transition, copy as AnyTransitionDefinition);
+    this.#transitionCopies.set(transition, copy as AnyTransitionDefinition);
     return copy as AnyTransitionDefinition;
   };
 
   readonly #makeActionNote = (action: unknown): never => this.#makeNote(() => this.#cues.push({ action }));
 
-  /** An action in the form of xstate's built-in ones that changes nothing and calls `take` when its turn comes. */
-  #makeNote(take: () => void): never {
+  /** An action in the form of xstate's built-in actions. It changes nothing, and calls `record` when xstate runs it. */
+  #makeNote(record: () => void): never {
     const resolve = (
       _scope: unknown,
       snapshot: ChartSnapshot,
@@ -150,7 +150,7 @@ export class MicrostepRecorder {
       extra: Extra,
     ) => {
       for (const raised of extra.internalQueue.slice(this.#raisedNoted)) this.#noteRaised(raised);
-      take();
+      record();
       return [snapshot, undefined, undefined];
     };
     return Object.assign(() => {}, { type: 'note', resolve }) as never;
@@ -162,10 +162,10 @@ export class MicrostepRecorder {
   }
 
   /**
-   * Replaces xstate's selection of transitions. The first call gets those that `take` has chosen. Later calls are for
-   * events that the microstep has raised: they are recorded, and get no transition.
+   * Replaces xstate's selection of transitions. The first call returns the transitions that `take` has chosen. Later
+   * calls are for events that the microstep has raised: these events are recorded, and get no transition.
    */
-  #choose(event: RaisedEvent): AnyTransitionDefinition[] {
+  #selectTransitions(event: RaisedEvent): AnyTransitionDefinition[] {
     const chosen = this.#chosen;
     this.#chosen = undefined;
     if (chosen !== undefined) return [...chosen];
@@ -174,7 +174,7 @@ export class MicrostepRecorder {
     return [];
   }
 
-  /** A snapshot of one chart as one of the other. */
+  /** Converts a snapshot of the chart to a snapshot of the copy, or back. `machine` is the target. */
   #translate(snapshot: ChartSnapshot, machine: AnyStateMachine): ChartSnapshot {
     return {
       ...snapshot,

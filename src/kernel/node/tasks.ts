@@ -12,23 +12,26 @@ import type { BlobRef, Sha256 } from '../storage/blobs.ts';
 export interface TaskContext {
   /** Bytes of a blob that the input names. They must not be changed. */
   read(ref: BlobRef): Uint8Array;
-  /** Keeps a large result and returns its name. */
+  /** Stores a large result as a blob, and returns its reference. */
   write(bytes: Uint8Array): BlobRef;
   /**
-   * @internal Keeps a result that no node reads after the next round, and that is never stored. Its name need not be
-   * its hash. Present only in the world `direct`.
+   * @internal Stores a result that no node reads after the next round, and that is never saved. Its name need not be
+   * its hash. It is present only in the world `direct`.
    */
   readonly writeTransient?: ((bytes: Uint8Array) => BlobRef) | undefined;
   /** The platform's SHA-256, for a task that hashes much. All implementations give the same bytes. */
   readonly sha256?: Sha256 | undefined;
-  /** Present where the thread computes for one live node, so that what this node gives up is of use to no other. */
+  /**
+   * Present if the thread computes for a single live node, so that data which this node drops are of no use to another
+   * node.
+   */
   readonly ownThread?: OwnThread | undefined;
 }
 
 export interface OwnThread {
   /** The memory that the machine can still give to this process. */
   availableBytes(): number;
-  /** Says that the task has dropped much memory, which is then returned to the system at once. */
+  /** Reports that the task has dropped much memory, which is then returned to the system at once. */
   dropped(): void;
 }
 
@@ -43,17 +46,17 @@ export interface TaskDefinition {
   /** Whether the input is so small that another thread would cost more than it saves. */
   small(input: Value): boolean;
   /**
-   * Whether it keeps what it has loaded between calls, by content. All such tasks then run on one thread, which gets a
-   * large blob only when it reads it, and their answers are not cached.
+   * Whether the task keeps loaded data between calls, keyed by content. All such tasks run on one thread, which gets a
+   * large blob only when a task reads it, and their answers are not cached.
    */
   readonly isResident?: boolean;
-  /** Whether it keeps no view of a blob after a call, so that the blob's memory may be reused. */
+  /** Whether the task keeps no view of a blob after a call, so that the blob's memory may be reused. */
   readonly keepsNoBlobs?: boolean;
   /** @internal Whether little `work` also means little real time, so that a simulation may run it on the event loop. */
   readonly hasReliableWork?: boolean;
   /** @internal The part of an input that decides the answer. Inputs that agree in it need only one computation. */
   decidingPartOf?(input: Value): Value;
-  /** Whether it calls the scenario's program for this input (kernel/user-code/programs). */
+  /** Whether the task calls the scenario's program for this input (kernel/user-code/programs). */
   asksProgram?(input: Value): boolean;
   /**
    * @internal Whether the program's answer follows from the request alone. A restarted node then needs no process of its
@@ -63,8 +66,8 @@ export interface TaskDefinition {
   /** @internal Whether an input may bring a `PackedProgram`, which a live node runs even if its scenario names no program. */
   readonly bringsPrograms?: boolean;
   /**
-   * For a task whose program keeps something, and names it as `provides` in its reply: the request that makes it again.
-   * It is sent when the reply to another task says that the program `lacks` that name.
+   * For a task whose program keeps some state, which its reply names under `provides`: the request that rebuilds that
+   * state. It is sent when the reply to another task says that the program `lacks` that name.
    */
   replayRequest?(
     input: Value,
@@ -81,13 +84,14 @@ export interface TaskDefinition {
 export const builtInTasks = new WeakSet<TaskDefinition>();
 
 /**
- * The reason of `computeFailed` where the device failed and the task did not: the same task may well succeed when
- * it is asked for again. Every other reason comes from the task itself, which would refuse its input again.
+ * The reason of `computeFailed` if the device failed, not the task. The same task may succeed when it is requested
+ * again. Every other reason comes from the task itself, which would refuse its input again.
  */
 export const deviceFailed = 'deviceFailed';
 
 /**
- * Where a node with an accelerator computed a task: on the device of this name, or without it because of this failure.
+ * Where a node with an accelerator computed a task: on the named `device`, or without the device because of a
+ * `failure`.
  */
 export type TaskPlacement = { readonly device: string } | { readonly failure: string };
 

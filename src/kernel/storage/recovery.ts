@@ -1,9 +1,10 @@
 /**
- * What a role needs done to an old copy of its storage before a node may start from it (docs/operate/recovery.md).
+ * Recovery rules, which say how a role's backup must be amended before a node starts from it
+ * (docs/operate/recovery.md).
  *
- * A backup lacks what the node promised, signed, spent or deleted after it was taken. The role's rule amends the copy
- * before it becomes the node's storage, so no crash can separate the old state from the mark that it is old. All worlds
- * apply the same rule.
+ * A backup lacks what the node promised, signed, spent or deleted after the backup was taken. The role's rule amends
+ * the copy before it becomes the node's storage, so a crash cannot leave the old state without the mark that it is old.
+ * All worlds apply the same rule.
  */
 import type { ValueMap } from '../codec.ts';
 import type { Micros } from '../time.ts';
@@ -12,9 +13,12 @@ import type { Micros } from '../time.ts';
 export type NodeStorage = { readonly records: ValueMap; readonly vault: ValueMap };
 
 export type Restoring = {
-  /** The wall clock. */
+  /** The time of the restore, by the wall clock. */
   readonly atUs: Micros;
-  /** Whether all nodes of the role are restored, and their owner gives up what happened after the backups. */
+  /**
+   * Whether this is a *rewind*: all nodes of the role are restored, and their owner gives up everything after the
+   * backups.
+   */
   readonly rewinds: boolean;
 };
 
@@ -25,22 +29,22 @@ export interface RecoveryRule {
   readonly omits?: readonly string[];
   /** @internal Prefixes of handles that every backup holds, whatever `omits` says. */
   readonly keptHandles?: readonly string[];
-  /** Given the number of the role's nodes, how many of them may be restored at one time without a rewind. */
+  /** How many of the role's `nodes` may be restored at one time without a rewind. */
   readonly atOnceMax?: (nodes: number) => number;
   /** Whether a rewind is safe only if no node of the role keeps its storage. */
   readonly rewindsOnlyAll?: boolean;
   /**
-   * The files of a network's folder that a backup of that folder holds too, as paths with `*`. The first file tells
-   * one network from another.
+   * Further files of a network's folder that a backup of that folder includes, as paths with `*`. The first file
+   * identifies the network.
    */
   readonly folderFiles?: readonly string[];
   /**
-   * Whether `restored` distinguishes a disk that was never written from one that was lost, after a restart under
-   * `edition: 4`. Only for a role that never removes its last record.
+   * Whether the event `restored` distinguishes a disk that was never written from a disk that was lost, after a restart
+   * under `edition: 4`. It is only for a role that never removes its last record.
    */
   readonly asksIfDiskIsUnused?: boolean;
   readonly amend?: (stored: NodeStorage, restoring: Restoring) => NodeStorage;
-  /** The vault with which a node joins another network under a new key. It is kept as it is by default. */
+  /** Converts the vault when a node joins another network under a new key. By default the vault is unchanged. */
   readonly inAnotherNetwork?: (vault: ValueMap) => ValueMap;
 }
 
@@ -67,5 +71,7 @@ export function restoreStorage(rule: RecoveryRule, backup: NodeStorage, restorin
   return rule.amend?.(stored, restoring) ?? stored;
 }
 
-/** The rule of a role that promises, signs and spends nothing by what it stores. */
+/**
+ * The rule that restores a backup unchanged. It suits a role whose records hold no promises, signatures or spending.
+ */
 export const asItWas: RecoveryRule = { about: 'goes on from the records of the backup' };

@@ -1,4 +1,4 @@
-/** What all worlds agree on about a save: which records it changes, and when no disk takes it. */
+/** The rules for saves that all worlds share: which records a save changes, and when every disk refuses it. */
 import type { Value, ValueMap } from '../codec.ts';
 import type { RecordChange, SaveCommand } from '../contract.ts';
 import { encodedSize } from '../encoding/encoded-size.ts';
@@ -9,9 +9,9 @@ import { isConstant } from '../values/constant-values.ts';
 type Changing = Pick<SaveCommand, 'key' | 'value' | 'changes'>;
 
 /**
- * The command that writes several records, all or none; null removes one. Of two changes of one key, the later one
- * counts. One `saved` or `saveFailed` follows, with the first key and the same ticket. A save without changes is
- * answered after the saves before it.
+ * The command that writes several records, all or none. The value null removes a record. If a key is changed twice, the
+ * later change wins. One `saved` or `saveFailed` follows, with the first key and the same ticket. A save without
+ * changes is answered after the saves before it.
  *
  * @example
  * ```ts
@@ -44,7 +44,10 @@ export function applySave(records: Map<string, Value>, save: Changing): void {
   }
 }
 
-/** The save as a disk gets it. A save that must fail loses its data, which no journal or trace has room for. */
+/**
+ * The save as a disk gets it. A save that must be refused loses its data, because no journal or trace has room for
+ * them.
+ */
 export function admitSave(save: SaveCommand): SaveCommand {
   const refused = refusalOf(listRecordChanges(save));
   return refused === undefined ? save : { ...save, value: null, changes: [], refused };
@@ -64,13 +67,16 @@ function refusalOf(changes: readonly RecordChange[]): string | undefined {
 
 // The disk of a program holds files (src/programs/machine/files).
 
-/** The ticket of a program's save that only reaches the page cache. The simulator takes it at once, with no answer. */
+/**
+ * The ticket of a program's save that only reaches the page cache. The simulator applies it at once, and sends no
+ * answer.
+ */
 export const cachedTicket = 'cached';
 
-/** The ticket of a save that only shows the simulator that a program has met its full disk. */
+/** The ticket of a save that only reports to the simulator that a program's write failed on a full disk. */
 export const fullTicket = 'full';
 
-/** What a program observes at the point of a file call for which a fault with `inWrite` waits. */
+/** The kind that a program observes when it reaches the point in a file call for which a fault with `inWrite` waits. */
 export const interruptedKind = 'program-interrupted';
 
 /** What the simulator tells a program of its disk, with `restored` and `diskChanged`. */
@@ -78,9 +84,9 @@ export type DiskState = {
   readonly saveUs: Micros;
   readonly bytesMax: number;
   readonly isFull: boolean;
-  /** Whether a fault slows or stalls it. */
+  /** Whether a fault slows or stalls the disk. */
   readonly isSlow: boolean;
-  /** The fault that makes it lie; empty if there is none. */
+  /** The fault that makes the disk lie about syncs; empty without such a fault. */
   readonly lie: string;
   /** The `inWrite` of a fault that waits to stop the program. */
   readonly killPoint?: number;
@@ -95,7 +101,7 @@ export interface PowerLoss {
 
 export interface LostFiles {
   readonly changes: readonly RecordChange[];
-  /** Files and folders with changes that were not safe. */
+  /** The number of files and folders with changes that were not yet durable. */
   readonly atStake: number;
   readonly tears: number;
   /** The faults through which synced changes were lost. */

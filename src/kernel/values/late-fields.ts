@@ -1,39 +1,41 @@
 /**
- * Fields of plain objects whose value is computed when it is first read.
+ * *Late fields*: fields of plain objects whose value is computed lazily, when it is first read.
  *
- * They serve for values that follow from others, are slow to compute and are rarely read:
- * signatures and public keys. Code that lists, copies, compares or encodes such an object finds
- * them like all other fields.
+ * They suit derived values that are slow to compute and rarely read, such as signatures and public keys. Code that
+ * lists, copies, compares or encodes such an object sees them as ordinary fields.
  */
 import { present } from '../assert.ts';
 
-/** Gives the value of a field from its object and its name, the same whenever it is asked. */
-type Make<Given> = (given: Given, name: string) => unknown;
-
-/** A constructor that returns an object makes that object the `this` of its subclass. */
-export const Adopting = function adopt(given: object): object {
-  return given;
-} as unknown as new (given: object) => object;
+/** Computes a field's value from the object and the field's name. It must always return the same value. */
+type Make<Given> = (object: Given, name: string) => unknown;
 
 /**
- * Keeps the function that computes late fields in a private field of their object: no copy has it, and a WeakMap is
- * slower.
+ * A base class whose constructor returns its argument, which thereby becomes the `this` of a subclass. A subclass can
+ * so add private fields to an existing object.
+ */
+export const Adopting = function adopt(object: object): object {
+  return object;
+} as unknown as new (object: object) => object;
+
+/**
+ * Stores the function that computes an object's late fields in a private field of that object. Copies of the object do
+ * not get the field, and it is faster than a WeakMap.
  */
 class Makers extends Adopting {
   #make: Make<never> | undefined;
 
-  static set(given: object, make: Make<never>): void {
-    (#make in given ? given : new Makers(given)).#make = make;
+  static set(object: object, make: Make<never>): void {
+    (#make in object ? object : new Makers(object)).#make = make;
   }
 
-  static of(given: object): Make<never> | undefined {
-    return #make in given ? given.#make : undefined;
+  static of(object: object): Make<never> | undefined {
+    return #make in object ? object.#make : undefined;
   }
 }
 
 /**
- * One function per name: objects that differ in their functions would differ in shape, and every look-up of a field
- * would be slow.
+ * One shared getter for each field name. Objects with different getters would have different hidden classes in V8,
+ * which would slow every look-up of a field.
  */
 const getters = new Map<string, () => unknown>();
 
@@ -50,25 +52,25 @@ function getterOf(name: string): () => unknown {
   return getter;
 }
 
-/** Adds fields to an object that no other code holds yet and that has no late fields. */
+/** Adds late fields to an object. No other code may hold the object yet, and it must not already have late fields. */
 export function addLate<Given extends object, Name extends string, Made>(
-  given: Given,
+  object: Given,
   names: readonly Name[],
-  make: (given: Given, name: Name) => Made,
+  make: (object: Given, name: Name) => Made,
 ): Given & { readonly [Field in Name]: Made } {
-  Makers.set(given, make as unknown as Make<never>);
+  Makers.set(object, make as unknown as Make<never>);
   for (const name of names) {
-    Object.defineProperty(given, name, { enumerable: true, configurable: true, get: getterOf(name) });
+    Object.defineProperty(object, name, { enumerable: true, configurable: true, get: getterOf(name) });
   }
-  return given as Given & { readonly [Field in Name]: Made };
+  return object as Given & { readonly [Field in Name]: Made };
 }
 
-/** Marks the tables of `makeLateTexts`, in the way of `Makers`. */
+/** Marks the tables of `makeLateTexts` with a private field, as `Makers` does. */
 class TextTables extends Adopting {
   #holdsTexts = true;
 
-  static has(given: object): boolean {
-    return #holdsTexts in given && given.#holdsTexts;
+  static has(object: object): boolean {
+    return #holdsTexts in object && object.#holdsTexts;
   }
 }
 
@@ -77,19 +79,20 @@ export function makeLateTexts(
   names: readonly string[],
   make: (name: string) => string,
 ): Readonly<Record<string, string>> {
-  // Without a prototype V8 begins with a hash table. It would otherwise rebuild the hidden classes of all later names
-  // whenever one is read, which takes seconds for 1,000 names.
+  // V8 stores an object without a prototype as a hash table. With a prototype, each read would rebuild the hidden
+  // classes of all later names, which takes seconds for 1,000 names.
   const table = addLate(Object.create(null) as object, names, (_table, name) => make(name));
   Object.setPrototypeOf(table, Object.prototype);
   return new TextTables(table) as object as typeof table;
 }
 
-/** Whether an object comes from `makeLateTexts`, so that a search for anything but texts need not compute it. */
-export const isLateTexts = (given: object): boolean => TextTables.has(given);
-
 /**
- * The function that computes the late fields of an object, to reuse it for another one; undefined where it has none.
+ * Whether an object comes from `makeLateTexts`. A search for anything but texts can skip it without computing its
+ * fields.
  */
-export function makerOf<Given extends object>(given: Given): Make<Given> | undefined {
-  return Makers.of(given) as Make<Given> | undefined;
+export const isLateTexts = (object: object): boolean => TextTables.has(object);
+
+/** The function that computes an object's late fields, for reuse on another object; undefined without late fields. */
+export function makerOf<Given extends object>(object: Given): Make<Given> | undefined {
+  return Makers.of(object) as Make<Given> | undefined;
 }

@@ -1,8 +1,8 @@
 /**
- * The task of forging: what an adversary computes in place of an update. See attacks/attack.ts.
+ * The task that computes an adversary's forged update (attacks/attack.ts).
  *
- * It is a task like the honest ones, so that a forgery, too, is a pure function of its input, with
- * its own work and virtual time. Label flipping is not a forgery: `learning/train` does it.
+ * As with the honest tasks, the result is a pure function of the input, and the task has its own work and virtual time.
+ * Label flipping is not a forgery: `learning/train` does it.
  */
 import * as Schema from 'effect/Schema';
 import { present } from '../../kernel/assert.ts';
@@ -46,18 +46,26 @@ const ForgeInput = Schema.Struct({
   own: Schema.NullOr(Blob),
   /** Updates of honest workers, in id order. */
   honest: Schema.Array(Blob).check(Schema.isMaxLength(limits.nodesMax)),
-  /** Given where those are compressed. `own` and the forgery are not: the worker compresses what it is handed. */
+  /**
+   * Present if the `honest` updates are compressed. `own` and the forgery are not, because the worker compresses them
+   * later.
+   */
   compression: Schema.optionalKey(Compression),
   strategy: Schema.optionalKey(Strategy),
-  /** Given where `own`, `honest` and the forgery are whole models. The attack works on their differences from it. */
+  /**
+   * Present if `own`, `honest` and the forgery are whole models. The attack then works on their differences from this
+   * model.
+   */
   origin: Schema.optionalKey(Blob),
-  /** All workers of the round, Byzantine ones included. */
+  /** The number of workers in the round, including the Byzantine workers. */
   workers: integer(1, limits.nodesMax),
-  /** How many of them are Byzantine. */
+  /** The number of Byzantine workers. */
   liars: integer(1, limits.nodesMax),
-  /** Which of those this one is. Given where `needsRank` says so. */
+  /** This attacker's index among the Byzantine workers. It is present if `needsRank` says so. */
   rank: Schema.optionalKey(integer(0, limits.nodesMax)),
-  /** For attacks that may simulate the rule. `senders` are those of `honest`, and then the Byzantine workers. */
+  /**
+   * For attacks that may simulate the rule. `senders` lists the senders of `honest`, and then the Byzantine workers.
+   */
   defence: Schema.optionalKey(
     Schema.Struct({
       rule: AggregationRule,
@@ -102,7 +110,10 @@ export const forgeTask = defineLearningTask({
   run: (input, context) => catchMistake(() => forge(input, context)),
 });
 
-/** IPM and ALIE follow from the honest updates alone, so all colluders forge the same update. */
+/**
+ * The part of the input that decides the result, for IPM and ALIE. These follow from the honest updates alone, so all
+ * colluders forge the same update.
+ */
 function findCommonPart(given: ForgeInput): ValueMap | undefined {
   const { worker: _, own, ...input } = given;
   const ignoresOwn = input.attack.name === 'ipm' || input.attack.name === 'alie';
@@ -133,14 +144,22 @@ function forge(input: ForgeInput, context: TaskContext): ValueMap {
       : undefined;
   const parts: Forged[] = [];
   for (let part = 0; part < vectors; part += 1) {
-    const seen = honestParts.map((update) => update[part]!);
+    const honestVectors = honestParts.map((update) => update[part]!);
     const attack: Attack = parts[0]?.victim === undefined ? input.attack : { name: 'mimic', victim: parts[0].victim };
-    const prepareRehearsal = () => rehearsalOf(input, seen, part === 1, context);
-    // Most attack files never try the rule, and nor does a given plan. They must not pay for it or be refused by it.
+    const prepareRehearsal = () => rehearsalOf(input, honestVectors, part === 1, context);
+    // Prepare the rule lazily for attack files and `worst-case`, which often never try it. They must not pay for it or
+    // be refused by it.
     const rehearse =
       attack.name === 'file' || attack.name === 'worst-case' ? lazily(prepareRehearsal) : prepareRehearsal();
     parts.push(
-      forgeUpdate(attack, { ...input, dimensions, own: ownParts[part] ?? null, honest: seen, rehearse, weights }),
+      forgeUpdate(attack, {
+        ...input,
+        dimensions,
+        own: ownParts[part] ?? null,
+        honest: honestVectors,
+        rehearse,
+        weights,
+      }),
     );
   }
   const { victim, rowsFactor } = parts[0]!;
@@ -188,6 +207,10 @@ function lazily(prepare: () => Rehearsal | undefined): Rehearsal {
   return (forged) => (rehearse ??= present(prepare(), 'the rule for an attack that tries it out'))(forged);
 }
 
+/**
+ * A function with which an attacker tries the aggregation rule on its forgeries; undefined if it does not know the
+ * rule.
+ */
 function rehearsalOf(
   input: ForgeInput,
   honest: readonly Float32Array[],
@@ -198,10 +221,11 @@ function rehearsalOf(
   if (defence === undefined) return undefined;
   const { senders } = defence;
   const rule: RobustRule = defence.rule.name === 'mean' ? { name: 'average', byzantine: 0 } : defence.rule;
-  const times = 'evaluations' in attack ? attack.evaluations + smallFactors.length : 1;
-  const refusal = refusalOf(rule, senders.length) ?? excessOf(rule, senders.length, parameterCount(model), times);
+  const evaluationCount = 'evaluations' in attack ? attack.evaluations + smallFactors.length : 1;
+  const refusal =
+    refusalOf(rule, senders.length) ?? excessOf(rule, senders.length, parameterCount(model), evaluationCount);
   if (refusal !== undefined) throw new TaskRefused(`${attack.name} cannot try the rule out: ${refusal}`);
-  // The attackers do not know the rows of others, so every worker counts as one that holds a single row.
+  // The attackers do not know the other workers' rows, so every honest worker counts as holding a single row.
   const listUpdates = (forged: Parameters<Rehearsal>[0]): WeightedUpdate[] =>
     senders.map((worker, place) => {
       if (place < honest.length) return { worker, samples: 1, delta: honest[place]! };

@@ -1,15 +1,14 @@
 /**
- * The open connections of an HTTP server. Past their limit, a new one takes the place of the one that deserves it
- * least.
+ * Tracks the open connections of an HTTP server, and chooses which to close when a new connection exceeds the limit.
  *
- * Node's `maxConnections` turns the new one away instead, so callers that send slowly or not at all keep all others
- * out.
+ * Node's `maxConnections` refuses the new connection instead, so callers that send slowly or not at all could lock out
+ * every other caller.
  *
- * The least recently used connection gives way. Those of an address
- * with more than an eighth of all connections go first, and those of the owner and those that are being served go last.
- * The owner's requests under way are never ended. Apart from the owner's, a connection's second and later requests take
- * turns with new connections, one in each turn of the event loop. Readers of a node that computes much should therefore
- * send the token. More than 32 unanswered requests close a connection.
+ * The least recently used connection is closed. Connections from an address that has more than an eighth of all
+ * connections go first. The owner's connections and the connections that are being served go last, and the owner's
+ * pending requests are never ended. Except on the owner's connections, second and later requests alternate with new
+ * connections, one in each turn of the event loop. Readers of a node that computes much should therefore send the
+ * token. More than 32 unanswered requests close a connection.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
@@ -18,26 +17,26 @@ import { addressPrefixOf } from '../../kernel/network/admission.ts';
 export interface Connection {
   readonly socket: Socket;
   readonly address: string;
-  /** Whether its last request showed the token. */
+  /** Whether the connection's last request carried the owner's token. */
   isOwners: boolean;
   isUpgraded: boolean;
   /** The last request whose headers have arrived. */
   latest: IncomingMessage | undefined;
   /**
-   * Ends each request that has no complete answer. Node does not report the end of a pipelined one whose connection
-   * closes.
+   * A callback that ends each request without a complete answer. Node does not report the end of a pipelined request
+   * whose connection closes.
    */
   readonly endings: Set<() => void>;
   /** The last request that passed the gate, until it is answered. */
   served: { readonly request: IncomingMessage; readonly response: ServerResponse } | undefined;
 }
 
-/** An address with more than this share of the connections loses its own first. */
+/** The connections of an address that has more than this share of all connections are closed first. */
 const fairShare = 1 / 8;
 
 /**
- * Lower ranks are closed first, and Infinity never. The server works only between the end of a request and the end of
- * its answer.
+ * The order of closing: lower ranks go first, and Infinity never. A connection counts as being served only between the
+ * end of its request and the end of the answer.
  */
 function rankOf({ isOwners, isUpgraded, served }: Connection, isGreedy: boolean): number {
   if (isOwners) return isUpgraded || served !== undefined ? Infinity : 2;
@@ -46,7 +45,7 @@ function rankOf({ isOwners, isUpgraded, served }: Connection, isGreedy: boolean)
 }
 
 export class Connections {
-  /** The least recently used comes first. */
+  /** The open connections, with the least recently used first. */
   readonly #open = new Map<Socket, Connection>();
   readonly #countByAddress = new Map<string, number>();
 
@@ -71,7 +70,7 @@ export class Connections {
     return connection;
   }
 
-  /** Marks it as used now. Undefined if it is closed. */
+  /** Marks a socket's connection as just used, and returns it. Returns undefined if the connection is closed. */
   use(socket: Socket): Connection | undefined {
     const connection = this.#open.get(socket);
     if (connection !== undefined && this.#open.delete(socket)) this.#open.set(socket, connection);
@@ -80,22 +79,25 @@ export class Connections {
 
   close({ socket, address, endings }: Connection): void {
     if (!this.#open.delete(socket)) return;
-    const left = this.#countByAddress.get(address)! - 1;
-    if (left === 0) this.#countByAddress.delete(address);
-    else this.#countByAddress.set(address, left);
+    const remainingCount = this.#countByAddress.get(address)! - 1;
+    if (remainingCount === 0) this.#countByAddress.delete(address);
+    else this.#countByAddress.set(address, remainingCount);
     socket.destroy();
     for (const end of endings) end();
   }
 
-  /** The connection that should make room for `newest`, which is that one itself if the owner is using all others. */
+  /**
+   * The connection to close to make room for `newest`. It is `newest` itself if the owner is using all other
+   * connections.
+   */
   leastDeserving(newest: Connection): Connection {
-    let found = newest;
-    let foundRank = Infinity;
+    let victim = newest;
+    let victimRank = Infinity;
     for (const connection of this.#open.values()) {
       const rank = rankOf(connection, this.#countByAddress.get(connection.address)! > fairShare * this.#open.size);
-      if (rank < foundRank && connection !== newest) [found, foundRank] = [connection, rank];
-      if (foundRank === 0) break;
+      if (rank < victimRank && connection !== newest) [victim, victimRank] = [connection, rank];
+      if (victimRank === 0) break;
     }
-    return found;
+    return victim;
   }
 }

@@ -43,8 +43,8 @@ export const namesPackage = (written: string): boolean => /^(?:\.\/)?node_module
  */
 export function listDataFiles(root: string, list: readonly string[]): string[] {
   const pathsByEntry = list
-    .filter((one) => !namesPackage(one) && existsSync(resolve(root, one)))
-    .map((one) => filesAt(root, one));
+    .filter((entry) => !namesPackage(entry) && existsSync(resolve(root, entry)))
+    .map((entry) => filesAt(root, entry));
   return pathsByEntry.flatMap((paths) => (typeof paths === 'string' ? [] : [...paths])).sort();
 }
 

@@ -1,4 +1,7 @@
-/** What a hunt of either kind has to say about a scenario. Its text, page, JUnit file and annotations all show this. */
+/**
+ * The summary of one scenario in a hunt of seeds or a guided hunt. The hunt's text, page, JUnit file and annotations
+ * are all made from it.
+ */
 import type { FailureSketch } from '../../analysis/results/story.ts';
 import type { SearchTally } from '../../analysis/search/types.ts';
 import { builtInInvariants } from '../../judge/built-in-invariants.ts';
@@ -20,13 +23,13 @@ export interface ScenarioDigest {
   readonly aborted?: readonly DigestAbort[];
   /** What makes the hunt vacuous: what never held, never hit, or was never judged. */
   readonly unmet: readonly string[];
-  /** Few, so that the text of a hunt without a failure fits on one screen. */
+  /** Short facts about the hunt. They are few, so that the text of a hunt without a failure fits on one screen. */
   readonly facts: readonly DigestFact[];
   /** What to do after a hunt without a failure. */
   readonly next: string;
-  /** Whether the hunt had no faults to draw. `next` then offers a search that has some, and comes first. */
+  /** Whether the hunt had no faults to draw. `next` then suggests a search with faults, and is printed first. */
   readonly lacksFaults?: boolean;
-  /** The path of the page, if one is written. */
+  /** The path of the hunt's page, if a page is written. */
   readonly page: string | undefined;
   readonly tables: readonly DigestTable[];
   readonly curve: SearchTally['curve'];
@@ -42,24 +45,27 @@ export interface ScenarioSource {
 
 export interface DigestFailure {
   readonly verdict: string;
-  /** Empty where no property is concerned. */
+  /** The violated property; empty if the failure concerns no property. */
   readonly property: string;
   readonly shape: string;
   readonly message: string;
-  /** How it was met, such as `3 runs, first with seed 7`. */
+  /** How the failure was found, such as `3 runs, first with seed 7`. */
   readonly origin: string;
   readonly commands: readonly string[];
-  /** What a terminal shows in their place, if they are long. */
+  /** Shorter commands that a terminal shows in place of long `commands`. */
   readonly briefCommands?: readonly string[];
   readonly sketch?: FailureSketch | undefined;
-  /** What its run has varied, its attack on learning, and what the control runs have shown, a line each. */
+  /**
+   * One line each for the values that the failed run varied, its attack on learning, and the results of the control
+   * runs.
+   */
   readonly controls?: readonly string[];
 }
 
 /** The aborted runs of one cause. */
 export type DigestAbort = Pick<DigestFailure, 'origin' | 'message' | 'commands'>;
 
-/** One line of text, which has as many of the parts as fit; the most important come first. */
+/** One labelled line of text. It shows as many of `parts` as fit, so the most important parts come first. */
 export interface DigestFact {
   readonly label: string;
   readonly parts: readonly string[];
@@ -67,9 +73,12 @@ export interface DigestFact {
   readonly isList?: boolean;
   /** Whether a terminal shows all parts of such a list in full, since they end with remedies. */
   readonly isWhole?: boolean;
-  /** Whether the hunt chose this itself. A failure may rest on it, so it is printed whole beside failures. */
+  /**
+   * Whether the fact is an assumption that the hunt made. A failure may depend on it, so it is printed in full beside
+   * failures.
+   */
   readonly isAssumed?: boolean;
-  /** Whether a terminal shows it even if the hunt has found a failure. */
+  /** Whether a terminal shows the fact even if the hunt has found a failure. */
   readonly isShownBesideFailures?: boolean;
 }
 
@@ -94,14 +103,16 @@ export function commandLine(words: readonly string[], overrides: readonly string
   return ['npx', 'orrery', ...words.map(scenarioArgument), ...listSetFlags(overrides)].map(shellWord).join(' ');
 }
 
-/** The built-in invariants check the simulator, so it is no gap of a protocol's test if they never applied. */
+/** Removes the built-in invariants. They check the simulator, so a protocol's test has no gap if they never applied. */
 export function withoutBuiltIn(properties: readonly string[]): string[] {
   return properties.filter((property) => !builtInInvariants.some(({ name }) => name === property));
 }
 
 export const vacuousAdvice = 'hunt longer, or change the scenario so that what it expects can happen';
 
-/** The message of a project's failure. A stall begins with what the app waits for, which is its second line. */
+/**
+ * The message of a project's failure. For a stall it drops the first line, and so begins with what the app waits for.
+ */
 export function describeProjectFailure({ verdict, message }: Pick<DigestFailure, 'verdict' | 'message'>): string {
   return verdict === 'stalled' ? message.slice(message.indexOf('\n') + 1) : message;
 }

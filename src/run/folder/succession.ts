@@ -136,8 +136,8 @@ export function livePaths(path: string): { readonly newest: string | undefined; 
   const names = existsSync(folder) ? orRefuse('read', folder, () => readdirSync(folder)) : [];
   const prefix = `${basename(path)}-${liveWord}-`;
   const numbers = names
-    .filter((one) => one.startsWith(prefix))
-    .map((one) => Number.parseInt(one.slice(prefix.length), 10) || 0);
+    .filter((name) => name.startsWith(prefix))
+    .map((name) => Number.parseInt(name.slice(prefix.length), 10) || 0);
   const highestNumber = Math.max(0, ...numbers);
   const numbered = (number: number): string => `${path}-${liveWord}-${number}`;
   return { newest: highestNumber === 0 ? undefined : numbered(highestNumber), next: numbered(highestNumber + 1) };

@@ -1,11 +1,10 @@
 /**
- * Draws the faults of one seed: a concrete list, which a resolved scenario then holds as data.
+ * Draws the chaos faults of one seed as a concrete list, which a resolved scenario then holds as data.
  *
- * Each seed leaves some kinds out, which makes the others meet more often (A. Groce, C. Zhang, E. Eide,
- * Y. Chen, J. Regehr, "Swarm Testing", ISSTA 2012), and strikes each role in a manner of its own: any
- * node, the same few over and over, the nodes in a state, by time or at observations, or the nodes that
- * make an observation. Every draw has a name, so that one strike more or less changes no other. Nothing
- * here knows a role by name.
+ * Each seed leaves out some kinds of fault, so that the remaining kinds coincide more often (A. Groce, C. Zhang, E.
+ * Eide, Y. Chen, J. Regehr, "Swarm Testing", ISSTA 2012). A *strike* is one drawn fault, and a seed chooses the victims
+ * of each role's strikes in one `Manner`. Every draw has a name, so that adding or removing a strike changes no other
+ * strike. Nothing here knows a role by name.
  */
 import type { ChaosField, StrikeDraws } from '../../faults/drawn-kind.ts';
 import { effectOf } from '../../faults/effects.ts';
@@ -22,20 +21,23 @@ import { allNodes, type ResolveContext } from '../resolve-context.ts';
 import { chaosFromUs, stopsNodes, type ChaosPlan, type StruckRole } from './read.ts';
 import type { ChaosKind } from './words.ts';
 
-/** How a seed strikes a role. */
+/**
+ * How a seed chooses victims in a role: any node, the same few nodes repeatedly, the nodes in a state at a drawn time
+ * or at an observation, or the node that makes an observation.
+ */
 type Manner = 'anybody' | 'the same' | 'by state' | 'by state at observations' | 'observers';
 
-/** Whether it lasts as long as chaos does, and strikes only with a crash. */
-const stands = ({ begins }: ChaosKind): boolean => begins === 'with chaos';
+/** Whether a kind is *standing*: it lasts as long as chaos does, and takes effect only with a crash. */
+const isStanding = ({ begins }: ChaosKind): boolean => begins === 'with chaos';
 const mayAwait = ({ begins }: ChaosKind): boolean => begins === 'by observation too';
-/** Whether it can strike a node that is known only during the run. */
-const mayStrikeObserver = (kind: ChaosKind): boolean => !stands(kind) && kind.strikesLinks !== true;
+/** Whether a kind can strike a node that is known only during the run. */
+const mayStrikeObserver = (kind: ChaosKind): boolean => !isStanding(kind) && kind.strikesLinks !== true;
 
-/** Which observation of its kind begins a strike. */
+/** Selects the observation, among all of its kind, that triggers a strike. */
 type Match = Pick<Extract<Trigger, { kind: 'record' }>, 'where' | 'occurrence' | 'sinceUs'>;
 
-/** When a strike begins, how long it lasts, and whether it is a death. */
-interface Begun {
+/** When a strike begins, how long it lasts, and whether its victim stays down for good. */
+interface Timing {
   readonly trigger: Trigger;
   readonly forUs: Micros;
   readonly dies: boolean;
@@ -43,20 +45,26 @@ interface Begun {
 
 /** Before edition 3, strikes at observations are brief, so that many rounds can have one. */
 const awaitedLastingUsMax: Micros = 1_000_000;
-/** How often a strike begins at an observation, in the manners that leave it open. */
+/** The chance that a strike begins at an observation, for the manners that allow both triggers. */
 const awaitingChance = { anybody: 0.25, 'the same': 0.5 } as const;
-/** Bounds of the occurrence that a strike awaits. Low ones are likelier, since an observation may be rare. */
+/**
+ * Upper bounds of the occurrence that a strike awaits. Low occurrences are likelier, since an observation may be rare.
+ */
 const occurrenceBounds = { fromStart: [1, 4, 16, 64], fromDrawnTime: [1, 1, 4, 16] } as const;
-/** How often a crash that may be a death is one. */
+/** The chance that a crash is permanent, where the scenario allows that. */
 const deathChance = 0.15;
 /** From edition 4 on: how often a timed crash of a program falls inside a file call. */
 const inWriteChance = 0.5;
 /** How often a seed strikes the observers of a role that has `chaos.observers`. */
 const observersChance = 0.5;
-/** The observation at which a single fault strikes its observer. The very first one often belongs to a set-up. */
+/**
+ * The occurrence of the observation at which a single fault strikes its observer. The first often belongs to a set-up.
+ */
 const singleOccurrence = 2;
 
-/** The faults of the seed whose key the context holds, in the order of their numbers. None is timed before `fromUs`. */
+/**
+ * The faults of the seed whose key the context holds, in the order of their numbers. No fault is timed before `fromUs`.
+ */
 export function drawChaos(
   plan: ChaosPlan,
   context: ResolveContext,
@@ -72,16 +80,16 @@ export function drawSingle(
   context: ResolveContext,
   { seed, fromUs, version }: { readonly seed: number; readonly fromUs: Micros; readonly version: Edition },
 ): Fault[] | undefined {
-  const kinds = plan.kinds.filter((one) => !stands(one));
+  const kinds = plan.kinds.filter((candidate) => !isStanding(candidate));
   const kind = [...kinds, ...kinds][seed - 1];
   const roles = plan.roles.filter(({ nodes }) => nodes.length > 0);
   if (kind === undefined || roles.length === 0) return undefined;
 
   const isWide = seed > kinds.length;
   const { nodes, atOnceMax, observation } = new ChaosDraws(context.key, version).pick('role', roles);
-  const struck = rankedByHash(nodes, context.key).slice(0, isWide && plan.fate === undefined ? atOnceMax : 1);
-  const isAimed = observation !== undefined && struck.length === 1 && mayStrikeObserver(kind);
-  const who: Selection = isAimed ? observerSelection : { kind: 'nodes', nodes: inIdOrder(struck) };
+  const victims = rankedByHash(nodes, context.key).slice(0, isWide && plan.fate === undefined ? atOnceMax : 1);
+  const isAimed = observation !== undefined && victims.length === 1 && mayStrikeObserver(kind);
+  const who: Selection = isAimed ? observerSelection : { kind: 'nodes', nodes: inIdOrder(victims) };
 
   // An early fault and a quick restart leave most of the run to show what follows.
   const { min, max } = plan.lastingUs;
@@ -130,11 +138,11 @@ class Drawing {
   readonly #draws: ChaosDraws;
   readonly #field: ChaosField;
   readonly #kinds: readonly ChaosKind[];
-  readonly #occupied: ReadonlyMap<string, Occupancy>;
-  readonly #dead = new Map<string, number>();
+  readonly #occupancyByRole: ReadonlyMap<string, Occupancy>;
+  readonly #deadCountByRole = new Map<string, number>();
   readonly #sameNodes = new Map<string, readonly NodeId[]>();
   readonly #roles: ResolveContext['vocabulary']['roles'];
-  readonly #awaited = new Set<string>();
+  readonly #awaitedMoments = new Set<string>();
 
   constructor(plan: ChaosPlan, context: ResolveContext, fromUs: Micros, edition: Edition) {
     this.#edition = edition;
@@ -142,26 +150,27 @@ class Drawing {
     this.#plan = plan;
     this.#roles = context.vocabulary.roles;
     this.#draws = new ChaosDraws(context.key, edition);
-    this.#kinds = this.#swarm();
+    this.#kinds = this.#drawKinds();
     this.#field = { ...chaosFieldOf(plan, context), draws: this.#draws, version: edition };
-    this.#occupied = new Map(plan.roles.map(({ role, atOnceMax }) => [role, new Occupancy(atOnceMax)]));
+    this.#occupancyByRole = new Map(plan.roles.map(({ role, atOnceMax }) => [role, new Occupancy(atOnceMax)]));
   }
 
   faults(): Fault[] {
     const { min, max } = this.#plan.strikes;
     const numbers = Array.from({ length: this.#draws.between('strikes', min, max) }, (_, index) => index + 1);
     const standing = this.#kinds
-      .filter(stands)
+      .filter(isStanding)
       .sort((a, b) => a.number - b.number)
-      .map((kind) => this.#standing(kind));
-    const strikes = numbers.flatMap((number) => this.#strike(number));
+      .map((kind) => this.#drawStandingFault(kind));
+    const strikes = numbers.flatMap((number) => this.#drawStrike(number));
     const aimsAtWrites = isEnabled('killsInsideFileCalls', this.#edition);
-    return [...standing, ...(aimsAtWrites ? strikes.map((one) => this.#aimAtWrite(one, strikes)) : strikes)];
+    return [...standing, ...(aimsAtWrites ? strikes.map((strike) => this.#aimAtWrite(strike, strikes)) : strikes)];
   }
 
   /**
-   * Sometimes lets the crash of a program wait for a file call, from some time before it was due. The longest wait
-   * begins before the process starts, and so covers what it writes to set itself up or to recover.
+   * With some chance, changes a program's crash so that it happens inside a file call. The fault then starts to wait
+   * for such a call some time before the crash was due. The longest wait begins before the process starts, and so
+   * covers the writes of its set-up or recovery.
    */
   #aimAtWrite(fault: Fault, strikes: readonly Fault[]): Fault {
     const { id, trigger, effect } = fault;
@@ -180,29 +189,32 @@ class Drawing {
     // The node counts as struck during all of the wait, which is halved until `atOnce` allows that.
     for (let forUs = wantedUs; forUs > 0; forUs = Math.floor(forUs / 2)) {
       const atUs = trigger.atUs - forUs;
-      if (!this.#occupied.get(role)!.take(nodes, id, { fromUs: atUs, toUs: trigger.atUs })) continue;
+      if (!this.#occupancyByRole.get(role)!.take(nodes, id, { fromUs: atUs, toUs: trigger.atUs })) continue;
       const inWrite = drawKillPoint(this.#draws, id);
       return { ...fault, trigger: { kind: 'time', atUs }, effect: { ...effect, forUs, inWrite } };
     }
     return fault;
   }
 
-  /** The kinds of this seed. They always include a kind that strikes. */
-  #swarm(): readonly ChaosKind[] {
+  /**
+   * Draws the subset of kinds that this seed uses. It includes a kind that is not standing, if the plan has such a
+   * kind.
+   */
+  #drawKinds(): readonly ChaosKind[] {
     const { kinds, swarm } = this.#plan;
     const kept = kinds.filter((kind) => !this.#draws.chance(`without ${kind.name}`, swarm));
-    const strikes = (kind: ChaosKind): boolean => !stands(kind);
+    const strikes = (kind: ChaosKind): boolean => !isStanding(kind);
     if (kept.some(strikes) || !kinds.some(strikes)) return kept;
     return [...kept, this.#draws.pick('the only kind', kinds.filter(strikes))];
   }
 
-  #standing(kind: ChaosKind): Fault {
+  #drawStandingFault(kind: ChaosKind): Fault {
     const nodes = inIdOrder(
-      this.#plan.roles.flatMap((role) => (kind.sameNodes === true ? this.#same(role) : role.nodes)),
+      this.#plan.roles.flatMap((role) => (kind.sameNodes === true ? this.#sameNodesOf(role) : role.nodes)),
     );
     const who: Selection = { kind: 'nodes', nodes };
     const trigger: Trigger = { kind: 'time', atUs: this.#fromUs };
-    const effect = this.#effect(kind.name, kind, who, {
+    const effect = this.#drawEffect(kind.name, kind, who, {
       trigger,
       forUs: this.#plan.untilUs - this.#fromUs,
       dies: false,
@@ -210,10 +222,10 @@ class Drawing {
     return { id: `chaos-${kind.name}`, drawn: true, trigger, effect };
   }
 
-  /** The nodes of a role that this seed strikes over and over: as many as may be struck at one time. */
-  #same({ role, nodes, atOnceMax }: StruckRole): readonly NodeId[] {
-    const known = this.#sameNodes.get(role);
-    if (known !== undefined) return known;
+  /** The nodes of a role that this seed strikes repeatedly: as many as may be struck at one time. */
+  #sameNodesOf({ role, nodes, atOnceMax }: StruckRole): readonly NodeId[] {
+    const cached = this.#sameNodes.get(role);
+    if (cached !== undefined) return cached;
     const together = this.#isCoupled(role) ? this.#sameMachines() : undefined;
     const same = together?.filter((node) => nodes.includes(node)) ?? this.#ranked(role, nodes).slice(0, atOnceMax);
     this.#sameNodes.set(role, same);
@@ -234,8 +246,8 @@ class Drawing {
     const candidates = this.#plan.roles.flatMap(({ role, nodes }) => (this.#isCoupled(role) ? nodes : []));
     let same: readonly NodeId[] = [];
     for (const node of this.#ranked('machines', candidates)) {
-      const more = same.includes(node) ? same : fate.ways.withMates([...same, node]);
-      if (fate.fits(more)) same = more;
+      const extended = same.includes(node) ? same : fate.ways.withMates([...same, node]);
+      if (fate.fits(extended)) same = extended;
     }
     return same;
   }
@@ -258,38 +270,46 @@ class Drawing {
     return this.#draws.pick(`manner of ${role}`, ['anybody', 'the same', ...aimed] as const);
   }
 
-  /** One fault, or none where it would strike too many. */
-  #strike(number: number): Fault[] {
+  /** Draws one strike. The list is empty if the strike would exceed a limit, or does not apply. */
+  #drawStrike(number: number): Fault[] {
     const name = `strike ${number}`;
-    const kinds = this.#kinds.filter((kind) => !stands(kind));
+    const kinds = this.#kinds.filter((kind) => !isStanding(kind));
     if (kinds.length === 0) return [];
     const role = this.#draws.pick(`${name} role`, this.#plan.roles);
     const manner = this.#mannerOf(role);
-    if (manner === 'the same' && this.#same(role).length === 0) return [];
-    const awaiting = this.#awaits(name, role, manner, kinds);
+    if (manner === 'the same' && this.#sameNodesOf(role).length === 0) return [];
+    const awaiting = this.#drawIsAwaiting(name, role, manner, kinds);
     const fitsAwaiting = manner === 'observers' ? mayStrikeObserver : mayAwait;
     const kind = this.#draws.pick(`${name} kind`, awaiting ? kinds.filter(fitsAwaiting) : kinds);
-    const who = this.#victim(name, role, manner);
-    const begun = awaiting ? this.#atObservation(name, role, manner, kind) : this.#atTime(name, role, kind, who);
-    if (begun === undefined) return [];
-    const effect = this.#effect(name, kind, who, begun);
+    const who = this.#drawVictims(name, role, manner);
+    const timing = awaiting
+      ? this.#drawObservedTiming(name, role, manner, kind)
+      : this.#drawFixedTiming(name, role, kind, who);
+    if (timing === undefined) return [];
+    const effect = this.#drawEffect(name, kind, who, timing);
     if (effect === undefined) return [];
     return [
-      { id: `chaos-${kind.name}-${String(number).padStart(2, '0')}`, drawn: true, trigger: begun.trigger, effect },
+      { id: `chaos-${kind.name}-${String(number).padStart(2, '0')}`, drawn: true, trigger: timing.trigger, effect },
     ];
   }
 
-  /** What a strike does, as strong as its draws say; undefined where its kind can do nothing here. */
-  #effect(name: string, kind: ChaosKind, who: Selection, { trigger, forUs, dies }: Begun): FaultEffect | undefined {
+  /** Draws the effect of a strike; undefined if its kind can do nothing here. */
+  #drawEffect(
+    name: string,
+    kind: ChaosKind,
+    who: Selection,
+    { trigger, forUs, dies }: Timing,
+  ): FaultEffect | undefined {
     const fields = kind.draw({ name, who, atRecord: trigger.kind === 'record' }, this.#field);
     const lasting = stopsNodes(kind) ? (dies ? {} : { restartAfterUs: forUs }) : { forUs };
     return fields === undefined ? undefined : effectOf(kind.of, fields, lasting);
   }
 
   /**
-   * Whether a strike begins at an observation: its time is unknown, so not where others of the role may be struck then.
+   * Draws whether a strike begins at an observation. The time of such a strike is unknown, so it is ruled out if it
+   * could overlap with strikes on other nodes and exceed the role's limit.
    */
-  #awaits(name: string, { role, atOnceMax }: StruckRole, manner: Manner, kinds: readonly ChaosKind[]): boolean {
+  #drawIsAwaiting(name: string, { role, atOnceMax }: StruckRole, manner: Manner, kinds: readonly ChaosKind[]): boolean {
     if (manner === 'observers') return true;
     if (this.#plan.records.length === 0 || !kinds.some(mayAwait)) return false;
     if (manner === 'by state at observations') return true;
@@ -298,78 +318,90 @@ class Drawing {
     return this.#draws.chance(`${name} awaits`, awaitingChance[manner]);
   }
 
-  #victim(name: string, role: StruckRole, manner: Manner): Selection {
+  #drawVictims(name: string, role: StruckRole, manner: Manner): Selection {
     if (manner === 'observers') return observerSelection;
     if (manner === 'by state' || manner === 'by state at observations') {
       return { kind: 'state', role: role.role, state: role.aim! };
     }
-    const nodes = manner === 'the same' ? this.#same(role) : role.nodes;
+    const nodes = manner === 'the same' ? this.#sameNodesOf(role) : role.nodes;
     const { together } = this.#plan;
     if (together !== undefined && this.#draws.chance(`${name} together`, together)) {
-      return { kind: 'nodes', nodes: this.#group(name, nodes, Math.min(nodes.length, role.atOnceMax)) };
+      return { kind: 'nodes', nodes: this.#drawGroup(name, nodes, Math.min(nodes.length, role.atOnceMax)) };
     }
     return { kind: 'nodes', nodes: [this.#draws.pick(`${name} victim`, nodes)] };
   }
 
-  /** Several nodes. Groups that leave none or one are likely at any size, because code tends to forget those cases. */
-  #group(name: string, nodes: readonly NodeId[], most: number): NodeId[] {
-    const some = this.#draws.between(`${name} some`, Math.min(2, most), most);
-    const count = this.#draws.pick(`${name} group`, [most, Math.max(1, most - 1), some]);
+  /**
+   * Draws a group of up to `sizeMax` victims. Groups that spare one node or none are likely at any size, because code
+   * tends to forget those cases.
+   */
+  #drawGroup(name: string, nodes: readonly NodeId[], sizeMax: number): NodeId[] {
+    const anySize = this.#draws.between(`${name} some`, Math.min(2, sizeMax), sizeMax);
+    const count = this.#draws.pick(`${name} group`, [sizeMax, Math.max(1, sizeMax - 1), anySize]);
     return inIdOrder(this.#ranked(name, nodes).slice(0, count));
   }
 
-  #lasting(name: string, maxUs: Micros): Micros {
+  #drawDuration(name: string, maxUs: Micros): Micros {
     const { min, max } = this.#plan.lastingUs;
-    // Half of the faults are short, or brief ones would hardly occur in a wide range.
+    // Half of the faults are drawn from the lowest quarter, since short faults would otherwise be rare in a wide range.
     const longest = Math.max(min, this.#draws.chance(`${name} short`, 0.5) ? Math.floor(max / 4) : max);
     return Math.max(1, Math.min(this.#draws.between(`${name} for`, min, longest), maxUs));
   }
 
-  /** A strike by time, unless too many are struck then. */
-  #atTime(name: string, role: StruckRole, kind: ChaosKind, who: Selection): Begun | undefined {
+  /** Draws the timing of a strike at a fixed time; undefined if too many nodes would be struck then. */
+  #drawFixedTiming(name: string, role: StruckRole, kind: ChaosKind, who: Selection): Timing | undefined {
     const { untilUs, lastingUs, recoveryUs } = this.#plan;
     const atUs = this.#draws.between(`${name} at`, Math.max(chaosFromUs, this.#fromUs), untilUs - lastingUs.min);
-    const forUs = this.#lasting(name, untilUs - atUs);
+    const forUs = this.#drawDuration(name, untilUs - atUs);
     const trigger: Trigger = { kind: 'time', atUs };
     if (kind.strikesLinks === true) return { trigger, forUs, dies: false };
-    const struck = this.#plan.roles
-      .map((one) => ({ ...one, names: this.#namesOf(name, who, role.role, one.role) }))
+    const affectedRoles = this.#plan.roles
+      .map((affected) => ({ ...affected, names: this.#namesOf(name, who, role.role, affected.role) }))
       .filter(({ names }) => names.length > 0);
-    const deadWith = (one: (typeof struck)[number]): number => (this.#dead.get(one.role) ?? 0) + one.names.length;
-    const mayDie = stopsNodes(kind) && struck.every((one) => deadWith(one) <= one.deadMax);
+    const deadWith = (affected: (typeof affectedRoles)[number]): number =>
+      (this.#deadCountByRole.get(affected.role) ?? 0) + affected.names.length;
+    const mayDie = stopsNodes(kind) && affectedRoles.every((affected) => deadWith(affected) <= affected.deadMax);
     const dies = mayDie && this.#draws.chance(`${name} dies`, deathChance);
     const toUs = dies ? Infinity : atUs + forUs + (stopsNodes(kind) ? recoveryUs : 0);
     const span = { fromUs: atUs, toUs };
-    if (!struck.every((one) => this.#occupied.get(one.role)!.hasRoom(one.names, kind.name, span))) return undefined;
-    for (const one of struck) {
-      this.#occupied.get(one.role)!.take(one.names, kind.name, span);
-      if (dies) this.#dead.set(one.role, deadWith(one));
+    if (
+      !affectedRoles.every((affected) =>
+        this.#occupancyByRole.get(affected.role)!.hasRoom(affected.names, kind.name, span),
+      )
+    )
+      return undefined;
+    for (const affected of affectedRoles) {
+      this.#occupancyByRole.get(affected.role)!.take(affected.names, kind.name, span);
+      if (dies) this.#deadCountByRole.set(affected.role, deadWith(affected));
     }
     return { trigger, forUs, dies };
   }
 
-  /** The names that a strike at one role holds among the nodes of a role, be it the same or one on its machines. */
+  /**
+   * The names that a strike on the role `aimedAt` reserves in the `Occupancy` of `role`, which is either the same role
+   * or a role on the same machines.
+   */
   #namesOf(name: string, who: Selection, aimedAt: string, role: string): readonly string[] {
     const { fate } = this.#plan;
     if (fate === undefined && role !== aimedAt) return [];
     if (who.kind === 'nodes') {
       return fate?.ways.withMates(who.nodes).filter((node) => parseNodeId(node)!.role === role) ?? who.nodes;
     }
-    // The nodes in a state may be others at the next strike.
+    // The nodes in a state may differ from strike to strike, so each strike reserves names of its own.
     const count = 2 * (fate?.mostBeside(aimedAt, role) ?? 1);
     return Array.from({ length: count }, (_, index) => `${name}: in the state ${index}`);
   }
 
-  /** A strike at an observation, unless none is left to await. */
-  #atObservation(name: string, struck: StruckRole, manner: Manner, kind: ChaosKind): Begun | undefined {
-    const { role, atOnceMax, observation } = struck;
+  /** Draws the timing of a strike at an observation; undefined if no observation is left to await. */
+  #drawObservedTiming(name: string, struckRole: StruckRole, manner: Manner, kind: ChaosKind): Timing | undefined {
+    const { role, atOnceMax, observation } = struckRole;
     const { records, untilUs, recoveryUs, lastingUs } = this.#plan;
     const record = manner === 'observers' ? observation! : this.#draws.pick(`${name} record`, records);
     const soon = this.#draws.between(`${name} soon`, 1, 60_000);
     const offsetUs = this.#draws.pick(`${name} offset`, [0, soon, this.#draws.between(`${name} later`, 1, 500_000)]);
     const longestUs = Math.max(lastingUs.min, Math.floor((untilUs - this.#fromUs) / 2));
     const lastsAsWritten = isEnabled('awaitedFaultsLastAsWritten', this.#edition);
-    const forUs = this.#lasting(name, lastsAsWritten ? longestUs : awaitedLastingUsMax);
+    const forUs = this.#drawDuration(name, lastsAsWritten ? longestUs : awaitedLastingUsMax);
     const beforeUs = untilUs - offsetUs - forUs;
     if (beforeUs < 0) return undefined;
     const match =
@@ -385,18 +417,22 @@ class Drawing {
   }
 
   /**
-   * The first observation of a drawn round, or of the run if no role counts rounds. Strikes by state take one a round.
+   * Selects the first observation of a drawn round, or of the run if no role counts rounds. A role gets at most one
+   * strike by state in each round.
    */
   #firstOfRound(name: string, role: string, manner: Manner, record: string): Match | undefined {
     const { rounds } = this.#plan;
     const round = rounds === null ? null : this.#draws.between(`${name} round`, rounds.min, rounds.max);
     const moment = `${role} ${round === null ? record : `round ${round}`}`;
-    if (manner === 'by state at observations' && this.#awaited.has(moment)) return undefined;
-    this.#awaited.add(moment);
+    if (manner === 'by state at observations' && this.#awaitedMoments.has(moment)) return undefined;
+    this.#awaitedMoments.add(moment);
     return { where: round === null ? {} : { [rounds!.field]: round } };
   }
 
-  /** Any occurrence of an observation: a drawn time reaches the late ones, and a drawn count those within a burst. */
+  /**
+   * Selects any occurrence of an observation. A drawn start time reaches late occurrences, and a drawn count reaches
+   * occurrences within a burst.
+   */
   #anyMatch(name: string, beforeUs: Micros): Match | undefined {
     if (beforeUs < this.#fromUs) return undefined;
     const isFromStart = this.#draws.chance(`${name} from the start`, 0.5);
@@ -407,10 +443,9 @@ class Drawing {
   }
 }
 
-// Draws of chaos, each by a name of its own, so that one more or less changes no other. Holds no state.
-
+/** The random draws of chaos. Each is keyed by its name, so that adding or removing a draw changes no other draw. */
 export class ChaosDraws implements StrikeDraws {
-  /** What further keys are derived from. */
+  /** The key from which the key of each draw is derived. */
   readonly key: DrawKey;
   readonly #edition: Edition;
 
@@ -425,7 +460,7 @@ export class ChaosDraws implements StrikeDraws {
     return drawUniform(childKey(this.key, name), purposes.selection);
   }
 
-  /** A whole number from `min` to `max`, both included; `min` where they are the wrong way round. */
+  /** A whole number from `min` to `max`, both included. It is `min` if `max` is smaller. */
   between(name: string, min: number, max: number): number {
     // A bound of strength may be a fraction.
     const width = isEnabled('chaosKeepsStrength', this.#edition) ? Math.floor(max - min) : max - min;
@@ -449,45 +484,51 @@ class GreatestDraws extends ChaosDraws {
   }
 }
 
-// Which nodes are struck when, so that never more nodes of a role are struck at one time than a scenario allows.
-//
-// Strikes ask in the order of their numbers; one that would be too many is refused and changes nothing.
-
 export interface Span {
   readonly fromUs: Micros;
   /** Infinity for a death. */
   readonly toUs: Micros;
 }
 
-interface Held extends Span {
+interface Reservation extends Span {
   readonly names: readonly string[];
   readonly kind: string;
 }
 
-/** One role's nodes. A strike on the nodes in a state holds two names that no node has. */
+/**
+ * Tracks which nodes of one role are struck when, so that never more are struck at one time than the scenario allows.
+ *
+ * Strikes reserve the names of their victims in the order of their numbers. A strike that would exceed the limit is
+ * refused and reserves nothing. A strike on the nodes in a state reserves two names that no node has.
+ */
 export class Occupancy {
   readonly #atOnceMax: number;
-  readonly #held: Held[] = [];
+  readonly #reservations: Reservation[] = [];
 
   constructor(atOnceMax: number) {
     this.#atOnceMax = atOnceMax;
   }
 
-  /** Takes names for a span, unless that would be too many, or the same kind twice on one of them. */
+  /**
+   * Reserves names for a span. Returns false if that would exceed the limit, or put the same kind twice on one name.
+   */
   take(names: readonly string[], kind: string, span: Span): boolean {
-    return this.hasRoom(names, kind, span) && this.#held.push({ names, kind, ...span }) > 0;
+    return this.hasRoom(names, kind, span) && this.#reservations.push({ names, kind, ...span }) > 0;
   }
 
   hasRoom(names: readonly string[], kind: string, span: Span): boolean {
-    const beside = this.#held.filter(({ fromUs, toUs }) => fromUs < span.toUs && span.fromUs < toUs);
-    if (beside.some((other) => other.kind === kind && other.names.some((name) => names.includes(name)))) return false;
-    // The most are struck at the moment in which some strike begins.
-    const moments = [span.fromUs, ...beside.map(({ fromUs }) => fromUs).filter((fromUs) => fromUs > span.fromUs)];
-    const most = Math.max(...moments.map((moment) => new Set([...names, ...namesAt(beside, moment)]).size));
-    return most <= this.#atOnceMax;
+    const overlapping = this.#reservations.filter(({ fromUs, toUs }) => fromUs < span.toUs && span.fromUs < toUs);
+    if (overlapping.some((other) => other.kind === kind && other.names.some((name) => names.includes(name))))
+      return false;
+    // The number of struck nodes is highest at a moment at which some strike begins.
+    const moments = [span.fromUs, ...overlapping.map(({ fromUs }) => fromUs).filter((fromUs) => fromUs > span.fromUs)];
+    const struckCountMax = Math.max(
+      ...moments.map((moment) => new Set([...names, ...namesAt(overlapping, moment)]).size),
+    );
+    return struckCountMax <= this.#atOnceMax;
   }
 }
 
-function namesAt(held: readonly Held[], moment: Micros): string[] {
-  return held.filter(({ fromUs, toUs }) => fromUs <= moment && moment < toUs).flatMap(({ names }) => names);
+function namesAt(reservations: readonly Reservation[], moment: Micros): string[] {
+  return reservations.filter(({ fromUs, toUs }) => fromUs <= moment && moment < toUs).flatMap(({ names }) => names);
 }

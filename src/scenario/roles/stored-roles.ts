@@ -1,9 +1,9 @@
 /**
- * The role files of a run, copied into its folder, so that it can be replayed where the project is not.
+ * Copies the role files of a run into its folder, so that the run can be replayed without its project.
  *
- * A copy keeps its text, and with it the run's id. The `package.json` beside the copies says where the originals stood,
- * and where Orrery's own modules were as seen from there. As long as the originals are unchanged they are what is
- * imported; the copies serve a run whose project has changed, moved or gone (stored-role-imports.ts).
+ * A copy has the same text as its original, so the run keeps its id. The `package.json` beside the copies records the
+ * folder of the originals, and the path from there to Orrery's modules. The originals are imported as long as they are
+ * unchanged. The copies are used once the project has changed, moved or been deleted (stored-role-imports.ts).
  */
 import { existsSync, readFileSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { basename, dirname, join, relative, resolve, sep } from 'node:path';
@@ -15,7 +15,7 @@ import { limits } from '../../kernel/limits.ts';
 import { IgnoreRules } from '../../platform/ignored-files.ts';
 import { shellWord } from '../../platform/user-shell.ts';
 
-/** The folder of a run with copies of the scenario's own roles. */
+/** The subfolder of a run that holds the copies of the scenario's own roles. */
 export const rolesFolder = 'roles';
 
 const manifestName = 'package.json';
@@ -25,19 +25,19 @@ const Manifest = Schema.Struct({
   type: Schema.optionalKey(Schema.Literals(['module', 'commonjs'])),
   orrery: Schema.Struct({
     format: Schema.Literal(1),
-    /** The folder of the originals, as seen from that of the copies. */
+    /** The folder of the originals, relative to the folder of the copies. */
     from: Schema.String,
-    /** The folder of Orrery's modules, as seen from that of the originals. */
+    /** The folder of Orrery's modules, relative to the folder of the originals. */
     source: Schema.String,
   }),
 });
 
-/** Copies in a run folder. */
+/** The absolute paths that belong to a run's copies. `folder` holds the copies. */
 export interface StoredRoles {
   readonly folder: string;
-  /** Absolute, as the paths in the copies mean it: where the originals stood. */
+  /** The folder that held the originals. */
   readonly from: string;
-  /** Where the copies look for Orrery's modules when they import them by path. */
+  /** The folder to which a copy's imports of Orrery's modules by path lead. It need not exist. */
   readonly source: string;
 }
 
@@ -49,7 +49,7 @@ export const toWebForm = (path: string): string => path.split(sep).join('/') || 
 export const isInside = (folder: string, path: string): boolean =>
   path === folder || path.startsWith(join(folder, sep));
 
-/** The copies that a path belongs to; undefined for any other file. */
+/** The folder of copies that contains a path; undefined if the path is not a copy. */
 export function storedRolesAt(path: string): StoredRoles | undefined {
   for (let folder = dirname(path); folder !== dirname(folder); folder = dirname(folder)) {
     if (basename(folder) !== rolesFolder || !existsSync(join(folder, manifestName))) continue;
@@ -62,7 +62,7 @@ export function storedRolesAt(path: string): StoredRoles | undefined {
   return undefined;
 }
 
-/** Names of the copies, as seen from their folder. */
+/** The paths of the copies, relative to their folder. */
 const namesIn = (folder: string): string[] =>
   readdirSync(folder, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -70,7 +70,7 @@ const namesIn = (folder: string): string[] =>
     .filter((name) => name !== manifestName)
     .sort();
 
-/** Where the original of a role file stands, if it and all that was copied with it are as they were. */
+/** The path of a copy's original, provided that all originals still equal their copies. */
 export function unchangedOriginal(path: string, { folder, from }: StoredRoles): string | undefined {
   const isUnchanged = (name: string): boolean => {
     const original = join(from, name);
@@ -82,51 +82,57 @@ export function unchangedOriginal(path: string, { folder, from }: StoredRoles): 
   return namesIn(folder).every(isUnchanged) ? join(from, relative(folder, path)) : undefined;
 }
 
-/** Says which roles a scenario in a run folder means, where they are no longer those of the project. */
+/**
+ * Notes for the user that name the roles for which a run's scenario uses the copies, because the originals differ or
+ * are gone.
+ */
 export function notesOnStoredRoles(roles: Readonly<Record<string, string>>, scenarioFile: string): string[] {
-  const others = Object.entries(roles).flatMap(([name, written]) => {
+  const changedRoles = Object.entries(roles).flatMap(([name, written]) => {
     const path = resolve(dirname(scenarioFile), written);
     const stored = storedRolesAt(path);
     if (stored === undefined || unchangedOriginal(path, stored) !== undefined) return [];
     return [{ name, original: join(stored.from, relative(stored.folder, path)) }];
   });
-  if (others.length === 0) return [];
-  const names = others.map(({ name }) => name).join(', ');
-  const said = `These roles are the copies that the run was made with, in ${relative('.', dirname(scenarioFile)) || '.'}: ${names}.`;
-  if (!others.every(({ original }) => existsSync(original))) return [said];
-  const words = others
+  if (changedRoles.length === 0) return [];
+  const names = changedRoles.map(({ name }) => name).join(', ');
+  const note = `These roles are the copies that the run was made with, in ${relative('.', dirname(scenarioFile)) || '.'}: ${names}.`;
+  if (!changedRoles.every(({ original }) => existsSync(original))) return [note];
+  const overrides = changedRoles
     .map(({ name, original }) => `${name}: ${toWebForm(relative(dirname(scenarioFile), original))}`)
     .join(', ');
-  return [said, `The project's files have changed since; to use them, pass ${shellWord(`--set=roles={ ${words} }`)}.`];
+  return [
+    note,
+    `The project's files have changed since; to use them, pass ${shellWord(`--set=roles={ ${overrides} }`)}.`,
+  ];
 }
 
 export interface CopiedFile {
-  /** As seen from the run folder. */
+  /** The path relative to the run folder. */
   readonly name: string;
   readonly bytes: Uint8Array;
 }
 
 export interface RoleCopies {
   readonly files: readonly CopiedFile[];
-  /** By role, the path as the run's scenario says it; empty where nothing was copied. */
+  /** By role, the path that the run's scenario gives for it. The record is empty if nothing was copied. */
   readonly paths: Readonly<Record<string, string>>;
-  /** What a replay elsewhere would lack, a sentence each. */
+  /** Sentences on the files that a replay elsewhere would lack. */
   readonly notes: readonly string[];
   /** The files that the run has read although git ignores them, by absolute path. */
   readonly ignored?: readonly string[];
 }
 
-const nothing: RoleCopies = { files: [], paths: {}, notes: [] };
+const noCopies: RoleCopies = { files: [], paths: {}, notes: [] };
 
-/** What the run folder at `place` gets of its roles' files, which are named by absolute paths. */
+/** The copies to write into the run folder `runFolder`. `roles` has the absolute path of each role's file. */
 export function copiesOfRoles(
   roles: Readonly<Record<string, string>>,
-  place: string,
+  runFolder: string,
   scenarioFile: string,
 ): RoleCopies {
   const files = Object.entries(roles).map(([name, path]) => [name, realpathSync(path)] as const);
-  if (files.length === 0) return nothing;
-  const target = join(place, rolesFolder);
+  if (files.length === 0) return noCopies;
+  const target = join(runFolder, rolesFolder);
   const stored = storedRolesAt(files[0]![1]);
   if (stored !== undefined && files.every(([, path]) => isInside(stored.folder, path))) {
     const copies = namesIn(stored.folder).map((name) => join(stored.folder, name));
@@ -141,17 +147,17 @@ export function copiesOfRoles(
       },
     );
   }
-  const { found, left, ignored } = filesBehind(
+  const { found, skipped, ignored } = collectFiles(
     files.map(([, path]) => path),
     projectOf(scenarioFile),
   );
-  const list = [...left]
+  const list = [...skipped]
     .slice(0, 3)
     .map(([path, why]) => `${relative('.', path)} (${why})`)
     .join(', ');
-  const said = `Not copied into the run folder, which a replay elsewhere will lack: ${list}${left.size > 3 ? ' and others' : ''}.`;
-  const notes = left.size === 0 ? [] : [said];
-  if (files.some(([, path]) => !found.has(path))) return { ...nothing, notes, ignored };
+  const note = `Not copied into the run folder, which a replay elsewhere will lack: ${list}${skipped.size > 3 ? ' and others' : ''}.`;
+  const notes = skipped.size === 0 ? [] : [note];
+  if (files.some(([, path]) => !found.has(path))) return { ...noCopies, notes, ignored };
   const root = commonFolder([...found.keys()]);
   const manifest = { type: packageAt(root).type, from: relative(target, root), source: relative(root, sourceRoot) };
   return { ...copiesFrom(root, [...found], files, manifest), notes, ignored };
@@ -185,7 +191,7 @@ function copiesFrom(
   };
 }
 
-/** The nearest folder at or above a path that has one of some entries. */
+/** The nearest folder at or above a path that contains `entry`. */
 function nearestWith(path: string, entry: string): string | undefined {
   for (let folder = path; ; folder = dirname(folder)) {
     if (existsSync(join(folder, entry))) return folder;
@@ -193,19 +199,23 @@ function nearestWith(path: string, entry: string): string | undefined {
   }
 }
 
-/** The project of a scenario: nothing outside of it is copied. */
+/** The root folder of a scenario's project. Nothing outside it is copied. */
 function projectOf(scenarioFile: string): string {
   const folder = realpathSync(dirname(scenarioFile));
-  const here = realpathSync('.');
-  return nearestWith(folder, '.git') ?? nearestWith(folder, manifestName) ?? (isInside(here, folder) ? here : folder);
+  const workingFolder = realpathSync('.');
+  return (
+    nearestWith(folder, '.git') ??
+    nearestWith(folder, manifestName) ??
+    (isInside(workingFolder, folder) ? workingFolder : folder)
+  );
 }
 
-/** What the package of a folder says of its modules. */
+/** The `type` in the package.json that governs a folder. */
 function packageAt(folder: string): { readonly type: ManifestWords['type'] } {
-  const owner = nearestWith(folder, manifestName);
-  if (owner === undefined) return { type: undefined };
+  const packageFolder = nearestWith(folder, manifestName);
+  if (packageFolder === undefined) return { type: undefined };
   try {
-    const { type } = JSON.parse(readFileSync(join(owner, manifestName), 'utf8')) as { type?: unknown };
+    const { type } = JSON.parse(readFileSync(join(packageFolder, manifestName), 'utf8')) as { type?: unknown };
     return { type: type === 'module' || type === 'commonjs' ? type : undefined };
   } catch {
     return { type: undefined }; // Node says what is wrong with it.
@@ -240,14 +250,17 @@ const modulePattern = /\.[cm]?[jt]s$/u;
 export const isSecret = (name: string): boolean =>
   (modulePattern.test(name) ? secretModulePattern : secretPattern).test(name);
 
-/** Role files and all that they load by path, with what is left out and why. */
-function filesBehind(
+/**
+ * Reads the role files and all files that they load by path. `skipped` has the files that are left out, with the
+ * reason.
+ */
+function collectFiles(
   roleFiles: readonly string[],
   project: string,
-): { found: Map<string, Uint8Array>; left: Map<string, string>; ignored: string[] } {
+): { found: Map<string, Uint8Array>; skipped: Map<string, string>; ignored: string[] } {
   const rules = new IgnoreRules();
   const found = new Map<string, Uint8Array>();
-  const left = new Map<string, string>();
+  const skipped = new Map<string, string>();
   let bytesLeft: number = limits.storedRoleBytesMax;
   const refusalOf = (path: string): string | undefined => {
     if (!isInside(project, path)) return `outside of ${project}`;
@@ -261,10 +274,10 @@ function filesBehind(
   };
   const waiting = roleFiles.toReversed();
   for (let path = waiting.pop(); path !== undefined; path = waiting.pop()) {
-    if (found.has(path) || left.has(path)) continue;
+    if (found.has(path) || skipped.has(path)) continue;
     const refusal = refusalOf(path);
     if (refusal !== undefined) {
-      left.set(path, refusal);
+      skipped.set(path, refusal);
       continue;
     }
     const bytes = readFileSync(path);
@@ -272,10 +285,10 @@ function filesBehind(
     found.set(path, bytes);
     if (modulePattern.test(path)) waiting.push(...filesNamedBy(path, new TextDecoder().decode(bytes), 'loads'));
   }
-  const ignored = [...found.keys(), ...left.keys()].filter(
+  const ignored = [...found.keys(), ...skipped.keys()].filter(
     (path) => wasRead.get(path) !== false && rules.ignores(path),
   );
-  return { found, left, ignored };
+  return { found, skipped, ignored };
 }
 
 /** For the ignored files that roles name, whether this process has read them while it imported a role. */
@@ -283,37 +296,43 @@ const wasRead = new Map<string, boolean>();
 
 /** Calls `importRole`, and notes which of the ignored files that the role's code names are really read. */
 export async function noteIgnoredReads<Module>(roleFile: string, importRole: () => Promise<Module>): Promise<Module> {
-  const own = realpathSync(roleFile);
-  wasRead.set(own, true);
-  const named = new Set([own]);
-  for (const path of named) {
+  const rolePath = realpathSync(roleFile);
+  wasRead.set(rolePath, true);
+  const namedFiles = new Set([rolePath]);
+  for (const path of namedFiles) {
     const text = modulePattern.test(path) ? readFileSync(path, 'utf8') : '';
-    for (const other of filesNamedBy(path, text, 'loads')) named.add(other);
+    for (const other of filesNamedBy(path, text, 'loads')) namedFiles.add(other);
   }
   const rules = new IgnoreRules();
-  const ignored = [...named].filter((path) => path !== own && rules.ignores(path));
-  if (ignored.length === 0 || storedRolesAt(own) !== undefined) return importRole();
+  const ignored = [...namedFiles].filter((path) => path !== rolePath && rules.ignores(path));
+  if (ignored.length === 0 || storedRolesAt(rolePath) !== undefined) return importRole();
 
   const reads = new Set<string>();
   const module = await (await import('../../platform/file-reads.ts')).collectFileReads(reads, importRole);
   for (const path of reads) wasRead.set(path, true);
-  // Node reads nothing for a module that it has imported before.
-  if (reads.has(own)) for (const path of ignored) wasRead.set(path, wasRead.get(path) ?? false);
+  // Node reads no file for a module that it has imported before, so an import without reads proves nothing.
+  if (reads.has(rolePath)) for (const path of ignored) wasRead.set(path, wasRead.get(path) ?? false);
   return module;
 }
 
-const pathBehind = (words: string): RegExp =>
-  new RegExp(String.raw`\b(?:${words})\s*\(?\s*(?<quote>['"])(?<path>(?:\.{1,2}\/|\/|file:)[^'"\n]+)\k<quote>`, 'gu');
+const patternOfPathAfter = (overrides: string): RegExp =>
+  new RegExp(
+    String.raw`\b(?:${overrides})\s*\(?\s*(?<quote>['"])(?<path>(?:\.{1,2}\/|\/|file:)[^'"\n]+)\k<quote>`,
+    'gu',
+  );
 
-/** How a module names a file by its path, wherever in the text that stands: one too many does no harm. */
-const namings = {
-  imports: pathBehind('from|import'),
-  loads: pathBehind(String.raw`from|import|require|new\s+URL`),
+/**
+ * Patterns by which a module names a file by its path. They also match in comments and texts, since a false match does
+ * no harm.
+ */
+const pathPatterns = {
+  imports: patternOfPathAfter('from|import'),
+  loads: patternOfPathAfter(String.raw`from|import|require|new\s+URL`),
 } as const;
 
-/** Files that a module imports by path, or loads in any way, but for Orrery's own and for those that are not there. */
-export function filesNamedBy(file: string, text: string, how: keyof typeof namings): string[] {
-  return [...text.matchAll(namings[how])].flatMap(({ groups }) => {
+/** The files that a module imports by path, or loads in any way, except for Orrery's own files and missing files. */
+export function filesNamedBy(file: string, text: string, how: keyof typeof pathPatterns): string[] {
+  return [...text.matchAll(pathPatterns[how])].flatMap(({ groups }) => {
     const path = groups!['path']!;
     try {
       const loaded = realpathSync(path.startsWith('file:') ? fileURLToPath(path) : resolve(dirname(file), path));

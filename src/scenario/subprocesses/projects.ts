@@ -1,9 +1,9 @@
 /**
- * Projects of other frameworks as scenarios.
+ * Treats projects of other frameworks, such as Flower, as scenarios.
  *
- * The file that marks a project stands for a scenario beside it, which names that project and nothing else. Any scenario
- * that names a project gets the keys that it lacks: here those that the project states, and in resolve.ts the defaults of
- * its system.
+ * The file that marks a project counts as a scenario in the same folder, which names that project and nothing else. Any
+ * scenario that names a project is completed with the keys that it lacks. This file adds the keys that the project
+ * states, and resolve.ts adds the defaults of the project's system.
  */
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -25,22 +25,24 @@ import { searchProject } from './project-search.ts';
 const nameLengthMax = 60;
 const kinds = systemsOnDemand.flatMap(({ projectKind }) => projectKind ?? []);
 
-/** The file that makes a folder a project; undefined for any other folder. */
+/** The file that marks a folder as a project; undefined if the folder is not a project. */
 export async function findProjectFile(folder: string): Promise<string | undefined> {
   for (const kind of kinds) {
     const { file, mark } = kind;
     const read = await readText(join(folder, file), 'project file');
     if (read.kind === 'read' && read.text.includes(mark)) return join(folder, file);
 
-    const found = await searchProject(folder, kind);
-    if (found !== undefined) return found;
+    const projectFile = await searchProject(folder, kind);
+    if (projectFile !== undefined) return projectFile;
   }
   return undefined;
 }
 
-/** The scenario that the file of a project stands for; undefined for any other file. */
+/** The text of the scenario that is implied by a project's file; undefined for any other file. */
 export function scenarioTextOf(file: string): string | undefined {
-  const kind = kinds.find((one) => basename(file) === (existsSync(file) ? one.file : nameOfSources(one)));
+  const kind = kinds.find(
+    (candidate) => basename(file) === (existsSync(file) ? candidate.file : nameOfSources(candidate)),
+  );
   return kind && `${kind.section}: { project: . }\n`;
 }
 
@@ -51,8 +53,8 @@ export function namesProject(text: string, file: string): boolean {
 }
 
 /**
- * Adds to a scenario what its project states, such as the number of nodes. The notes say what is assumed. A guess runs
- * the project's code, which a text from elsewhere may not ask for.
+ * Adds to a scenario the keys that its project states, such as the number of nodes. The notes say what is assumed.
+ * Guessing keys runs the project's code, so `mayGuess` must be false for a scenario from another machine.
  */
 export async function addProjectWords(
   root: SourceNode,
@@ -60,7 +62,7 @@ export async function addProjectWords(
   system: SystemDefinition,
   mayGuess: boolean = false,
 ): Promise<{ root: SourceNode; notes: string[]; problem?: Problem }> {
-  // A stored run is complete, and replays where its project is missing.
+  // A stored scenario is already complete, and must replay even if its project is missing.
   if (isStoredScenario(file)) return { root, notes: [] };
 
   const kind = present(system.projectKind, `the kind of project of ${system.name}`);
@@ -77,15 +79,15 @@ export async function addProjectWords(
   const { userFile } = defaults;
   const userPath =
     userFile && resolve(process.env[userFile.variable] || join(homedir(), userFile.folder), userFile.name);
-  const others = await Promise.all(defaults.listFiles(text).map(readFile));
-  const stated = defaults.read(text, others, userPath && (await readFile(userPath)));
+  const otherTexts = await Promise.all(defaults.listFiles(text).map(readFile));
+  const projectSettings = defaults.read(text, otherTexts, userPath && (await readFile(userPath)));
 
   // Several scenarios may name one project, and each needs its own folders of results.
   const isProjectFile = [kind.file, nameOfSources(kind)].includes(basename(file));
   const hasMark = text.includes(kind.mark);
-  const projectName = stated.name ?? (hasMark ? '' : basename(resolve(folder)));
+  const projectName = projectSettings.name ?? (hasMark ? '' : basename(resolve(folder)));
   const name = toScenarioName(isProjectFile ? projectName : parse(file).name) || system.name;
-  const named = withDefaults(isProjectFile ? withoutLines(root) : root, { name });
+  const namedRoot = withDefaults(isProjectFile ? withoutLines(root) : root, { name });
 
   const guess = mayGuess && existsSync(folder) ? defaults.guess?.(plainValue(root) as ValueMap, hasMark) : undefined;
   if (guess !== undefined) {
@@ -93,11 +95,11 @@ export async function addProjectWords(
     if ('message' in answer) return { root, notes: [], problem: { at: { file }, path: '', ...answer } };
 
     const { words, notes } = guess.read(answer.head);
-    return { root: withDefaults(named, words), notes: notes.map(printable) };
+    return { root: withDefaults(namedRoot, words), notes: notes.map(printable) };
   }
 
-  const { nodes, assumedRole: role } = stated;
-  const completed = withDefaults(named, { nodes });
+  const { nodes, assumedRole: role } = projectSettings;
+  const completed = withDefaults(namedRoot, { nodes });
   if (role === undefined || nodeAt(root, ['nodes', role]) !== undefined) return { root: completed, notes: [] };
 
   const remedy = `If the app needs another number, add --set nodes.${role}=N.`;
@@ -117,7 +119,10 @@ function textAt(root: SourceNode, path: readonly string[]): string {
   return node?.kind === 'scalar' && typeof node.value === 'string' ? node.value : '.';
 }
 
-/** The lines of `scenarioTextOf` are not those of the project's file, so messages must not name them. */
+/**
+ * Removes the line numbers. They refer to the text of `scenarioTextOf`, not to the project's file, so messages must not
+ * show them.
+ */
 function withoutLines(node: SourceNode): SourceNode {
   const at = { file: node.at.file };
   if (node.kind !== 'map') return { ...node, at };

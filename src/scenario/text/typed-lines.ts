@@ -1,26 +1,26 @@
 /**
  * Proposes corrections (*mendings*) for common typing mistakes in the lines of a YAML file.
  *
- * The caller keeps the first correction with which the parser gets further. If that is the only possible meaning, it is
- * applied, and otherwise it is shown as advice. No correction adds or removes a line, so messages keep the file's line
- * numbers. Nothing here parses YAML or knows what a key means.
+ * The caller keeps the first correction with which the parser gets further. That correction is applied if it is the
+ * only possible meaning, and is otherwise shown as advice. No correction adds or removes a line, so messages keep the
+ * file's line numbers. Nothing here parses YAML or knows what a key means.
  */
 
 /** Where the parser stopped. */
 export interface LineFault {
   readonly code: string;
-  /** Both count from 1. */
+  /** The line and the column both count from 1. */
   readonly line: number;
   readonly column: number;
 }
 
 export interface Mending {
   readonly lines: readonly string[];
-  /** Whether nothing else can have been meant. */
+  /** Whether the correction is the only possible meaning. */
   readonly sure: boolean;
   /** What is wrong, as a clause. */
   readonly why: string;
-  /** The line that it is shown by, counted from 0. */
+  /** The index, from 0, of the line that a message shows with the correction. */
   readonly shown: number;
 }
 
@@ -29,28 +29,31 @@ const otherSpaces = /[\u00A0\u1680\u2000-\u200A\u202F\u205F\u3000]/gu;
 const indentOf = (line: string): number => /^ */u.exec(line)![0].length;
 const isBlank = (line: string | undefined): boolean => line === undefined || /^\s*(?:#.*)?$/u.test(line);
 
-/** A line that begins with a key: what is before its value, and the value without a comment behind it. */
-const keyed =
+/**
+ * Matches a line that begins with a key, and splits it into the text before the value, the value, and a trailing
+ * comment.
+ */
+const keyLinePattern =
   /^(?<head>\s*(?:- +)*(?:"[^"]*"|'[^']*'|[\p{L}\p{N}_$][^:#{}[\]"']*?) *: +)(?<value>\S.*?)(?<end>(?: +#.*)?)$/u;
-const item = /^(?<head>\s*(?:- +)+)(?<value>\S.*?)(?<end>(?: +#.*)?)$/u;
+const itemLinePattern = /^(?<head>\s*(?:- +)+)(?<value>\S.*?)(?<end>(?: +#.*)?)$/u;
 const beginsWithKey = /^\s*(?:- +)*[\p{L}\p{N}_$][\p{L}\p{N}_$.-]*:(?:\s|$)/u;
 
 /** Nothing is guessed about longer lines, so that hostile input costs little. */
 const lineLettersMax = 2_000;
 
-/** What may have been meant, the likeliest first. */
+/** Yields the corrections for a parser's error, the likeliest first. */
 export function* mendings(lines: readonly string[], fault: LineFault): Generator<Mending, void, undefined> {
-  const here = Math.min(fault.line, lines.length) - 1;
-  yield* proposeWholeFileMendings(lines, here);
-  const next = lines.findIndex((line, index) => index > here && !isBlank(line));
-  const before = lines.findLastIndex((line, index) => index < here && !isBlank(line));
-  if ([here, next, before].some((index) => (lines[index]?.length ?? 0) > lineLettersMax)) return;
-  for (const index of [here, next, before]) if (index >= 0) yield* proposeSignMendings(lines, index);
-  for (const index of [next, here]) if (index >= 0) yield* proposeIndentationMendings(lines, index, fault);
-  yield* proposeFlowMendings(lines, here, fault);
-  yield* proposeBracketMendings(lines, here);
-  for (const index of [here, before]) if (index >= 0) yield* proposeTextMendings(lines, index);
-  // A quotation mark that is never closed shows at the end of the file.
+  const faultIndex = Math.min(fault.line, lines.length) - 1;
+  yield* proposeWholeFileMendings(lines, faultIndex);
+  const next = lines.findIndex((line, index) => index > faultIndex && !isBlank(line));
+  const before = lines.findLastIndex((line, index) => index < faultIndex && !isBlank(line));
+  if ([faultIndex, next, before].some((index) => (lines[index]?.length ?? 0) > lineLettersMax)) return;
+  for (const index of [faultIndex, next, before]) if (index >= 0) yield* proposeSignMendings(lines, index);
+  for (const index of [next, faultIndex]) if (index >= 0) yield* proposeIndentationMendings(lines, index, fault);
+  yield* proposeFlowMendings(lines, faultIndex, fault);
+  yield* proposeBracketMendings(lines, faultIndex);
+  for (const index of [faultIndex, before]) if (index >= 0) yield* proposeTextMendings(lines, index);
+  // The parser reports an unclosed quotation mark only at the end of the file, so search for its line.
   const open = lines.findIndex((line) => /^[^#"']*: +(["'])(?!.*\1)/u.test(line));
   if (fault.code === 'MISSING_CHAR' && open >= 0) yield* proposeTextMendings(lines, open);
 }
@@ -73,8 +76,8 @@ function withSpaces(lines: readonly string[]): readonly string[] {
 }
 
 /**
- * The lines of a file that is indented by tabs alone, with spaces in their place; where both are mixed, the width of a
- * tab is unknown.
+ * Replaces the tabs of a file that is indented by tabs alone. A file that mixes tabs and spaces is returned unchanged,
+ * because the width of a tab is unknown.
  */
 export function withoutTabs(lines: readonly string[]): readonly string[] {
   return lines.some((line) => line.startsWith('\t')) && lines.some((line) => /^ +\S|^ +\t/u.test(line))
@@ -82,12 +85,15 @@ export function withoutTabs(lines: readonly string[]): readonly string[] {
     : withSpaces(lines);
 }
 
-/** Whole files that were indented by tabs, or copied with a Markdown code fence around them. */
+/**
+ * Corrects whole files that are indented by tabs, lack the space after colons, or are wrapped in a Markdown code fence.
+ */
 function* proposeWholeFileMendings(lines: readonly string[], shown: number): Generator<Mending> {
   const spaced = withSpaces(lines);
   if (spaced !== lines) yield { lines: spaced, sure: false, why: 'tabs are not allowed as indentation', shown };
-  const parted = lines.map((line) => line.replace(closeColon, '$<key>: '));
-  if (parted.some((line, index) => line !== lines[index])) yield { lines: parted, sure: true, why: whyColon, shown };
+  const withColonSpaces = lines.map((line) => line.replace(closeColon, '$<key>: '));
+  if (withColonSpaces.some((line, index) => line !== lines[index]))
+    yield { lines: withColonSpaces, sure: true, why: whyColon, shown };
   if (lines.some((line) => line.startsWith('```'))) {
     yield {
       lines: lines.map((line) => (line.startsWith('```') ? '' : line)),
@@ -98,10 +104,10 @@ function* proposeWholeFileMendings(lines: readonly string[], shown: number): Gen
   }
 }
 
-/** What stands for the dash of an item: another dash, or one without a space behind it. */
+/** Matches a mistyped dash of a list item: a similar character, or a dash without a space after it. */
 const otherDash = /^(?<indent> *)(?:[\u2010-\u2015\u2212\uFE58\uFE63\uFF0D•] *|-(?=[\p{L}_][\p{L}\p{N}_-]*:(?: |$)))/u;
 
-/** Signs that look like those of YAML, or stand too close to what follows. */
+/** Corrects characters that only look like YAML's punctuation, and missing spaces after punctuation. */
 function* proposeSignMendings(lines: readonly string[], index: number): Generator<Mending> {
   const line = lines[index]!;
   const mend = (changed: string, why: string, sure = true): Mending[] =>
@@ -119,9 +125,9 @@ function* proposeSignMendings(lines: readonly string[], index: number): Generato
   yield* mend(plain, 'typographic punctuation is not YAML syntax');
 }
 
-const indented = 'a line is not indented like the rest of its block';
+const whyIndentation = 'a line is not indented like the rest of its block';
 
-/** A line that is indented unlike its neighbours. */
+/** Corrects a line that is indented unlike its neighbours. */
 function* proposeIndentationMendings(lines: readonly string[], index: number, { code }: LineFault): Generator<Mending> {
   const line = lines[index]!;
   if (!beginsWithKey.test(line) && !/^\s*- /u.test(line)) return;
@@ -129,9 +135,9 @@ function* proposeIndentationMendings(lines: readonly string[], index: number, { 
   if (before < 0) return;
   if (lines.findIndex((other) => !isBlank(other)) === before && indentOf(lines[before]!) > indentOf(line)) {
     const changed = replacing(lines, before, `${' '.repeat(indentOf(line))}${lines[before]!.trimStart()}`);
-    yield { lines: changed, sure: false, why: indented, shown: before };
+    yield { lines: changed, sure: false, why: whyIndentation, shown: before };
   }
-  // Lines under "- key: value" go on where the key stands.
+  // The possible indentations. The lines under "- key: value" continue at the column of the key.
   const levels = lines
     .slice(0, index)
     .filter((other) => !isBlank(other))
@@ -139,30 +145,31 @@ function* proposeIndentationMendings(lines: readonly string[], index: number, { 
       const dashes = /^ *(?:- +)*/u.exec(other)![0].length;
       return dashes === indentOf(other) ? [dashes] : [indentOf(other), dashes];
     });
-  const now = indentOf(line);
-  // A value goes on in deeper lines, unless each of them has a key of its own.
+  const currentIndent = indentOf(line);
+  // A value continues in deeper lines, unless each of these lines has a key of its own.
   const isText =
-    now <= indentOf(lines[before]!) || keyed.exec(lines[before]!)?.groups!['value']!.includes(': ') === true;
+    currentIndent <= indentOf(lines[before]!) ||
+    keyLinePattern.exec(lines[before]!)?.groups!['value']!.includes(': ') === true;
   if (code !== 'BAD_INDENT' && code !== 'TAB_AS_INDENT' && isText) return;
   const nearest = [...new Set(levels)]
-    .filter((level) => level !== now)
-    .sort((a, b) => Math.abs(a - now) - Math.abs(b - now) || b - a);
+    .filter((level) => level !== currentIndent)
+    .sort((a, b) => Math.abs(a - currentIndent) - Math.abs(b - currentIndent) || b - a);
   for (const level of nearest) {
     const moved = `${' '.repeat(level)}${line.trimStart()}`;
-    yield { lines: replacing(lines, index, moved), sure: false, why: indented, shown: index };
+    yield { lines: replacing(lines, index, moved), sure: false, why: whyIndentation, shown: index };
   }
 }
 
-/** The signs that a plain text cannot begin with. */
+/** The characters with which an unquoted text cannot begin. */
 const reserved = /^[>|%@`&*!?]/u;
 
-/** A value between braces or brackets: the piece that begins at the fault. */
+/** Corrects a value between braces or brackets, starting at the column of the error. */
 function* proposeFlowMendings(lines: readonly string[], index: number, { column }: LineFault): Generator<Mending> {
   const line = lines[index]!;
   const before = line.slice(0, column - 1);
   const rest = line.slice(column - 1);
   if (!/[{[]/u.test(before)) return;
-  // `0,5` is two pieces here.
+  // Between braces or brackets, YAML reads `0,5` as two values.
   const decimal = /^(?<head>.*[ [{:]\d+),(?<tail>\d+)(?=[ %,}\]a-zA-Z])/u.exec(line)?.groups;
   if (decimal !== undefined && rest.startsWith(decimal['tail']!)) {
     const whole = decimal['tail']!.length === 3 && !/[ [{:]0$/u.test(decimal['head']!);
@@ -196,9 +203,11 @@ function* proposeFlowMendings(lines: readonly string[], index: number, { column 
   yield { lines: replacing(lines, index, changed), sure: reserved.test(piece), why: whyQuoted(piece), shown: index };
 }
 
-/** A text that needs quotes: the value behind a key, with the deeper lines in which it goes on. */
+/**
+ * Corrects a text that needs quotes, which is the value after a key together with the deeper lines that continue it.
+ */
 function* proposeTextMendings(lines: readonly string[], index: number): Generator<Mending> {
-  const parts = (keyed.exec(lines[index]!) ?? item.exec(lines[index]!))?.groups;
+  const parts = (keyLinePattern.exec(lines[index]!) ?? itemLinePattern.exec(lines[index]!))?.groups;
   // The value of a flag is a text without a key.
   const [only] = lines as [string];
   if (parts === undefined && lines.length === 1) {
@@ -231,13 +240,13 @@ function* proposeTextMendings(lines: readonly string[], index: number): Generato
     };
   }
   const text = [value, ...lines.slice(index + 1, last + 1).map((line) => line.trim())].join(' ');
-  // The text stands on its first line; those that it went on in are left empty, so that later lines keep their numbers.
+  // The whole text goes on its first line. Its further lines are left empty, so that later lines keep their numbers.
   const whole = `${head}${quoted(text)}${end}`;
   const changed = lines.map((line, place) => (place === index ? whole : place > index && place <= last ? '' : line));
   yield { lines: changed, sure: true, why: whyQuoted(value), shown: index };
 }
 
-/** Brackets that are not closed, or closed once too often. */
+/** Corrects brackets that are not closed, or are closed once too often. */
 function* proposeBracketMendings(lines: readonly string[], fault: number): Generator<Mending> {
   for (const index of [fault, fault - 1]) {
     const line = lines[index];
@@ -247,7 +256,7 @@ function* proposeBracketMendings(lines: readonly string[], fault: number): Gener
   }
 }
 
-/** A line with the brackets that it lacks, or without the last one where that closes nothing. */
+/** Adds the closing brackets that a line lacks, or removes its last bracket if that closes nothing. */
 function withBrackets(line: string): { readonly changed: string; readonly why: string } {
   const open: string[] = [];
   let changed = '';
@@ -260,7 +269,7 @@ function withBrackets(line: string): { readonly changed: string; readonly why: s
   };
   for (const sign of line.trimEnd()) {
     if (sign === '}' || sign === ']') {
-      // What was opened inside of these brackets ends before they do.
+      // First close the brackets that were opened inside this pair.
       const opened = open.lastIndexOf(sign);
       if (opened < 0) isClosedTwice = true;
       else for (let inside = open.length - 1 - opened; inside > 0; inside -= 1) close();
@@ -285,7 +294,7 @@ function whyQuoted(value: string): string {
     : 'text with special characters must be quoted';
 }
 
-/** A text in quotes; typographic ones around it go. */
+/** Puts a text in quotes, and drops any typographic quotes around it. */
 function quoted(text: string): string {
   const bare = /^[“„‟"«](?<inner>[^“”„"]*)[”“"»]$/u.exec(text)?.groups!['inner'] ?? text;
   return /["\\]/u.test(bare) ? `'${bare.replaceAll("'", "''")}'` : `"${bare}"`;

@@ -1,9 +1,10 @@
 /**
- * The values that a failure is about, and how to recognize them in states, disks and messages.
+ * Finds the *disputed values*, which a failure is about, and recognizes them in states, disks and messages.
  *
- * They are taken from the observations that the property saw in its facts, or from the calls of a wrong history. A text
- * is recognized anywhere. A small number or the id of a node could be anything, so it counts only under the name that
- * the observation gives it, and under names that usually have the same value on the way to such an observation.
+ * They are taken from the observations in the finding's facts, or from the calls of a non-linearizable history. A
+ * *distinct* value, which is a text or a large number, is recognized anywhere. A small number or the id of a node could
+ * mean anything. It therefore counts only under its field name in the observation, and under field names that usually
+ * have the same value in the steps before such an observation.
  */
 import { endedKind } from '../../../faults/calls/plan.ts';
 import type { Finding } from '../../../judge/verdict.ts';
@@ -20,16 +21,22 @@ import type { FullStep, Said } from './step-watch.ts';
 export interface DisputedValue {
   readonly value: Leaf['value'];
   readonly words: string;
-  /** The names under which it counts; null for any. */
+  /** The field names under which the value counts; null for any name. */
   readonly names: ReadonlySet<string> | null;
   /**
    * Set if the value has several fields, such as a client and its request. One object must have all of these fields.
    */
   readonly fields?: readonly Leaf[];
-  /** Least for the values on which the facts disagree and that the failure's message names. */
+  /**
+   * How loosely the value is related to the failure. It is lowest if the facts disagree on the value and the failure's
+   * message names it.
+   */
   readonly remoteness: number;
 }
 
+/**
+ * The finding, and the recorded steps of the failing run. `watches` are the kinds that the failed property observes.
+ */
 export interface Evidence {
   readonly finding: Finding;
   readonly facts: readonly number[];
@@ -46,7 +53,10 @@ const remotenessMax = 8;
 const samplesMax = 24;
 const causesMax = 3;
 const agreeingShareMin = 0.7;
-/** If more names agree with a field that never varies, its value is just a common one. */
+/**
+ * If more than this many names agree with a field that never varies, its value is merely common, and the names are
+ * ignored.
+ */
 const constantNamesMax = 2;
 const smallNumberMax = 999;
 
@@ -86,8 +96,11 @@ export function leavesOfChange(change: Change, side: 'before' | 'after'): Leaf[]
   return leavesOf(change[side], name, leaves);
 }
 
-/** Tells whether the words of a finding have a value, or the beginning of a long one. */
-function namedBy({ message, facts, timeline }: Finding): (leaf: Leaf) => boolean {
+/**
+ * Returns a test of whether a finding's text mentions a leaf's value. The first 8 digits of a hexadecimal value
+ * suffice.
+ */
+function mentionedBy({ message, facts, timeline }: Finding): (leaf: Leaf) => boolean {
   const text = [message, ...[...facts, ...(timeline?.calls ?? [])].map(({ words }) => words)].join(' ');
   const tokens = new Set(text.split(/[^\p{L}\w-]+/u));
   return ({ value }) =>
@@ -97,28 +110,31 @@ function namedBy({ message, facts, timeline }: Finding): (leaf: Leaf) => boolean
       text.includes(/^[\da-f]+$/u.test(value) ? value.slice(0, 8) : value));
 }
 
-/** Where a finding names one step only, the earlier observation that has most of the values in its words. */
+/**
+ * If a finding names only one step: the earlier step whose observation has the most values that the finding mentions.
+ */
 export function counterpartOf({ finding, facts, watches, steps }: Evidence): number[] {
   if (facts.length !== 1 || finding.timeline !== undefined) return [];
-  const isNamed = namedBy(finding);
+  const isNamed = mentionedBy(finding);
   let counterpart: number[] = [];
-  let most: number = 1;
+  let mostMentions: number = 1;
   for (const { sequence, node, observed } of steps.values()) {
     const isBeforeFacts = sequence < facts[0]!;
     if (!isBeforeFacts) continue;
     for (const { kind, fields } of observed) {
-      const named = watches.has(kind) ? leavesOf([fields, node]).filter(isNamed).length : 0;
-      if (named >= most) [counterpart, most] = [[sequence], named];
+      const mentionCount = watches.has(kind) ? leavesOf([fields, node]).filter(isNamed).length : 0;
+      if (mentionCount >= mostMentions) [counterpart, mostMentions] = [[sequence], mentionCount];
     }
   }
   return counterpart;
 }
 
+/** The disputed values of a finding: tuples of fields first, then single values by their remoteness. */
 export function disputedValuesOf(evidence: Evidence): DisputedValue[] {
   const { timeline } = evidence.finding;
-  const isNamed = namedBy(evidence.finding);
+  const isNamed = mentionedBy(evidence.finding);
   const sides = sidesOf(evidence, isNamed);
-  const found = new Map<string, { leaf: Leaf; kind: string; remoteness: number }>();
+  const candidates = new Map<string, { leaf: Leaf; kind: string; remoteness: number }>();
   const wordsOfSides = (timeline === undefined ? sides : sides.filter(({ kind }) => kind === 'operation')).map(
     ({ fields }) => new Set(leavesOf(fields).map(wordsOf)),
   );
@@ -128,32 +144,38 @@ export function disputedValuesOf(evidence: Evidence): DisputedValue[] {
       if (kind === endedKind && ['name', 'outcome', 'reason', 'isUnexpected'].includes(leaf.name)) continue;
       const isShared = wordsOfSides.every((side) => side.has(wordsOf(leaf)));
       const remoteness = (isNamed(leaf) ? 0 : 4) + (isShared ? 2 : 0) + (isDistinct(leaf) ? 0 : 1);
-      found.set(wordsOf(leaf), { leaf, kind, remoteness });
+      candidates.set(wordsOf(leaf), { leaf, kind, remoteness });
     }
   }
   for (const { leaf, remoteness } of [...findMissingInputs(evidence), ...findQuotedState(evidence)]) {
-    if (isDistinct(leaf)) found.set(wordsOf(leaf), { leaf, kind: '', remoteness });
+    if (isDistinct(leaf)) candidates.set(wordsOf(leaf), { leaf, kind: '', remoteness });
   }
   const tuples = new Map<string, DisputedValue>();
   for (const fields of tuplesOf(sides, evidence)) {
     const { name, value } = fields[0]!;
     const words = `(${fields.map((field) => (typeof field.value === 'string' ? field.value : wordsOf(field))).join(' ')})`;
-    const remoteness = Math.min(...fields.map((field) => found.get(wordsOf(field))?.remoteness ?? Infinity)) - 1;
+    const remoteness = Math.min(...fields.map((field) => candidates.get(wordsOf(field))?.remoteness ?? Infinity)) - 1;
     tuples.set(words, { value, words, names: new Set([name]), fields, remoteness });
   }
-  for (const field of [...tuples.values()].flatMap(({ fields = [] }) => fields)) found.delete(wordsOf(field));
-  const nearest = [...found].sort(([, a], [, b]) => a.remoteness - b.remoteness).slice(0, valuesMax);
+  for (const field of [...tuples.values()].flatMap(({ fields = [] }) => fields)) candidates.delete(wordsOf(field));
+  const nearest = [...candidates].sort(([, a], [, b]) => a.remoteness - b.remoteness).slice(0, valuesMax);
   const singles = nearest.map(([words, { leaf, kind, remoteness }]) => {
     const names = isDistinct(leaf) ? null : namesOf(leaf.name, kind, evidence);
     return { value: leaf.value, words, names, remoteness };
   });
-  return [...tuples.values(), ...singles.filter((one) => singles.find((other) => areAlike(one, other)) === one)];
+  return [
+    ...tuples.values(),
+    ...singles.filter((single) => singles.find((other) => areAlike(single, other)) === single),
+  ];
 }
 
-/** A value that no fact's observation holds, with its rank among those that they do hold. */
+/** A disputed value that is in no fact's observation, with a remoteness that ranks it among the observed values. */
 type Candidate = Pick<DisputedValue, 'remoteness'> & { readonly leaf: Leaf };
 
-/** A read may be wrong for what it lacks. These are the latest inputs of answered calls that the last fact lacks. */
+/**
+ * Finds the latest inputs of answered calls that the last fact's result lacks. A read may be wrong because it omits
+ * them.
+ */
 function findMissingInputs({ finding, facts, watches, steps }: Evidence): Candidate[] {
   const listAnswers = ({ observed }: FullStep): ValueMap[] =>
     observed.flatMap(({ kind, fields }) =>
@@ -170,23 +192,26 @@ function findMissingInputs({ finding, facts, watches, steps }: Evidence): Candid
     inputs.set(call, leavesOf(given));
   }
 
-  const shown = [...leavesOf(read['result']), ...(inputs.get(read['call']) ?? [])];
-  const shownValues = new Set(shown.map(({ value }) => value));
+  const readLeaves = [...leavesOf(read['result']), ...(inputs.get(read['call']) ?? [])];
+  const readValues = new Set(readLeaves.map(({ value }) => value));
   const missing = [...steps.values()]
     .flatMap(listAnswers)
     .flatMap(({ call }) => inputs.get(call) ?? [])
-    .filter((leaf) => isDistinct(leaf) && !shownValues.has(leaf.value));
+    .filter((leaf) => isDistinct(leaf) && !readValues.has(leaf.value));
 
-  const isInMessage = namedBy({ ...finding, facts: [] });
-  const named = missing.filter(isInMessage);
-  if (named.length > 0) return named.map((leaf) => ({ leaf, remoteness: 0 }));
+  const isInMessage = mentionedBy({ ...finding, facts: [] });
+  const mentioned = missing.filter(isInMessage);
+  if (mentioned.length > 0) return mentioned.map((leaf) => ({ leaf, remoteness: 0 }));
 
-  // Otherwise they come first only for a list of which the message names nothing, and else last.
-  const remoteness = Array.isArray(read['result']) && !shown.some(isInMessage) ? 1 : remotenessMax;
+  // The message names no missing input. They then rank high only if the result is a list of which it names nothing
+  // either.
+  const remoteness = Array.isArray(read['result']) && !readLeaves.some(isInMessage) ? 1 : remotenessMax;
   return missing.slice(-missingInputsMax).map((leaf) => ({ leaf, remoteness }));
 }
 
-/** The texts in the states of nodes that the message of a property of states quotes. They go before all others. */
+/**
+ * The texts in nodes' states that the message of a failed property of states quotes. They rank before all other values.
+ */
 function findQuotedState({ finding, watches, steps }: Evidence): Candidate[] {
   if (![...watches].some(isStateKind)) return [];
 
@@ -195,21 +220,25 @@ function findQuotedState({ finding, watches, steps }: Evidence): Candidate[] {
   return leaves.map((leaf) => ({ leaf, remoteness: -1 }));
 }
 
-const areAlike = (one: DisputedValue, other: DisputedValue): boolean =>
-  one.value === other.value && (one.names === null || [...one.names].some((name) => other.names?.has(name)));
+const areAlike = (first: DisputedValue, other: DisputedValue): boolean =>
+  first.value === other.value && (first.names === null || [...first.names].some((name) => other.names?.has(name)));
 
-/** For each side, the most of its indistinct fields that some node stores together as one object. */
+/**
+ * For each side, the largest set of its fields that some node stores together in one object, if none of them is
+ * distinct.
+ */
 function tuplesOf(sides: readonly Said[], { steps }: Evidence): Leaf[][] {
   const written = [...steps.values()].flatMap(({ changes }) => changes.flatMap(({ after }) => leavesOf(after)));
   const holders = new Set(written.map(({ holder }) => holder).filter((holder) => holder !== undefined));
   return sides.slice(-valuesMax).flatMap(({ fields }) => {
     const leaves = leavesOf(fields).filter(({ holder }) => holder !== undefined);
-    let most: Leaf[] = [];
+    let largestTuple: Leaf[] = [];
     for (const holder of holders) {
       const common = leaves.filter(({ name }) => Object.hasOwn(holder, name));
-      if (common.length > most.length && common.every(({ name, value }) => holder[name] === value)) most = common;
+      if (common.length > largestTuple.length && common.every(({ name, value }) => holder[name] === value))
+        largestTuple = common;
     }
-    return most.length > 1 && !most.some(isDistinct) ? [most] : [];
+    return largestTuple.length > 1 && !largestTuple.some(isDistinct) ? [largestTuple] : [];
   });
 }
 
@@ -222,10 +251,15 @@ function wordsOf(leaf: Leaf): string {
   return typeof leaf.value === 'string' && isDistinct(leaf) ? `"${words}"` : `${leaf.name}=${words}`;
 }
 
-/** `node` has observed it. Its own id there tells who speaks, and is not in dispute. */
+/**
+ * One side of the dispute: an observation or an input. `node` is the observer, whose own id is not a disputed value.
+ */
 type Side = Said & { readonly node?: NodeId };
 
-/** What each fact has said, and each call of a wrong history has asked. For a crash, it is the input. */
+/**
+ * The observation of each fact, and the input of each call of a non-linearizable history. For a crash, the step's
+ * input.
+ */
 function sidesOf({ finding, facts, watches, steps }: Evidence, isNamed: (leaf: Leaf) => boolean): Side[] {
   const namedIn = ({ fields }: Said): number => leavesOf(fields).filter(isNamed).length;
   const said = facts.flatMap((fact): Side[] => {
@@ -242,43 +276,44 @@ function sidesOf({ finding, facts, watches, steps }: Evidence, isNamed: (leaf: L
     return watched
       .toSorted((a, b) => namedIn(a) - namedIn(b))
       .slice(-1)
-      .map((one) => ({ ...one, node: step.node }));
+      .map((observation) => ({ ...observation, node: step.node }));
   });
   const calls = [...steps.values()].filter(({ input }) => input.kind === 'operation');
-  const asked = (finding.timeline?.calls ?? []).flatMap(
+  const callInputs = (finding.timeline?.calls ?? []).flatMap(
     ({ node, calledAt }) => calls.find((step) => step.node === node && step.at >= calledAt)?.input ?? [],
   );
-  return [...said, ...asked];
+  return [...said, ...callInputs];
 }
 
 /** The names under which a field of a kind of observation, or of input, travels and is stored. */
 function namesOf(field: string, kind: string, { steps, log }: Evidence): Set<string> {
-  const saidBy = (step: FullStep): Said[] => [step.input, ...step.observed].filter((one) => one.kind === kind);
+  const saidBy = (step: FullStep): Said[] => [step.input, ...step.observed].filter((said) => said.kind === kind);
   const samples = [...steps.values()].filter((step) => saidBy(step).length > 0).slice(-samplesMax);
   const isField = ({ name }: Leaf): boolean => name === field;
   const observed = samples.flatMap(saidBy).flatMap(({ fields }) => leavesOf(fields).filter(isField));
   const isConstant = observed.every(({ value }) => value === observed[0]!.value);
   const tallies = new Map<string, { seen: number; agreed: number }>();
   for (const sample of samples) {
-    const own = saidBy(sample).flatMap(({ fields }) => leavesOf(fields));
-    const values = new Set(own.filter(isField).map(({ value }) => value));
+    const sampleLeaves = saidBy(sample).flatMap(({ fields }) => leavesOf(fields));
+    const values = new Set(sampleLeaves.filter(isField).map(({ value }) => value));
     const step = log.step(sample.sequence);
     const causes = step === undefined || kind === sample.input.kind ? [] : [...directCauses(log, step, causesMax)];
-    const near = [sample, ...causes.flatMap(({ sequence }) => steps.get(sequence) ?? [])].flatMap((one) =>
-      isConstant && kind !== 'operation' ? writtenBeside(one, field) : leavesOfStep(one),
+    const nearbyLeaves = [sample, ...causes.flatMap(({ sequence }) => steps.get(sequence) ?? [])].flatMap(
+      (nearbyStep) =>
+        isConstant && kind !== 'operation' ? writtenBeside(nearbyStep, field) : leavesOfStep(nearbyStep),
     );
-    for (const [name, leaves] of Map.groupBy(near, (leaf) => leaf.name)) {
+    for (const [name, leaves] of Map.groupBy(nearbyLeaves, (leaf) => leaf.name)) {
       // Another field of the same observation is another quantity.
-      if (own.some((leaf) => leaf.name === name)) continue;
+      if (sampleLeaves.some((leaf) => leaf.name === name)) continue;
       const { seen, agreed } = tallies.get(name) ?? { seen: 0, agreed: 0 };
       tallies.set(name, { seen: seen + 1, agreed: agreed + Number(leaves.some(({ value }) => values.has(value))) });
     }
   }
-  const usual = [...tallies].filter(
+  const agreeingNames = [...tallies].filter(
     ([, { seen, agreed }]) => agreed >= agreeingShareMin * seen && 3 * seen >= samples.length,
   );
-  if (isConstant && usual.length > constantNamesMax) return new Set([field]);
-  return new Set([field, ...usual.map(([name]) => name)]);
+  if (isConstant && agreeingNames.length > constantNamesMax) return new Set([field]);
+  return new Set([field, ...agreeingNames.map(([name]) => name)]);
 }
 
 const leavesOfAll = (said: readonly Said[]): Leaf[] => said.flatMap(({ fields }) => leavesOf(fields));
@@ -288,7 +323,10 @@ const writtenBy = ({ changes, saves }: FullStep): Leaf[] =>
 
 const leavesOfStep = (step: FullStep): Leaf[] => [...writtenBy(step), ...leavesOfAll([step.input, ...step.sent])];
 
-/** A field that never varies agrees with much by chance. Then only a step counts that also sends or observes it. */
+/**
+ * The values that a step wrote, but only if it also sends or observes `field`. A constant field agrees with many values
+ * by chance.
+ */
 function writtenBeside(step: FullStep, field: string): Leaf[] {
   return leavesOfAll([...step.sent, ...step.observed]).some(({ name }) => name === field) ? writtenBy(step) : [];
 }

@@ -1,4 +1,4 @@
-/** Collects what each fault did before a failure, and selects the faults that the story tells in full. */
+/** Collects what each fault did before a failure, and selects the *main faults*, which the story describes in full. */
 import type { Fault } from '../../../faults/faults.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -21,18 +21,21 @@ export interface FaultSources {
   readonly endAt: Micros;
 }
 
-/** This many faults are told even if they are untested. Where more are needed, most of them only shift the timing. */
+/**
+ * Untested faults become main faults only up to this number. If more faults are needed, most of them only shift the
+ * timing.
+ */
 export const usualMainFaultsMax = 12;
 const mainFaultsMax = 50;
 
-/** The nodes and messages that each fault hit. `moves` are those of the disputed values. */
+/** The nodes and messages that each fault hit. `moves` are the moves of the disputed values. */
 export function collectFaultImpacts(
   { needs, faults, hits, steps, endAt, programNodes }: FaultSources,
   messages: readonly DisruptedMessage[],
   moves: readonly Move[],
   routine: Routine,
 ): FaultImpact[] {
-  // A kill or a pause is told with the last step of its node that was no routine.
+  // A kill or a pause is shown with its node's last step that was not routine.
   const movingSteps = new Set(moves.map(({ step }) => step));
   const isNotable = (step: FullStep): boolean => {
     if (step.input.kind === 'restored') return step.isRestart;
@@ -74,17 +77,20 @@ export function collectFaultImpacts(
 
 /** The disputed values that a node had in memory when a fault struck it. */
 function listHeldValues({ node, after }: NodeStrike, moves: readonly Move[]): string[] {
-  const earlier = moves.filter(
+  const earlierMoves = moves.filter(
     ({ step, isWhole, fields }) => isWhole && fields.length > 0 && step.node === node && step.sequence <= after,
   );
-  const latestVerbs = new Map(earlier.map(({ value, verb }) => [value.words, verb]));
+  const latestVerbs = new Map(earlierMoves.map(({ value, verb }) => [value.words, verb]));
   return [...latestVerbs].flatMap(([value, verb]) => (verb === 'creates' || verb === 'stores' ? value : []));
 }
 
-/** How directly a fault touched a disputed value: 2 for stopping a node that had one, plus 1 for hitting a message. */
+/**
+ * How directly a fault touched a disputed value: 2 for stopping a node that held such a value, plus 1 for hitting a
+ * message that carried one.
+ */
 function scoreRelevance({ need, held, messages }: FaultImpact, disputed: Disputed): number {
   const hasHitValue = messages.some(
-    (one) => disputed.areIn(one.fields) && (need !== 'spare' || fateOf(one) !== 'delayed'),
+    (message) => disputed.areIn(message.fields) && (need !== 'spare' || fateOf(message) !== 'delayed'),
   );
   return (held.length > 0 ? 2 : 0) + (hasHitValue ? 1 : 0);
 }
@@ -95,7 +101,10 @@ const hasHit = ({ strikes, messages }: FaultImpact): boolean => strikes.length +
 const mayBeNeeded = (impact: FaultImpact): boolean =>
   impact.need === 'untested' ? hasHit(impact) : impact.need !== 'spare';
 
-/** The faults to tell in full, the others that touched a disputed value, and the rest that may be needed. */
+/**
+ * Divides faults into the `main` faults, further `relevant` faults that touched a disputed value, and `background`
+ * faults that may be needed.
+ */
 export function rankFaults(
   impacts: readonly FaultImpact[],
   disputed: Disputed,
@@ -111,12 +120,12 @@ export function rankFaults(
     )
     .slice(0, Math.min(mainFaultsMax, Math.max(usualMainFaultsMax, testedCount)));
 
-  const others = impacts.filter((impact) => !main.includes(impact));
+  const otherImpacts = impacts.filter((impact) => !main.includes(impact));
   const isRelevant = (impact: FaultImpact): boolean =>
     relevance.get(impact)! > 0 || (isEveryHitRelevant && hasHit(impact));
   return {
     main,
-    relevant: others.filter(isRelevant),
-    background: others.filter((impact) => !isRelevant(impact) && mayBeNeeded(impact)),
+    relevant: otherImpacts.filter(isRelevant),
+    background: otherImpacts.filter((impact) => !isRelevant(impact) && mayBeNeeded(impact)),
   };
 }

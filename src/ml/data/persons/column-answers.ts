@@ -1,4 +1,7 @@
-/** Reads the answers of one column: by its owner's declaration, the legend in its name, and the known words. */
+/**
+ * Reads the consent answers in one column. It uses the owner's declaration, the legend in the column's name, and the
+ * known words for yes and no.
+ */
 import { abridged, counted } from '../../../kernel/text/plain-words.ts';
 import { visibleText } from '../table/values.ts';
 import { foldCell, readYesOrNo, splitLegend, type Answer } from './answers.ts';
@@ -13,7 +16,10 @@ export interface TextColumn {
   readonly declared?: DeclaredAnswers | undefined;
 }
 
-/** Says whether a person consents by one cell. Undefined for a cell that says nothing and needs no yes. */
+/**
+ * Reads from one cell whether a person consents. It returns undefined for a cell that says nothing and requires no
+ * consent.
+ */
 export type AnswerReader = (cell: string) => Answer | undefined;
 
 /** Whether the person of each row consents. */
@@ -35,26 +41,31 @@ export function countCells({ cells }: TextColumn, isCounted: (cell: string) => b
 /** The form in which answers are compared. It drops trailing zeros, because programs write the code 2 also as 2.0. */
 const keyOf = (answer: unknown): string => foldCell(String(answer)).replace(/^(\d+)[.,]0+$/u, '$1');
 
-/** What the owner has declared of a cell. A no outweighs a yes. */
+/** The answer that the owner has declared for a cell's text. If it is declared as both, the no wins. */
 export function readDeclared({ declared }: TextColumn, cell: string): 'yes' | 'no' | undefined {
   const key = keyOf(cell);
-  return (['no', 'yes'] as const).find((answer) => declared?.[answer]?.some((one) => keyOf(one) === key));
+  return (['no', 'yes'] as const).find((answer) =>
+    declared?.[answer]?.some((declaredText) => keyOf(declaredText) === key),
+  );
 }
 
-/** An owner who declares that "no" or 2 is a consent has shown that "yes" or 1 may be none. */
+/**
+ * Whether the declaration contradicts the usual reading. If the owner declares "no" or 2 as a consent, then "yes" or 1
+ * may not be a consent.
+ */
 function contradicts({ yes = [], no = [] }: DeclaredAnswers, read: AnswerReader): boolean {
   const isUnusualYes = (key: string): boolean => read(key) === 'no' || (/^\d+$/u.test(key) && read(key) !== 'yes');
   return yes.map(keyOf).some(isUnusualYes) || no.map(keyOf).some((key) => read(key) === 'yes');
 }
 
-/** Reads each cell by itself, so that no person's answer changes the sense of another's. */
+/** Reads each cell by itself, so that one person's answer never changes how another person's answer is read. */
 export function readRows(column: TextColumn, read: AnswerReader): RowAnswers {
   const { words } = splitLegend(column.question ?? column.name);
   const readCoded: AnswerReader = (cell) => read(words.get(keyOf(cell)) ?? cell);
   const isContradicted = contradicts(column.declared ?? {}, readCoded);
   const readCell: AnswerReader = (cell) => {
-    const usual = readCoded(cell);
-    return readDeclared(column, cell) ?? (usual === 'yes' && isContradicted ? 'unknown' : usual);
+    const usualAnswer = readCoded(cell);
+    return readDeclared(column, cell) ?? (usualAnswer === 'yes' && isContradicted ? 'unknown' : usualAnswer);
   };
   const answers = new Map(
     Array.from(new Set(column.cells), (cell) => [cell, cell === undefined ? cell : readCell(cell)]),
@@ -65,29 +76,32 @@ export function readRows(column: TextColumn, read: AnswerReader): RowAnswers {
 /** Cells that Orrery cannot read, each with the number of persons who have it. The most frequent comes first. */
 export type UnknownAnswers = readonly (readonly [answer: string, persons: number])[];
 
-/** `persons` has the id of each row. */
+/** Counts the persons with each unreadable answer. `persons` has the person's id for each row. */
 export function countUnknown({ cells }: TextColumn, answers: RowAnswers, persons: readonly string[]): UnknownAnswers {
   const rows = [...answers.keys()].filter((row) => answers[row] === 'unknown');
   const byAnswer = Map.groupBy(rows, (row) => visibleText(cells[row]!));
-  const countPersons = (ofAnswer: readonly number[]): number => new Set(ofAnswer.map((row) => persons[row])).size;
-  const counts = Array.from(byAnswer, ([answer, ofAnswer]) => [answer, countPersons(ofAnswer)] as const);
+  const countPersons = (answerRows: readonly number[]): number => new Set(answerRows.map((row) => persons[row])).size;
+  const counts = Array.from(byAnswer, ([answer, answerRows]) => [answer, countPersons(answerRows)] as const);
   return counts.sort(([, a], [, b]) => b - a);
 }
 
 const listedAnswersMax = 20;
-/** The options of a form may differ only near their end, so they are cut later than other cells. */
+/** The options of a form may differ only near their end, so a listed answer may be longer than other quoted cells. */
 const answerCharactersMax = 200;
 
-/** As in `"Sure" (40 persons), "Nope" (20 persons)`. It quotes cells, so it is for the table's owner alone. */
+/**
+ * Lists unknown answers as in `"Sure" (40 persons), "Nope" (20 persons)`. It quotes cells, so only the table's owner
+ * may see it.
+ */
 export function listUnknown(unknown: UnknownAnswers, unit: 'person' | 'row' = 'person'): string {
   const listed = unknown
     .slice(0, listedAnswersMax)
     .map(([answer, persons]) => `${JSON.stringify(abridged(answer, answerCharactersMax))} (${counted(persons, unit)})`);
-  const others = unknown.length - listed.length;
-  return listed.join(', ') + (others > 0 ? ` and ${others} more` : '');
+  const unlistedCount = unknown.length - listed.length;
+  return listed.join(', ') + (unlistedCount > 0 ? ` and ${unlistedCount} more` : '');
 }
 
-/** Whether a column has the codes 1 and 2 and nothing explains them. Forms use either of them for a yes. */
+/** Whether a column has the codes 1 and 2 without an explanation. Forms use either code for a yes. */
 export function hasUnclearCodes(column: TextColumn, unknown: UnknownAnswers): boolean {
   const keys = new Set(distinctCellsOf(column).map(keyOf));
   const isOneExplained = readDeclared(column, '1') !== undefined || keys.has('0');
