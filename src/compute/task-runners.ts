@@ -1,6 +1,6 @@
 /**
- * Chooses where the tasks of a run are computed on this machine: threads for large ones, the event loop's
- * thread for small ones.
+ * Chooses where the tasks of a run are computed on this machine: large tasks on worker threads, and small tasks on the
+ * event loop's thread.
  */
 import type { TaskRunner } from '../host/task-runner.ts';
 import type { BlobStore } from '../kernel/storage/blobs.ts';
@@ -44,10 +44,11 @@ interface BorrowedThreads {
   readonly giveBack: () => Promise<void>;
 }
 
-let kept: { readonly key: string; readonly pool: ThreadPool } | undefined;
+/** The idle pool of the previous run. */
+let idleThreads: { readonly key: string; readonly pool: ThreadPool } | undefined;
 
 /**
- * Threads for one run. The next run of this process takes them over where it needs the same ones.
+ * Threads for one run. The next run of this process reuses them if it needs the same size and role files.
  *
  * This spares each run the start of its threads. Also, V8 can end a whole process when a thread with
  * WebAssembly ends while others compile ("Check failed: jit_page.has_value()",
@@ -60,17 +61,17 @@ export function borrowThreads(
   roleNames?: readonly string[],
 ): BorrowedThreads {
   const key = JSON.stringify([size, roleFiles]);
-  const found = kept?.key === key && kept.pool.isIdle ? kept.pool : undefined;
-  if (found !== undefined) kept = undefined;
-  const pool = found ?? computeThreads(size, roleFiles, false, roleNames);
+  const reusedPool = idleThreads?.key === key && idleThreads.pool.isIdle ? idleThreads.pool : undefined;
+  if (reusedPool !== undefined) idleThreads = undefined;
+  const pool = reusedPool ?? computeThreads(size, roleFiles, false, roleNames);
   pool.keepsProcessAlive(true);
   pool.serveSimulations();
   const giveBack = async (): Promise<void> => {
-    const leaving = pool.isIdle ? kept?.pool : pool;
-    if (pool.isIdle) kept = { key, pool };
+    const poolToClose = pool.isIdle ? idleThreads?.pool : pool;
+    if (pool.isIdle) idleThreads = { key, pool };
     pool.keepsProcessAlive(false);
     dropSpares();
-    await leaving?.close();
+    await poolToClose?.close();
   };
   return { pool, giveBack };
 }
@@ -80,7 +81,9 @@ export function taskMemory(bytesMax: number = cacheBytesMax): TaskCache {
   return new TaskCache({ sha256: sha256Node, bytesMax });
 }
 
-/** Passes tasks to the threads. Once a simulation has often waited for light ones, it computes those itself. */
+/**
+ * Passes tasks to the threads. Once a simulation has often waited for light tasks, it computes them on its own thread.
+ */
 function runnerByWork(pool: ThreadPool, blobs: BlobStore): TaskRunner {
   const threads = pool.runner(blobs);
   let lightRunner: TaskRunner | undefined;
@@ -116,14 +119,14 @@ export function cachedRunners(
 }
 
 /**
- * For the small tasks of a process of one node, whose caches follow that node's limits. What they drop is not worth a
- * collection.
+ * A runner for the small tasks of a process with one node, whose caches follow that node's limits. Small tasks drop too
+ * little memory to justify a garbage collection.
  */
 export const inlineRunnerOfOneNode = (blobs: BlobStore): TaskRunner =>
   new InlineRunner(blobs, { availableBytes: availableMemoryBytes, dropped: () => {} });
 
 /**
- * Runners for a process of one node. A resident task keeps what is worth keeping, so its answers are neither hashed nor
+ * Runners for a process with one node. A resident task caches its own data, so its answers are neither hashed nor
  * cached.
  */
 export function runnersOfOneNode(pool: ThreadPool): (blobs: BlobStore) => TaskRunner {

@@ -1,8 +1,10 @@
 /**
- * Decides what a repeated `orrery deploy` does with a file that exists, from the digests of what it wrote there before.
+ * Decides what a repeated `orrery deploy` does with an existing file, from the digests of the contents that it wrote
+ * before.
  *
- * An edit is never lost. node.yaml is merged by setting, and roster.json by node. Any other edited file stays if the
- * deployment needs no change of it, and is a conflict otherwise: the deployment wins, and a copy of the file is kept.
+ * A user's edit is never lost. node.yaml is merged setting by setting, and roster.json node by node. Any other edited
+ * file stays if the deployment does not change it. Otherwise there is a conflict: the deployment wins, and a copy of
+ * the edited file is kept.
  */
 import { hash } from 'node:crypto';
 import * as Option from 'effect/Option';
@@ -16,16 +18,16 @@ import { rosterText } from '../live/service/network/roster.ts';
 
 export type Content = string | Uint8Array;
 
-/** What was generated for a file once: the digest of the whole, and of each part that is merged by itself. */
+/** The digests of a generated file: of its whole content, and of each part that is merged separately. */
 export const Version = Schema.Struct({ digest: Schema.String, parts: Schema.Record(Schema.String, Schema.String) });
 export type Version = typeof Version.Type;
 
 /** The next content of a file. */
 export interface Decision {
   readonly content: Content;
-  /** Names the user's edits that `content` has. */
+  /** Descriptions of the user's edits that `content` keeps. */
   readonly kept: readonly string[];
-  /** Why `content` lacks something of the user's. It continues a sentence that begins with the file. */
+  /** Why `content` lacks an edit of the user, worded to follow the file's name. */
   readonly conflict?: string;
 }
 
@@ -47,7 +49,10 @@ const Roster = Schema.fromJsonString(
   }),
 );
 
-/** The entries of a roster of any scenario; undefined for an invalid one. A signed one gives those of version 1. */
+/**
+ * The entries of any scenario's roster; undefined if it is invalid. For a signed roster these are the entries of
+ * version 1.
+ */
 export function rosterEntries(content: Content): (typeof Roster.Type)['nodes'] | undefined {
   const text = textOf(content);
   if (!isSignedFormat(text)) return Option.getOrUndefined(Schema.decodeUnknownOption(Roster)(text))?.nodes;
@@ -81,65 +86,71 @@ export function versionOf(name: string, content: Content): Version {
   return { digest: digestOf(content), parts: Object.fromEntries(parts) };
 }
 
-/** `versions` has several entries after an interrupted command: the file may then be any of them. */
-export function decide(name: string, found: Content, wanted: Content, versions: readonly Version[]): Decision {
-  const foundDigest = digestOf(found);
-  const wantedDigest = digestOf(wanted);
-  const isUnedited = foundDigest === wantedDigest || versions.some(({ digest }) => digest === foundDigest);
-  if (isUnedited) return { content: wanted, kept: [] };
-  if (versions.length === 0) return { content: wanted, kept: [], conflict: 'was not written by orrery deploy' };
+/**
+ * Decides the next content of a file. `versions` are the contents that were generated for it. There are several after
+ * an interrupted command, and the file may then be any of them.
+ */
+export function decide(name: string, existing: Content, generated: Content, versions: readonly Version[]): Decision {
+  const existingDigest = digestOf(existing);
+  const generatedDigest = digestOf(generated);
+  const isUnedited = existingDigest === generatedDigest || versions.some(({ digest }) => digest === existingDigest);
+  if (isUnedited) return { content: generated, kept: [] };
+  if (versions.length === 0) return { content: generated, kept: [], conflict: 'was not written by orrery deploy' };
   // No node can use an edited share.
-  if (isShareFile(name)) return { content: wanted, kept: [], conflict: 'was changed' };
-  // A signed roster is the newest of the folder, or has taken over the edits of an unsigned one.
-  if (isRoster(name) && isSignedFormat(textOf(wanted))) return { content: wanted, kept: [] };
-  const wantedParts = partsOf(name, wanted);
-  if (wantedParts === undefined) {
-    if (versions.every(({ digest }) => digest === wantedDigest)) {
-      return { content: found, kept: ['your edits'] };
+  if (isShareFile(name)) return { content: generated, kept: [], conflict: 'was changed' };
+  // A signed roster that is generated is the folder's newest, or already includes the edits of an unsigned roster.
+  if (isRoster(name) && isSignedFormat(textOf(generated))) return { content: generated, kept: [] };
+  const generatedParts = partsOf(name, generated);
+  if (generatedParts === undefined) {
+    if (versions.every(({ digest }) => digest === generatedDigest)) {
+      return { content: existing, kept: ['your edits'] };
     }
-    return { content: wanted, kept: [], conflict: 'was edited, and this deployment changes it too' };
+    return { content: generated, kept: [], conflict: 'was edited, and this deployment changes it too' };
   }
-  const foundParts = partsOf(name, found);
-  if (foundParts === undefined) return { content: wanted, kept: [], conflict: 'was edited, and was invalid' };
-  const differing = [...new Set([...foundParts.keys(), ...wantedParts.keys()])].filter(
-    (key) => digestOfPart(foundParts.get(key)) !== digestOfPart(wantedParts.get(key)),
+  const existingParts = partsOf(name, existing);
+  if (existingParts === undefined) return { content: generated, kept: [], conflict: 'was edited, and was invalid' };
+  const differing = [...new Set([...existingParts.keys(), ...generatedParts.keys()])].filter(
+    (key) => digestOfPart(existingParts.get(key)) !== digestOfPart(generatedParts.get(key)),
   );
   const edited = differing.filter((key) =>
-    versions.every(({ parts }) => parts[key] !== digestOfPart(foundParts.get(key))),
+    versions.every(({ parts }) => parts[key] !== digestOfPart(existingParts.get(key))),
   );
-  if (isRoster(name)) return mergedRoster(found, wanted, edited);
+  if (isRoster(name)) return mergedRoster(existing, generated, edited);
   const contested = edited.filter((key) =>
-    versions.some(({ parts }) => parts[key] !== digestOfPart(wantedParts.get(key))),
+    versions.some(({ parts }) => parts[key] !== digestOfPart(generatedParts.get(key))),
   );
   const kept = edited.filter((key) => !contested.includes(key));
   const outdated = differing.filter((key) => !kept.includes(key));
-  const content = withSettings(found, wantedParts, outdated);
+  const content = withSettings(existing, generatedParts, outdated);
   if (contested.length === 0) return { content, kept };
   return { content, kept, conflict: `had your own "${contested.join('", "')}", which this deployment changes too` };
 }
 
-/** Changes the user's text, so that its comments stay. */
-function withSettings(found: Content, wanted: Parts, keys: readonly string[]): Content {
-  if (keys.length === 0) return found;
-  const document = parseDocument(textOf(found));
+/** Sets `keys` in the user's own text of node.yaml, so that the user's comments stay. */
+function withSettings(existing: Content, generated: Parts, keys: readonly string[]): Content {
+  if (keys.length === 0) return existing;
+  const document = parseDocument(textOf(existing));
   for (const key of keys) {
-    if (wanted.has(key)) document.set(key, wanted.get(key));
+    if (generated.has(key)) document.set(key, generated.get(key));
     else document.delete(key);
   }
   return document.toString({ lineWidth: 0 });
 }
 
-/** Keeps edited addresses. `wanted` has the edited keys already (site-keys.ts). */
-function mergedRoster(found: Content, wanted: Content, edited: readonly string[]): Decision {
-  const own = new Map(
-    rosterEntries(found)
+/**
+ * Merges a roster, and keeps the addresses that the user has edited. `generated` already has the edited keys
+ * (site-keys.ts).
+ */
+function mergedRoster(existing: Content, generated: Content, edited: readonly string[]): Decision {
+  const editedEntries = new Map(
+    rosterEntries(existing)
       ?.filter(({ id }) => edited.includes(id))
       .map((entry) => [entry.id, entry]),
   );
-  const peers = (rosterEntries(wanted) ?? []).map((entry) => {
-    const { addresses = [] } = own.get(entry.id) ?? entry;
+  const peers = (rosterEntries(generated) ?? []).map((entry) => {
+    const { addresses = [] } = editedEntries.get(entry.id) ?? entry;
     return { id: entry.id, publicKey: fromHex(entry.publicKey), addresses };
   });
-  const kept = peers.filter(({ id }) => own.has(id)).map(({ id }) => `the addresses of ${id}`);
+  const kept = peers.filter(({ id }) => editedEntries.has(id)).map(({ id }) => `the addresses of ${id}`);
   return { content: rosterText(peers), kept };
 }

@@ -1,9 +1,9 @@
 /**
  * Properties as data: always, sometimes, eventually.
  *
- * A property folds over observations: what nodes say by `record`, and what a world sees of its own
- * (kinds that begin with `world-`). Its state is a plain value that only it changes, so that a
- * checkpoint can carry it. A property never acts on anything.
+ * A property folds over observations: the observations that nodes make by `record`, and the world's own observations,
+ * whose kinds begin with `world-`. Its state is a plain value that only the property changes, so that a checkpoint can
+ * carry it. A property never acts on anything.
  */
 import type { Value, ValueMap } from './codec.ts';
 import { isEnabled } from './editions.ts';
@@ -18,7 +18,7 @@ import type { WorldData } from './verdicts/world-kinds.ts';
 export interface Observation<Kind extends string = string, Data = ValueMap> {
   readonly sequence: number;
   readonly at: Micros;
-  /** The node that observed it; empty for the world itself. */
+  /** The node that made the observation; empty for the world itself. */
   readonly node: NodeId;
   readonly role: string;
   /** Whether the node plays its role unaltered; observations of an adversary do not count. */
@@ -48,19 +48,19 @@ export interface PropertyOutcome {
   readonly expired?: boolean;
   readonly because?: string;
   readonly facts?: readonly Fact[];
-  /** The observation at which the property failed, if it is an earlier one than this. */
+  /** The observation at which the property failed, if that is earlier than the current observation. */
   readonly failedAt?: Fact;
   /** Whether the property could not tell if it holds. The verdict is then `bounded`. */
   readonly isUndecided?: boolean;
   /**
-   * Of an `always` that does not apply: calls were answered, but could not have violated it. A run with a workload is
-   * then `vacuous`. One with only written calls passes with a remark, as the file of a mended bug must.
-   * An `eventually` that ends so is always `vacuous`.
+   * For an `always` that does not apply: calls were answered, but could not have violated it. A run with a workload is
+   * then `vacuous`. A run with only written calls passes with a remark, as the scenario of a fixed bug must. An
+   * `eventually` that ends inconclusive always makes the run `vacuous`.
    */
   readonly isInconclusive?: boolean;
-  /** @internal Of a property that holds: what it had to let pass. The verdict names it. */
+  /** @internal For a property that holds: an exception that it had to tolerate. The verdict names it. */
   readonly excused?: string;
-  /** @internal The start of `because` that identifies a violation. Those with equal signatures are one failure. */
+  /** @internal The start of `because` that identifies a violation. Violations with equal signatures are one failure. */
   readonly signature?: string;
   /** @internal The class of a violation, where it is not `fail`. */
   readonly verdict?: 'crash' | 'nondeterministic';
@@ -84,13 +84,13 @@ export interface Property<State extends Value = Value> {
   /** A second name that scenarios may use under `expect`. Traces and verdicts use `name`. */
   readonly alias?: string;
   readonly kind: PropertyKind;
-  /** Observation kinds that it looks at. */
+  /** The kinds of observation that the property reads. */
   readonly watches: readonly string[];
   /**
    * The kinds in `watches` for which the property names no protocol. A role must declare them, or a program print them.
    */
   readonly watchesUndeclared?: readonly string[];
-  /** Whether it also gets the observations of adversaries, which may be false. */
+  /** Whether the property also gets the observations of adversaries, which may be false. */
   readonly hearsAdversaries?: boolean;
   /** A fresh state for a run. */
   start(): State;
@@ -102,7 +102,7 @@ export interface Property<State extends Value = Value> {
   readonly overStates?: OverStates;
 }
 
-/** An honest node of a run. A late one starts only when a fault lets it join. */
+/** An honest node of a run. A late node starts only when a fault lets it join. */
 export interface JudgedNode {
   readonly id: NodeId;
   readonly role: string;
@@ -136,7 +136,10 @@ type TypedProperty<State extends Value, Data, Kind extends KindOf<Data>> = Omit<
 
 /** The result of `observing`. */
 export interface Observing<Data> {
-  /** Gives `observe` the types of the kinds under `watches`. The state's type comes from where the result goes. */
+  /**
+   * Gives `observe` the types of the kinds under `watches`. The state's type is inferred from the type that the result
+   * is assigned to.
+   */
   property<State extends Value, Kind extends KindOf<Data>>(
     definition: TypedProperty<State, Data, Kind>,
   ): Property<State>;
@@ -182,7 +185,10 @@ export function handlerOf(handlers: { readonly [kind: string]: unknown }, kind: 
 export type SeenObservation = Pick<Observation, 'at' | 'node' | 'kind' | 'data'> & {
   /** For a scorer: false if an adversary has made the observation. */
   readonly honest?: boolean;
-  /** In a report, where `data.round` counts on through several jobs: the job, and its own number of the round. */
+  /**
+   * In a report in which `data.round` counts on through several jobs: the job's number, and the round's number within
+   * that job.
+   */
   readonly job?: { readonly number: number; readonly round: number };
 };
 
@@ -225,14 +231,17 @@ export function factOf(observation: Observation, words: string): Fact {
 
 /** Whether `applyProperty` is inside a property's code. */
 let isObserving = false;
-/** Violations whose `holds` no code has read. The error has the stack that made one, unless it is known to be lost. */
+/**
+ * The violations whose `holds` no code has read. Each has an error with the stack that made it, or `lost` if it was
+ * certainly dropped.
+ */
 type Unread = Map<PropertyOutcome, Error | 'lost'>;
 /** The unread violations that the running property's code has made. */
 let unreadViolations: Unread | undefined;
 /** The unread violations that other code has made since `forgetStrayViolation`. */
 let strayViolations: Unread | undefined;
 const strayViolationsMax = 1_000;
-/** Set from the first violation of a property's code until that code returns. */
+/** Ends the watch on `every(…)`. It is set from the first violation in a property's code until that code returns. */
 let stopWatching: (() => void) | undefined;
 /** Whether the code under way runs inside `tolerateStrayViolations`. */
 let isTolerant = false;
@@ -272,7 +281,10 @@ function markLost(value: unknown): void {
   if (unreadViolations?.has(value as PropertyOutcome)) unreadViolations.set(value as PropertyOutcome, 'lost');
 }
 
-/** The first of these violations that is a lost failure. If all were only made in advance, `maker` gets a warning. */
+/**
+ * The first of these violations that is a lost failure. If all of them were merely made in advance, it warns about
+ * `maker`.
+ */
 function findLostOrWarn(unread: Unread, maker: string, countsRisk: boolean = false): PropertyOutcome | undefined {
   for (const [violation, origin] of unread) {
     if (origin === 'lost' || isLostFailure(origin, countsRisk)) return violation;
@@ -285,7 +297,7 @@ function findLostOrWarn(unread: Unread, maker: string, countsRisk: boolean = fal
   return undefined;
 }
 
-/** Call this before a user's function that is no property, and `refuseStrayViolation` after it. */
+/** Call this before a user's function that is not a property, and call `refuseStrayViolation` after that function. */
 export function forgetStrayViolation(): void {
   strayViolations = undefined;
 }
@@ -300,7 +312,7 @@ export function refuseStrayViolation(what: string, remedy: string): void {
   throw new UserMistake(`${what} called violated(${describeValue(because)}), which has no effect there: ${remedy}`);
 }
 
-/** Runs a step in which a stray violation is only a warning: a deployed node must not stop for one. */
+/** Runs a step in which a stray violation only causes a warning, because a deployed node must not stop for it. */
 export function tolerateStrayViolations(step: () => void): void {
   const wasTolerant = isTolerant;
   isTolerant = true;
@@ -312,12 +324,13 @@ export function tolerateStrayViolations(step: () => void): void {
 }
 
 /**
- * Warns if the module that defines these handlers has made a violation in advance, and they may drop it. No run can
- * tell, because testing an object for truth calls none of its code.
+ * Warns if the module that defines these handlers has made a violation in advance, and the handlers may drop it. A run
+ * cannot detect that, because testing an object for truth calls none of its code.
  */
 export function warnOfConstantViolation(owner: string, handlers: readonly unknown[]): void {
   const [strayViolation] = strayViolations?.keys() ?? [];
-  if (strayViolation === undefined || !handlers.some((one) => /\.(?:every|forEach)\(/u.test(String(one)))) return;
+  if (strayViolation === undefined || !handlers.some((handler) => /\.(?:every|forEach)\(/u.test(String(handler))))
+    return;
   warnOnce(
     `violated(${describeValue(strayViolation.because)}) was called outside of a handler, and every(…) or forEach(…) in ` +
       `${owner} would lose it unnoticed: call violated(…) where you return it`,
@@ -336,16 +349,19 @@ export const startProperty = (property: Property): Value =>
 
 const isFact = (fact: Fact | undefined): boolean => typeof fact?.at === 'number';
 
-/** A violation stands even if what was given as its facts are none, such as `fact` in place of `fact()`. */
+/**
+ * Drops the invalid facts of a violation, such as `fact` in place of `fact()`, with a remark. The violation itself
+ * remains.
+ */
 function withSoundFacts(outcome: PropertyOutcome): PropertyOutcome {
   if (outcome.holds || outcome.facts === undefined) return outcome;
   const facts = [outcome.facts ?? []].flat();
   if (facts.every(isFact)) return { ...outcome, facts };
   const { facts: _, because = 'it does not hold', ...rest } = outcome;
-  const sound = facts.filter(isFact);
+  const validFacts = facts.filter(isFact);
   const place = facts.findIndex((fact) => !isFact(fact)) + 1;
   const remark = `its fact ${place} is left out: give what fact() or factOf(…) returns`;
-  return { ...rest, because: `${because} (${remark})`, ...(sound.length > 0 && { facts: sound }) };
+  return { ...rest, because: `${because} (${remark})`, ...(validFacts.length > 0 && { facts: validFacts }) };
 }
 
 /** Applies a property to an observation, by the rules of an edition. Throws `PropertyFailed`. */
@@ -372,7 +388,10 @@ export function applyProperty(
   return checked;
 }
 
-/** A violation is an object, so `every(…)` takes it for true. */
+/**
+ * Throws if the property made a violation and did not return it. That happens easily, because `every(…)` treats the
+ * object as true.
+ */
 function refuseDroppedViolation({ name }: Property, edition: number | undefined): void {
   if (unreadViolations === undefined) return;
   const dropped = findLostOrWarn(

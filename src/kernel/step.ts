@@ -22,7 +22,10 @@ export abstract class BaseStep<
   Sent extends Message = Message,
   Observed extends Record<keyof Observed, ValueMap> = Record<string, ValueMap>,
 > {
-  /** The state with all changes so far. What its fields hold is shared with earlier states, and must not change. */
+  /**
+   * The state with all changes so far. The values of its fields are shared with earlier states, and must not be
+   * mutated.
+   */
   state: State;
   readonly commands: StepCommand[];
   /** The clocks are read on demand, because the model checker's clocks throw unless the role `ticks`. */
@@ -30,7 +33,7 @@ export abstract class BaseStep<
 
   /**
    * The step changes `state`, so give it a shallow copy: `new Step({ ...context }, event)`. A protocol that reads only
-   * `mono` needs no more of the stamp. A step inside another one may share that one's `commands`.
+   * `mono` needs no other field of the stamp. A nested step may share the `commands` of the outer step.
    */
   constructor(state: State, stamp: Partial<Stamp>, commands: StepCommand[] = []) {
     this.state = state;
@@ -38,7 +41,7 @@ export abstract class BaseStep<
     this.stamp = stamp;
   }
 
-  /** The time since this incarnation started. Timers and deadlines count it, and it never jumps. */
+  /** The time since this incarnation started. Timers and deadlines use this clock, which never jumps. */
   get mono(): Micros {
     return present(this.stamp.mono, 'the time of this step');
   }
@@ -78,7 +81,7 @@ export abstract class BaseStep<
     this.commands.push({ type: 'vault', ticket, calls });
   }
 
-  /** Tells properties and the trace what has happened. */
+  /** Records an observation for properties and the trace. */
   observe<Kind extends keyof Observed & string>(kind: Kind, data: Observed[Kind]): void {
     this.commands.push({ type: 'record', kind, data });
   }

@@ -1,4 +1,7 @@
-/** What a verdict rests on: the expectations that were judged, and how the calls ended. Types only. */
+/**
+ * The types of a run's *evidence*, on which its verdict rests: the expectations that were judged, and how the calls
+ * ended.
+ */
 import type { LawWarning } from '../authoring/protocols/laws.ts';
 import type { Judgement } from '../judge/evaluate.ts';
 import type { ExitCounts } from '../judge/tally.ts';
@@ -27,7 +30,7 @@ export interface BoundedValue {
 /** An attack on learning in one run. */
 export interface TriedAttack {
   readonly as: string;
-  /** Its name with its strength. */
+  /** The attack's name with its strength. */
   readonly words: string;
   /** How good the run's last model is; null if the run has no such figure. */
   readonly quality: number | null;
@@ -41,11 +44,11 @@ export interface TriedAttack {
 export interface RunEvidence {
   /** The lines under `expect`, the `expect` of calls, and the `always` properties of programs. */
   readonly expectations: readonly Judgement[];
-  /** What the calls had to show and did not, such as an answer to a workload. */
+  /** The requirements that the calls did not meet, such as that a workload gets an answer. */
   readonly shortfalls: readonly { readonly name: string; readonly because: string }[];
   /**
-   * The expectations that still asked for progress when the first fault hit; null if none hit. The empty name stands
-   * for the nodes that must finish.
+   * The expectations that still required progress when the first fault hit; null if no fault hit. The empty name means
+   * the requirement that nodes finish.
    */
   readonly dueAfterFault: readonly string[] | null;
   readonly operations: OperationCounts;
@@ -53,7 +56,7 @@ export interface RunEvidence {
   readonly refusals?: readonly string[] | undefined;
   /** Present if a program has a restart policy. */
   readonly exits?: readonly ExitCounts[];
-  /** What the simulation could not show, if anything. */
+  /** Behaviour that the simulation could not explore, if any. */
   readonly unexplored?: readonly string[];
   /** Present if the scenario has attacks on learning. */
   readonly attacks?: readonly TriedAttack[];
@@ -61,6 +64,6 @@ export interface RunEvidence {
   readonly weakened?: readonly WeakenedAttack[];
   /** Present if the run has broken laws that only warn. */
   readonly brokenLaws?: readonly LawWarning[];
-  /** What a service kept failing until the end of the run, in words. */
+  /** A description of the calls that a service kept failing until the end of the run. */
   readonly outage?: string;
 }

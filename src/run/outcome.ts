@@ -35,31 +35,31 @@ export interface Outcome extends Pick<
   DeliveredResult,
   'legacyMeasures' | 'whyOmitted' | 'filesOfNodes' | 'rowList' | 'unusedRule'
 > {
-  /** Rounds that were finished; null where the scenario has none. */
+  /** The number of finished rounds; null if the scenario has no rounds. */
   readonly rounds: number | null;
-  /** The last value of the measure that says how good the result is; null where there is none. */
+  /** The last value of the measure that says how good the result is; null without such a measure. */
   readonly quality: number | null;
   /** The last value of each measure. */
   readonly measures: Readonly<Record<string, number>>;
-  /** SHA-256 of the final model; null where there is none. */
+  /** The SHA-256 of the final model; null without a model. */
   readonly modelHash: string | null;
   /** The final model as a file; null when its bytes are gone or no role in the run can write it. */
   readonly modelFile: Uint8Array | null;
   /** Further models as files, by name. */
   readonly namedModelFiles?: ReadonlyMap<string, Uint8Array>;
-  /** What the protocol states of that model. */
+  /** What the protocol states about the final model. */
   readonly result?: DeliveredResult['stated'];
-  /** Set if nothing was learned, and neither a user nor the scenario wanted the work to stop. */
+  /** Why nothing was learned. It is absent if a user or the scenario wanted the work to stop. */
   readonly whyFruitless?: string | undefined;
-  /** Where the rounds have computed these in place of a model. */
+  /** Present if the rounds have computed statistics in place of a model. */
   readonly statistics?: RunStatistics;
   /** What a user's project wrote. The paths are as the project gave them. */
   readonly files?: readonly { readonly path: string; readonly bytes: Uint8Array }[];
-  /** What the model lacks although the run may have passed, a sentence each. */
+  /** Sentences on shortcomings of the model, which do not make the run fail. */
   readonly warnings?: readonly string[];
   /** Makes the artifact of the final model; missing where the scenario asks for none. */
   readonly artifact?: (run: Omit<RunWithModel, 'round' | 'mostOfOneNode'>) => RunArtifact;
-  /** In a network that runs one job after another: each of them, with its outcome if it has begun. */
+  /** In a network that runs one job after another: each job, with its outcome if it has begun. */
   readonly jobs?: readonly { readonly name: string; readonly words: string; readonly outcome?: Outcome }[];
 }
 
@@ -67,7 +67,10 @@ export interface Outcome extends Pick<
 export const withoutFinal = (values: Outcome['measures'], measures: Registry['measures']): Outcome['measures'] =>
   Object.fromEntries(Object.entries(values).filter(([name]) => measures.get(name)?.isFinal !== true));
 
-/** A wrong scorer is a `crash` where the scenario bounds its measure. Elsewhere only its figures are missing. */
+/**
+ * The figures of a scorer; none if the scorer is faulty. That is a `crash` only if the scenario bounds the scorer's
+ * measure.
+ */
 function figuresOf(scorer: Scorer, observations: readonly Observation[]): Readonly<Record<string, number>> {
   try {
     return scorer.score(observations);
@@ -104,10 +107,10 @@ export class OutcomeWatch {
   readonly #measures = new Map<string, Measure[]>();
   readonly #definitions: Registry['measures'];
   readonly #quality: string;
-  readonly #latest: Record<string, number> = {};
+  readonly #latestValues: Record<string, number> = {};
   readonly #roundsMax: number | null;
   readonly #progress: ProgressDefinition | undefined;
-  /** The kinds that are read here; most observations are of others. */
+  /** The kinds that this class reads, so that it can quickly skip all other observations. */
   readonly #kinds: ReadonlySet<string | undefined>;
   readonly #artifact: ArtifactDefinition | undefined;
   readonly #statistics: StatisticsDefinition | undefined;
@@ -116,19 +119,19 @@ export class OutcomeWatch {
   readonly #expectsFailure: boolean;
   /** The measure that an entry of `wrap` defines. */
   readonly #attack: (Pick<AttackedResult, 'options' | 'sections'> & { readonly measure: AdversaryMeasure }) | undefined;
-  /** By node, the observations of the artifact's kind. */
-  readonly #counts = new Map<string, number>();
+  /** By node, the number of observations of the artifact's kind. */
+  readonly #artifactCountByNode = new Map<string, number>();
   readonly #scored: { readonly scorer: Scorer; readonly kept: Observation[] }[] = [];
   readonly #warnings = new Set<string>();
   readonly #wroteKind: string | undefined;
   #files: readonly WrittenFile[] = [];
-  #opened: number | null = null;
-  #finished: number | null = null;
-  #model: string | null = null;
+  #openedRound: number | null = null;
+  #finishedRound: number | null = null;
+  #modelHash: string | null = null;
   /** The node that has reported `#model`. */
   #reporter: NodeId = '';
-  /** By name, the last of each further model. */
-  readonly #named = new Map<string, { readonly round: number; readonly model: string }>();
+  /** The latest version of each further model, by name. */
+  readonly #furtherModels = new Map<string, { readonly round: number; readonly model: string }>();
   #stopped: Fact | undefined;
   #isStopRequested = false;
 
@@ -141,14 +144,14 @@ export class OutcomeWatch {
     for (const measure of measuresUnder(vocabulary, scenario.faults)) {
       this.#measures.set(measure.kind, [...(this.#measures.get(measure.kind) ?? []), measure]);
       const { scorer } = measure;
-      if (scorer !== undefined && !this.#scored.some((one) => one.scorer === scorer)) {
+      if (scorer !== undefined && !this.#scored.some((entry) => entry.scorer === scorer)) {
         this.#scored.push({ scorer, kept: [] });
       }
     }
     this.#roundsMax = vocabulary.recordBounds.get(vocabulary.progress?.opened ?? '')?.(scenario.sections)?.max ?? null;
     this.#progress = vocabulary.progress;
     this.#quality = registry.systems.find(({ progress }) => progress?.quality !== undefined)?.progress?.quality ?? '';
-    if (this.#protocol !== undefined) this.#finished = 0;
+    if (this.#protocol !== undefined) this.#finishedRound = 0;
     const outcome = this.#protocol?.outcome;
     this.#artifact = outcome?.artifact?.isWanted(this.#section) === true ? outcome.artifact : undefined;
     this.#statistics = outcome?.statistics?.isWanted(this.#section) === true ? outcome.statistics : undefined;
@@ -187,18 +190,19 @@ export class OutcomeWatch {
     if (!honest || !this.#kinds.has(kind)) return;
     const { files } = data;
     if (kind === this.#wroteKind && Array.isArray(files)) this.#files = files;
-    if (kind === this.#artifact?.kind) this.#counts.set(node, (this.#counts.get(node) ?? 0) + 1);
+    if (kind === this.#artifact?.kind)
+      this.#artifactCountByNode.set(node, (this.#artifactCountByNode.get(node) ?? 0) + 1);
     for (const measure of this.#measures.get(kind) ?? []) {
-      for (const [named, value] of namedValuesIn(measure, data)) this.#latest[named.name] = value;
+      for (const [named, value] of namedValuesIn(measure, data)) this.#latestValues[named.name] = value;
       const { name, field, summary } = measure;
       const value = toNearestNumber(data[field]);
       if (typeof value === 'number') {
-        this.#latest[name] = summary === 'largest' ? Math.max(this.#latest[name] ?? value, value) : value;
+        this.#latestValues[name] = summary === 'largest' ? Math.max(this.#latestValues[name] ?? value, value) : value;
       }
     }
     if (kind === this.#progress?.opened) {
       const round = data[this.#progress.field];
-      if (typeof round === 'number') this.#opened = Math.max(this.#opened ?? 0, round);
+      if (typeof round === 'number') this.#openedRound = Math.max(this.#openedRound ?? 0, round);
     }
     const outcome = this.#protocol?.outcome;
     if (outcome?.stopped?.kind === kind && this.#stopped === undefined) {
@@ -217,35 +221,35 @@ export class OutcomeWatch {
     if (typeof round !== 'number' || typeof model !== 'string') return;
     if (kind === outcome.namedKind) {
       const name = String(data['name']);
-      if (round >= (this.#named.get(name)?.round ?? 0)) this.#named.set(name, { round, model });
+      if (round >= (this.#furtherModels.get(name)?.round ?? 0)) this.#furtherModels.set(name, { round, model });
     }
 
     const isDelivered = outcome.delivery?.isOutcome === true && outcome.delivery.kind === kind;
-    if ((outcome.kind !== kind && !isDelivered) || round < this.#finished!) return;
-    const isTie = round === this.#finished && this.#model !== null;
+    if ((outcome.kind !== kind && !isDelivered) || round < this.#finishedRound!) return;
+    const isTie = round === this.#finishedRound && this.#modelHash !== null;
     if (isTie && outcome.prefersFirstNode === true && compareNodeIds(node, this.#reporter) > 0) return;
-    this.#finished = round;
-    this.#model = model;
+    this.#finishedRound = round;
+    this.#modelHash = model;
     this.#reporter = node;
   }
 
-  /** A run without a model of its own, such as a clustered one, has the rounds of its further models. */
+  /** A run without a main model, such as a clustered training, counts the rounds of its further models. */
   #countRounds(): number | null {
-    if (this.#model !== null || this.#named.size === 0) return this.#finished;
-    return [...this.#named.values()].reduce((highest, { round }) => Math.max(highest, round), 0);
+    if (this.#modelHash !== null || this.#furtherModels.size === 0) return this.#finishedRound;
+    return [...this.#furtherModels.values()].reduce((highest, { round }) => Math.max(highest, round), 0);
   }
 
   /** The SHA-256 of each further model, and of the parts that the result makes further models from. */
   get namedModels(): readonly string[] {
-    return [...Array.from(this.#named.values(), ({ model }) => model), ...(this.#result?.neededBlobs ?? [])];
+    return [...Array.from(this.#furtherModels.values(), ({ model }) => model), ...(this.#result?.neededBlobs ?? [])];
   }
 
-  /** The latest model by its SHA-256; null where there is none yet. */
+  /** The SHA-256 of the latest model; null until there is a model. */
   get model(): string | null {
-    return this.#model ?? this.#orders.findLast(({ model }) => model !== null)?.model ?? null;
+    return this.#modelHash ?? this.#orders.findLast(({ model }) => model !== null)?.model ?? null;
   }
 
-  /** What ended the rounds before the last one, where something did. */
+  /** The event that stopped the training before its last round, if any. */
   get stopped(): Fact | undefined {
     return this.#stopped;
   }
@@ -262,36 +266,45 @@ export class OutcomeWatch {
   }
 
   progress(): Pick<RunProgress, 'round' | 'rounds' | 'measures'> {
-    return { round: this.#opened, rounds: this.#roundsMax, measures: withoutFinal(this.#latest, this.#definitions) };
+    return {
+      round: this.#openedRound,
+      rounds: this.#roundsMax,
+      measures: withoutFinal(this.#latestValues, this.#definitions),
+    };
   }
 
   #score(): void {
     for (const { scorer, kept } of this.#scored) {
       const figures = figuresOf(scorer, kept);
-      for (const { name, field, scorer: own } of this.#definitions.values()) {
-        if (own === scorer && figures[field] !== undefined) this.#latest[name] = figures[field];
+      for (const { name, field, scorer: measureScorer } of this.#definitions.values()) {
+        if (measureScorer === scorer && figures[field] !== undefined) this.#latestValues[name] = figures[field];
       }
     }
   }
 
   end(blobs: Pick<BlobStore, 'named'>): Outcome {
     this.#score();
-    const bytes = this.#model === null ? undefined : blobs.named(this.#model);
+    const bytes = this.#modelHash === null ? undefined : blobs.named(this.#modelHash);
     const write = this.#statistics === undefined ? this.#protocol?.outcome?.modelFile : undefined;
     const statistics = bytes && this.#statistics?.make(this.#section, bytes);
     const artifact = this.#artifact;
     const section = this.#section;
-    const counted = { round: this.#finished ?? 0, mostOfOneNode: Math.max(0, ...this.#counts.values()) };
+    const counted = {
+      round: this.#finishedRound ?? 0,
+      mostOfOneNode: Math.max(0, ...this.#artifactCountByNode.values()),
+    };
     const files = this.#files.flatMap(({ path, content }) => {
       const kept = blobs.named(content.blob);
       return kept === undefined ? [] : { path, bytes: kept };
     });
-    const namedFiles = [...this.#named].flatMap(([name, { model }]) => {
+    const namedFiles = [...this.#furtherModels].flatMap(([name, { model }]) => {
       const weights = blobs.named(model);
       return weights === undefined || write === undefined ? [] : [[name, write(section, weights)] as const];
     });
     const read = (name: string): Uint8Array | undefined => blobs.named(name);
-    const delivered: DeliveredResult = this.#result?.end(this.#model, this.#latest, read) ?? { measures: this.#latest };
+    const delivered: DeliveredResult = this.#result?.end(this.#modelHash, this.#latestValues, read) ?? {
+      measures: this.#latestValues,
+    };
     for (const watch of this.#orders) {
       Object.assign(delivered, watch.end(delivered.measures, read));
     }
@@ -310,91 +323,100 @@ export class OutcomeWatch {
       quality: measures[this.#quality] ?? null,
       measures,
       ...aboutMeasures,
-      modelHash: this.#model,
+      modelHash: this.#modelHash,
       modelFile: bytes === undefined || write === undefined ? modelFile : write(this.#section, bytes),
     };
   }
 }
 
-/** Tracks each job of a run by itself. The run's own rounds and model are those of the job that began last. */
+/** Tracks each job of a run separately. The run's own rounds and model come from the job that began last. */
 export class JobOutcomeWatch implements Pick<OutcomeWatch, keyof OutcomeWatch> {
   readonly #jobs: JobWatch;
   readonly #registry: Registry;
   readonly #blobs: BlobStore | undefined;
-  /** Gets what belongs to no job. */
-  readonly #others: OutcomeWatch;
-  /** By id. The world forgets the model of an ended job, so its bytes are kept here. */
-  readonly #begun = new Map<string, { readonly watch: OutcomeWatch; model?: Uint8Array | undefined }>();
+  /** Gets the observations that belong to no job. */
+  readonly #watchOutsideJobs: OutcomeWatch;
+  /** The jobs that have begun, by id. The world forgets the model of an ended job, so its bytes are kept here. */
+  readonly #begunJobs = new Map<string, { readonly watch: OutcomeWatch; model?: Uint8Array | undefined }>();
   /** The bytes of the further models of all jobs, by SHA-256. They are kept for the same reason. */
-  readonly #further = new Map<string, Uint8Array | undefined>();
-  #latest: OutcomeWatch;
+  readonly #furtherModelBytes = new Map<string, Uint8Array | undefined>();
+  #latestWatch: OutcomeWatch;
 
-  constructor(others: OutcomeWatch, jobs: JobWatch, registry: Registry, blobs: BlobStore | undefined) {
+  constructor(watchOutsideJobs: OutcomeWatch, jobs: JobWatch, registry: Registry, blobs: BlobStore | undefined) {
     this.#jobs = jobs;
     this.#registry = registry;
     this.#blobs = blobs;
-    this.#others = this.#latest = others;
+    this.#watchOutsideJobs = this.#latestWatch = watchOutsideJobs;
   }
 
   observe(observation: Observation): void {
     const job = this.#jobs.observe(observation);
-    if (job === undefined) return this.#others.observe(observation);
+    if (job === undefined) return this.#watchOutsideJobs.observe(observation);
 
-    if (!this.#begun.has(job.id)) {
-      this.#latest = new OutcomeWatch(job.scenario, this.#registry, job.sections);
-      this.#begun.set(job.id, { watch: this.#latest });
+    if (!this.#begunJobs.has(job.id)) {
+      this.#latestWatch = new OutcomeWatch(job.scenario, this.#registry, job.sections);
+      this.#begunJobs.set(job.id, { watch: this.#latestWatch });
     }
-    const begun = this.#begun.get(job.id)!;
+    const begun = this.#begunJobs.get(job.id)!;
     const before = begun.watch.model;
     begun.watch.observe(observation);
     if (begun.watch.model !== before) begun.model = undefined;
     if (begun.watch.model !== null) begun.model ??= this.#blobs?.named(begun.watch.model);
     for (const name of begun.watch.namedModels) {
-      if (!this.#further.has(name)) this.#further.set(name, this.#blobs?.named(name));
+      if (!this.#furtherModelBytes.has(name)) this.#furtherModelBytes.set(name, this.#blobs?.named(name));
     }
   }
 
   get model(): string | null {
-    return this.#latest.model;
+    return this.#latestWatch.model;
   }
 
   get namedModels(): readonly string[] {
-    return this.#latest.namedModels;
+    return this.#latestWatch.namedModels;
   }
 
   get stopped(): Fact | undefined {
-    return this.#latest.stopped;
+    return this.#latestWatch.stopped;
   }
 
   get isStopRequested(): boolean {
-    return this.#latest.isStopRequested;
+    return this.#latestWatch.isStopRequested;
   }
 
-  /** A checkpoint of rounds has neither the roster nor the queue, so such a run has none. */
+  /** Such a run has no checkpoints, because a checkpoint of rounds holds neither the roster nor the queue. */
   watchCheckpoints(): undefined {}
 
   progress(): ReturnType<OutcomeWatch['progress']> {
-    return this.#latest.progress();
+    return this.#latestWatch.progress();
   }
 
   end(blobs: BlobStore): Outcome {
-    const others = this.#others.end(blobs);
+    const outcomeOutsideJobs = this.#watchOutsideJobs.end(blobs);
     const outcomes = new Map(
-      [...this.#begun].map(([id, { watch, model }]) => [
+      [...this.#begunJobs].map(([id, { watch, model }]) => [
         id,
-        watch.end({ named: (name) => (name === watch.model ? model : (this.#further.get(name) ?? blobs.named(name))) }),
+        watch.end({
+          named: (name) => (name === watch.model ? model : (this.#furtherModelBytes.get(name) ?? blobs.named(name))),
+        }),
       ]),
     );
-    const latest = [...outcomes.values()].at(-1) ?? others;
+    const latest = [...outcomes.values()].at(-1) ?? outcomeOutsideJobs;
     const jobs = this.#jobs
       .list()
       .map(({ id, ...job }) => (outcomes.has(id) ? { ...job, outcome: outcomes.get(id)! } : job));
     const warnings = [...new Set([...outcomes.values()].flatMap((outcome) => outcome.warnings ?? []))];
-    // A queue goes on after a job that has stopped before its first round, as when budgets are spent.
+    // A queue continues after a job that stopped before its first round, as when budgets are spent. Such a job counts
+    // as fruitless only if all jobs are.
     const fruitless = [...outcomes.values()].filter((outcome) => outcome.whyFruitless !== undefined);
     const { whyFruitless } = fruitless.find(({ rounds }) => rounds !== 0 || fruitless.length === outcomes.size) ?? {};
-    // The files of nodes are written with those of their job.
-    const { filesOfNodes: _, ...ofLatest } = latest;
-    return { ...ofLatest, measures: { ...others.measures, ...latest.measures }, warnings, jobs, whyFruitless };
+    // The files of nodes are written with the other files of their job.
+    const { filesOfNodes: _, ...latestOutcome } = latest;
+    return {
+      ...latestOutcome,
+      measures: { ...outcomeOutsideJobs.measures, ...latest.measures },
+      warnings,
+      jobs,
+      whyFruitless,
+    };
   }
 }

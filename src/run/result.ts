@@ -26,7 +26,7 @@ export interface RunProgress {
   /** Set in the world `direct`, which has no virtual time, and whose events are tasks. */
   readonly isDirect?: true;
   readonly wallSeconds: number;
-  /** The latest round that was opened, and how many there will be; null where there are no rounds. */
+  /** The latest round that was opened, and the total number of rounds. Both are null if the scenario has no rounds. */
   readonly round: number | null;
   readonly rounds: number | null;
   /** The latest value of each measure. */
@@ -34,8 +34,8 @@ export interface RunProgress {
   /** Properties known to be violated; missing where the judge reads the journals later. */
   readonly findings?: () => readonly Finding[];
   /**
-   * Counted when it is read, since most progress is never shown; missing where no network runs, as when journals are
-   * folded.
+   * Computes the network's status on demand, since most progress is never shown. It is absent if no network runs, as
+   * when journals are judged.
    */
   readonly standing?: () => Standing;
 }
@@ -68,8 +68,8 @@ export interface RunOptions extends Pick<Supplies, 'onCarrierNote'> {
    */
   readonly wire?: WireForm | undefined;
   /**
-   * The stepper that executes charts (see host/stepper); the compiled one by default. The choice does not affect the
-   * run.
+   * The stepper that executes charts (see host/stepper). The default is the compiled stepper. The choice does not
+   * affect the run.
    */
   readonly stepper?: StepperName;
   /** Compute threads; one per processor by default. */
@@ -80,14 +80,17 @@ export interface RunOptions extends Pick<Supplies, 'onCarrierNote'> {
   readonly pack?: number;
   /** The nodes of a live run that train through WebGPU; none by default. */
   readonly webGpu?: readonly NodeId[];
-  /** The folder to write; undefined where none is wanted. */
+  /** The run folder to write; undefined to write no folder. */
   readonly folder?: string;
-  /** The folder that reports name, if it differs from `folder`: a replay's own folder is gone when they are read. */
+  /**
+   * The folder that reports name, if it differs from `folder`. A replay's temporary folder is gone when its reports are
+   * read.
+   */
   readonly shownFolder?: string;
   /** Symbolic links to be pointed at the folder: the newest run of all, and the newest of its scenario and seed. */
   readonly latest?: string;
   readonly newest?: string;
-  /** Writes the report into a folder whose other files are complete; without it a folder has none. */
+  /** Writes the report once the folder's other files are complete. Without it, the folder gets no report. */
   readonly writeReport?: ReportWriter;
   /** Called with the reason when the report could not be written; the run and its verdict stay. */
   readonly onReportFailed?: (words: string) => void;
@@ -98,7 +101,7 @@ export interface RunOptions extends Pick<Supplies, 'onCarrierNote'> {
 }
 
 /**
- * Writes report.html into a run folder, whose roles `registry` describes. It may give lines for the summary. Throws
+ * Writes report.html into a run folder, whose roles `registry` describes. It may return lines for the summary. Throws
  * `FolderRefused`.
  */
 export type ReportWriter = (folder: string, registry: Registry) => Promise<readonly string[] | void>;
@@ -108,11 +111,11 @@ export interface ExpectationResult {
   readonly kind: string;
   readonly name: string;
   readonly status: 'met' | 'failed' | 'unexercised' | 'undecided';
-  /** For an `always` of programs that has held: how many observations it has judged. */
+  /** For an `always` of programs that has held: the number of observations that it has judged. */
   readonly checks?: number;
   /** Set for an `always` that has held, but did not apply after the first fault. */
   readonly isOnlyBeforeFaults?: boolean;
-  /** For an `atEnd` that refers to the baseline run: the measure's final value there. */
+  /** For an `atEnd` that refers to the baseline run: the measure's final value in that run. */
   readonly baseline?: number;
 }
 
@@ -122,9 +125,12 @@ export interface RunResult {
   readonly abort?: Abort;
   /** The failure report, one screen of text; null when the run passed. */
   readonly report: string | null;
-  /** The data of `report`. It is missing where the report only says that a replay differs, or is of a live replay. */
+  /**
+   * The data from which `report` was made. It is absent if the report only says that a replay differs, and for a live
+   * replay.
+   */
   readonly failure?: FailureReportInput;
-  /** Which faults the failure needs, if that was examined. */
+  /** Lines that say which faults the failure needs, if that was examined. */
   readonly needLines?: readonly string[];
   /** The names of the attacks without which the run passed in that examination. */
   readonly causingAttacks?: readonly string[];
@@ -133,9 +139,9 @@ export interface RunResult {
   readonly expectations?: readonly ExpectationResult[];
   /** The last value of each measure. */
   readonly measures?: Readonly<Record<string, number>>;
-  /** Why the rounds ended before the last one, if they did. */
+  /** Why the training stopped before its last round, if it did. */
   readonly stopReason?: string | undefined;
-  /** How its calls ended, if its scenario has any. */
+  /** How the run's calls ended, if its scenario has calls. */
   readonly calls?: CallCounts;
   /** Why written calls without `expect` were declined, and why operations never worked, in words. */
   readonly refusals?: readonly string[] | undefined;
@@ -147,10 +153,10 @@ export interface RunResult {
   readonly jobLines?: readonly string[];
   /** The statistics that the run has computed in place of a model, as text. */
   readonly statisticsLines?: readonly string[];
-  /** The tables of the report that belong into the summary. */
+  /** The lines of those tables of the report that belong in the summary. */
   readonly reportLines?: readonly string[];
-  /** The ignored files and credentials that its folder holds, a sentence each. */
+  /** One sentence for each ignored file or credential that the run folder holds. */
   readonly disclosures?: readonly string[];
-  /** What became of an earlier run in its place, a sentence each. */
+  /** Sentences on what became of an earlier run at the same path. */
   readonly notes?: readonly string[];
 }

@@ -14,10 +14,10 @@ import type { OwnModule } from '../kernel/user-code/modules.ts';
 import { makeLateTexts } from '../kernel/values/late-fields.ts';
 import type { SimWorldOptions } from '../simulator/world-options.ts';
 /**
- * From a resolved scenario to nodes that can start: sections prepared, configurations handed out.
+ * Turns a resolved scenario into nodes that can start: it prepares the sections, and builds each node's configuration.
  *
- * Pure. A node is configured with the sections of the protocols that it speaks and of its role, with
- * the addresses and public keys of the roles that it knows, and with how many nodes each role has.
+ * A node is configured with the sections of its protocols and of its role, with the addresses and public keys of the
+ * roles that it knows, and with the number of nodes of each role. All functions here are pure.
  */
 import { listFirstAttackRounds } from './faults/attack-plans.ts';
 import type { JobWatch } from './invitations/stewardship.ts';
@@ -28,17 +28,20 @@ import { versionsOf } from './roles/role-versions.ts';
 
 /** What a scenario needs from outside before it can start. */
 export interface Supplies {
-  /** Bytes of the data files that its sections ask for, by name. */
+  /** The bytes of the data files that the scenario's sections ask for, by name. */
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
   readonly sha256: Sha256;
   /** The Ed25519 public key of a node, 32 bytes; asked only for nodes whose keys some role knows. */
   readonly publicKeyOf: (node: NodeId) => Uint8Array;
-  /** The role that honest nodes run in place of a registered one: the same, watched for coverage. */
+  /** Replaces the role that honest nodes run, such as by a version of it that is instrumented for coverage. */
   readonly honestRole?: (role: RoleDefinition) => RoleDefinition;
-  /** Is told which time-outs were raised for a carrier, and which stated ones are too short for it. */
+  /**
+   * Called with notes on the time-outs that were raised for a carrier, and on stated time-outs that are too short for
+   * it.
+   */
   readonly onCarrierNote?: ((note: CarrierNote) => void) | undefined;
-  /** Prepares the sections where runs share them (section-cache.ts). */
+  /** A cache that prepares the sections, if several runs share them (section-cache.ts). */
   readonly sectionCache?: {
     prepare(scenario: ResolvedScenario, registry: Registry, supplies: Supplies, blobs: BlobStore): Prepared['sections'];
   };
@@ -50,14 +53,17 @@ export interface Prepared {
   readonly sections: Readonly<Record<string, ValueMap>>;
   /** Digests of the data files, for the trace header. */
   readonly data: ValueMap;
-  /** Values whose blobs must stay, also when no actor names them any more. */
+  /** Values whose blobs must be kept, even when no actor refers to them any more. */
   readonly pinned: readonly Value[];
   readonly invited?: SimWorldOptions['invited'];
   /** Set if the network runs one job after another. */
   readonly watchJobs?: () => JobWatch;
 }
 
-/** Prepares every section and node. Throws `SectionRefused`, with a path of the scenario, for what cannot be served. */
+/**
+ * Prepares every section and node. Throws `SectionRefused`, with a key path of the scenario, for a setting that cannot
+ * be served.
+ */
 export function prepare(
   scenario: ResolvedScenario,
   registry: Registry,
@@ -78,7 +84,9 @@ export function prepare(
   return registry.stewardship?.simulation?.addStewards({ scenario, registry, supplies, prepared }) ?? prepared;
 }
 
-/** Every run of a hunt or study is given the same bytes, which may be hundreds of megabytes. */
+/**
+ * A cache of digests, because every run of a hunt or study is given the same bytes, which may be hundreds of megabytes.
+ */
 const fileDigests = new WeakMap<Uint8Array, string>();
 
 /** The SHA-256 of a data file in hexadecimal. Its bytes must not change afterwards. */
@@ -90,7 +98,10 @@ export function digestOfFile(bytes: Uint8Array, sha256: Sha256): string {
 
 type IdsByRole = Record<string, readonly NodeId[]>;
 
-/** The ids of each role: `all`, and those of the first roster with their `counts`. */
+/**
+ * The node ids of each role. `all` includes the nodes that join later, while `ids` and `counts` cover only the first
+ * roster.
+ */
 export function membersOf(scenario: ResolvedScenario): {
   counts: Record<string, number>;
   ids: IdsByRole;
@@ -108,7 +119,10 @@ export function membersOf(scenario: ResolvedScenario): {
   return { counts, ids, all };
 }
 
-/** The sections as actors see them: this is what takes time, since it draws data sets. Their blobs land in `blobs`. */
+/**
+ * Prepares the sections as actors see them, and puts their blobs into `blobs`. This is the slow part, since it draws
+ * data sets.
+ */
 export function prepareSections(
   scenario: ResolvedScenario,
   registry: Registry,
@@ -137,13 +151,13 @@ export function prepareSections(
 
 /** For a deployed network that sites join. */
 interface OpenRoster {
-  /** The nodes to specify in place of the scenario's, which need not have them. */
+  /** The nodes to specify in place of the scenario's nodes. The scenario need not list them. */
   readonly only?: IdsByRole;
   /** The nodes whose keys were known when the network began. */
   readonly withKeys?: IdsByRole;
 }
 
-/** What every node is, given sections that were prepared here or elsewhere. */
+/** The specification of every node, given sections that were prepared here or elsewhere. */
 export function specificationsOf(
   scenario: ResolvedScenario,
   registry: Registry,
@@ -151,37 +165,40 @@ export function specificationsOf(
   supplies: Pick<Supplies, 'publicKeyOf' | 'honestRole'> & OpenRoster,
 ): NodeSpecification[] {
   const { counts, ids, all } = membersOf(scenario);
-  const draws: Edition = scenario.draws ?? firstEdition;
+  const edition: Edition = scenario.draws ?? firstEdition;
   const nodeSpecificSections = Object.entries(sections)
     .filter(([, section]) => section?.['ofNodes'] !== undefined)
     .map(([key, section]) => [registry.sections.get(key)?.configures ?? key, section] as const);
-  const running = (role: RoleDefinition, nodes: readonly NodeId[]): NodeSpecification[] => {
+  const specifyNodes = (role: RoleDefinition, nodes: readonly NodeId[]): NodeSpecification[] => {
     const common = configurationOf(role, sections, counts, ids);
     refuseUnfitRole(role, sections);
     if (scenario.carry?.some(({ over }) => over === role.carrier?.name) === true) common['carrying'] = true;
-    // A program's state holds the edition, so it is left out before the first one that changes programs.
-    if (role.isProgram === true && isEnabled('blockingTakesTime', draws)) common['draws'] = draws;
+    // A program's state holds the edition, so the edition is left out until the first edition that changes programs.
+    if (role.isProgram === true && isEnabled('blockingTakesTime', edition)) common['draws'] = edition;
     if (role.knowsKeysOf !== undefined) {
       common['publicKeys'] = keysOf(role.knowsKeysOf, supplies.withKeys ?? ids, supplies.publicKeyOf);
     }
     const honest = supplies.honestRole?.(role) ?? role;
-    const own = registry.own.has(role.name) || role.versionFile !== undefined ? { isOwn: true } : {};
-    if (role.followsRoster === true) Object.assign(own, { publicKeyOf: supplies.publicKeyOf });
+    const ownRoleFields = registry.own.has(role.name) || role.versionFile !== undefined ? { isOwn: true } : {};
+    if (role.followsRoster === true) Object.assign(ownRoleFields, { publicKeyOf: supplies.publicKeyOf });
     const wrappings = wrappingsOf(role.name, scenario, nodes, registry, sections);
     return nodes.map((id) => {
       const config = withOwnOptions(common, nodeSpecificSections, id);
       const wrapping = wrappings.get(id);
-      if (wrapping === undefined) return { id, role: honest, config, draws, ...own };
-      return { id, role: withActsOf(wrapping, role), config, draws, wrapping, ...own };
+      if (wrapping === undefined) return { id, role: honest, config, draws: edition, ...ownRoleFields };
+      return { id, role: withActsOf(wrapping, role), config, draws: edition, wrapping, ...ownRoleFields };
     });
   };
   return Object.entries(supplies.only ?? all).flatMap(([name, nodes]) => {
     // The sections of a role without nodes are not prepared.
     if (nodes.length === 0) return [];
-    const [first, ...later] = versionsOf(registry, name).map((role) => running(role, nodes));
+    const [first, ...later] = versionsOf(registry, name).map((role) => specifyNodes(role, nodes));
     const specifications = present(first, `the role "${name}"`);
     if (later.length === 0) return specifications;
-    return specifications.map((one, index) => ({ ...one, versions: later.map((version) => version[index]!) }));
+    return specifications.map((specification, index) => ({
+      ...specification,
+      versions: later.map((version) => version[index]!),
+    }));
   });
 }
 
@@ -206,15 +223,15 @@ function wrappingsOf(
   registry: Registry,
   sections: Readonly<Record<string, ValueMap>>,
 ): ReadonlyMap<NodeId, NodeSpecification['wrapping']> {
-  const roleWraps = scenario.wrap.filter((one) => one.role === role);
-  const wrapped = new Set(roleWraps.flatMap((one) => one.nodes));
+  const roleWraps = scenario.wrap.filter((roleWrap) => roleWrap.role === role);
+  const wrapped = new Set(roleWraps.flatMap((roleWrap) => roleWrap.nodes));
   const honest = nodes.filter((node) => !wrapped.has(node));
   return new Map(
     roleWraps.flatMap((wrap, index) => {
       const { id, as, options, nodes: liars } = wrap;
-      const named = present(findAdversaryOfWrap(registry, scenario, wrap), `the adversary "${as}"`);
+      const adversary = present(findAdversaryOfWrap(registry, scenario, wrap), `the adversary "${as}"`);
       const path = roleWraps.length === 1 ? ['wrap', role] : ['wrap', role, String(index)];
-      const definition = underKeys(path, () => named.fit?.(options, sections) ?? named);
+      const definition = underKeys(path, () => adversary.fit?.(options, sections) ?? adversary);
       return listFirstAttackRounds(wrap).map((fromRound, rank) => {
         const delayed = fromRound === undefined ? definition : delayAdversary(definition, fromRound);
         return [liars[rank]!, { id, definition: delayed, options, liars, honest }] as const;
@@ -223,7 +240,10 @@ function wrappingsOf(
   );
 }
 
-/** A section or an adversary names its own keys; in the scenario they are under `keys`. */
+/**
+ * Calls `preparePart`, and prefixes the path of its refusal with `keys`, where the section or adversary is in the
+ * scenario.
+ */
 function underKeys<T>(keys: readonly string[], preparePart: () => T): T {
   try {
     return preparePart();
@@ -234,8 +254,8 @@ function underKeys<T>(keys: readonly string[], preparePart: () => T): T {
 }
 
 /**
- * A prepared section without the key for its model files, which would otherwise be in every snapshot, and without what
- * it has for other nodes alone.
+ * A prepared section as one node's actor gets it. It lacks `modelProvenance`, which would otherwise be in every
+ * snapshot. Of the per-node options under `ofNodes`, it has only this node's.
  */
 export function forActors(section: ValueMap, node: NodeId = ''): ValueMap {
   if (section?.['modelProvenance'] === undefined && section?.['ofNodes'] === undefined) return section;
@@ -244,11 +264,13 @@ export function forActors(section: ValueMap, node: NodeId = ''): ValueMap {
 }
 
 function withOwnOptions(config: ValueMap, sections: readonly (readonly [string, ValueMap])[], node: NodeId): ValueMap {
-  const own = sections.filter(([key]) => key in config).map(([key, section]) => [key, forActors(section, node)]);
-  return own.length === 0 ? config : { ...config, ...Object.fromEntries(own) };
+  const nodeSections = sections
+    .filter(([key]) => key in config)
+    .map(([key, section]) => [key, forActors(section, node)]);
+  return nodeSections.length === 0 ? config : { ...config, ...Object.fromEntries(nodeSections) };
 }
 
-/** What a node of a role is configured with, but for public keys. */
+/** The configuration of a role's nodes, without the public keys. */
 export function configurationOf(
   role: RoleDefinition,
   sections: Readonly<Record<string, ValueMap>>,
@@ -268,7 +290,8 @@ export function configurationOf(
 }
 
 /**
- * Public keys in hexadecimal, by node. The keys of simulated nodes take long to derive, and most are never looked at.
+ * Public keys in hexadecimal, by node. They are computed lazily, because simulated keys take long to derive, and most
+ * are never read.
  */
 export function keysOf(
   roles: readonly string[],

@@ -29,7 +29,7 @@ export type WireForm = 'objects' | 'bytes';
 /**
  * The point at which a run leaves a start that it shares with other runs. From `atUs` on, new draws come from this
  * seed, faults are scheduled, and observations trigger faults. Only faults that are timed earlier, or that name a
- * frame, belong to the start. Worlds that agree in those faults may load what another one saved before `atUs`.
+ * frame, belong to the start. Worlds that agree in those faults may load each other's checkpoints from before `atUs`.
  */
 export interface RunBranch {
   readonly atUs: Micros;
@@ -40,7 +40,10 @@ export interface SimWorldOptions {
   readonly seed: number;
   readonly branch?: RunBranch | undefined;
   readonly salt: number;
-  /** Whether a dial goes on when the fault that blocks it ends, as with `edition: 3`, or only at its time-out. */
+  /**
+   * Whether a blocked dial continues as soon as the fault ends, as with `edition: 3`. Otherwise it waits for its
+   * time-out.
+   */
   readonly retriesDials?: boolean | undefined;
   /** The share of buggify points that are enabled (see kernel/node/buggify); none by default. */
   readonly buggify?: number | undefined;
@@ -57,19 +60,27 @@ export interface SimWorldOptions {
   readonly calls?: ((parts: CallParts) => SimCalls) | undefined;
   /** Makes the extension that sends frames over carriers, in a run with `carry`. */
   readonly carriage?: ((parts: CarriageParts) => SimCarriage) | undefined;
-  /** In a run with `invite`: the machines and passengers with their stewards, and what makes the supervisor. */
+  /**
+   * In a run with `invite`: the machines and carried nodes with their stewards, and a function that makes the
+   * supervisor.
+   */
   readonly invited?:
     | { readonly placing: Placing; readonly supervise: (parts: SupervisorParts) => SimSupervisor }
     | undefined;
-  /** Is given the parts through which a search changes the faults of a running world. */
+  /** Called with the parts through which a search changes the faults of a running world. */
   readonly steer?: ((parts: SteeredParts) => void) | undefined;
   readonly reseed: readonly Reseed[];
   readonly tasks: ReadonlyMap<string, TaskDefinition>;
   readonly runner: TaskRunner;
   readonly blobs: BlobStore;
-  /** The keys of all nodes (see signing.ts). It is not part of a checkpoint: options bring it again. */
+  /**
+   * The keys of all nodes (see signing.ts). A checkpoint does not contain them, since the options supply them again.
+   */
   readonly signer: SignerPort;
-  /** What vaults compute with; stand-ins by default. A run with an attacker among its faults needs real ones. */
+  /**
+   * The cryptography of vaults; cheap stand-ins by default. A run with an attacker among its faults needs real
+   * primitives.
+   */
   readonly primitives?: Primitives | undefined;
   /** Values whose blobs are kept although no actor names them, such as the data set. */
   readonly pinned: readonly Value[];
@@ -80,13 +91,16 @@ export interface SimWorldOptions {
    * How long a run that waits for nodes to finish may make no progress (stall-detector.ts); null or omitted for no limit.
    */
   readonly stalledAfterUs?: Micros | null | undefined;
-  /** Whether the roles decide that instead, by their `stalledAfter`. */
+  /** Whether the roles decide instead when the run has stalled, by their `stalledAfter`. */
   readonly stallsWhenCertain?: boolean | undefined;
   /** Names of user-defined roles; their state changes count as progress. */
   readonly ownRoles?: ReadonlySet<string> | undefined;
   /** Steps each input twice and compares (see host/purity). */
   readonly pure: boolean;
-  /** With `bytes` a receiver reads its own copy of each message, as live nodes do; else it is given the sender's. */
+  /**
+   * With `bytes`, a receiver decodes its own copy of each message, as live nodes do. Otherwise it gets the sender's
+   * object.
+   */
   readonly wire?: WireForm | undefined;
   /** The recording of a live run that this world is to re-create. */
   readonly recording?: Recording | undefined;
@@ -100,12 +114,12 @@ export interface RestartParts extends Pick<LifecycleParts, 'timeline' | 'chance'
 
 /** Restarts the programs of a world by their policies (programs/restarts). */
 export interface Restarts extends WorldExtension {
-  /** The world is about to carry out an event. */
+  /** Called before the world carries out an event. */
   noteEvent(event: SimEvent): void;
   restart(event: Extract<SimEvent, { kind: 'restart' }>): void;
 }
 
-/** A role with a `restartPolicy` brings the code for it, so that other runs do not load that. */
+/** A role with a `restartPolicy` supplies the code for restarts itself, so that other runs do not load that code. */
 export interface RestartedRole extends RoleDefinition {
   readonly makeRestarts?: (parts: RestartParts) => Restarts;
 }

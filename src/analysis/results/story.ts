@@ -19,7 +19,7 @@ const StoryStep = Schema.Struct({
   kind: Schema.Literals(['fact', 'fault', 'call', 'loss', 'step']),
   words: Schema.String,
   effects: Schema.Array(Schema.String),
-  /** The step that sent the message which this one received. */
+  /** The step that sent the message which this step received. */
   sender: Schema.optionalKey(Schema.Struct({ node: Schema.String, event: Schema.Int, atUs: Schema.Int })),
 });
 
@@ -36,7 +36,7 @@ const StoryFault = Schema.Struct({
 export type FailureStory = typeof FailureStory.Type;
 export const FailureStory = Schema.Struct({
   faults: Schema.Array(StoryFault),
-  /** Whether a run without all the spare faults together has failed alike. */
+  /** Whether the failure also occurred in a run without any of the `spare` faults. */
   areEnough: Schema.Boolean,
   steps: Schema.Array(StoryStep).check(Schema.isMaxLength(storyStepsMax)),
   notes: Schema.Array(Schema.String),
@@ -54,26 +54,30 @@ export const countUntested = ({ faults, areEnough }: FailureStory): number =>
 
 type TimedFault = Readonly<{ id: string; words: string; beginUs: number; hits: number; nodes: readonly string[] }>;
 
-/** What can be told without repeating a run: its facts, and the last faults before them. None is called needed. */
+/**
+ * A story that needs no repeated run: the finding's facts, and the last faults before them. All faults are `untested`.
+ */
 export function sketchStory(
   { findings: [finding], world }: Pick<VerdictFile, 'findings' | 'world'>,
   faults: readonly TimedFault[],
   ancestors: Judged['ancestors'] = () => [],
 ): FailureStory | undefined {
-  // A direct run has no steps or faults to tell of.
+  // A run in the world `direct` has no steps or faults to show.
   if (finding === undefined || !isOwnFailure(finding.class) || world === 'direct') return undefined;
 
-  const own = { ...finding, sequence: finding.event, words: finding.message.split('\n')[0]! };
-  // An expectation may build its facts itself, and a ledger refuses malformed ones.
-  const [ownStep, ...stated] = [own, ...(finding.facts ?? [])].map(({ at, sequence, node, words }): StoryStep => {
-    return { atUs: at, event: sequence, node, kind: 'fact', words, effects: [] };
-  });
-  const sound = stated.slice(-sketchedMax.facts).filter(Schema.is(StoryStep));
-  const facts = sound.length > 0 ? sound : [ownStep!];
+  const findingAsFact = { ...finding, sequence: finding.event, words: finding.message.split('\n')[0]! };
+  // An expectation may build its facts itself, and a ledger refuses malformed facts.
+  const [findingStep, ...statedFacts] = [findingAsFact, ...(finding.facts ?? [])].map(
+    ({ at, sequence, node, words }): StoryStep => {
+      return { atUs: at, event: sequence, node, kind: 'fact', words, effects: [] };
+    },
+  );
+  const validFacts = statedFacts.slice(-sketchedMax.facts).filter(Schema.is(StoryStep));
+  const facts = validFacts.length > 0 ? validFacts : [findingStep!];
   // A history is judged only at the end of its run.
   const endUs = finding.timeline === undefined ? finding.at : Math.max(...facts.map(({ atUs }) => atUs));
-  const earlier = faults.filter(({ beginUs, hits }) => hits > 0 && beginUs <= endUs);
-  const strikes = earlier.slice(-sketchedMax.faults).map(({ id, words, beginUs: atUs, nodes: [node = ''] }) => {
+  const earlierFaults = faults.filter(({ beginUs, hits }) => hits > 0 && beginUs <= endUs);
+  const strikes = earlierFaults.slice(-sketchedMax.faults).map(({ id, words, beginUs: atUs, nodes: [node = ''] }) => {
     return { atUs, event: null, node, kind: 'fault', words: `fault ${id}: ${words}`, effects: [] } as const;
   });
   const steps = [...strikes, ...addSenders(facts, ancestors)]
@@ -82,25 +86,28 @@ export function sketchStory(
   const [verb, gain] =
     world === 'sim' ? ['why', 'adds the other steps, and tests the faults'] : ['run --from-journal', 'finds more'];
   return {
-    faults: earlier.map(({ id, words }) => ({ id, words, need: 'untested', without: null })),
+    faults: earlierFaults.map(({ id, words }) => ({ id, words, need: 'untested', without: null })),
     areEnough: false,
     steps,
     notes: [`This is a sketch of the failure and the last faults before it: "orrery ${verb}" ${gain}.`],
   };
 }
 
-/** The facts, and the steps whose messages led straight to them. A program's messages are only bytes here. */
+/**
+ * The facts, and the steps whose messages directly caused them. Programs' sending steps are omitted, because their
+ * messages are only bytes here.
+ */
 function addSenders(facts: readonly StoryStep[], ancestors: Judged['ancestors']): StoryStep[] {
-  const shown = new Set(facts.map(({ event }) => event));
+  const shownEvents = new Set(facts.map(({ event }) => event));
   const withSender = (step: StoryStep): StoryStep[] => {
-    const [own, cause] = ancestors(step.event!, 2);
-    if (own?.node !== step.node || cause === undefined || cause.node === own.node) return [step];
+    const [receiving, cause] = ancestors(step.event!, 2);
+    if (receiving?.node !== step.node || cause === undefined || cause.node === receiving.node) return [step];
 
     const sender = { node: cause.node, event: cause.sequence, atUs: cause.at };
-    const isOfProgram = own.happening !== undefined || cause.happening !== undefined;
-    if (step.kind !== 'fact' || isOfProgram || shown.has(sender.event)) return [{ ...step, sender }];
-    shown.add(sender.event);
-    const sending = { ...sender, kind: 'step', words: cause.event, effects: [`sends ${own.event}`] } as const;
+    const involvesProgram = receiving.happening !== undefined || cause.happening !== undefined;
+    if (step.kind !== 'fact' || involvesProgram || shownEvents.has(sender.event)) return [{ ...step, sender }];
+    shownEvents.add(sender.event);
+    const sending = { ...sender, kind: 'step', words: cause.event, effects: [`sends ${receiving.event}`] } as const;
     return [...withSender(sending), { ...step, sender }];
   };
   return facts.flatMap(withSender);

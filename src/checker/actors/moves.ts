@@ -2,7 +2,7 @@
  * Computes the *moves* of one node: each event that may happen at it next, with its result.
  *
  * A move that handles a frame depends only on the node's state and that frame, and any other move only on the state. So
- * each is computed once and cached, and the inbox is updated separately.
+ * each move is computed once and cached, and the inbox is updated separately.
  *
  * A delivery that changes nothing and has no output is not a move. The frame stays in flight, as in Stateright, unless
  * other frames wait behind it.
@@ -29,18 +29,21 @@ export type MoveKind = 'deliver' | 'duplicate' | 'lose' | 'fire' | 'saved' | 'co
 export interface NodeMove extends NodeStep {
   readonly kind: MoveKind;
   readonly node: number;
-  /** The frame that is delivered, doubled or lost; −1 for none. */
+  /** The frame that is delivered, duplicated or lost; −1 for other moves. */
   readonly frame: number;
-  /** The sender of that frame; −1 for none. */
+  /** The sender of that frame; −1 without a frame. */
   readonly from: number;
   /** The timer's id, the task, the saved key, the call's id, or how many saves a crash keeps. */
   readonly about: string;
   readonly cost: BudgetName | undefined;
-  /** What a call asks; absent where its client stops waiting. */
+  /** The operation and input of a call. It is absent for the move in which a client stops waiting. */
   readonly asked?: ListedCall;
 }
 
-/** The parts of a node's own moves, besides those of its timers, which count from 0. */
+/**
+ * A node's *own moves* need no frame, and are computed in parts. These are the parts besides timers, which count from
+ * 0.
+ */
 export const ownParts = { restart: -1, saved: -2, computed: -3, crash: -4 } as const;
 
 /** The moves of one node. */
@@ -51,57 +54,62 @@ export class NodeMoves {
   readonly #node: CheckedNode;
   readonly #shared: SharedParts;
   /** By node state and frame. */
-  readonly #onFrames = new PairMemory<readonly NodeMove[]>();
+  readonly #frameMoves = new PairMemory<readonly NodeMove[]>();
   /** Moves that need no frame, by node state. */
-  readonly #own: (readonly NodeMove[] | undefined)[] = [];
+  readonly #ownMovesByState: (readonly NodeMove[] | undefined)[] = [];
   /** Moves that need no frame, by node state and part. */
   readonly #ownParts = new PairMemory<readonly NodeMove[]>();
   /** By the call and the node state. */
-  readonly #onPlanned = new Map<PlannedCall, Map<number, readonly NodeMove[]>>();
-  readonly #listed: readonly ListedCall[];
+  readonly #plannedCallMoves = new Map<PlannedCall, Map<number, readonly NodeMove[]>>();
+  readonly #listedCalls: readonly ListedCall[];
   /** By node state and the number of the call. */
-  readonly #onCalls = new PairMemory<readonly NodeMove[]>();
+  readonly #callMoves = new PairMemory<readonly NodeMove[]>();
 
   constructor(place: number, node: CheckedNode, shared: SharedParts) {
     this.#place = place;
     this.#node = node;
     this.#shared = shared;
-    this.#listed = callsAt(shared.system, node);
+    this.#listedCalls = callsAt(shared.system, node);
     this.steps = new NodeSteps(place, node, shared);
     this.states = this.steps.states;
   }
 
-  /** How the node may begin its first incarnation. */
+  /** The possible first steps of the node's first incarnation. */
   births(): readonly NodeStep[] {
     return this.steps.begin(unborn);
   }
 
-  /** What may become of a frame that may arrive in a state. */
+  /** The moves that deliver, duplicate or lose a frame in the node state with this number. */
   onFrame(number: number, frame: number): readonly NodeMove[] {
-    return this.#onFrames.of(number, frame, () => fitted(this.#workedOutOn(number, frame)));
+    return this.#frameMoves.of(number, frame, () => fitted(this.#computeFrameMoves(number, frame)));
   }
 
-  /** What the node may do in a state by itself. */
+  /** The moves that need no frame, in the node state with this number. */
   own(number: number): readonly NodeMove[] {
-    return (this.#own[number] ??= fitted(this.#ownWorkedOut(number)));
+    return (this.#ownMovesByState[number] ??= fitted(this.#computeOwnMoves(number)));
   }
 
-  /** What may happen if the call of this number, counted from 1, goes to the node in a state. */
+  /**
+   * The moves in which the node, in the state with this number, gets the path's call number `count`, counted from 1.
+   */
   onCall(number: number, count: number): readonly NodeMove[] {
-    return this.#onCalls.of(number, count, () => fitted(this.#called(this.states.stateOf(number), `c${count}`)));
+    return this.#callMoves.of(number, count, () =>
+      fitted(this.#computeCallMoves(this.states.stateOf(number), `c${count}`)),
+    );
   }
 
-  /** One part of `own`, without the work for the others. */
+  /** The moves of one part of `own`, without computing the other parts. */
   ownPart(number: number, part: number): readonly NodeMove[] {
-    return this.#ownParts.of(number, part, () => fitted(this.#partWorkedOut(number, part)));
+    return this.#ownParts.of(number, part, () => fitted(this.#computePartMoves(number, part)));
   }
 
-  /** What may happen if a client of a scenario calls the node in a state. */
+  /** The moves in which a client of a scenario calls the node in the state with this number. */
   onPlannedCall(number: number, planned: PlannedCall): readonly NodeMove[] {
     const { call, client, name, input } = planned;
-    const known = this.#onPlanned.get(planned) ?? new Map<number, readonly NodeMove[]>();
-    const moves = known.get(number) ?? this.#called(this.states.stateOf(number), call, client, [{ name, input }]);
-    this.#onPlanned.set(planned, known.set(number, moves));
+    const movesByState = this.#plannedCallMoves.get(planned) ?? new Map<number, readonly NodeMove[]>();
+    const moves =
+      movesByState.get(number) ?? this.#computeCallMoves(this.states.stateOf(number), call, client, [{ name, input }]);
+    this.#plannedCallMoves.set(planned, movesByState.set(number, moves));
     return moves;
   }
 
@@ -121,11 +129,11 @@ export class NodeMoves {
     return this.#ownMove('call', call, { ...idle(this.states.numberOf(after)), observations }, this.#firingCost);
   }
 
-  #called(
+  #computeCallMoves(
     before: NodeState,
     call: string,
     client: string = call,
-    listed: readonly ListedCall[] = this.#listed,
+    listed: readonly ListedCall[] = this.#listedCalls,
   ): NodeMove[] {
     // A node that is down declines, which changes nothing.
     if (before.snapshot < 0 || this.states.snapshotOf(before.snapshot).status !== 'active') return [];
@@ -141,14 +149,14 @@ export class NodeMoves {
     });
   }
 
-  #workedOutOn(number: number, frame: number): NodeMove[] {
+  #computeFrameMoves(number: number, frame: number): NodeMove[] {
     const before = this.states.stateOf(number);
     const steps = before.snapshot < 0 ? [] : this.steps.give(before, this.#shared.frames.eventOf(frame));
     const changes = steps.filter((step) => this.#isOrdered(frame) || !isIdle(step, number));
-    const doubled = this.mayDuplicate(frame) ? changes : [];
+    const duplicated = this.mayDuplicate(frame) ? changes : [];
     return [
       ...changes.map((step) => this.#frameMove('deliver', frame, step)),
-      ...doubled.map((step) => this.#frameMove('duplicate', frame, step, 'duplications')),
+      ...duplicated.map((step) => this.#frameMove('duplicate', frame, step, 'duplications')),
       ...this.losses(number, frame),
     ];
   }
@@ -192,15 +200,15 @@ export class NodeMoves {
     return moveOf(step, { kind, node: this.#place, frame: -1, from: -1, about, cost });
   }
 
-  #ownWorkedOut(number: number): NodeMove[] {
+  #computeOwnMoves(number: number): NodeMove[] {
     const { failure, snapshot, timers } = this.states.stateOf(number);
     if (failure !== '') return [];
     const fired = this.#shared.system.budgets?.firings === 0 ? [] : timers.keys();
     const parts = snapshot < 0 ? [ownParts.restart] : [...fired, ownParts.saved, ownParts.computed, ownParts.crash];
-    return parts.flatMap((part) => this.#partWorkedOut(number, part));
+    return parts.flatMap((part) => this.#computePartMoves(number, part));
   }
 
-  #partWorkedOut(number: number, part: number): NodeMove[] {
+  #computePartMoves(number: number, part: number): NodeMove[] {
     const before = this.states.stateOf(number);
     switch (part) {
       case ownParts.restart:
@@ -260,7 +268,7 @@ export class NodeMoves {
     return answers.flatMap((answer) => this.steps.give(after, eventOf(answer)));
   }
 
-  /** The node stops: of its unanswered saves none, the first, the first two… are on its disk. */
+  /** The results of a crash, one for each prefix of the unanswered saves that the disk may keep. */
   #crashes(before: NodeState): readonly NodeStep[] {
     const { budgets = {}, crashing } = this.#shared.system;
     const mayCrash = (budgets.crashes ?? 0) > 0 && crashing?.includes(this.#node.id) !== false;
@@ -269,9 +277,9 @@ export class NodeMoves {
     const { incarnation, saves } = before;
     const vault = before.vault === undefined ? {} : { vault: vaultAfterCrash(before.vault) };
     const time = before.time && { time: { ...before.time, timers: [] } };
-    const told = this.steps.told('world-killed', { incarnation, how: 'powerOff' }, before);
+    const crashObservations = this.steps.told('world-killed', { incarnation, how: 'powerOff' }, before);
     for (const open of before.calls ?? []) {
-      told.push(
+      crashObservations.push(
         ...this.steps.told('world-operation-ended', { ...open, outcome: 'unknown', reason: 'nodeStopped' }, before),
       );
     }
@@ -279,13 +287,13 @@ export class NodeMoves {
       const records = withSaved(before.records, saves.slice(0, kept));
       return {
         ...idle(this.states.numberOf({ ...unborn, incarnation, records, ...vault, ...time })),
-        observations: told,
+        observations: crashObservations,
       };
     });
   }
 }
 
-/** Each field is named, so that all moves have one shape for the engine. */
+/** Builds a move by naming each field, so that all moves have the same hidden class in V8. */
 function moveOf(step: NodeStep, { kind, node, frame, from, about, cost }: Omit<NodeMove, keyof NodeStep>): NodeMove {
   const { nodeAfter, sends, observations, choices, armed } = step;
   return { nodeAfter, sends, observations, choices, armed, kind, node, frame, from, about, cost };

@@ -1,4 +1,4 @@
-/** The calls of a history, and what a model has to say about them so that they can be judged. */
+/** The types of a history's calls, and the interface of the sequential model by which they are judged. */
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -8,36 +8,36 @@ export type Call = {
   readonly client: string;
   readonly node: NodeId;
   readonly name: string;
-  /** What the model keeps of the input. */
+  /** The part of the input that the model needs. */
   readonly input: ValueMap;
   readonly at: Micros;
-  /** How many calls had ended when this one began. */
+  /** How many calls had ended when this call began. */
   readonly begun: number;
-  /** Null while the call is open, which one with an unknown outcome stays. */
+  /** Null while the call is open. A call with an unknown outcome stays open. */
   readonly end: CallEnd | null;
 };
 
 export type CallEnd = {
-  /** How many calls had ended before. */
+  /** How many calls had ended before this call did. */
   readonly rank: number;
   readonly at: Micros;
   readonly sequence: number;
   readonly isDeclined: boolean;
   /** The result as `tokenOf` writes it; null if any result is right. */
   readonly result: string | null;
-  /** The result itself, where it may show the items of a collection (items.ts). */
+  /** The result itself, if it may contain the items of a collection (items.ts). */
   readonly value?: Value;
 };
 
 /** What a call does to a state. States and results are texts that are equal exactly if the values are. */
 export interface Behaviour {
-  /** A call that `overwrites` leaves one state, and gives its result, in every state. */
+  /** A call that `overwrites` leads to the same state and gives the same result, whatever the state before it. */
   readonly effect: 'reads' | 'overwrites' | 'changes';
-  /** Open calls with the same `likeness` can stand in for each other. */
+  /** Open calls with the same `likeness` are interchangeable. */
   readonly likeness: string;
-  /** For an overwrite whose state matters to reads alone: the `begun` of the last read that can return it. */
+  /** For an overwrite whose state matters only to reads: the `begun` of the last read that can return that state. */
   readonly lastReadAt?: number | undefined;
-  /** `steps` is what the answer has cost, in steps of the search; 1 if it is left out. */
+  /** Applies the call to a state. `steps` is the cost of that in steps of the search, and is 1 by default. */
   readonly apply: (state: string) => { readonly state: string; readonly result: string; readonly steps?: number };
 }
 
@@ -46,19 +46,22 @@ export interface Machine {
   readonly start: string;
   /** One behaviour for each call. */
   behavioursOf(calls: readonly Call[]): Behaviour[];
-  /** Only for a user's model. Throws if the model no longer answers as it did, also once it has seen these calls. */
+  /** Only for a user's model. Throws if the model now answers differently than before, or does so after these calls. */
   checkPurity?(calls: readonly Call[]): void;
 }
 
 export interface HistoryModel {
-  /** The operations that it judges. */
+  /** The operations that the model judges. */
   readonly names: readonly string[];
   /** True for a user's model in which no operation can change the state, so that every answer is evidence. */
   readonly isReadOnly?: boolean;
   keptInput(name: string, input: ValueMap): ValueMap;
   /** As `CallEnd.result`; undefined if the answer leaves open whether the call took effect. */
   keptResult(name: string, result: Value): string | null | undefined;
-  /** Calls of different parts do not affect each other. Undefined for a declined call that belongs to none. */
+  /**
+   * The independent part of the history, such as a key, to which a call belongs. It is undefined for a declined call
+   * without a part.
+   */
   partOf(call: Call): string | undefined;
   newMachine(): Machine;
   /** Only for a user's model with a partition. Creates a machine that has one state for all keys. */
@@ -83,7 +86,7 @@ export class HistoryRefused extends Error {
   override readonly name = 'HistoryRefused';
 }
 
-/** The history as it was known when the end of this rank had come. */
+/** The history as it was known just after the end with this rank. */
 export const callsUpTo = (calls: readonly Call[], rank: number): Call[] =>
   calls
     .filter(({ begun }) => begun <= rank)

@@ -12,26 +12,26 @@ import { tokenWords } from './tokens.ts';
 
 const shownCallsMax = 8;
 const shownResultsMax = 4;
-/** The search steps that go into making one explanation short. */
+/** The most search steps that are spent on shortening one explanation. */
 const explainingSteps = 200_000;
 
-/** One part of a history, with what is wrong with it. */
+/** One part of a history, with its violation. */
 export interface JudgedPart {
   readonly machine: Machine;
   readonly calls: readonly Call[];
   readonly violation: Violation;
-  /** Whether the calls are those of a few items only (few-items.ts). */
+  /** Whether the calls have been reduced to the calls on a few items (few-items.ts). */
   readonly isNarrowed?: boolean;
 }
 
-/** `doubts` about the model end the reason. */
+/** The property's outcome for a violation. `doubts` about the model are appended to the reason. */
 export function outcomeOfViolation(model: HistoryModel, part: JudgedPart, doubts: string): PropertyOutcome {
   const { unexplained, last, isProven } = part.violation;
   const wordsOf = (call: Call): string => `${call.name}(${abridged(model.argumentWords(call), 60)})`;
   const possible = isProven ? possibleResults(part) : [];
   const sources = [unexplained.result, ...possible.slice(0, 1)].flatMap((result) => sourceOf(part, result) ?? []);
-  const mattering = [...new Set([last, unexplained.call, ...sources, ...neededCalls(part)])];
-  const shown = mattering.slice(0, shownCallsMax).sort((a, b) => a.begun - b.begun || a.at - b.at);
+  const relevantCalls = [...new Set([last, unexplained.call, ...sources, ...neededCalls(part)])];
+  const shown = relevantCalls.slice(0, shownCallsMax).sort((a, b) => a.begun - b.begun || a.at - b.at);
   const answer = `${wordsOf(unexplained.call)} ${endWords(unexplained.call)}`;
   const once = last === unexplained.call ? '' : ` once ${wordsOf(last)} ${endWords(last)}`;
   const instead = possible.length === 0 ? '' : `; it could have returned ${possible.map(tokenWords).join(' or ')}`;
@@ -49,7 +49,7 @@ export function outcomeOfViolation(model: HistoryModel, part: JudgedPart, doubts
       : `undecided: ${answer}, and the search gave up before it found an order that explains this; ${model.remedy}`,
     facts: ended.sort((a, b) => a.end!.rank - b.end!.rank).map(factOf),
     failedAt: factOf(last),
-    timeline: { calls: timelineCalls(shown, unexplained.call, wordsOf), omitted: mattering.length - shown.length },
+    timeline: { calls: timelineCalls(shown, unexplained.call, wordsOf), omitted: relevantCalls.length - shown.length },
     ...(isProven ? {} : { isUndecided: true }),
   };
 }
@@ -60,23 +60,26 @@ export function endWords({ end }: Call): string {
   return end.result === null ? 'was answered' : `returned ${tokenWords(end.result)}`;
 }
 
-/** Some results with which the history up to the unexplained answer has an order. */
+/**
+ * Some results that the unexplained call could have returned without making the history non-linearizable up to that
+ * call.
+ */
 function possibleResults({ machine, calls, violation: { unexplained, otherResults } }: JudgedPart): string[] {
   const { call, ended } = unexplained;
-  const others = calls.filter((other) => other.begun <= ended && other !== call);
+  const otherCalls = calls.filter((other) => other.begun <= ended && other !== call);
   const possible: string[] = [];
   let steps = 0;
   for (const result of otherResults) {
     if (possible.length === shownResultsMax || (possible.length > 0 && steps > explainingSteps)) break;
-    const operations = operationsOf(machine, [...others, { ...call, end: { ...call.end!, result } }]);
+    const operations = operationsOf(machine, [...otherCalls, { ...call, end: { ...call.end!, result } }]);
     const search = new OrderSearch(machine.start, operations, ended);
-    if (search.run(explainingSteps, stepsFor(others.length, firstAnswerSteps)) === 'ordered') possible.push(result);
+    if (search.run(explainingSteps, stepsFor(otherCalls.length, firstAnswerSteps)) === 'ordered') possible.push(result);
     steps += search.steps;
   }
   return possible;
 }
 
-/** The latest write that makes the unexplained call give a result all by itself, even if it was declined. */
+/** The latest write that, by itself, would make the unexplained call return `result`. It may be a declined call. */
 function sourceOf({ machine, calls, violation: { unexplained } }: JudgedPart, result: string | null): Call | undefined {
   const earlier = calls.filter((call) => call.begun <= unexplained.ended && call !== unexplained.call);
   const behaviours = machine.behavioursOf(earlier);
@@ -91,30 +94,33 @@ function sourceOf({ machine, calls, violation: { unexplained } }: JudgedPart, re
   return earlier.findLast(({ end }, index) => end?.isDeclined === true && isSource(index));
 }
 
-/** The answered calls without which the conflict is not known to remain, latest first. */
+/**
+ * The answered calls that the conflict needs, latest first. Calls are waived in halves while the conflict provably
+ * remains.
+ */
 function neededCalls({ machine, violation: { unexplained, operations, isProven } }: JudgedPart): Call[] {
   const demands = operations
     .filter(({ ended, isOptional }) => ended < unexplained.ended && !isOptional)
     .sort((a, b) => a.ended - b.ended);
   let waived = new Set<Operation>();
   let stepsLeft = isProven ? explainingSteps : 0;
-  const waive = (some: readonly Operation[]): void => {
-    if (some.length === 0 || stepsLeft <= 0) return;
-    const more = new Set([...waived, ...some]);
-    const rest = relaxed(operations, (operation) => more.has(operation));
-    const search = new OrderSearch(machine.start, rest, unexplained.ended);
+  const waive = (candidates: readonly Operation[]): void => {
+    if (candidates.length === 0 || stepsLeft <= 0) return;
+    const extended = new Set([...waived, ...candidates]);
+    const relaxedOperations = relaxed(operations, (operation) => extended.has(operation));
+    const search = new OrderSearch(machine.start, relaxedOperations, unexplained.ended);
     const end = search.run(firstAnswerSteps, firstAnswerSteps);
     stepsLeft -= search.steps + operations.length;
-    if (end === 'impossible') waived = more;
-    else if (some.length > 1) {
-      waive(some.slice(0, some.length >> 1));
-      waive(some.slice(some.length >> 1));
+    if (end === 'impossible') waived = extended;
+    else if (candidates.length > 1) {
+      waive(candidates.slice(0, candidates.length >> 1));
+      waive(candidates.slice(candidates.length >> 1));
     }
   };
   waive(demands.filter(({ effect }) => effect === 'reads'));
   waive(demands.filter(({ effect }) => effect !== 'reads'));
   const needed = demands.filter((operation) => !waived.has(operation)).toReversed();
-  // A result that no subset of the calls gives needs none of them. The latest write shows what was to be expected.
+  // If no subset of the calls gives the result, no call is needed. The latest write then shows what was to be expected.
   const shown = needed.length > 0 ? needed : demands.filter(({ effect }) => effect !== 'reads').slice(-1);
   return shown.map(({ call }) => call);
 }

@@ -9,7 +9,7 @@ export type OwnFormat = (typeof ownFormats)[number];
 export const tableFormats = ['csv', 'parquet', 'jsonl'] as const satisfies readonly OwnFormat[];
 
 /** Whether a format is one of `tableFormats`. */
-export const isTableFormat = (format: unknown): boolean => tableFormats.some((one) => one === format);
+export const isTableFormat = (format: unknown): boolean => tableFormats.some((candidate) => candidate === format);
 
 /** The file extensions of each format, used to skip unrelated files in a folder. */
 export const fileEndings: Readonly<Record<OwnFormat, RegExp>> = {
@@ -29,18 +29,21 @@ export interface ImageSize {
 export interface OwnOptions extends TableOptions {
   /** A file or folder of the same format, whose samples are for testing. */
   readonly testData?: string | undefined;
-  /** Where the labels of the test data are, if not where `label` says. */
+  /** Where the labels of the test data are, if `label` does not apply to them. */
   readonly testLabel?: string | undefined;
   /** The array that holds the samples. */
   readonly inputs?: string | undefined;
   readonly targets?: 'standardised' | 'raw' | undefined;
   /** What identifies a sample's client, if the data define the partition. */
   readonly given?: 'column' | 'files' | undefined;
-  /** Whether the classes are declared elsewhere, so that the data may have only one of them. */
+  /** Whether the classes are declared elsewhere, so that the data may contain only one class. */
   readonly mayLackClasses?: boolean;
-  /** Whether the roles of the files were told elsewhere, so that no note repeats them. */
+  /** Whether the user has already been told what each file is used for, so that no note repeats it. */
   readonly hasToldRoles?: boolean;
-  /** Whether the notes warn of a person in both training and test rows. The notes of peers do not, because traces hold them. */
+  /**
+   * Whether the notes warn of a person who is in both training and test rows. Peers turn this off, because traces hold
+   * their notes.
+   */
   readonly tellsOfRepeatedPersons?: boolean;
   readonly channels?: 'first' | 'last' | undefined;
   readonly colour?: 'grey' | 'rgb' | undefined;
@@ -58,13 +61,13 @@ export interface Source {
 
 /** The format and the path in a name such as `csv:pets.csv`; undefined for another name. */
 export function ownName(name: string): { readonly format: OwnFormat; readonly path: string } | undefined {
-  const format = ownFormats.find((one) => name.startsWith(`${one}:`));
+  const format = ownFormats.find((candidate) => name.startsWith(`${candidate}:`));
   return format === undefined ? undefined : { format, path: name.slice(format.length + 1) };
 }
 
 /**
- * The source of the training data, then that of any separate test data. A trailing "/" marks a folder where a file is
- * possible too.
+ * The source of the training data, followed by the source of any separate test data. A trailing "/" marks a path as a
+ * folder where it could also be a file.
  */
 export function sourcesOf(
   format: OwnFormat,
@@ -76,11 +79,16 @@ export function sourcesOf(
       format === 'images' ||
       written.endsWith('/') ||
       (given === 'files' && !isTest && !fileEndings[format].test(written));
-    const own = written.replace(/\/$/u, '');
+    const barePath = written.replace(/\/$/u, '');
     const size = format === 'images' ? imageSize : undefined;
-    // Parquet is decoded where files are read, as images are.
+    // Like images, Parquet is decoded and packed when the files are read.
     const isPacked = isFolder || format === 'parquet';
-    return { path: own, file: isPacked ? packedFolderName({ path: own, format, size }) : own, isFolder, isTest };
+    return {
+      path: barePath,
+      file: isPacked ? packedFolderName({ path: barePath, format, size }) : barePath,
+      isFolder,
+      isTest,
+    };
   };
   return [source(path, false), ...(testData === undefined ? [] : [source(ownName(testData)?.path ?? testData, true)])];
 }

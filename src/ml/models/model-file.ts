@@ -1,5 +1,5 @@
 /**
- * A model's parameter blob as model.safetensors, and back.
+ * Converts a model's parameter blob to model.safetensors, and back.
  *
  * The data section of the file is the blob itself, so its SHA-256 is the blob's name. A file that is
  * read may have its tensors in any order; names and shapes must be exactly the model's, which are those
@@ -7,9 +7,10 @@
  *
  * The metadata of a trained model:
  * - `orrery.model`, `orrery.dataset`: the kind of model, and the name of a built-in data set.
- * - `orrery.encoding`: of your own data, as JSON: `columns` with their categories, `outputs`, and the `means` and
- *   `deviations` of `features` and `targets`. The model sees (value − mean) / deviation, or 0 where the deviation is 0.
- * - `orrery.privacy`: of federated rounds: `none`, or the settings on which an artifact rests.
+ * - `orrery.encoding`: for a user's own data, as JSON: `columns` with their categories, `outputs`, and the `means`
+ *   and `deviations` of `features` and `targets`. The model sees (value − mean) / deviation, or 0 where the deviation
+ *   is 0.
+ * - `orrery.privacy`: for federated rounds: `none`, or the settings on which an artifact rests.
  * - `orrery.personal`: present if the model has learned from enrolled rows or the data of sites.
  * - `orrery.base`, `orrery.base.sha256`: the frozen tensors that the model needs, and the file lacks.
  * - `orrery.base.exceptions`: as JSON, the buffers that belong to the base, and the absent parameters that do not.
@@ -28,20 +29,22 @@ import { writeSafetensors, type Metadata, type NamedTensor } from './safetensors
 /** The version of the tensor names and shapes, stored in a file's metadata. */
 const modelFormat = 1;
 
-/** `format` is what Python's libraries look for, `orrery` is our own mark. Files of the first versions have neither. */
+/**
+ * Python's libraries look for `format`, and `orrery` is Orrery's own mark. Files of the first releases have neither.
+ */
 export const modelFileMarks: Metadata = { format: 'pt', orrery: String(modelFormat) };
 
 const baseOf = (model: Model): Base | undefined => ('base' in model ? model.base : undefined);
 
 /** The file of a delivered blob. PyTorch loads the file of plain weights as a state dictionary. */
 export function modelFileOf(model: Model, blob: Uint8Array, metadata: Metadata = modelFileMarks): Uint8Array {
-  const { tensors, metadata: ofPredictor } = isPackedPredictor(blob)
+  const { tensors, metadata: predictorMetadata } = isPackedPredictor(blob)
     ? unpackPredictor(blob)
     : splitWeights(model, blob);
   const base = baseOf(model);
-  const needs = base && { [baseMarks.name]: base.name, [baseMarks.sha256]: base.sha256 };
+  const baseMetadata = base && { [baseMarks.name]: base.name, [baseMarks.sha256]: base.sha256 };
   const exceptions = base?.exceptions && { [baseMarks.exceptions]: JSON.stringify(base.exceptions) };
-  return writeSafetensors(tensors, { ...metadata, ...needs, ...exceptions, ...ofPredictor });
+  return writeSafetensors(tensors, { ...metadata, ...baseMetadata, ...exceptions, ...predictorMetadata });
 }
 
 function splitWeights(model: Model, blob: Uint8Array): SafetensorsFile {
@@ -71,8 +74,8 @@ function listDrawnTensors(model: Model, weights: Float32Array): NamedTensor[] {
 }
 
 /**
- * The parameter vector of a model's file. Throws `SafetensorsRefused` for a file of another model. Drawn tensors that
- * the file lacks, as those of 0.4.0 and earlier do, are taken from `firstWeights`.
+ * The parameter vector of a model's file. Throws `SafetensorsRefused` for a file of another model. Files of release
+ * 0.4.0 and earlier lack the drawn tensors, which are then taken from `firstWeights`.
  */
 export function parametersOfFile(model: Model, file: Uint8Array, firstWeights?: Float32Array): Float32Array {
   const { tensors, metadata } = readSafetensors(file);
@@ -82,23 +85,24 @@ export function parametersOfFile(model: Model, file: Uint8Array, firstWeights?: 
   }
   requireSameBase(model, metadata);
   const drawn = firstWeights === undefined ? [] : listDrawnTensors(model, firstWeights);
-  const isOfPredictor = ({ name }: NamedTensor): boolean =>
+  const isPredictorTensor = ({ name }: NamedTensor): boolean =>
     predictorMark in metadata && name.startsWith(predictorTensorPrefix);
-  const modelTensors = tensors.filter((tensor) => !isOfPredictor(tensor));
-  const found = new Map([...drawn, ...modelTensors].map((tensor) => [tensor.name, tensor]));
+  const modelTensors = tensors.filter((tensor) => !isPredictorTensor(tensor));
+  const tensorsByName = new Map([...drawn, ...modelTensors].map((tensor) => [tensor.name, tensor]));
   requireSameNames(
-    [...found.keys()],
+    [...tensorsByName.keys()],
     tensorsOf(model).map(({ name }) => name),
   );
   const parameters = floatsOfBytes(allocateBlob(4 * parameterCount(model)));
   for (const { name, shape, offset } of tensorsOf(model)) {
-    const tensor = present(found.get(name), `the tensor ${name}`);
+    const tensor = present(tensorsByName.get(name), `the tensor ${name}`);
     if (tensor.shape.length !== shape.length || tensor.shape.some((side, index) => side !== shape[index])) {
       const shapes = `[${tensor.shape.join(', ')}], but model ${model.name} has [${shape.join(', ')}]`;
       throw new SafetensorsRefused(`tensor "${name}" has the shape ${shapes}`);
     }
-    const odd = tensor.values.findIndex((value) => !Number.isFinite(value));
-    if (odd >= 0) throw new SafetensorsRefused(`value ${odd} of tensor "${name}" is ${tensor.values[odd]}`);
+    const nonFiniteIndex = tensor.values.findIndex((value) => !Number.isFinite(value));
+    if (nonFiniteIndex >= 0)
+      throw new SafetensorsRefused(`value ${nonFiniteIndex} of tensor "${name}" is ${tensor.values[nonFiniteIndex]}`);
     parameters.set(tensor.values, offset);
   }
   return parameters;
@@ -106,10 +110,10 @@ export function parametersOfFile(model: Model, file: Uint8Array, firstWeights?: 
 
 const listedNamesMax = 12;
 
-/** Lists the names of both sides; those that the other side lacks come first. */
+/** Throws unless file and model have the same tensor names. The message lists both, with the unmatched names first. */
 function requireSameNames(inFile: readonly string[], inModel: readonly string[]): void {
-  const wanted = new Set(inModel);
-  const common = new Set(inFile.filter((name) => wanted.has(name)));
+  const modelNames = new Set(inModel);
+  const common = new Set(inFile.filter((name) => modelNames.has(name)));
   if (common.size === inFile.length && common.size === inModel.length) return;
   const list = (names: readonly string[]): string => {
     const ordered = [...names.filter((name) => !common.has(name)), ...common];
@@ -117,19 +121,19 @@ function requireSameNames(inFile: readonly string[], inModel: readonly string[])
     return `${ordered.slice(0, listedNamesMax).map(quotedName).join(', ') || 'none'}${more}`;
   };
   throw new SafetensorsRefused(
-    `its tensors are ${list(inFile)}, but those of the model are ${list(inModel)}; ${advice(inFile, inModel)}`,
+    `its tensors are ${list(inFile)}, but those of the model are ${list(inModel)}; ${adviseOnNames(inFile, inModel)}`,
   );
 }
 
-function advice(inFile: readonly string[], inModel: readonly string[]): string {
+function adviseOnNames(inFile: readonly string[], inModel: readonly string[]): string {
   // DataParallel, torch.compile and Lightning put "module.", "_orig_mod." or "model." before every name.
-  const given = inFile.toSorted();
-  const wanted = inModel.toSorted();
-  const prefix = given[0]?.slice(0, -(wanted[0] ?? '').length) ?? '';
+  const sortedFileNames = inFile.toSorted();
+  const sortedModelNames = inModel.toSorted();
+  const prefix = sortedFileNames[0]?.slice(0, -(sortedModelNames[0] ?? '').length) ?? '';
   if (
-    given.length === wanted.length &&
+    sortedFileNames.length === sortedModelNames.length &&
     prefix.endsWith('.') &&
-    given.every((name, at) => name === `${prefix}${wanted[at]}`)
+    sortedFileNames.every((name, at) => name === `${prefix}${sortedModelNames[at]}`)
   ) {
     return `remove ${quotedName(prefix)} from each name, or save the state_dict() of the inner module`;
   }

@@ -1,8 +1,8 @@
 /**
- * Checks a user's model before it is trained: its functions must be pure, and its gradients those of its loss.
+ * Checks a user's model before it is trained: its functions must be pure, and its gradients must match its loss.
  *
- * Gradients are compared with central differences. A kink, such as that of a ReLU, spoils long steps, and rounding
- * spoils short ones. So a direction passes if any step agrees, and a tensor is wrong only if it fails at each of three
+ * Gradients are compared with central differences. A kink, such as a ReLU's, spoils long steps, and rounding spoils
+ * short steps. So a direction passes if any step length agrees, and a tensor is wrong only if it fails at each of three
  * points.
  */
 import { childKey, seedKey } from '../../kernel/draws.ts';
@@ -12,8 +12,8 @@ import { exportOf, ownFirstWeights, ownObjective, refuseFile } from '../models/o
 import { drawBetween, streamOf, type Stream } from '../streams.ts';
 import type { Objective } from './objective.ts';
 
-const steps = [1e-3, 1e-2, 1e-4, 1e-5];
-const points = 3;
+const stepLengths = [1e-3, 1e-2, 1e-4, 1e-5];
+const pointCount = 3;
 const batchSize = 5;
 const drawnCoordinates = 6;
 const relativeTolerance = 0.02;
@@ -23,7 +23,7 @@ const roundingTolerance = 1e-5;
 const makeStream = (purpose: string): Stream => streamOf(childKey(childKey(seedKey(0, 0), 'gradient-check'), purpose));
 const drawBatch = (count: number, random: Stream): Uint32Array =>
   Uint32Array.from({ length: batchSize }, () => random() * count);
-const areEqual = (one: Float32Array, other: Float32Array): boolean => one.every((value, at) => value === other[at]);
+const areEqual = (a: Float32Array, b: Float32Array): boolean => a.every((value, at) => value === b[at]);
 
 interface Point {
   readonly weights: Float32Array;
@@ -63,39 +63,44 @@ function disagreement(
   offset: number,
   direction: Float32Array,
 ): string | undefined {
-  const claimed = direction.reduce((sum, part, at) => sum + part * gradient[offset + at]!, 0);
+  const analytic = direction.reduce((sum, part, at) => sum + part * gradient[offset + at]!, 0);
   const lossAfter = (step: number): number => {
     const moved = weights.slice();
     for (let at = 0; at < direction.length; at += 1) moved[offset + at]! += step * direction[at]!;
     return lossAt(moved);
   };
-  let first: number | undefined;
-  for (const step of steps) {
-    const measured = (lossAfter(step) - lossAfter(-step)) / (2 * step);
+  let firstNumerical: number | undefined;
+  for (const step of stepLengths) {
+    const numerical = (lossAfter(step) - lossAfter(-step)) / (2 * step);
     // A short step that changes nothing was lost in rounding, and does not confirm a gradient of 0.
-    if (measured === 0 && step < steps[0]!) break;
-    if (Math.abs(measured - claimed) <= relativeTolerance * Math.abs(claimed) + roundingTolerance * Math.abs(loss)) {
+    if (numerical === 0 && step < stepLengths[0]!) break;
+    if (Math.abs(numerical - analytic) <= relativeTolerance * Math.abs(analytic) + roundingTolerance * Math.abs(loss)) {
       return undefined;
     }
-    first ??= measured;
+    firstNumerical ??= numerical;
   }
-  return `it is ${claimed.toPrecision(4)}, and finite differences of the loss give ${first!.toPrecision(4)}`;
+  return `it is ${analytic.toPrecision(4)}, and finite differences of the loss give ${firstNumerical!.toPrecision(4)}`;
 }
 
-function wrongAt(point: Point, { name, offset, length }: PlacedTensor, random: Stream): string | undefined {
-  const own = point.gradient.subarray(offset, offset + length);
-  const steepest = own.reduce((best, value, at) => (Math.abs(value) > Math.abs(own[best]!) ? at : best), 0);
+function checkTensorAt(point: Point, { name, offset, length }: PlacedTensor, random: Stream): string | undefined {
+  const tensorGradient = point.gradient.subarray(offset, offset + length);
+  const steepest = tensorGradient.reduce(
+    (best, value, at) => (Math.abs(value) > Math.abs(tensorGradient[best]!) ? at : best),
+    0,
+  );
   const drawn = Array.from({ length: drawnCoordinates }, () => Math.floor(random() * length));
   for (const at of new Set([steepest, 0, length - 1, ...drawn])) {
-    const found = disagreement(point, offset + at, Float32Array.of(1));
-    if (found !== undefined) return `the gradient of "${name}" is wrong: at index ${at} ${found}`;
+    const mismatch = disagreement(point, offset + at, Float32Array.of(1));
+    if (mismatch !== undefined) return `the gradient of "${name}" is wrong: at index ${at} ${mismatch}`;
   }
-  const found = disagreement(
+  const mismatch = disagreement(
     point,
     offset,
-    own.map(() => (random() < 0.5 ? -1 : 1) / Math.sqrt(length)),
+    tensorGradient.map(() => (random() < 0.5 ? -1 : 1) / Math.sqrt(length)),
   );
-  return found === undefined ? undefined : `the gradient of "${name}" is wrong: along a random direction ${found}`;
+  return mismatch === undefined
+    ? undefined
+    : `the gradient of "${name}" is wrong: along a random direction ${mismatch}`;
 }
 
 /**
@@ -111,26 +116,26 @@ export function wrongGradient(
   const random = makeStream('points');
   const trained = tensors.filter(({ trainable }) => trainable !== false);
   const suspects = new Map(trained.map((tensor) => [tensor, '']));
-  for (let tried = 0; tried < points; tried += 1) {
+  for (let tried = 0; tried < pointCount; tried += 1) {
     const point = pointNear(objective, trained, start, count, random);
     for (const tensor of suspects.keys()) {
-      const found = wrongAt(point, tensor, random);
-      if (found === undefined) suspects.delete(tensor);
-      else suspects.set(tensor, found);
+      const mismatch = checkTensorAt(point, tensor, random);
+      if (mismatch === undefined) suspects.delete(tensor);
+      else suspects.set(tensor, mismatch);
     }
     if (suspects.size === 0) return undefined;
   }
-  const others = [...suspects.keys()].slice(1, 9).map(({ name }) => `"${name}"`);
-  return `${suspects.values().next().value!}${others.length === 0 ? '' : ` (also wrong: ${others.join(', ')})`}`;
+  const otherNames = [...suspects.keys()].slice(1, 9).map(({ name }) => `"${name}"`);
+  return `${suspects.values().next().value!}${otherNames.length === 0 ? '' : ` (also wrong: ${otherNames.join(', ')})`}`;
 }
 
-/** Models that passed in this process: a hunt prepares the same one for every seed. */
-const passed = new Set<string>();
+/** The models that passed in this process. A hunt prepares the same model for every seed. */
+const passedModels = new Set<string>();
 
 /** Throws `ModelRefused` unless the file is fit to be trained on these data. */
 export function checkOwnModel(model: FileModel, data: Dataset, seed: number): void {
   const key = JSON.stringify([model, data.targets === undefined]);
-  if (passed.has(key)) return;
+  if (passedModels.has(key)) return;
   const impure = (name: string): never =>
     refuseFile(
       model,
@@ -151,12 +156,12 @@ export function checkOwnModel(model: FileModel, data: Dataset, seed: number): vo
           : objective.gradient(weights, samples, gradient, makeStream(name));
       return { loss: JSON.stringify(loss), gradient };
     };
-    const one = answer();
-    const other = answer();
-    if (one.loss !== other.loss || !areEqual(one.gradient, other.gradient)) impure(name);
+    const firstAnswer = answer();
+    const secondAnswer = answer();
+    if (firstAnswer.loss !== secondAnswer.loss || !areEqual(firstAnswer.gradient, secondAnswer.gradient)) impure(name);
   }
   const isDerived = exportOf(model)['hasAutomaticGradients'] === true;
   const wrong = isDerived ? undefined : wrongGradient(objective, tensors, start, data.labels.length);
   if (wrong !== undefined) refuseFile(model, `${wrong}; return the gradient of the batch's mean loss`);
-  passed.add(key);
+  passedModels.add(key);
 }

@@ -17,9 +17,9 @@ export interface FoundBundle {
   readonly bundle: Bundle;
   /** SHA-256 of the bundle, in hexadecimal. */
   readonly digest: string;
-  /** For debuggers: the texts of its files but for packages, by their paths in the project. */
+  /** For debuggers: the texts of the program's own files, without packages, by their paths in the project. */
   readonly texts: Readonly<Record<string, string>>;
-  /** How it differs from the real program. Each is the end of a sentence. */
+  /** How the bundle differs from the real program. Each warning is the end of a sentence. */
   readonly warnings?: readonly string[];
 }
 
@@ -40,12 +40,12 @@ const keyOf = (file: string): string =>
 
 let bundlerStamp: string | undefined;
 
-/** Names a program's place, and the code that bundles it. */
+/** The label of a cache entry. It identifies the program's path, and the version of the code that bundles it. */
 function labelOf(file: string): string {
   if (bundlerStamp === undefined) {
     const names = readdirSync(import.meta.dirname, { recursive: true, encoding: 'utf8' });
-    const own = names.map((name) => join(import.meta.dirname, name)).filter(isFile);
-    const files = [...own, createRequire(import.meta.url).resolve('esbuild/package.json')];
+    const bundlerFiles = names.map((name) => join(import.meta.dirname, name)).filter(isFile);
+    const files = [...bundlerFiles, createRequire(import.meta.url).resolve('esbuild/package.json')];
     bundlerStamp = hash('sha256', Buffer.concat(files.map((path) => readFileSync(path))), 'hex');
   }
   return `${file} ${bundlerStamp} ${process.env['NODE_PATH'] ?? ''}`;
@@ -55,7 +55,10 @@ function labelOf(file: string): string {
 export const rootOfBundle = (file: string, bundle: Bundle): string =>
   isImage(bundle) ? findImageRoot(file) : projectRootOf(file);
 
-/** An image also depends on its start script, and on which modules its projects have. */
+/**
+ * A stamp that changes when the bundle's inputs do. For an image it also covers the start script, and which modules its
+ * projects have.
+ */
 function stampOf(
   file: string,
   dataFiles: readonly string[],
@@ -82,8 +85,10 @@ function stampOf(
 const textOf = (path: string): string => (/\.[cm]?[jt]sx?$/u.test(path) ? readFileSync(path, 'utf8') : '');
 
 function textsOf(root: string, inputs: readonly string[]): FoundBundle['texts'] {
-  const own = inputs.filter((path) => !isOfPackage(path) && statSync(path, { throwIfNoEntry: false })?.isFile());
-  return Object.fromEntries(own.map((path) => [nameIn(root, path), textOf(path)]));
+  const projectFiles = inputs.filter(
+    (path) => !isOfPackage(path) && statSync(path, { throwIfNoEntry: false })?.isFile(),
+  );
+  return Object.fromEntries(projectFiles.map((path) => [nameIn(root, path), textOf(path)]));
 }
 
 /** The bundle of the program in `file`, or what is wrong with it. The files that it needs are added to `inputs`. */
@@ -96,10 +101,11 @@ export async function bundleOf(
   // Several roles may start one project in different ways.
   const name = start === undefined ? file : `${file} ${hash('sha256', start)}`;
   const bytes = readEntry(keyOf(name), labelOf(name));
-  const earlier = bytes === undefined ? undefined : (JSON.parse(bytes.toString()) as Entry);
-  const kept = earlier?.stamp === (earlier && stampOf(file, dataFiles, start, earlier)) ? earlier : undefined;
-  for (const path of kept?.inputs ?? [file].filter(isFile)) inputs.add(path);
-  if (kept !== undefined) return kept.found;
+  const cachedEntry = bytes === undefined ? undefined : (JSON.parse(bytes.toString()) as Entry);
+  const validEntry =
+    cachedEntry?.stamp === (cachedEntry && stampOf(file, dataFiles, start, cachedEntry)) ? cachedEntry : undefined;
+  for (const path of validEntry?.inputs ?? [file].filter(isFile)) inputs.add(path);
+  if (validEntry !== undefined) return validEntry.found;
   const { makeBundle } = await import('./make.ts');
   const startMs = Date.now();
   const warnings: string[] = [];
@@ -107,10 +113,10 @@ export async function bundleOf(
   if (typeof bundle === 'string') return bundle;
   const paths = [...inputs].sort();
   const found = { bundle, digest: digestOfBundle(bundle), texts: textsOf(rootOfBundle(file, bundle), paths) };
-  // No stamp would notice the remedy, such as a compiler that gets installed.
+  // A bundle with warnings is not cached, because no stamp would notice the remedy, such as a newly installed compiler.
   if (warnings.length > 0) return { ...found, warnings };
   const entry: Entry = { inputs: paths, stamp: stampOf(file, dataFiles, start, { inputs: paths, found }), found };
-  // The stamp of a file that was changed meanwhile may not be that of the text in the bundle.
+  // If a file changed during bundling, its stamp may not match the text in the bundle, so the bundle is not cached.
   const isSettled = (path: string): boolean =>
     (statSync(path, { throwIfNoEntry: false })?.ctimeMs ?? Infinity) < startMs - tickMs;
   if (paths.every(isSettled)) writeEntry(keyOf(name), labelOf(name), Buffer.from(JSON.stringify(entry)));

@@ -2,8 +2,8 @@
  * The other versions of a scenario's roles, which the fault `upgrade` names by their files.
  *
  * A version has a title such as `store@./store-v2.ts`, under which it is one more entry of `roles`. It is therefore
- * stored with a run, and is part of its identity, like any role file. Its options are a section of their own, so that
- * each version has its own defaults.
+ * stored with a run, and is part of its identity, like any role file. A version's options form a separate section, so
+ * that each version has its own defaults.
  */
 import * as AST from 'effect/SchemaAST';
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
@@ -22,9 +22,9 @@ import { ownAdversary, ownMeasure, ownSection, ownTask } from './own-parts.ts';
 
 export interface VersionFile {
   readonly title: string;
-  /** As seen from the scenario file. */
+  /** The path relative to the scenario file. */
   readonly path: string;
-  /** Where the scenario names it. */
+  /** The key path at which the scenario names the file. */
   readonly keys: KeyPath;
 }
 
@@ -33,13 +33,16 @@ const entriesOf = (node: SourceNode | undefined): ReadonlyMap<string, SourceEntr
 
 const textOf = (node: SourceNode | undefined): string => (node?.kind === 'scalar' ? String(node.value) : '');
 
-/** The words of a role that is a program. Another version of it is a program with the same options. */
+/** The settings of a role that is a program. Another version of such a role is a program with the same options. */
 const programIn = (node: SourceNode | undefined): ProgramWords | undefined =>
   node?.kind === 'map' && node.entries.has('program')
     ? { ...(plainValue(node) as object), program: textOf(nodeAt(node, ['program'])) }
     : undefined;
 
-/** The versions that a file names, in the order of their titles. They are needed before it can be decoded. */
+/**
+ * The versions that a scenario names, in the order of their titles. They must be loaded before the scenario can be
+ * decoded.
+ */
 export function versionFilesIn(root: SourceNode): VersionFile[] {
   const files = new Map<string, VersionFile>();
   const faults = nodeAt(root, ['faults']);
@@ -49,8 +52,8 @@ export function versionFilesIn(root: SourceNode): VersionFile[] {
     if (!isModulePath(path)) continue;
     for (const name of rolesSelected(nodeAt(fault, ['upgrade', 'nodes']), root)) {
       const title = roleTitleOf({ name, versionFile: path });
-      const first = programIn(nodeAt(root, ['roles', name]));
-      const version = first === undefined ? path : pathOfRole({ ...first, program: path });
+      const firstProgram = programIn(nodeAt(root, ['roles', name]));
+      const version = firstProgram === undefined ? path : pathOfRole({ ...firstProgram, program: path });
       files.set(title, { title, path: version, keys: ['faults', index, 'upgrade', 'to'] });
     }
   }
@@ -68,20 +71,20 @@ function rolesSelected(selector: SourceNode | undefined, root: SourceNode): stri
   const keys = entriesOf(selector);
   if (textOf(selector) === 'all' || keys.has('region')) return roles;
   const ids = [keys.get('id'), keys.get('ids')].flatMap((entry) => (entry ? plainValue(entry.node) : []));
-  const named = new Set(ids.map((id) => parseNodeId(String(id))?.role));
-  return roles.filter((role) => keys.has(role) || named.has(role));
+  const namedRoles = new Set(ids.map((id) => parseNodeId(String(id))?.role));
+  return roles.filter((role) => keys.has(role) || namedRoles.has(role));
 }
 
-/** A role as the scenario begins with it, and then its other versions. */
+/** The first version of a role, followed by its other versions. */
 export function versionsOf({ roles, versions }: Pick<Registry, 'roles' | 'versions'>, name: string): RoleDefinition[] {
   return [roles.get(name) ?? [], ...(versions?.values() ?? [])].flat().filter((role) => role.name === name);
 }
 
 const ownersIn = (role: RoleDefinition) => [role, ...role.protocols];
 
-/** A version whose sections have keys of their own, except those that it shares with the first version. */
-function withOwnSections(role: RoleDefinition, first: RoleDefinition): RoleDefinition {
-  const shared = new Set(ownersIn(first).map(({ section }) => section));
+/** Gives a version's sections their own keys, except for the sections that it shares with the first version. */
+function withOwnSections(role: RoleDefinition, firstVersion: RoleDefinition): RoleDefinition {
+  const shared = new Set(ownersIn(firstVersion).map(({ section }) => section));
   const renamed = <Owner extends { readonly section?: SectionDefinition }>(owner: Owner): Owner => {
     const { section } = owner;
     if (section === undefined || shared.has(section) || readTitle(section.key) !== undefined) return owner;
@@ -92,11 +95,12 @@ function withOwnSections(role: RoleDefinition, first: RoleDefinition): RoleDefin
 }
 
 /**
- * Adds what versions bring to a registry. A property or measure judges a whole run, so that of a later version takes
- * the place of an earlier one of its name: only the later code can know the observations of both.
+ * Adds the definitions of role versions to a registry. A property or measure judges a whole run, so a later version's
+ * property replaces an earlier property of the same name. Only the later code can know the observations of both
+ * versions.
  */
-export function withVersions(registry: Registry, given: readonly RoleDefinition[]): Registry {
-  if (given.length === 0) return registry;
+export function withVersions(registry: Registry, versions: readonly RoleDefinition[]): Registry {
+  if (versions.length === 0) return registry;
   const joined = {
     versions: new Map<string, RoleDefinition>(),
     protocols: new Map(registry.protocols),
@@ -107,30 +111,34 @@ export function withVersions(registry: Registry, given: readonly RoleDefinition[
     tasks: new Map(registry.tasks),
     adversaries: new Map(registry.adversaries),
   };
-  for (const version of given) {
+  for (const version of versions) {
     const owner = roleTitleOf(version);
     for (const task of version.tasks) {
       const name = taskNameOf(owner, task.name);
       if (registry.tasks.get(task.name) !== task) joined.tasks.set(name, ownTask({ ...task, name }));
     }
-    const first = registry.roles.get(version.name);
-    if (first === undefined) continue;
-    const role = withOwnSections(version, first);
+    const firstVersion = registry.roles.get(version.name);
+    if (firstVersion === undefined) continue;
+    const role = withOwnSections(version, firstVersion);
     joined.versions.set(owner, role);
     for (const adversary of role.adversaries ?? []) {
       if (!joined.adversaries.has(adversary.name)) joined.adversaries.set(adversary.name, ownAdversary(adversary));
     }
-    for (const protocol of role.protocols.filter((one) => registry.protocols.get(one.name) !== one)) {
+    for (const protocol of role.protocols.filter(
+      (ownProtocol) => registry.protocols.get(ownProtocol.name) !== ownProtocol,
+    )) {
       joined.protocols.set(roleTitleOf({ name: protocol.name, versionFile: role.versionFile }), protocol);
     }
-    const known = new Set(ownersIn(first).flatMap((one) => [one.invariants, one.phrases, one.measures].flat()));
+    const firstDefinitions = new Set(
+      ownersIn(firstVersion).flatMap((definer) => [definer.invariants, definer.phrases, definer.measures].flat()),
+    );
     for (const { section, records = {}, invariants = [], phrases = [], measures = [] } of ownersIn(role)) {
       if (section && !joined.sections.has(section.key)) joined.sections.set(section.key, ownSection(section));
       for (const [kind, about] of Object.entries(records)) joined.records.set(kind, about);
-      for (const measure of measures.filter((one) => !known.has(one))) {
+      for (const measure of measures.filter((candidate) => !firstDefinitions.has(candidate))) {
         joined.measures.set(measure.name, ownMeasure(measure));
       }
-      for (const property of [...invariants, ...phrases].filter((one) => !known.has(one))) {
+      for (const property of [...invariants, ...phrases].filter((candidate) => !firstDefinitions.has(candidate))) {
         const standing = invariants.includes(property) ? 'invariant' : 'phrase';
         joined.properties.set(property.name, { property, standing, owner });
       }
@@ -139,7 +147,10 @@ export function withVersions(registry: Registry, given: readonly RoleDefinition[
   return { ...registry, ...joined };
 }
 
-/** Says which version's code judges the run, where versions mean different properties by one name. */
+/**
+ * Notes that say which version's property judges the run, if several versions define different properties with one
+ * name.
+ */
 export function notesOnVersions({ roles, versions, properties }: Registry): string[] {
   if (versions === undefined) return [];
   const owners = [...roles.values(), ...versions.values()].flatMap(ownersIn);
@@ -149,34 +160,38 @@ export function notesOnVersions({ roles, versions, properties }: Registry): stri
     .map(([name, { owner }]) => `Several versions define "${name}". That of ${owner} judges the whole run.`);
 }
 
-function takes(section: SectionDefinition | undefined, option: string): boolean {
+function acceptsOption(section: SectionDefinition | undefined, option: string): boolean {
   if (section === undefined) return false;
   const ast = AST.toEncoded(section.schema.ast);
   return !AST.isObjects(ast) || ast.propertySignatures.some(({ name }) => name === option);
 }
 
 /**
- * The file with a section for each version that has none: the options written under the plain name, as far as that
- * version takes them. Options that only later versions take are moved.
+ * Adds a section for each version that has none in the scenario. It gets the options that are written under the role's
+ * plain name, as far as that version accepts them. Options that only later versions accept are removed from the plain
+ * section.
  */
 export function withOptionsOfVersions(root: SourceNode, { sections, versions }: Registry): SourceNode {
   if (versions === undefined || root.kind !== 'map') return root;
   const entries = new Map(root.entries);
   for (const [key, entry] of root.entries) {
-    const heirs = [...sections.values()].filter((one) => readTitle(one.key)?.name === key && !entries.has(one.key));
+    const versionSections = [...sections.values()].filter(
+      (section) => readTitle(section.key)?.name === key && !entries.has(section.key),
+    );
     const { node } = entry;
-    if (heirs.length === 0 || node.kind !== 'map') continue;
-    const keeping = (isKept: (option: string) => boolean): SourceEntry => ({
+    if (versionSections.length === 0 || node.kind !== 'map') continue;
+    const entryKeeping = (isKept: (option: string) => boolean): SourceEntry => ({
       ...entry,
       node: { ...node, entries: new Map([...node.entries].filter(([option]) => isKept(option))) },
     });
-    // An option that no version takes is passed on, so that decoding reports it.
-    const isUnknown = (option: string): boolean => ![sections.get(key), ...heirs].some((one) => takes(one, option));
-    for (const heir of heirs) {
-      const inherited = keeping((option) => takes(heir, option) || isUnknown(option));
-      entries.set(heir.key, inherited);
+    // An option that no version accepts is passed on, so that decoding reports it.
+    const isUnknown = (option: string): boolean =>
+      ![sections.get(key), ...versionSections].some((section) => acceptsOption(section, option));
+    for (const versionSection of versionSections) {
+      const inherited = entryKeeping((option) => acceptsOption(versionSection, option) || isUnknown(option));
+      entries.set(versionSection.key, inherited);
     }
-    const rest = keeping((option) => takes(sections.get(key), option));
+    const rest = entryKeeping((option) => acceptsOption(sections.get(key), option));
     if (entriesOf(rest.node).size === 0) entries.delete(key);
     else entries.set(key, rest);
   }
@@ -194,18 +209,18 @@ export function wrongWithVersion(title: string, { roles, versions }: Registry): 
 }
 
 /**
- * Role files, their other versions, and then the modules that sections name. A run's own file says under `roles` where
- * its copy of a module lies.
+ * The user's code files: role files, their other versions, and then the modules that sections name. A run's stored
+ * scenario gives the path of its copy of a module under `roles`.
  */
 export function codeFiles(
   written: Readonly<Record<string, string | ProgramWords>>,
   versions: readonly (readonly [title: string, path: string])[],
   sections: ResolvedScenario['sections'],
-  known: Registry,
+  registry: Registry,
   otherModules: readonly string[],
 ): ResolvedScenario['roles'] {
   const modules = Object.entries(sections).flatMap(
-    ([key, section]) => known.sections.get(key)?.modules?.(section) ?? [],
+    ([key, section]) => registry.sections.get(key)?.modules?.(section) ?? [],
   );
   const listed = Object.fromEntries(Object.entries(written).map(([name, words]) => [name, pathOfRole(words)]));
   const programProperties = Object.values(written).flatMap((words) =>

@@ -176,7 +176,7 @@ function listRemarks(rounds: readonly Round[], lacksComparison: boolean): string
 function describeFirstWeights({ firstWeights }: ModelContents, withoutFaults: ModelContents | undefined): string[] {
   const faultFreeFactor = withoutFaults?.firstWeights ?? firstWeights;
   // The expected factors need no note: a model contains the first weights once, and an update does not contain them.
-  if ([0, 1].list((whole) => areEqual(firstWeights, whole) && areEqual(faultFreeFactor, whole))) return [];
+  if ([0, 1].some((whole) => areEqual(firstWeights, whole) && areEqual(faultFreeFactor, whole))) return [];
   const comparison = withoutFaults === undefined ? '' : `, and ${formatFactor(faultFreeFactor)} without faults`;
   return [`The first weights have the factor ${formatFactor(firstWeights)}${comparison}.`];
 }

@@ -1,4 +1,4 @@
-/** What a user's program sees of a node that runs inside it. */
+/** The interface through which a user's program controls a node that runs in its own process. */
 import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import type {
   GivenInputOf,
@@ -9,7 +9,7 @@ import type {
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { NodeEnd } from '../node-end.ts';
 
-/** How long a caller waits. The end of the wait does not undo the operation. */
+/** How long a caller waits. Giving up the wait does not undo the operation. */
 export interface CallOptions {
   /** 10,000 by default; `Infinity` waits as long as the node runs. */
   readonly timeoutMs?: number | undefined;
@@ -20,7 +20,7 @@ export interface CallOptions {
 export interface ObservationOptions<Labels extends boolean = boolean> {
   /** Adds `label-gained` and `label-lost`, by which a program can wait for a leader. */
   readonly labels?: Labels;
-  /** All since `startNode`, which is the default, or only those that are still to come. */
+  /** `start`, the default, yields all observations since `startNode`. `now` yields only future observations. */
   readonly from?: 'start' | 'now';
   /** Makes the loop throw the signal's reason. */
   readonly signal?: AbortSignal | undefined;
@@ -46,7 +46,7 @@ export interface RunningNodeEnd extends NodeEnd {
 /** A node that `startNode` has started. `await using` stops it at the end of the block. */
 export interface RunningNode<Role = RoleDefinition> extends AsyncDisposable {
   readonly id: NodeId;
-  /** The URL of its HTTP API, and the token that changes need; undefined if it serves none. */
+  /** The URL of the node's HTTP API, and the token that changing requests need; undefined if the node serves no API. */
   readonly control: { readonly address: string; readonly token: string | undefined } | undefined;
   /** Resolves when the node has ended and released its folder. It never rejects. */
   readonly ended: Promise<RunningNodeEnd>;
@@ -58,13 +58,13 @@ export interface RunningNode<Role = RoleDefinition> extends AsyncDisposable {
       : [input: GivenInputOf<Role, Name>, options?: CallOptions]
   ): Promise<ResultOf<Role, Name>>;
   /**
-   * What the role observes, in order. The loop ends with the node, and throws the
-   * error of a crash, or `ObservationsMissed`.
+   * Yields the role's observations in order. The loop ends when the node does. It throws the error of a crash, or
+   * `ObservationsMissed`.
    */
   observations<Labels extends boolean = false>(
     options?: ObservationOptions<Labels>,
   ): AsyncGenerator<NodeObservation<Role, Labels>, void>;
-  /** Shuts the node down gracefully, and gives `ended`. It may be called again. */
+  /** Shuts the node down gracefully, and returns `ended`. It may be called repeatedly. */
   stop(): Promise<RunningNodeEnd>;
   /** Runs the role's `leave` handler, waits for its saves, and stops. */
   leave(): Promise<RunningNodeEnd>;

@@ -1,8 +1,8 @@
 /**
  * Finds ids of persons that differ only in spelling, such as 007, 7 and 7.0, or Ada and ada.
  *
- * Stored ids keep their spelling, because two such ids may also be two persons. The owner is told of them, and a refusal
- * under one spelling holds for all of them.
+ * Stored ids keep their spelling, because two such ids may also be two persons. The owner is warned of such ids, and a
+ * refusal under one spelling applies to all spellings.
  */
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { quoted, visibleText } from '../table/values.ts';
@@ -13,16 +13,16 @@ export function spellingKeyOf(id: string): string {
 
   // Upper case comes first, so that ß equals SS.
   const folded = visibleText(id).normalize('NFKC').toUpperCase().toLowerCase();
-  const whole = folded.replace(/^(\d+)[.,]0*$/u, '$1');
-  const runs = whole.match(/\d+|[^\d\p{P}\s]+/gu);
-  if (runs === null) return whole;
+  const withoutZeroFraction = folded.replace(/^(\d+)[.,]0*$/u, '$1');
+  const runs = withoutZeroFraction.match(/\d+|[^\d\p{P}\s]+/gu);
+  if (runs === null) return withoutZeroFraction;
 
   // A hyphen stays between two numbers, because 1-23 is not 12-3.
   const joined = runs.map((run) => run.replace(/^0+(?=\d)/u, '')).join('-');
   return joined.replaceAll(/(?<!\d)-|-(?!\d)/gu, '');
 }
 
-/** Makes the function that gives those of `ids` which differ from an id only in spelling. */
+/** Returns a function that lists the members of `ids` that differ from a given id only in spelling. */
 export function makeSpellingFinder(ids: Iterable<string>): (id: string) => string[] {
   const byKey = Map.groupBy(new Set(ids), spellingKeyOf);
   return (id) => (byKey.get(spellingKeyOf(id)) ?? []).filter((other) => other !== id);
@@ -37,9 +37,9 @@ const groupsNamedMax = 3;
 
 /** Names some groups of ids, as in `"007" and "7"; "Ada" and "ada"`. */
 export function listSpellings(groups: readonly (readonly string[])[]): string {
-  const named = groups.slice(0, groupsNamedMax).map((group) => group.slice(0, 3).map(quoted).join(' and '));
-  const others = groups.length - named.length;
-  return named.join('; ') + (others > 0 ? `; ${counted(others, 'more case')}` : '');
+  const listedGroups = groups.slice(0, groupsNamedMax).map((group) => group.slice(0, 3).map(quoted).join(' and '));
+  const unlistedCount = groups.length - listedGroups.length;
+  return listedGroups.join('; ') + (unlistedCount > 0 ? `; ${counted(unlistedCount, 'more case')}` : '');
 }
 
 /** A warning if some of these ids differ only in spelling, and so count as several persons. */

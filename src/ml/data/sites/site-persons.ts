@@ -8,7 +8,7 @@ import { allowsColumn, type SitePolicy } from './site-policy.ts';
 import { onePersonEachRow, type Persons } from './site-split.ts';
 import { selectRows, type SiteColumn, type SiteTable } from './site-table.ts';
 
-/** The rows that a site may use. The sentences are for its owner alone. */
+/** The rows that a site may use. Only the site's owner may see the notes and warnings. */
 export interface AssignedRows {
   readonly table: SiteTable;
   readonly persons: Persons;
@@ -16,23 +16,23 @@ export interface AssignedRows {
   readonly warnings: readonly string[];
 }
 
-/** What decides on a site's persons, apart from its files and its policy. */
+/** The rules for a site's persons that come from neither its files nor its policy. */
 export interface PersonRules {
-  /** The ids of the persons whom the site's owner has erased. They count only with the policy's `person`. */
+  /** The ids of the persons whom the site's owner has erased. They apply only if the policy names a `person` column. */
   readonly erased?: readonly string[] | undefined;
-  /** The time by which the ends of consents are judged: that of a live site's clock, or a run's `consent.date`. */
+  /** The time against which the expiry of consents is judged: a live site's clock, or a run's `consent.date`. */
   readonly at?: string | undefined;
   /** See `FillRules`. */
   readonly treatsRowsSingly?: boolean;
 }
 
-/** This many rows without a person are named by their place. */
+/** A warning gives the location of at most this many rows without a person. */
 const namedRowsMax = 20;
 
 /**
- * The label is data whatever its name, and so is a column that the policy lists under `columns`. A feature is not, because
- * the coordinator chooses the features, and could otherwise have the site train on those who said no. A column
- * whose answers the policy declares is never data.
+ * The columns that may hold consents. The label counts as data whatever its name, and so does a column that the policy
+ * lists under `columns`. Being a feature does not make a column data: the coordinator chooses the features, and could
+ * otherwise make the site train on persons who said no. A column whose answers the policy declares is never data.
  */
 function consentColumnsOf({ consentColumns }: SiteTable, policy: SitePolicy): DataColumn[] {
   return consentColumns
@@ -47,7 +47,7 @@ function consentColumnsOf({ consentColumns }: SiteTable, policy: SitePolicy): Da
 }
 
 /**
- * Finds the `kept` rows whose person has refused in another row. It finds none unless `likelyIds` names the persons.
+ * Finds the `kept` rows whose person has refused in another row. That is possible only if the table has `likelyIds`.
  */
 function findRowsOfRefusers(
   { likelyIds }: SiteTable,
@@ -64,54 +64,56 @@ function findRowsOfRefusers(
 }
 
 /**
- * For a site whose policy names no persons. A refusal also covers the other rows with the same likely id. That must not
- * happen if noise protects single rows, because the noise assumes that no row decides about another one.
+ * Removes the rows without consent at a site whose policy names no `person` column. A refusal also covers the other
+ * rows with the same likely id, unless noise protects single rows. That noise assumes that no row affects whether
+ * another row is used.
  */
 function screenSingleRows(
-  whole: SiteTable,
+  wholeTable: SiteTable,
   columns: readonly DataColumn[],
   rules: ScreeningRules,
   treatsRowsSingly: boolean,
 ): AssignedRows {
-  const common = { table: whole, persons: onePersonEachRow, notes: [] };
+  const common = { table: wholeTable, persons: onePersonEachRow, notes: [] };
   if (columns.length === 0) return { ...common, warnings: [] };
 
-  const ids = Array.from({ length: whole.rows }, (_, row) => String(row));
+  const ids = Array.from({ length: wholeTable.rows }, (_, row) => String(row));
   const { unconsenting, warnings } = screenRows(columns, ids, { ...rules, unit: 'row' });
   const kept = [...ids.keys()].filter((row) => !unconsenting.has(ids[row]!));
-  const further = findRowsOfRefusers(whole, kept, columns, rules);
-  if (further.persons === 0) return { ...common, table: selectRows(whole, kept), warnings };
+  const refusersRows = findRowsOfRefusers(wholeTable, kept, columns, rules);
+  if (refusersRows.persons === 0) return { ...common, table: selectRows(wholeTable, kept), warnings };
 
-  const found =
-    `By its column ${quoted(whole.likelyIds!.name)}, it has ${counted(further.rows.size, 'further row')} of ` +
-    `${counted(further.persons, 'person')} without a consent in another row`;
+  const findingText =
+    `By its column ${quoted(wholeTable.likelyIds!.name)}, it has ${counted(refusersRows.rows.size, 'further row')} of ` +
+    `${counted(refusersRows.persons, 'person')} without a consent in another row`;
   const effect = treatsRowsSingly
     ? "It uses these rows, because privacy protects each row apart: to leave them out, name that column as person in the site's policy.yaml"
     : 'These rows are left out too';
-  const used = treatsRowsSingly ? kept : kept.filter((row) => !further.rows.has(row));
-  return { ...common, table: selectRows(whole, used), warnings: [...warnings, `${found}. ${effect}.`] };
+  const used = treatsRowsSingly ? kept : kept.filter((row) => !refusersRows.rows.has(row));
+  return { ...common, table: selectRows(wholeTable, used), warnings: [...warnings, `${findingText}. ${effect}.`] };
 }
 
-function describeUnnamed({ placeOf }: SiteTable, unnamed: readonly number[]): string[] {
-  if (unnamed.length === 0) return [];
-  const places = unnamed.slice(0, namedRowsMax).map(placeOf).join(', ');
-  const more = unnamed.length > namedRowsMax ? ', …' : '';
-  return [`It leaves out ${counted(unnamed.length, 'row')} without a person: ${places}${more}. Fill in the id.`];
+function describeUnnamed({ placeOf }: SiteTable, rowsWithoutId: readonly number[]): string[] {
+  if (rowsWithoutId.length === 0) return [];
+  const places = rowsWithoutId.slice(0, namedRowsMax).map(placeOf).join(', ');
+  const more = rowsWithoutId.length > namedRowsMax ? ', …' : '';
+  return [`It leaves out ${counted(rowsWithoutId.length, 'row')} without a person: ${places}${more}. Fill in the id.`];
 }
 
 /**
  * Leaves out the rows of persons who do not consent or are `erased`, as if the files did not have them. It also leaves
- * out the rows without an id: each could be of any person, who would then count twice. `column` has the ids.
+ * out the rows without an id, because such a row could belong to any person, who would then count twice. `column` has
+ * the ids.
  */
 export function assignPersons(
-  whole: SiteTable,
+  wholeTable: SiteTable,
   column: SiteColumn | undefined,
   policy: SitePolicy,
   { erased = [], at, treatsRowsSingly = false }: PersonRules,
 ): AssignedRows {
-  const consentColumns = consentColumnsOf(whole, policy);
+  const consentColumns = consentColumnsOf(wholeTable, policy);
   const rules = { at, advice: adviseOnKey("in the site's policy.yaml") };
-  if (column === undefined) return screenSingleRows(whole, consentColumns, rules, treatsRowsSingly);
+  if (column === undefined) return screenSingleRows(wholeTable, consentColumns, rules, treatsRowsSingly);
 
   const idOfRow = Array.from(column.values, (place) => column.categories[place] ?? '');
   const { unconsenting, warnings } = screenRows(consentColumns, idOfRow, rules);
@@ -127,13 +129,13 @@ export function assignPersons(
   const numberOfId = new Map(ids.map((id, number) => [id, number]));
   const numberOfRow = Uint32Array.from(kept, (row) => numberOfId.get(idOfRow[row]!)!);
 
-  const unnamed = rows.filter((row) => idOfRow[row] === '');
+  const rowsWithoutId = rows.filter((row) => idOfRow[row] === '');
   const erasedRows = rows.filter((row) => erasedIds.has(idOfRow[row]!)).length;
   const erasedNote = `It leaves out ${counted(erasedRows, 'row')} of erased persons, which its files still hold.`;
   return {
-    table: kept.length === whole.rows ? whole : selectRows(whole, kept),
+    table: kept.length === wholeTable.rows ? wholeTable : selectRows(wholeTable, kept),
     persons: { ids, of: (row) => numberOfRow[row]! },
     notes: erasedRows === 0 ? [] : [erasedNote],
-    warnings: [...describeUnnamed(whole, unnamed), ...warnings, ...checkSpellings(ids)],
+    warnings: [...describeUnnamed(wholeTable, rowsWithoutId), ...warnings, ...checkSpellings(ids)],
   };
 }

@@ -1,4 +1,7 @@
-/** What a start script does, and the state of the shell while the script is read. Paths are those of the real disk. */
+/**
+ * The *plan* of what a start script does, and the state of the shell while the script is read. Paths are on the real
+ * disk.
+ */
 import { dirname, join } from 'node:path';
 import { findAbove, isFile } from '../image/project-files.ts';
 import { isOfPackage } from '../stamps.ts';
@@ -12,7 +15,7 @@ export interface PlannedAction {
   readonly from?: string;
   /** Set for `rm` without `-r`. */
   readonly sparesFolders?: true;
-  /** Set if a build follows, which may make anew what was removed. */
+  /** Set if a build follows, which may recreate what was removed. */
   precedesBuild?: true;
 }
 
@@ -21,9 +24,9 @@ export interface PlannedCommand {
   /** The first file, perhaps without its extension. */
   main: string;
   readonly folder: string;
-  /** The compilers through which it runs, such as tsx. */
+  /** The compilers through which the process runs, such as tsx. */
   readonly compilers: string[];
-  /** Whether the script goes on if it fails, and whether it goes on without waiting for it. */
+  /** Whether the script continues if the process fails, and whether it continues without waiting for the process. */
   mayFail?: true;
   isInBackground?: true;
   readonly args: string[];
@@ -40,13 +43,13 @@ export interface PlannedCommand {
 /** What must happen to start a program. */
 export interface StartPlan {
   readonly root: string;
-  /** Whether a run folder names the project, and not the user. */
+  /** Whether the project was named by a run folder, and not by the user. */
   readonly isForeign: boolean;
   /** The processes, which run one after the other. The last is the program itself. */
   readonly commands: PlannedCommand[];
   /** The tsconfig.json of each build. */
   readonly builds: string[];
-  /** The source of each file that the script copies, by its target, and the folders that the script makes. */
+  /** The source of each file that the script copies, by its target; and the folders that the script makes. */
   readonly copies: Record<string, string>;
   readonly folders: string[];
   /** The actions since the latest process. The next process takes them. */
@@ -54,26 +57,26 @@ export interface StartPlan {
   /** Files that were read for the plan. */
   readonly inputs: string[];
   /**
-   * Messages about the commands that are skipped, and about those that cannot be simulated. Each has a remedy after a
-   * colon.
+   * Messages about the commands that are skipped, and about the commands that cannot be simulated. Each message has a
+   * remedy after a colon.
    */
   readonly skipped: string[];
   readonly problems: string[];
 }
 
-/** What a command inherits. */
+/** The shell's state that a command inherits. */
 export interface Shell {
   readonly plan: StartPlan;
   folder: string;
   readonly env: Record<string, string>;
   readonly envFiles: readonly string[];
-  /** Those of `envFiles` whose loader expands variables. */
+  /** The members of `envFiles` whose loader expands variables. */
   readonly expandedFiles: readonly string[];
   /** The scripts that have led to the command. */
   readonly callers: readonly string[];
 }
 
-/** Adds a command to the plan. `words` follow its name. */
+/** Adds a command to the plan. `words` are its arguments. */
 export type Follow = (shell: Shell, words: string[], name: string) => void;
 
 class NotFollowed extends Error {}
@@ -85,7 +88,7 @@ export function refuse(what: string, advice = startAdvice): never {
   throw new NotFollowed(`${what}: ${advice}`);
 }
 
-/** Notes the refusal of `follow` in the plan, so that the rest of the script is still read. */
+/** Calls `follow`, and records a refusal as a problem of the plan, so that the rest of the script is still read. */
 export function collectProblem({ problems }: StartPlan, follow: () => void): void {
   try {
     follow();
@@ -129,7 +132,7 @@ export function takeValues(words: string[], names: string): string[] {
   return values;
 }
 
-/** Removes the options before the first other word, and gives them. Those named in `valued` have a value. */
+/** Removes the options before the first other word, and returns them. The options named in `valued` take a value. */
 export function takeLeading(words: string[], valued = ''): string[] {
   const options: string[] = [];
   while (words[0]?.startsWith('-')) options.push(...words.splice(0, valued.split(' ').includes(words[0]) ? 2 : 1));

@@ -23,20 +23,23 @@ function isRefusal(message: RoundCommitMessage): boolean {
   );
 }
 
-/** Whether a message from `from` can teach a member nothing, now or later, that it may not hear anyhow. */
+/** Whether a message from `from` can never teach a member anything that it could not learn at any time anyway. */
 function teachesNothing({ term, votedFor }: RoundCommitState, from: NodeId, message: RoundCommitMessage): boolean {
   if (isRefusal(message)) return true;
-  // Members ask where others stand, and are told, in any term.
+  // Members ask for and report their standing in any term.
   if (message.kind === 'StandingRequested' || message.kind === 'StandingTold') return false;
-  // Terms only grow, and no member votes twice in one.
-  const isVotedAway =
+  // Terms only grow, and no member votes twice in one term.
+  const hasVotedForAnother =
     message.kind === 'VoteRequested' && message.term === term && votedFor !== null && votedFor !== from;
-  return message.term < term || isVotedAway;
+  return message.term < term || hasVotedForAnother;
 }
 
 export class LeftOut {
   readonly #parts: Parts;
-  /** By place of a member: its seats so far, and the inputs by which it would have heard what was left out. */
+  /**
+   * For each member: the *seats* (numbered states) that it has reached, and the inputs of the messages that were left
+   * out.
+   */
   readonly #seats: readonly Set<number>[];
   readonly #inputs: readonly Set<number>[];
 
@@ -46,7 +49,10 @@ export class LeftOut {
     this.#inputs = parts.members.map(() => new Set());
   }
 
-  /** Whether a message on its way to a seat is left out. */
+  /**
+   * Whether a message to a member in this seat is left out. A message that is left out is tried on all seats of that
+   * member.
+   */
   has(seat: number, from: number, message: number): boolean {
     const { state } = this.#parts.seat(seat);
     if (!teachesNothing(state, this.#parts.members[from]!, this.#parts.message(message))) return false;
@@ -54,24 +60,27 @@ export class LeftOut {
     const input = this.#parts.hearing(from, message);
     if (!this.#inputs[place]!.has(input)) {
       this.#inputs[place]!.add(input);
-      for (const one of this.#seats[place]!) this.#tryInput(one, input);
+      for (const reachedSeat of this.#seats[place]!) this.#tryInput(reachedSeat, input);
     }
     return true;
   }
 
-  /** Registers a member's seat. */
+  /** Registers a seat that a member has reached, and tries all messages on it that were left out. */
   see(place: number, seat: number): void {
     if (this.#seats[place]!.has(seat)) return;
     this.#seats[place]!.add(seat);
     for (const input of this.#inputs[place]!) this.#tryInput(seat, input);
   }
 
-  /** The number of a refusal that tells of a term, and of lives that have lost their memory. */
+  /** The number of a refusal that reports a term, and the incarnations that have lost their memory. */
   refusalIn(term: number, crashVector: CrashVector): number {
     return this.#parts.numberMessage({ kind: 'VoteAnswered', term, granted: false, crashVector });
   }
 
-  /** By which a follower tells the leader in this seat that it lacks an entry: one for each that it may lack. */
+  /**
+   * The refusals by which a follower tells the leader in this seat that it lacks an entry, one for each entry that it
+   * may lack.
+   */
   requestsTo(seat: number): readonly number[] {
     const { state } = this.#parts.seat(seat);
     if (state.standing !== 'leader') return [];
@@ -88,33 +97,37 @@ export class LeftOut {
     );
   }
 
-  /** What a member makes of a message if that teaches it a later term and lives that lost their memory, or nothing. */
-  #expected(seat: number, from: number, message: TermMessage): Pick<NumberedReaction, 'seat' | 'recorded'> {
+  /**
+   * The reaction of a member that learns nothing from a message except a later term and incarnations that lost their
+   * memory.
+   */
+  #expectedReaction(seat: number, from: number, message: TermMessage): Pick<NumberedReaction, 'seat' | 'recorded'> {
     const { term, crashVector } = this.#parts.seat(seat).state;
-    const told = 'crashVector' in message ? message.crashVector : crashVector;
-    const isNews = message.term > term || told.some((life, place) => life > crashVector[place]!);
-    // What comes from a former life is not heard at all.
-    if (!isNews || told[from]! < crashVector[from]!) return { seat, recorded: -1 };
-    const learned = crashVector.map((life, place) => Math.max(life, told[place]!));
+    const reportedVector = 'crashVector' in message ? message.crashVector : crashVector;
+    const isNews = message.term > term || reportedVector.some((life, place) => life > crashVector[place]!);
+    // A message from an earlier incarnation of its sender is ignored.
+    if (!isNews || reportedVector[from]! < crashVector[from]!) return { seat, recorded: -1 };
+    const learned = crashVector.map((life, place) => Math.max(life, reportedVector[place]!));
     return this.#parts.react(seat, this.#parts.hearing(from, this.refusalIn(Math.max(term, message.term), learned)));
   }
 
-  /** Fails where a message that is left out would lead to more than is taken into account. */
+  /** Asserts that a message that is left out causes nothing beyond the expected reaction. */
   #tryInput(seat: number, input: number): void {
     const parts = this.#parts;
     const { from, message } = parts.heardBy(input);
     const { state } = parts.seat(seat);
     if (!('term' in message) || !teachesNothing(state, parts.members[from]!, message)) return;
-    const found = parts.react(seat, input);
-    const expected = this.#expected(seat, from, message);
+    const reaction = parts.react(seat, input);
+    const expected = this.#expectedReaction(seat, from, message);
     const repeated = this.requestsTo(expected.seat).flatMap(
       (request) => parts.react(expected.seat, parts.hearing(from, request)).sent,
     );
-    const isSaid = (sent: number) => isRefusal(parts.message(sent)) || repeated.some((one) => one.message === sent);
+    const isAccountedFor = (sent: number) =>
+      isRefusal(parts.message(sent)) || repeated.some((resent) => resent.message === sent);
     assert(
-      found.seat === expected.seat &&
-        found.recorded === expected.recorded &&
-        found.sent.every((one) => isSaid(one.message)),
+      reaction.seat === expected.seat &&
+        reaction.recorded === expected.recorded &&
+        reaction.sent.every((answer) => isAccountedFor(answer.message)),
       () =>
         `${state.self} in term ${state.term} makes more of ${message.kind} of term ${message.term} than can be left out`,
     );

@@ -35,9 +35,9 @@ import type { RaftCommand } from '../../../../protocols/raft/member.ts';
 
 export interface Seat {
   readonly state: RoundCommitState;
-  /** What is on its disk for good. */
+  /** The records that are durable on the member's disk. */
   readonly records: ValueMap;
-  /** Saves that are not acknowledged, oldest first. */
+  /** The saves that the disk has not acknowledged, oldest first. */
   readonly pending: readonly SaveCommand[];
   readonly dead: boolean;
 }
@@ -79,7 +79,7 @@ export function applySeatSave(records: ValueMap, { key, value }: SaveCommand): V
   return value === null ? removeKey(records, key) : { ...records, [key]: value };
 }
 
-/** Gives a seat something that the protocol makes an outcome of. */
+/** Applies one of the protocol's transitions to a seat, and then confirms every entry that awaits verification. */
 export function decide(
   seat: Seat,
   input: (state: RoundCommitState) => CommitteeOutcome,
@@ -87,13 +87,13 @@ export function decide(
 ): Reaction {
   const commands: RaftCommand[] = [];
   let { state } = seat;
-  const take = (next: (before: RoundCommitState) => CommitteeOutcome) => {
+  const applyTransition = (next: (before: RoundCommitState) => CommitteeOutcome) => {
     const outcome = next(state);
     const planted = options.plant?.(outcome, state) ?? outcome;
     commands.push(...planted.commands);
     state = planted.state;
   };
-  take(input);
+  applyTransition(input);
   for (
     let entry = nextEntryToVerify(state);
     entry !== undefined && entry.evidence?.kind === 'model';
@@ -101,15 +101,15 @@ export function decide(
   ) {
     const { index, term, evidence } = entry;
     const { model } = evidence;
-    take((before) => confirmEntry(before, index, term, model));
+    applyTransition((before) => confirmEntry(before, index, term, model));
   }
   return {
-    seat: { ...seat, state, pending: [...seat.pending, ...commands.filter((one) => one.type === 'save')] },
+    seat: { ...seat, state, pending: [...seat.pending, ...commands.filter((command) => command.type === 'save')] },
     sent: commands
-      .filter((one) => one.type === 'send')
+      .filter((command) => command.type === 'send')
       .map(({ to, message }) => ({ to, message: message as unknown as RoundCommitMessage })),
-    recorded: commands.filter((one) => one.type === 'record').map(({ kind, data }) => ({ kind, data })),
-    rejected: commands.filter((one) => one.type === 'reject'),
+    recorded: commands.filter((command) => command.type === 'record').map(({ kind, data }) => ({ kind, data })),
+    rejected: commands.filter((command) => command.type === 'reject'),
   };
 }
 
@@ -133,7 +133,7 @@ export function refuseSave(seat: Seat, options: SeatOptions): Reaction {
   return decide({ ...seat, pending }, (state) => takeSaveFailed(state, save.key, save.ticket), options);
 }
 
-/** Asks the disk again for what it refused. */
+/** Repeats the saves that the disk refused. */
 export function tryAgain(seat: Seat, options: SeatOptions): Reaction {
   return decide(seat, saveAgain, options);
 }
@@ -159,30 +159,35 @@ export function proposeTo(seat: Seat, decree: LogCommand, options: SeatOptions):
   return decide(seat, (state) => proposeLogCommand(state, decree, null, model), options);
 }
 
-/** A crash that keeps the first `kept` of the saves under way, or, below 0, nothing that ever was on the disk. */
+/**
+ * A crash after which the disk has the first `kept` of the pending saves. If `kept` is negative, the disk loses
+ * everything.
+ */
 export function crash(seat: Seat, kept: number): Seat {
   if (kept < 0) return { ...seat, records: {}, pending: [], dead: true };
   const records = seat.pending.slice(0, kept).reduce<ValueMap>(applySeatSave, seat.records);
   return { ...seat, records, pending: [], dead: true };
 }
 
-/** Begins the next life with what is on the disk; a returning member asks where all stand at once. */
+/** Begins the next incarnation from the disk. A returning member at once asks all members for their standing. */
 export function restart(seat: Seat, options: SeatOptions, damaged: readonly string[] = [], nowUs = 0): Reaction {
   const { self, life, membership } = seat.state;
   const first = firstMember(self, foundersOf(seat.state), life + 1);
-  // The application repeats its wish for members in each life.
-  const risen = { ...seat, state: membership === undefined ? first : { ...first, membership }, dead: false };
-  const restored = decide(risen, (state) => restoreMember(state, seat.records, damaged, options, nowUs), options);
+  // The application requests its desired membership again in each incarnation.
+  const restarted = { ...seat, state: membership === undefined ? first : { ...first, membership }, dead: false };
+  const restored = decide(restarted, (state) => restoreMember(state, seat.records, damaged, options, nowUs), options);
   const asked = decide(restored.seat, (state) => askStandings(state), options);
   return { ...asked, sent: [...restored.sent, ...asked.sent], recorded: [...restored.recorded, ...asked.recorded] };
 }
 
 /**
- * A member's state without what makes no difference. Its life is told from those lives alone in which
- * it had lost its memory, so it keeps the number of the last of these. The evidence of an entry that is
- * the model itself is sent again from the model that the member holds since it verified the entry. What
- * others store or say to be decided moves nothing up to where the member knows it to be decided. How long a
- * disk has been silent makes no difference where time stands still.
+ * Normalizes the parts of a member's state that cannot affect its behaviour:
+ *
+ * - `life` only needs to differ from the lives in which the member lost its memory, so it becomes the last such life.
+ * - Evidence that is the model itself is dropped from a verified entry, because the member resends the model that it
+ *   holds.
+ * - Indices that other members store or report as committed have no effect up to the member's own `commitIndex`.
+ * - How long the disk has been silent does not matter, because time stands still.
  */
 export function plainState(state: RoundCommitState): RoundCommitState {
   const { standing, commitIndex } = state;
@@ -193,7 +198,9 @@ export function plainState(state: RoundCommitState): RoundCommitState {
   const followers =
     standing === 'leader'
       ? state.followers
-      : state.followers.map((one) => (one.matchIndex <= commitIndex ? { ...one, matchIndex: 0 } : one));
+      : state.followers.map((follower) =>
+          follower.matchIndex <= commitIndex ? { ...follower, matchIndex: 0 } : follower,
+        );
   return {
     ...state,
     life,
@@ -205,11 +212,13 @@ export function plainState(state: RoundCommitState): RoundCommitState {
 }
 
 /**
- * The canonical form of a seat: equal for seats that behave alike for ever. Tickets are compared for
- * equality only, so they are renumbered; versions of the vote are compared with each other only, so
- * they count from the one on disk, and of that the older slot is never read again unless the newer one
- * is damaged, which is not explored; a follower only repeats the number of a frame in its answer; of
- * a dead member only the disk is left.
+ * The canonical form of a seat, which is equal for seats that always behave alike:
+ *
+ * - Tickets are only compared for equality, so they are renumbered.
+ * - Versions of the vote are only compared with each other, so they count from the version on disk.
+ * - The older slot of the vote is dropped. It is read only if the newer slot is damaged, which is not explored.
+ * - A follower's frame number is dropped, because the follower only repeats it in its answer.
+ * - Of a dead member, only the disk and the number of its life remain.
  */
 export function canonicalSeat({ state, records, pending, dead }: Seat): Value {
   const disk = canonicalDisk(records);
@@ -236,9 +245,9 @@ export function canonicalSeat({ state, records, pending, dead }: Seat): Value {
 
 function canonicalDisk(records: ValueMap): { records: ValueMap; sequence: number } {
   const vote = newestVote(records);
-  const others = Object.fromEntries(Object.entries(records).filter(([key]) => !isVoteKey(key)));
-  if (vote === undefined) return { records: others, sequence: 0 };
-  return { records: { ...others, vote: { ...vote, sequence: 0 } as unknown as Value }, sequence: vote.sequence };
+  const otherRecords = Object.fromEntries(Object.entries(records).filter(([key]) => !isVoteKey(key)));
+  if (vote === undefined) return { records: otherRecords, sequence: 0 };
+  return { records: { ...otherRecords, vote: { ...vote, sequence: 0 } as unknown as Value }, sequence: vote.sequence };
 }
 
 function recounted<S extends { key: string; value: Value }>(save: S, sequence: number): S {
