@@ -8,27 +8,27 @@ import { assert } from '../kernel/assert.ts';
 
 type Predecessors = readonly (readonly number[])[];
 
-/** Each index's rank in one order that keeps all predecessors before; a cycle fails an assertion. */
+/** Each index's position in a topological order. A cycle fails an assertion. */
 export function topologicalPositions(after: Predecessors): Int32Array {
   const positions = new Int32Array(after.length).fill(-1);
-  for (const [position, index] of sorted(after).entries()) positions[index] = position;
+  for (const [position, index] of sortTopologically(after).entries()) positions[index] = position;
   return positions;
 }
 
 /** Kahn's algorithm (1962) with a FIFO queue. */
-function sorted(after: Predecessors): readonly number[] {
+function sortTopologically(after: Predecessors): readonly number[] {
   const followers: number[][] = after.map(() => []);
-  const missing = new Int32Array(after.length);
+  const unplacedPredecessors = new Int32Array(after.length);
   for (const [index, predecessors] of after.entries()) {
     for (const predecessor of predecessors) followers[predecessor]!.push(index);
-    missing[index] = predecessors.length;
+    unplacedPredecessors[index] = predecessors.length;
   }
-  const order = [...missing.keys()].filter((index) => missing[index] === 0);
-  // The list grows while it is walked: a predecessor that is placed may make others ready.
+  const order = [...unplacedPredecessors.keys()].filter((index) => unplacedPredecessors[index] === 0);
+  // The list grows during the loop, because placing a predecessor may make its followers ready.
   for (let rank = 0; rank < order.length; rank += 1) {
     for (const follower of followers[order[rank]!]!) {
-      missing[follower] = missing[follower]! - 1;
-      if (missing[follower] === 0) order.push(follower);
+      unplacedPredecessors[follower] = unplacedPredecessors[follower]! - 1;
+      if (unplacedPredecessors[follower] === 0) order.push(follower);
     }
   }
   assert(order.length === after.length, 'an order of operations has no cycle');
@@ -36,14 +36,14 @@ function sorted(after: Predecessors): readonly number[] {
 }
 
 /**
- * The order among `members` alone, as predecessors by their rank in `members`. An operation that is
- * before another through some that are not members stays before it; what follows from other members of
- * the list is left out. Costs n · m / 8 bytes for n operations and m members.
+ * Restricts an order to `members`, and gives their direct predecessors by rank in `members`. If one member precedes
+ * another through non-members, it still precedes it. Relations that follow by transitivity among members are left out.
+ * It needs n · m / 8 bytes for n operations and m members.
  */
 export function orderWithin(after: Predecessors, members: readonly number[], positions: Int32Array): Predecessors {
   const byPosition = [...positions.keys()].sort((a, b) => positions[a]! - positions[b]!);
   const rankOf = new Map(members.map((index, rank) => [index, rank]));
-  // Bits stand for members in topological order, so that a row read from its end meets the nearest first.
+  // The bits of a row represent the members in topological order, so that the nearest predecessors are at its end.
   const bits = byPosition.filter((index) => rankOf.has(index));
   const bitOf = new Map(bits.map((index, bit) => [index, bit]));
   const words = Math.ceil(bits.length / 32);
@@ -55,29 +55,31 @@ export function orderWithin(after: Predecessors, members: readonly number[], pos
       if (bit !== undefined) setBit(before[index]!, bit);
     }
   }
-  return members.map((index) => nearest(before[index]!, bits, before).map((predecessor) => rankOf.get(predecessor)!));
+  return members.map((index) =>
+    directPredecessors(before[index]!, bits, before).map((predecessor) => rankOf.get(predecessor)!),
+  );
 }
 
-/** The members of a row that are not before another member of it. */
-function nearest(row: Uint32Array, bits: readonly number[], before: readonly Uint32Array[]): number[] {
+/** The members of a row of predecessors that precede no other member of that row. */
+function directPredecessors(row: Uint32Array, bits: readonly number[], before: readonly Uint32Array[]): number[] {
   const covered = new Uint32Array(row.length);
-  const kept: number[] = [];
+  const direct: number[] = [];
   for (let bit = bits.length - 1; bit >= 0; bit -= 1) {
     if (!hasBit(row, bit) || hasBit(covered, bit)) continue;
-    kept.push(bits[bit]!);
+    direct.push(bits[bit]!);
     unite(covered, before[bits[bit]!]!);
   }
-  return kept;
+  return direct;
 }
 
-/** One order that keeps `after` and each of `orders`; indices in none of the orders are left out. */
+/** A total order that respects `after` and each of `orders`. Indices that are in none of `orders` are left out. */
 export function joinedOrder(after: Predecessors, orders: Predecessors): readonly number[] {
   const included = new Set(orders.flat());
   const joined = after.map((predecessors) => [...predecessors]);
   for (const order of orders) {
     for (const [rank, index] of order.entries()) if (rank > 0) joined[index]!.push(order[rank - 1]!);
   }
-  return sorted(joined).filter((index) => included.has(index));
+  return sortTopologically(joined).filter((index) => included.has(index));
 }
 
 function unite(into: Uint32Array, other: Uint32Array): void {

@@ -1,8 +1,8 @@
 /**
- * The module that a compute thread runs: it checks that the kernels can run and then computes tasks.
+ * The module that a compute thread runs. It checks that the kernels can run, and then computes tasks.
  *
- * The tasks are those of the built-in roles and of the role files that the scenario names. compute/threads is
- * the other side.
+ * It knows the tasks of the built-in roles and of the role files that the scenario names. compute/threads is the side
+ * of the main thread.
  */
 import { parentPort, workerData } from 'node:worker_threads';
 import { present } from '../kernel/assert.ts';
@@ -31,7 +31,7 @@ import { ThreadTasks } from './thread-tasks.ts';
 
 const port = present(parentPort, 'the port of a compute thread');
 const { roleFiles, roleNames, servesOneNode = false, line, servesSimulations, modules } = workerData as ThreadData;
-const tell = (message: FromThread): void => port.postMessage(message);
+const post = (message: FromThread): void => port.postMessage(message);
 // Standard output is for results, so what a user's task prints goes to standard error.
 if (roleFiles.length > 0) Object.assign(console, new console.Console(process.stderr));
 const sharedBytesMin = sharedBytesMinFor(servesSimulations);
@@ -42,36 +42,39 @@ const tasks = new ThreadTasks({ roleFiles, roleNames });
 let started: Promise<unknown> = startBackends(modules);
 started.catch(() => {}); // The first task reports the rejection; until then it must not count as unhandled.
 
-/** Answers one task. Its blobs are in a store of their own, which is dropped afterwards. */
+/** Answers one task. The task's blobs are in a separate store, which is dropped afterwards. */
 async function serve({ number, task: name, isBuiltIn, input, blobs, spare }: ToThread): Promise<FromThread> {
-  // The chain keeps the tasks in their order.
-  const found = started.then(() => tasks.find(name, isBuiltIn));
-  started = found;
+  // Chaining the promises keeps the tasks in their order.
+  const taskLookUp = started.then(() => tasks.find(name, isBuiltIn));
+  started = taskLookUp;
   let task;
   try {
-    task = await found;
+    task = await taskLookUp;
   } catch (error) {
     if (error instanceof BackendUnavailable) return { kind: 'unavailable', words: error.message };
     throw error;
   }
-  const given = new Map(blobs.map(([ref, bytes]) => [ref.blob, isBuiltIn === true ? bytes : guarded(bytes)]));
+  const inputBlobs = new Map(
+    blobs.map(([ref, bytes]) => [ref.blob, isBuiltIn === true ? bytes : copyForUserCode(bytes)]),
+  );
   const store = new BlobStore(sha256Node);
-  const made: NamedBlob[] = [];
+  const outputBlobs: NamedBlob[] = [];
   let hasDropped = false;
   const ownThread = { availableBytes: availableMemoryBytes, dropped: () => void (hasDropped = true) };
   const demand = (ref: BlobRef): Uint8Array | undefined =>
-    namesBlob(input, ref) ? demandBlob(line, ref, () => tell({ kind: 'wants', number, blob: ref.blob })) : undefined;
+    namesBlob(input, ref) ? demandBlob(line, ref, () => post({ kind: 'wants', number, blob: ref.blob })) : undefined;
   if (spare !== undefined) addSpare(spare);
   const answer = runTask(
     task,
     input,
     {
       sha256: sha256Node,
-      get: (ref) => present(given.get(ref.blob) ?? store.find(ref) ?? demand(ref), `the blob ${ref.blob.slice(0, 12)}`),
+      get: (ref) =>
+        present(inputBlobs.get(ref.blob) ?? store.find(ref) ?? demand(ref), `the blob ${ref.blob.slice(0, 12)}`),
       put: (bytes) => {
-        const kept = isSharedBlob(bytes) || isReusable(bytes) ? bytes : copyForThread(bytes, sharedBytesMin);
-        const ref = store.put(kept);
-        made.push([ref, kept]);
+        const storedBytes = isSharedBlob(bytes) || isReusable(bytes) ? bytes : copyForThread(bytes, sharedBytesMin);
+        const ref = store.put(storedBytes);
+        outputBlobs.push([ref, storedBytes]);
         return ref;
       },
     },
@@ -80,13 +83,19 @@ async function serve({ number, task: name, isBuiltIn, input, blobs, spare }: ToT
   dropSpares();
   if (hasDropped) {
     collectGarbage();
-    tell({ kind: 'dropped', number });
+    post({ kind: 'dropped', number });
   }
-  return { kind: 'answered', number, answer, blobs: made, reusable: made.findIndex(([, bytes]) => isReusable(bytes)) };
+  return {
+    kind: 'answered',
+    number,
+    answer,
+    blobs: outputBlobs,
+    reusable: outputBlobs.findIndex(([, bytes]) => isReusable(bytes)),
+  };
 }
 
-/** A user's code may change what it reads. It gets a copy of each blob that a live node would copy too. */
-function guarded(bytes: Uint8Array): Uint8Array {
+/** A user's code may change the bytes that it reads, so it gets a copy of each blob that a live node would copy too. */
+function copyForUserCode(bytes: Uint8Array): Uint8Array {
   if (roleFiles.length === 0 || !(bytes.buffer instanceof SharedArrayBuffer)) return bytes;
   return bytes.length < sharedBytesMinFor(false) ? new Uint8Array(bytes) : bytes;
 }
@@ -100,15 +109,15 @@ function namesBlob(input: Value, { blob }: BlobRef): boolean {
 port.on('message', (message: ToThread) => {
   serve(message).then(
     (answer) => {
-      const made = answer.kind === 'answered' ? answer.blobs : [];
-      port.postMessage(answer, buffersToMove(made));
-      const passed = [...message.blobs, ...made];
-      if (!collectSoonAfter(passed, servesSimulations)) garbage.count(passed);
+      const outputBlobs = answer.kind === 'answered' ? answer.blobs : [];
+      port.postMessage(answer, buffersToMove(outputBlobs));
+      const allBlobs = [...message.blobs, ...outputBlobs];
+      if (!collectSoonAfter(allBlobs, servesSimulations)) garbage.count(allBlobs);
     },
     (error: unknown) => {
       const thrown = error instanceof Error ? (error.stack ?? error.message) : String(error);
       const words = error instanceof UserMistake ? error.message : `the task ${message.task} threw: ${thrown}`;
-      tell({ kind: 'threw', number: message.number, words });
+      post({ kind: 'threw', number: message.number, words });
     },
   );
 });

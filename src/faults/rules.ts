@@ -1,10 +1,10 @@
 /**
- * Rules on frames: which active fault says what about one frame.
+ * Decides what the active faults do to one frame. Each link fault is a *rule*.
  *
- * A rule is pure: it sees the frame's identity and its keyed draws, and returns a verdict. All rules
- * are asked: delays add up, and of the other verdicts the strongest wins, of equals the first. So a
- * slow link that began long ago does not let frames through a gate. What a rule says of a frame
- * depends on no other rule, which keeps the hits of a weaker fault among those of a stronger one.
+ * A rule is pure: it sees the frame's identity and its keyed draws, and returns a verdict. All rules are asked. Delays
+ * add up, and of the other verdicts the strongest wins, or the first if several are equally strong. So a slow link that
+ * began long ago does not let frames through a gate. A rule's verdict depends on no other rule, so a weaker fault hits
+ * a subset of the frames that a stronger fault hits.
  */
 import { frameIdentityText, type Frame } from '../host/frames.ts';
 import { drawUniform, numberedKey, purposes } from '../kernel/draws.ts';
@@ -19,7 +19,7 @@ export interface FrameRule {
   readonly from: ReadonlySet<NodeId>;
   readonly to: ReadonlySet<NodeId>;
   readonly link: LinkFault;
-  /** Message kinds that it concerns; absent: all. */
+  /** The message kinds that the rule concerns; all kinds by default. */
   readonly messages?: readonly string[];
   /** For a rule about links: the first node of each node's machine. Frames within a machine cross no link. */
   readonly machineOf?: ReadonlyMap<NodeId, NodeId>;
@@ -40,32 +40,38 @@ function crossesLink({ machineOf }: FrameRule, { from, to }: Frame): boolean {
   return machineOf === undefined || machineOf.get(from) !== machineOf.get(to);
 }
 
-/** The rules that strike a carried frame itself. All others are about links, and strike the frames of its carrier. */
+/**
+ * The rules that apply to a carried frame itself. The remaining rules concern links, and apply to the frames of its
+ * carrier.
+ */
 export const messageRules = (rules: readonly FrameRule[]): FrameRule[] =>
   rules.filter(({ messages }) => messages !== undefined);
 
-/** Which chances of a link fault strike this frame; each has an index of its own. */
-function strike(rule: FrameRule, frame: Frame, index: number, chance: number | undefined): boolean {
+/** Draws whether one probability of a link fault hits this frame. Each kind of hit has its own `index`. */
+function drawHit(rule: FrameRule, frame: Frame, index: number, chance: number | undefined): boolean {
   if (chance === undefined) return false;
   return drawUniform(numberedKey(frame.drawKey, rule.word), purposes.rule, index) < chance;
 }
 
-/** The verdict of one rule, delays apart. Loss, bandwidth and reordering belong to the link and are asked there. */
+/**
+ * The verdict of one rule, without delays. Loss, bandwidth and reordering are properties of the link, and have their
+ * own functions below.
+ */
 export function verdictOf(rule: FrameRule, frame: Frame): FrameVerdict {
   if (!concerns(rule, frame)) return pass;
   const { link } = rule;
   if (link.hold === true) return { kind: 'hold' };
-  if (strike(rule, frame, 0, link.break)) return { kind: 'break' };
-  if (strike(rule, frame, 1, link.tamper)) return { kind: 'tamper' };
+  if (drawHit(rule, frame, 0, link.break)) return { kind: 'break' };
+  if (drawHit(rule, frame, 1, link.tamper)) return { kind: 'tamper' };
   if (frame.transport === 'stream') return pass; // a stream neither corrupts nor doubles
-  if (strike(rule, frame, 2, link.corrupt)) return { kind: 'corrupt' };
-  if (strike(rule, frame, 3, link.duplicate)) return { kind: 'duplicate' };
+  if (drawHit(rule, frame, 2, link.corrupt)) return { kind: 'corrupt' };
+  if (drawHit(rule, frame, 3, link.duplicate)) return { kind: 'duplicate' };
   return pass;
 }
 
 /** What all faults together say about one frame. */
 export interface Judgement {
-  /** Never `delay`: delays add up beside it. */
+  /** The verdict is never `delay`, because delays are summed in `delayUs`. */
   readonly verdict: FrameVerdict;
   /** The fault that gave the verdict; empty for a `pass` that no fault gave. */
   readonly fault: string;
@@ -78,7 +84,7 @@ export interface Judgement {
 /** Faults that name single frames, by frameIdentityText. */
 export type NamedFrames = ReadonlyMap<string, NamedFrame>;
 
-/** What a fault says about one frame; `delayUs` goes beside a verdict that lets it arrive. */
+/** A fault's verdict on one frame. `delayUs` may accompany a verdict that lets the frame arrive. */
 export interface NamedFrame {
   readonly fault: string;
   readonly verdict: FrameVerdict;
@@ -90,11 +96,11 @@ const unhindered: Judgement = { verdict: pass, fault: '', delayUs: 0, delayedBy:
 /** Verdicts from highest to lowest precedence. */
 const precedence: readonly FrameVerdict['kind'][] = ['hold', 'drop', 'break', 'tamper', 'corrupt', 'duplicate', 'pass'];
 
-/** Judges a frame: a fault that names it decides alone; else the strongest verdict of the rules wins. */
+/** Judges a frame. A fault that names the frame decides alone; otherwise the strongest verdict of the rules wins. */
 export function judgeFrame(rules: readonly FrameRule[], named: NamedFrames, frame: Frame): Judgement {
   if (named.size > 0) {
-    const found = named.get(frameIdentityText(frame));
-    if (found !== undefined) return judgementOfName(found);
+    const namedFrame = named.get(frameIdentityText(frame));
+    if (namedFrame !== undefined) return judgementOfName(namedFrame);
   }
   for (let index = 0; index < rules.length; index += 1) {
     if (concerns(rules[index]!, frame)) return judgementOfRules(rules, frame);
@@ -114,9 +120,9 @@ function judgementOfRules(rules: readonly FrameRule[], frame: Frame): Judgement 
   const delayedBy: string[] = [];
   for (let index = 0; index < rules.length; index += 1) {
     const rule = rules[index]!;
-    const one = verdictOf(rule, frame);
-    if (precedence.indexOf(one.kind) < precedence.indexOf(verdict.kind)) {
-      verdict = one;
+    const ruleVerdict = verdictOf(rule, frame);
+    if (precedence.indexOf(ruleVerdict.kind) < precedence.indexOf(verdict.kind)) {
+      verdict = ruleVerdict;
       fault = rule.fault;
     }
     if (rule.link.delayUs !== undefined && concerns(rule, frame)) {
@@ -127,7 +133,7 @@ function judgementOfRules(rules: readonly FrameRule[], frame: Frame): Judgement 
   return { verdict, fault, delayUs, delayedBy, named: false };
 }
 
-/** The strongest loss among base and rules; the frame's one loss draw is compared with it. */
+/** The highest probability of loss among `base` and the rules. The frame's single loss draw is compared with it. */
 export function lossOf(rules: readonly FrameRule[], frame: Frame, base: number): { loss: number; fault: string } {
   let loss = base;
   let fault = '';
@@ -151,9 +157,9 @@ export function bandwidthOf(
   let fault = '';
   for (let index = 0; index < rules.length; index += 1) {
     const rule = rules[index]!;
-    const narrow = rule.link.bandwidthBitsPerSecond;
-    if (narrow !== undefined && narrow < bitsPerSecond && concerns(rule, frame)) {
-      bitsPerSecond = narrow;
+    const ruleBandwidth = rule.link.bandwidthBitsPerSecond;
+    if (ruleBandwidth !== undefined && ruleBandwidth < bitsPerSecond && concerns(rule, frame)) {
+      bitsPerSecond = ruleBandwidth;
       fault = rule.fault;
     }
   }

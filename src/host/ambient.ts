@@ -1,17 +1,17 @@
 /**
- * The ambient globals: those that give an actor a time, a random number or facts about its machine.
+ * Lists the *ambient* globals, which would give an actor a time, a random number or facts about its machine.
  *
- * This file only lists them; host/tripwires wraps them. The list names what every engine has;
- * programs that run in Node add its modules (platform/tripwires). Not on it is what Node's own
- * console needs (process.nextTick, process.env), so that a role can be looked at while it runs.
+ * host/tripwires wraps each of them in a *tripwire*, which reports its use. The list has the globals of every engine,
+ * and programs that run in Node add Node's modules (platform/tripwires). The globals that Node's console needs
+ * (process.nextTick, process.env) are left out, so that a role can print while it runs.
  */
 
 /** One function or getter that no actor may use. */
 export interface AmbientApi {
-  /** The object that has it, itself or by its prototypes. */
+  /** The object that has the function or getter, itself or through its prototypes. */
   readonly owner: object;
   readonly name: string;
-  /** What a finding calls it. */
+  /** The name under which a finding reports it. */
   readonly api: string;
   /** Advice in the finding: why it is forbidden, and what to use instead. */
   readonly advice: string;
@@ -50,7 +50,7 @@ const exactMath = new Set([
   'clz32',
 ]);
 
-/** What a process says of itself and its machine. */
+/** The functions of `process` that report on the process and its machine. */
 const processMeters = [
   'cpuUsage',
   'threadCpuUsage',
@@ -62,7 +62,7 @@ const processMeters = [
 ];
 
 /** The names of `owner`'s own functions and getters. */
-function ownCalls(owner: object): string[] {
+function listFunctionsAndGetters(owner: object): string[] {
   return Object.entries(Object.getOwnPropertyDescriptors(owner))
     .filter(([name, { value, get }]) => name !== 'constructor' && (typeof value === 'function' || get !== undefined))
     .map(([name]) => name);
@@ -71,7 +71,7 @@ function ownCalls(owner: object): string[] {
 /** Tripwires on every function and getter of an object; none if the engine lacks the object. */
 function wiresOnAll(owner: unknown, title: string, advice: string): AmbientApi[] {
   if (owner === null || (typeof owner !== 'object' && typeof owner !== 'function')) return [];
-  return ownCalls(owner).map((name) => ({ owner, name, api: `${title}.${name}`, advice }));
+  return listFunctionsAndGetters(owner).map((name) => ({ owner, name, api: `${title}.${name}`, advice }));
 }
 
 /** Tripwires on the named functions or getters, anywhere in the prototype chain. */
@@ -80,29 +80,29 @@ function wiresOn(owner: unknown, title: string, names: readonly string[], advice
   return names.map((name) => ({ owner, name, api: title === '' ? name : `${title}.${name}`, advice }));
 }
 
-/** A global, or a part of one, by its path; undefined where the engine has none. */
+/** A global, or a part of a global, by its path; undefined if the engine lacks it. */
 function globalAt(...path: readonly string[]): unknown {
-  let found: unknown = globalThis;
+  let value: unknown = globalThis;
   for (const name of path) {
-    found = found === undefined || found === null ? undefined : Reflect.get(found as object, name);
+    value = value === undefined || value === null ? undefined : Reflect.get(value as object, name);
   }
-  return found;
+  return value;
 }
 
 /** Date methods that depend on the local time zone or locale. */
 function localDateMethods(): string[] {
   const exact = /UTC|ISO|JSON|GMT|Temporal|valueOf|^[gs]etTime$/u;
-  return ownCalls(Date.prototype).filter((name) => !exact.test(name));
+  return listFunctionsAndGetters(Date.prototype).filter((name) => !exact.test(name));
 }
 
 function intlWires(): AmbientApi[] {
   const intl = globalAt('Intl');
   if (typeof intl !== 'object' || intl === null) return [];
   return Object.getOwnPropertyNames(intl).flatMap((name) => {
-    const found: unknown = Reflect.get(intl, name);
-    if (typeof found !== 'function') return [];
+    const member: unknown = Reflect.get(intl, name);
+    if (typeof member !== 'function') return [];
     const wire: AmbientApi = { owner: intl, name, api: `Intl.${name}`, advice: placeAdvice };
-    return [wire, ...wiresOnAll(found.prototype, `Intl.${name}`, placeAdvice)];
+    return [wire, ...wiresOnAll(member.prototype, `Intl.${name}`, placeAdvice)];
   });
 }
 
@@ -122,7 +122,7 @@ function localeWires(): AmbientApi[] {
 /** All tripwires on globals except those on Date itself, which is constructed as well as called. */
 export function listAmbientApis(): AmbientApi[] {
   const mathematics = globalAt('Math') as object;
-  const inexact = ownCalls(mathematics).filter((name) => name !== 'random' && !exactMath.has(name));
+  const inexact = listFunctionsAndGetters(mathematics).filter((name) => name !== 'random' && !exactMath.has(name));
   return [
     ...wiresOn(Date, 'Date', ['now'], timeAdvice),
     ...wiresOn(Date.prototype, 'Date', localDateMethods(), placeAdvice),

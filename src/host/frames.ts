@@ -39,28 +39,28 @@ export interface Frame {
   readonly bytes: Uint8Array;
   /** For a signed kind: the sender's Ed25519 signature, 128 hexadecimal digits (authoring/protocols/signed-frames). */
   readonly signature?: string;
-  /** Message, blobs, envelope, and a signature if there is one. */
+  /** The size of the message, its blobs, the envelope, and any signature. */
   readonly sizeBytes: number;
   /** The part of `sizeBytes` that travels like a blob: the blobs that the message names, and `bulkBytes`. */
   readonly blobBytes: number;
   /** The length of `bytes`, if the message is larger than a frame and its kind allows that (large-messages.ts). */
   readonly bulkBytes?: number;
-  /** Set if values in the message look like references to blobs, and are the sender's data. */
+  /** Set if the message has values that look like references to blobs, but are ordinary data of the sender. */
   readonly isData?: boolean;
-  /** Whether it passes frames of its protocol that wait for their blobs (authoring/protocols/define). */
+  /** Whether the frame overtakes frames of its protocol that wait for their blobs (authoring/protocols/define). */
   readonly urgent: boolean;
-  /** Sequence number of the input whose step sent it, for causes. */
+  /** The sequence number of the input whose step sent the frame. */
   readonly cause: number;
   /**
    * In a simulator: the indexes of `from` and `to`, by which nodes, wires and connections are found; −1 for no node.
    */
   readonly sender?: number;
   readonly receiver?: number;
-  /** In a simulator: the sequence number of the record that sent it. */
+  /** In a simulator: the sequence number of the trace record that sent the frame. */
   number?: number;
   /**
-   * In a simulator: whether it has passed its receiver's checks when it was sent. A copy with another message says
-   * false.
+   * In a simulator: whether the frame already passed its receiver's checks when it was sent. It is false in a copy with
+   * another message.
    */
   readonly isChecked?: boolean;
   /**
@@ -83,7 +83,7 @@ export function frameIdentityText(
 
 const identityPattern = /^(\S+)#\d+>(\S+) (\S+)((?: [^\s=]+=\S+)*) \/\d+$/u;
 
-/** Parses a frame identity; undefined if the text is not one. */
+/** Parses a frame identity; undefined if the text is malformed. */
 export function readFrameIdentity(
   identity: string,
 ): { from: NodeId; to: NodeId; kind: string; keys: string } | undefined {
@@ -95,15 +95,18 @@ export function readFrameIdentity(
 
 /** The key that a message declares. */
 export interface DeclaredKey {
-  /** `round=5`; empty where its kind declares none. */
+  /** The key as text, such as `round=5`; empty if the message's kind declares no key. */
   readonly text: string;
-  /** The value of its only field where that is a count, or else a hash of all its fields, below 0. */
+  /**
+   * The key as a number. It is the value of the key's only field if that is a count, and otherwise a negative hash of
+   * all fields.
+   */
   readonly number: number;
 }
 
 const noKey: DeclaredKey = { text: '', number: 0 };
 const keyHash = new ShortHash();
-/** Counts of up to 15 digits stand for themselves. */
+/** Counts of up to 15 digits are used directly, without hashing. */
 const countMax = 999_999_999_999_999;
 const recentKeys = 256;
 
@@ -122,7 +125,7 @@ export class MessageType {
    * A cache of keys, indexed by the lowest bits of their numbers. Many nodes send the same round at about the same
    * time.
    */
-  readonly #recent: DeclaredKey[] = Array.from({ length: recentKeys }, () => noKey);
+  readonly #recentKeys: DeclaredKey[] = Array.from({ length: recentKeys }, () => noKey);
 
   constructor(definition: MessageDefinition, protocol: ProtocolDefinition) {
     this.definition = definition;
@@ -136,9 +139,9 @@ export class MessageType {
     const isCount =
       typeof soleField === 'number' && Number.isInteger(soleField) && soleField >= 0 && soleField <= countMax;
     const number = isCount ? soleField : this.#hashOf(message);
-    const recent = this.#recent[number & (recentKeys - 1)]!;
+    const recent = this.#recentKeys[number & (recentKeys - 1)]!;
     if (recent !== noKey && recent.number === number) return recent;
-    return (this.#recent[number & (recentKeys - 1)] = { text: declaredKey(this.definition, message), number });
+    return (this.#recentKeys[number & (recentKeys - 1)] = { text: declaredKey(this.definition, message), number });
   }
 
   #hashOf(message: Message): number {
@@ -158,7 +161,9 @@ export interface BlobBounds {
   readonly bytesMax: number;
 }
 
-/** A kind that states its largest blob may name this many of that size, as a checkpoint with its states does. */
+/**
+ * A kind that states its largest blob may refer to this many blobs of that size, as a checkpoint with its states does.
+ */
 const largestBlobsOfMessage = 8;
 
 /** The bytes that all blobs of one message may have together. A live node must hold them in memory at one time. */
@@ -189,7 +194,7 @@ export class Vocabulary {
     return vocabulary;
   }
 
-  /** Whether it checks a kind by this very definition. */
+  /** Whether the vocabulary has this very definition for its kind. */
   has(definition: MessageDefinition): boolean {
     return this.#messageTypes.get(definition.kind)?.definition === definition;
   }
@@ -225,13 +230,13 @@ export class Vocabulary {
     return this.#messageTypes.get(kind)?.definition.private;
   }
 
-  /** Whether a kind is refused in the clear. */
+  /** Whether a kind must be encrypted, and is refused otherwise. */
   isSealed(kind: string): boolean {
     return this.#messageTypes.get(kind)?.definition.sealed === true;
   }
 
   /**
-   * Whether a message passes those before it that wait for their blobs. It may come from outside, so it is checked
+   * Whether a message overtakes earlier messages that wait for their blobs. It may be untrusted, so it is validated
    * first.
    */
   isUrgent(message: Message): boolean {
@@ -290,27 +295,26 @@ export class Vocabulary {
   }
 }
 
-// A frame at its receiver: what its bytes say, and the event that the actor is given for it.
-//
-// `HostedNode.refusalOf` runs between the two. Until it accepts the frame, everything here is untrusted input.
+// A frame at its receiver: decoding its bytes, and making the actor's event. `HostedNode.refusalOf` runs between these
+// two steps. Until it accepts the frame, everything here is untrusted input.
 
 /** What a world knows of a frame that came in. `to` is the receiver itself, never taken from an envelope. */
 export type ReceivedFrame = Pick<Frame, 'from' | 'incarnation' | 'to' | 'message' | 'bytes' | 'signature' | 'isData'>;
 
-/** The message that bytes hold; undefined when they hold none: malformed, or no map with a kind. */
+/** Decodes a message. Returns undefined if the bytes are malformed, or are not a map with a kind. */
 export function decodeMessage(bytes: Uint8Array): Message | undefined {
   const value = decode(bytes);
   const isMap = typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Uint8Array);
   return isMap && 'kind' in value && typeof value.kind === 'string' ? (value as Message) : undefined;
 }
 
-/** The frame with its message decoded from its bytes. If corruption has left no message there, the old one stays. */
+/** The frame with its message decoded from its bytes. If the corrupted bytes hold no message, the old message stays. */
 export function readAgain(frame: Frame): Frame {
   const { plain: _, ...onWire } = frame;
   return { ...onWire, message: decodeMessage(frame.bytes) ?? frame.message, isChecked: false };
 }
 
-/** What the actor sees of a frame; with a signature it can show the frame to others. */
+/** The event that the actor gets for a frame. With `signed`, the actor can prove the frame to other nodes. */
 export function messageEvent(
   frame: Omit<ReceivedFrame, 'bytes'>,
   signed = 'signature' in frame ? proofOfFrame(frame) : undefined,
@@ -345,7 +349,7 @@ export function assertInline(value: Value, what: () => string): void {
 
 const utf8 = new TextEncoder();
 
-/** The bytes of a text; of a short one a bound, which is cheaper. */
+/** The size of a text in UTF-8. For a short text it returns an upper bound, which is cheaper. */
 function textBytesAtMost(text: string): number {
   const bound = text.length * bytesPerUnitMax;
   return bound <= limits.inlineValueBytesMax ? bound : utf8.encode(text).length;
@@ -366,20 +370,22 @@ function assertBytes(length: number, what: () => string): void {
 // signature follows from key and text alone (RFC 8032 §5.1.6), so that it is the same whenever it
 // is made. A frame that goes over a wire, into a checkpoint or into a journal has its signature read there.
 
-/** Signs a statement with the key of its sender: 128 hexadecimal digits. One function signs all that a node says. */
+/**
+ * Signs a statement with the key of its sender, and returns 128 hexadecimal digits. Each node has one such function.
+ */
 export type SignStatement = (statement: FrameStatement) => string;
 
-const late = ['signature'] as const;
+const lateFields = ['signature'] as const;
 
 /** Adds a signature to an object that no other code holds yet. */
 export function signLazily<Statement extends FrameStatement>(
   statement: Statement,
   sign: SignStatement,
 ): Statement & SignedFrame {
-  return addLate(statement, late, sign);
+  return addLate(statement, lateFields, sign);
 }
 
-/** Whether a frame is the very object that its sender's host has signed, so that its signature can only be right. */
+/** Whether a frame is the very object that its sender's host has signed, so that its signature needs no check. */
 export function isAsSigned(frame: ReceivedFrame): boolean {
   return makerOf(frame) !== undefined;
 }

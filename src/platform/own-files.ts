@@ -1,13 +1,13 @@
 /**
- * Keeps commands from destroying files that Orrery did not write. `writeResults` and the functions named `keep…` save
- * them as `PATH.before`, `PATH.before-2` and so on. `writeOwnFiles` refuses instead, so it is not for a command that
- * has replaced such files in any release.
+ * Keeps commands from destroying *foreign* files, which Orrery did not write. `writeResults` and the functions named
+ * `keep…` save such a file as `PATH.before`, `PATH.before-2` and so on. `writeOwnFiles` refuses instead, so it must not
+ * be used by a command that has replaced foreign files in any release.
  *
- * A result is recognised by its content, and not by a list of written files. So results of earlier releases are
- * recognised too, and so are those that came from another machine. All functions throw `FolderRefused`.
+ * A result is recognised by its content, and not by a list of written files. So results of earlier releases and from
+ * other machines are recognised too. All functions throw `FolderRefused`.
  *
- * Two commands ask more than the kind of a file: `orrery chain` whether it is of the same chain, and `orrery deploy`
- * whether the user has edited it.
+ * Two commands check more than the kind of a file: `orrery chain` checks that it belongs to the same chain, and `orrery
+ * deploy` that the user has not edited it.
  */
 import { closeSync, lstatSync, openSync, readFileSync, readSync, statSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
@@ -44,15 +44,15 @@ export function readHead(path: string, bytesMax: number): Buffer {
 
 /** Whether a path that exists has a regular file that is empty, or whose first `headBytes` pass `isOwnHead`. */
 export function isEmptyOrBeginsAs(path: string, isOwnHead: (head: Buffer) => boolean): boolean {
-  const found = orRefuse('write', path, () => statSync(path));
-  return found.isFile() && (found.size === 0 || isOwnHead(readHead(path, headBytes)));
+  const stats = orRefuse('write', path, () => statSync(path));
+  return stats.isFile() && (stats.size === 0 || isOwnHead(readHead(path, headBytes)));
 }
 
-/** Whether a path is free, or has a file of that kind. Empty files, pipes and devices have nothing to lose. */
+/** Whether a path is free, or has a file of that kind. Empty files, pipes and devices may be replaced too. */
 export function isReplaceable(path: string, kind: FileKind): boolean {
   return orRefuse('write', path, () => {
-    const found = statSync(path, { throwIfNoEntry: false });
-    if (found === undefined || found.isFIFO() || found.isCharacterDevice()) return true;
+    const stats = statSync(path, { throwIfNoEntry: false });
+    if (stats === undefined || stats.isFIFO() || stats.isCharacterDevice()) return true;
     return isEmptyOrBeginsAs(path, (head) => kind.head.test(head.toString('latin1')));
   });
 }
@@ -69,7 +69,7 @@ export interface OwnFile {
   readonly content: string | Uint8Array;
 }
 
-/** Writes each file whole, and returns the paths. Writes none if any of the paths has a foreign file. */
+/** Writes each file atomically, and returns the paths. It writes nothing if any of the paths has a foreign file. */
 export function writeOwnFiles(...files: readonly OwnFile[]): string[] {
   for (const { path, kind } of files) refuseForeignFile(path, kind);
   for (const { path, content } of files) replaceFile(path, content);
@@ -81,11 +81,13 @@ export type OnKept = (sentence: string) => void;
 
 /** Refuses a folder where a file is to be written. A long command calls this before its work. */
 export function refuseFolder(path: string): void {
-  const found = orRefuse('write', path, () => statSync(path, { throwIfNoEntry: false }));
-  if (found?.isDirectory() === true) throw new FolderRefused(`cannot write ${path}: it is a folder`, path);
+  const stats = orRefuse('write', path, () => statSync(path, { throwIfNoEntry: false }));
+  if (stats?.isDirectory() === true) throw new FolderRefused(`cannot write ${path}: it is a folder`, path);
 }
 
-/** Writes each file whole, and returns the paths. It keeps all foreign files before it replaces any. */
+/**
+ * Writes each file atomically, and returns the paths. It saves copies of all foreign files before it replaces any file.
+ */
 export function writeResults(files: readonly OwnFile[], onKept?: OnKept): string[] {
   for (const { path } of files) refuseFolder(path);
   for (const { path, kind, content } of files) {
@@ -98,10 +100,10 @@ export function writeResults(files: readonly OwnFile[], onKept?: OnKept): string
 /** Whether a path has a file with exactly this content. */
 export function hasContent(path: string, content: string | Uint8Array): boolean {
   return orRefuse('read', path, () => {
-    const found = statSync(path, { throwIfNoEntry: false });
+    const stats = statSync(path, { throwIfNoEntry: false });
     return (
-      found?.isFile() === true &&
-      found.size === Buffer.byteLength(content) &&
+      stats?.isFile() === true &&
+      stats.size === Buffer.byteLength(content) &&
       readFileSync(path).equals(Buffer.from(content))
     );
   });
@@ -112,49 +114,49 @@ export function keepEarlierContent(path: string, content: string | Uint8Array, o
   if (!hasContent(path, content)) keepFile(path, onKept);
 }
 
-/** A larger file is copied again, and not read into memory to find an equal copy. */
+/** A larger file is always copied again, because finding an equal copy would read it into memory. */
 const comparedBytesMax = 64 * 1_048_576;
 
-/** Copies a file that is about to be replaced, unless it is empty or has such a copy already. */
+/** Copies a file that is about to be replaced, unless it is empty or an equal copy exists. */
 export function keepFile(path: string, onKept?: OnKept): void {
   orRefuse('keep', path, () => {
-    const found = statSync(path, { throwIfNoEntry: false });
-    if (found?.isFile() !== true || found.size === 0) return;
-    // A link is no copy, and neither is the file that `path` links to.
+    const stats = statSync(path, { throwIfNoEntry: false });
+    if (stats?.isFile() !== true || stats.size === 0) return;
+    // A link does not count as a copy, and neither does the file that `path` links to.
     const isEqualCopy = (other: string): boolean => {
       const copy = lstatSync(other);
       return (
         copy.isFile() &&
-        copy.ino !== found.ino &&
-        found.size <= comparedBytesMax &&
+        copy.ino !== stats.ino &&
+        stats.size <= comparedBytesMax &&
         hasContent(other, readFileSync(path))
       );
     };
-    const kept = findKeptPath(path, isEqualCopy);
-    if (isFree(kept)) createCopy(path, kept);
-    onKept?.(describeKept(path, kept));
+    const keptPath = findKeptPath(path, isEqualCopy);
+    if (isFree(keptPath)) createCopy(path, keptPath);
+    onKept?.(describeKept(path, keptPath));
   });
 }
 
 /** Renames a folder that is about to be replaced. */
 export function keepFolder(path: string, onKept?: OnKept): void {
   orRefuse('keep', path, () => {
-    const kept = findKeptPath(resolve(path), () => false);
-    const sentence = describeKept(path, relative('.', kept));
-    publishDraft(resolve(path), kept);
+    const keptPath = findKeptPath(resolve(path), () => false);
+    const sentence = describeKept(path, relative('.', keptPath));
+    publishDraft(resolve(path), keptPath);
     onKept?.(sentence);
   });
 }
 
-/** The name of the file from which a kept copy was made. Any other name stays as it is. */
+/** The name of the file from which a kept copy was made. A name without the suffix is returned unchanged. */
 export const stripKeptSuffix = (name: string): string => name.replace(/\.before(?:-\d+)?$/u, '');
 
 const isFree = (path: string): boolean => lstatSync(path, { throwIfNoEntry: false }) === undefined;
-const describeKept = (path: string, kept: string): string => `The earlier content of ${path} is in ${kept}.`;
+const describeKept = (path: string, keptPath: string): string => `The earlier content of ${path} is in ${keptPath}.`;
 
 function findKeptPath(path: string, canReuse: (taken: string) => boolean): string {
   for (let number = 1; ; number += 1) {
-    const kept = number === 1 ? `${path}.before` : `${path}.before-${number}`;
-    if (isFree(kept) || canReuse(kept)) return kept;
+    const keptPath = number === 1 ? `${path}.before` : `${path}.before-${number}`;
+    if (isFree(keptPath) || canReuse(keptPath)) return keptPath;
   }
 }

@@ -14,7 +14,7 @@ import type { RunProgress } from './result.ts';
 
 /**
  * The real time for which the event loop runs before it yields. The watchdog needs a thread for each such slice. A
- * direct run computes its tasks within the slices, so it takes longer ones than a simulated run in order to need few.
+ * direct run computes its tasks within the slices, so it uses longer slices than a simulated run, to need few threads.
  */
 const sliceSecondsMax = 0.25;
 
@@ -57,7 +57,7 @@ export async function prepareDirectRun(
       return runner;
     },
     async execute(ports) {
-      const onProgress = (made: RunProgress): void => ports.onProgress({ ...made, isDirect: true });
+      const onProgress = (runProgress: RunProgress): void => ports.onProgress({ ...runProgress, isDirect: true });
       // The notes about time-outs that were raised for the network are dropped, because this world has no network.
       const changes = { onProgress, onCarrierNote: undefined, sliceSecondsMax, makeWorld, unjudgeable };
       const execution = await execute(scenario, registry, { ...ports, ...changes });
@@ -70,7 +70,8 @@ export async function prepareDirectRun(
 
 /**
  * Discards the findings about the expectations that `reasons` names, and marks those expectations as not judged. A
- * complete run gets a vacuous finding for each of them, so it can still fail by another expectation, but cannot pass.
+ * complete run gets a vacuous finding for each of these expectations. It can thus still fail by another expectation,
+ * but cannot pass.
  */
 function withoutJudging(execution: Execution, reasons: ReadonlyMap<string, string>): Execution {
   const { summary, evidence, complete, lastEvent: event = 0 } = execution;
@@ -82,7 +83,8 @@ function withoutJudging(execution: Execution, reasons: ReadonlyMap<string, strin
   const expectations = [
     ...evidence.expectations.filter(({ name }) => !reasons.has(name)),
     ...Array.from(reasons, ([name, because]) => {
-      const { kind = 'always', isRequired = false } = evidence.expectations.find((one) => one.name === name) ?? {};
+      const { kind = 'always', isRequired = false } =
+        evidence.expectations.find((expectation) => expectation.name === name) ?? {};
       return { kind, name, isRequired, isJudged: false, because };
     }),
   ];

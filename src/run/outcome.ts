@@ -128,7 +128,7 @@ export class OutcomeWatch {
   #openedRound: number | null = null;
   #finishedRound: number | null = null;
   #modelHash: string | null = null;
-  /** The node that has reported `#model`. */
+  /** The node that has reported `#modelHash`. */
   #reporter: NodeId = '';
   /** The latest version of each further model, by name. */
   readonly #furtherModels = new Map<string, { readonly round: number; readonly model: string }>();

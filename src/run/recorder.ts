@@ -1,7 +1,7 @@
 /**
- * The interface through which a run hands over its trace, observations and files while it goes on.
+ * The interface through which a run hands over its trace, observations and files while it is running.
  *
- * run/execute uses this interface only, so that it needs no file system and runs in a browser; run/folder.ts is the
+ * run/execute uses only this interface, so that it needs no file system and runs in a browser. run/folder.ts is the
  * recorder that writes a folder. All calls are synchronous and cheap.
  */
 import type { CheckpointFile } from '../authoring/protocols/results/checkpoints.ts';
@@ -27,9 +27,9 @@ export interface JournalEntry {
 
 /** The judge's TraceWriter, as recorders see it. */
 export interface TraceUnderWay {
-  /** What a file of one chain begins with. */
+  /** The first bytes of the file of one chain. */
   fileHead(chain: ChainName): Uint8Array;
-  /** The records after the last finished segment, as a segment; undefined if there are none. */
+  /** The records after the last finished segment, as a segment; undefined if no such record exists. */
   unfinished(chain: ChainName): TraceSegment | undefined;
 }
 
@@ -48,12 +48,13 @@ export interface RunRecorder {
   /** Keeps the model's safetensors bytes. */
   writeModel(bytes: Uint8Array): void;
   /**
-   * Keeps the newest checkpoint; one that `stays` is kept when the next one comes. Without this method none is made.
+   * Stores the newest checkpoint. The next checkpoint replaces it, unless it `stays`. Without this method a run makes
+   * no checkpoints.
    */
   writeCheckpoint?(checkpoint: CheckpointFile, stays: boolean): void;
-  /** Ends the recording; `hashes` are those of the finished TraceWriter, null where no trace was opened. */
+  /** Ends the recording. `hashes` come from the finished TraceWriter, and are null if no trace was opened. */
   finish(verdict: VerdictFile, hashes: TraceHashes | null): void;
-  /** Gives the run up and leaves nothing. Does nothing after `finish`. */
+  /** Discards everything that was recorded. It does nothing after `finish`. */
   abandon(): void;
 }
 

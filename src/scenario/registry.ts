@@ -1,10 +1,10 @@
 /**
- * Everything that roles bring with them, by name.
+ * The registry of everything that roles contribute to a scenario, by name.
  *
- * Roles and their protocols contribute sections, observation kinds, phrases, invariants, measures
- * and tasks; a scenario may name only what is registered here. A registry of the roles that a
- * scenario uses is that scenario's vocabulary. Nothing is registered by import: the caller passes
- * the roles.
+ * Roles and their protocols contribute sections, observation kinds, properties, measures and tasks. A scenario may name
+ * only what is registered here. A registry of just the roles that a scenario uses is that scenario's *vocabulary*. A
+ * user's own roles are called *own*, as opposed to built-in. Nothing is registered by import: the caller passes the
+ * roles.
  */
 
 import type { AdversaryDefinition, AttackFile } from '../authoring/actors/adversaries/define.ts';
@@ -37,21 +37,23 @@ import { withVersions } from './roles/role-versions.ts';
 
 export interface RegisteredProperty {
   readonly property: Property;
-  /** An invariant holds wherever its owner is in use; a phrase only where a scenario asks for it. */
+  /**
+   * An `invariant` is judged whenever its owner is in use, and a `phrase` only if a scenario names it under `expect`.
+   */
   readonly standing: 'invariant' | 'phrase';
-  /** The protocol or role that promises it. */
+  /** The protocol or role that defines the property. */
   readonly owner: string;
 }
 
 /** What a file under a scenario's key `properties` exports. */
 export interface PropertyFile {
-  /** As the scenario writes it. */
+  /** The path as the scenario writes it. */
   readonly path: string;
   readonly invariants: readonly Property[];
   readonly phrases: readonly Property[];
 }
 
-/** Between which values a counting field of an observation lies, once the sections are known. */
+/** The range of a counting field of an observation, such as the round, as the sections determine it. */
 export interface RecordBound {
   readonly field: string;
   readonly min: number;
@@ -59,7 +61,7 @@ export interface RecordBound {
 }
 
 export interface Registry {
-  /** The systems that were handed in, whether or not their roles are among `roles`. */
+  /** The systems that were passed in, whether or not their roles are among `roles`. */
   readonly systems: readonly SystemDefinition[];
   /** The adversaries that can wrap nodes. */
   readonly adversaries: ReadonlyMap<string, AdversaryDefinition>;
@@ -69,10 +71,10 @@ export interface Registry {
   readonly protocols: ReadonlyMap<string, ProtocolDefinition>;
   readonly sections: ReadonlyMap<string, SectionDefinition>;
   readonly properties: ReadonlyMap<string, RegisteredProperty>;
-  /** The files that brought some of `properties`; left out where the scenario names none. */
+  /** The files that define some of `properties`; left out if the scenario names no such file. */
   readonly propertyFiles?: readonly PropertyFile[];
   readonly measures: ReadonlyMap<string, Measure>;
-  /** Observation kinds, each with what it says. */
+  /** The observation kinds, each with its description. */
   readonly records: ReadonlyMap<string, string>;
   readonly tasks: ReadonlyMap<string, TaskDefinition>;
   /** Only for a scenario with `invite`. */
@@ -80,17 +82,16 @@ export interface Registry {
   /** Names of the roles that a scenario supplies. */
   readonly own: ReadonlySet<string>;
   /**
-   * By path, the modules that sections name. Only a decoded scenario says which they are, so `importModules` adds them
-   * later.
+   * The modules that sections name, by path. Only a decoded scenario lists them, so `importModules` adds them later.
    */
   readonly modules: Map<string, OwnModule>;
-  /** What counts rounds here; undefined where no role records them. */
+  /** How rounds are counted; undefined if no role records rounds. */
   readonly progress: ProgressDefinition | undefined;
-  /** By observation kind: a bound that the decoded sections set, if they do. */
+  /** By observation kind: a function that gives the bound that the decoded sections set, if any. */
   readonly recordBounds: ReadonlyMap<string, (sections: Readonly<Record<string, ValueMap>>) => RecordBound | undefined>;
 }
 
-/** Two different things under one name; `message` names both owners. */
+/** Two different definitions have the same name. `message` names both owners. */
 export class RegistryClash extends Error {
   static override readonly name = 'RegistryClash';
   override readonly name = 'RegistryClash';
@@ -120,9 +121,7 @@ export const builtInKeys: ReadonlySet<string> = new Set([
   'limits',
 ]);
 
-/**
- * Keys of every scenario that are younger than `builtInKeys`, so that users' roles may have sections of these names.
- */
+/** Built-in keys that were added after `builtInKeys`. Users' roles may already have sections of these names. */
 export type YoungerKey =
   | 'dataFolder'
   | 'programFolder'
@@ -144,7 +143,10 @@ export type YoungerKey =
   | 'workload'
   | 'finally';
 
-/** How a scenario writes a younger key: a section of that name goes first, and the key is then `built-in-NAME`. */
+/**
+ * The name under which a scenario writes a younger key. If a section has the same name, the key becomes
+ * `built-in-NAME`.
+ */
 export const youngerKey = (name: YoungerKey, { sections }: Pick<Registry, 'sections'>): string =>
   sections.has(name) ? builtInName(name) : name;
 
@@ -168,26 +170,34 @@ export function listSeedKeys(sections: ValueMap, registry: Pick<Registry, 'secti
   });
 }
 
-/** Whether `vary` applies to a run. The other runs stay alike, so that they can share what they compute. */
+/**
+ * Whether `vary` applies to the run with this seed. The runs with odd seeds stay alike, so that they can share computed
+ * results.
+ */
 export const isVaryingSeed = (seed: number): boolean => seed % 2 === 0;
 
 /** The key under which a scenario names the folder of its data. */
 export const dataFolderKey = (registry: Pick<Registry, 'sections'>): string => youngerKey('dataFolder', registry);
 
 /**
- * What a scenario file says but for the paths in it, which differ between machines. The edition is spelled `draws`,
- * and the first edition is left out, so that a live network keeps its id when that line is added or respelled.
+ * A scenario's values without its paths, which differ between machines. The edition is spelled `draws`, and the first
+ * edition is left out, so that a live network keeps its id when that line is added or respelled.
  */
 export function wordsWithoutPaths(words: ValueMap, registry: Pick<Registry, 'sections'>): ValueMap {
-  const { roles: _, [dataFolderKey(registry)]: __, [youngerKey('programFolder', registry)]: ___, ...others } = words;
+  const {
+    roles: _,
+    [dataFolderKey(registry)]: __,
+    [youngerKey('programFolder', registry)]: ___,
+    ...withoutPaths
+  } = words;
   const [key, storedKey] = editionKeys(registry);
-  const { [key]: named, [storedKey]: stored, ...withoutEdition } = others;
-  const edition = named ?? stored ?? firstEdition;
+  const { [key]: writtenEdition, [storedKey]: storedEdition, ...withoutEdition } = withoutPaths;
+  const edition = writtenEdition ?? storedEdition ?? firstEdition;
   return edition === firstEdition ? withoutEdition : { ...withoutEdition, [storedKey]: edition };
 }
 
-/** A map that refuses a second thing under a name that is taken. */
-class Shelf<T> {
+/** A map that refuses a second definition under a name that is taken. */
+class UniqueNames<T> {
   readonly #things = new Map<string, { readonly thing: T; readonly identity: unknown; readonly owner: string }>();
   readonly #what: string;
 
@@ -195,7 +205,7 @@ class Shelf<T> {
     this.#what = what;
   }
 
-  /** Adds a thing; the same `identity` may come again, from another owner. */
+  /** Adds a definition. Another owner may add the same `identity` again. */
   add(name: string, thing: T, identity: unknown, owner: string): void {
     const taken = this.#things.get(name);
     if (taken !== undefined && taken.identity !== identity) {
@@ -214,17 +224,17 @@ class Shelf<T> {
   }
 }
 
-/** What a protocol and a role contribute alike. */
+/** The fields that both a protocol and a role can contribute. */
 type Contribution = Pick<RoleDefinition, 'name' | 'section' | 'records' | 'invariants' | 'phrases' | 'measures'>;
 
 /**
- * Joins the contributions of roles and of their protocols. Names of `own` roles, which a scenario supplies, go before
- * those of systems; what two of its own clash over is refused. Throws `RegistryClash`.
+ * Joins the contributions of roles and of their protocols. The names of `own` roles, which a scenario supplies, take
+ * precedence over the names of systems. Throws `RegistryClash` if two own roles clash.
  */
 export function createRegistry(systems: readonly SystemDefinition[], own: readonly RoleDefinition[] = []): Registry {
   const builtIn = systems.flatMap((system) => system.roles);
-  const first = own.filter((role) => !isVersion(role));
-  return withVersions(registryOf(systems, builtIn, first), own.filter(isVersion));
+  const firstVersions = own.filter((role) => !isVersion(role));
+  return withVersions(registryOf(systems, builtIn, firstVersions), own.filter(isVersion));
 }
 
 const isVersion = ({ versionFile }: RoleDefinition): boolean => versionFile !== undefined;
@@ -246,8 +256,8 @@ function partsOfUsers(systems: readonly SystemDefinition[], own: readonly RoleDe
   return ownParts;
 }
 
-/** A program may have had measures of these names before floods and calls brought theirs. */
-function addMeasuresOfWorlds(measures: Shelf<Measure>, roles: readonly RoleDefinition[]): void {
+/** Adds the measures of floods and calls, unless their names are taken. Users' roles may have had these names first. */
+function addMeasuresOfWorlds(measures: UniqueNames<Measure>, roles: readonly RoleDefinition[]): void {
   const hasOperations = roles.some((role) => (role.operations ?? role.hostedOperations) !== undefined);
   for (const measure of [honestService, ...(hasOperations ? callMeasures : [])]) {
     if (!measures.has(measure.name)) measures.add(measure.name, measure, measure, 'the world');
@@ -256,8 +266,8 @@ function addMeasuresOfWorlds(measures: Shelf<Measure>, roles: readonly RoleDefin
 
 /** Adds the optional observations and measures of protocols, as far as their names are still free. */
 function addOptionalNames(
-  records: Shelf<string>,
-  measures: Shelf<Measure>,
+  records: UniqueNames<string>,
+  measures: UniqueNames<Measure>,
   protocols: Iterable<ProtocolDefinition>,
 ): void {
   for (const protocol of protocols) {
@@ -275,16 +285,16 @@ function addOptionalNames(
   }
 }
 
-/** The `owner` of the expectations that stand for laws. */
+/** The `owner` of the placeholder properties for laws. */
 export const lawOwner = 'the laws';
 
 /**
- * Lets a scenario name laws under `expect`. A run replaces each of these by the law for its own scenario
- * (properties/laws.ts). A user may have had an expectation of such a name first, and then keeps it.
+ * Lets a scenario name laws under `expect`, by adding a placeholder for each law. A run replaces each placeholder by
+ * the law for its own scenario (properties/laws.ts). A user's property of the same name stays.
  */
-function addLaws(properties: Shelf<RegisteredProperty>, protocols: Iterable<ProtocolDefinition>): void {
+function addLaws(properties: UniqueNames<RegisteredProperty>, protocols: Iterable<ProtocolDefinition>): void {
   for (const { laws } of protocols) {
-    for (const name of laws?.names.filter((one) => !properties.has(one)) ?? []) {
+    for (const name of laws?.names.filter((lawName) => !properties.has(lawName)) ?? []) {
       const property: Property = { name, kind: 'always', watches: [], start: () => null, observe: () => irrelevant };
       properties.add(name, { property, standing: 'phrase', owner: lawOwner }, name, lawOwner);
     }
@@ -296,14 +306,14 @@ function registryOf(
   definitions: readonly RoleDefinition[],
   own: readonly RoleDefinition[],
 ): Registry {
-  const roles = new Shelf<RoleDefinition>('role');
-  const protocols = new Shelf<ProtocolDefinition>('protocol');
-  const sections = new Shelf<SectionDefinition>('section');
-  const properties = new Shelf<RegisteredProperty>('expectation');
-  const measures = new Shelf<Measure>('measure');
-  const records = new Shelf<string>('observation kind');
-  const tasks = new Shelf<TaskDefinition>('task');
-  const adversaries = new Shelf<AdversaryDefinition>('adversary');
+  const roles = new UniqueNames<RoleDefinition>('role');
+  const protocols = new UniqueNames<ProtocolDefinition>('protocol');
+  const sections = new UniqueNames<SectionDefinition>('section');
+  const properties = new UniqueNames<RegisteredProperty>('expectation');
+  const measures = new UniqueNames<Measure>('measure');
+  const records = new UniqueNames<string>('observation kind');
+  const tasks = new UniqueNames<TaskDefinition>('task');
+  const adversaries = new UniqueNames<AdversaryDefinition>('adversary');
   const ownParts = partsOfUsers(systems, own);
   const guarded = <Part extends object>(part: Part, guard: (part: Part) => Part): Part =>
     ownParts.has(part) ? guard(part) : part;
@@ -329,8 +339,8 @@ function registryOf(
       adversaries.add(adversary.name, guarded(adversary, ownAdversary), adversary, `role ${role.name}`);
     }
     for (const task of role.tasks) tasks.add(task.name, guarded(task, ownTask), task, `role ${role.name}`);
-    for (const [name, now] of role.goesBy?.tasks ?? []) {
-      const task = role.tasks.find((one) => one.name === now)!;
+    for (const [name, currentName] of role.goesBy?.tasks ?? []) {
+      const task = role.tasks.find((candidate) => candidate.name === currentName)!;
       tasks.add(taskNameOf(role.name, name), task, task, `role ${role.name}`);
     }
     for (const protocol of role.protocols) {
@@ -341,9 +351,11 @@ function registryOf(
   addOptionalNames(records, measures, protocols.inNameOrder().values());
   addMeasuresOfWorlds(measures, [...own, ...definitions]);
   addLaws(properties, protocols.inNameOrder().values());
-  // Systems may open their rounds alike, and close them differently.
-  const counting = systems.flatMap((system) => system.progress ?? []).filter(({ opened }) => records.has(opened));
-  const progress = counting.find(({ closed }) => records.has(closed)) ?? counting[0];
+  // Several systems may share the kind that opens a round, so prefer the system whose closing kind is registered too.
+  const progressDefinitions = systems
+    .flatMap((system) => system.progress ?? [])
+    .filter(({ opened }) => records.has(opened));
+  const progress = progressDefinitions.find(({ closed }) => records.has(closed)) ?? progressDefinitions[0];
   return {
     systems,
     adversaries: withAdapted(new Map([...collectAdversaries(systems), ...adversaries.inNameOrder()]), definitions),
@@ -362,7 +374,7 @@ function registryOf(
 }
 
 /**
- * Rounds are counted from 1 to the number that the section of the protocol names which records them; a
+ * The bounds of the round number. Rounds count from 1 to the number in the section of the protocol that records them. A
  * section without such a number sets no bound.
  */
 function roundBounds(
@@ -380,7 +392,10 @@ function roundBounds(
   return bounds;
 }
 
-/** `as: any` may choose an adversary that a role has adapted, although the system that defines it is not loaded. */
+/**
+ * Adds the adversaries that roles have adapted, so that `as: any` can choose them even if the system that defines them
+ * is not loaded.
+ */
 function withAdapted(defined: Registry['adversaries'], roles: readonly RoleDefinition[]): Registry['adversaries'] {
   const all = new Map(defined);
   for (const { name, adaptedAdversaries = [] } of roles) {
@@ -398,7 +413,7 @@ export function findAdversary(
   role: string,
   name: string,
 ): AdversaryDefinition | undefined {
-  return roles.get(role)?.adaptedAdversaries?.find((one) => one.name === name) ?? adversaries.get(name);
+  return roles.get(role)?.adaptedAdversaries?.find((adversary) => adversary.name === name) ?? adversaries.get(name);
 }
 
 /** The adversary that runs an attack file on the nodes of a role; undefined for a role that sends no updates. */
@@ -429,7 +444,9 @@ export const printedKindsIn = ({ roles, versions }: Registry): PrintedKinds[] =>
 export const isObservable = (registry: Registry, kind: string): boolean =>
   registry.records.has(kind) || printedKindsIn(registry).some((kinds) => kinds.has(kind));
 
-/** Messages by their kind; where roles of a scenario mean another one by it than built-in ones do, it is theirs. */
+/**
+ * The message definitions by kind. If a scenario's own role defines a built-in kind differently, its definition wins.
+ */
 export function messagesByKind({ roles, versions, own }: Registry): ReadonlyMap<string, MessageDefinition> {
   const ownLast = [...roles.values()].sort((a, b) => Number(own.has(a.name)) - Number(own.has(b.name)));
   const messages = [...(versions?.values() ?? []), ...ownLast].flatMap(({ protocols }) =>
@@ -439,8 +456,8 @@ export function messagesByKind({ roles, versions, own }: Registry): ReadonlyMap<
 }
 
 /**
- * What is known of the roles of a stored run. Role files that it names are not executed, as the run
- * may be untrusted, and a built-in role whose name one of them has is another role.
+ * The vocabulary of a stored run. The role files that the run names are not executed, because it may be untrusted. A
+ * built-in role with the same name as such a file's role is left out, because it is a different role.
  */
 export function vocabularyOfStored(registry: Registry, { nodes, roles }: StoredRoles): Registry {
   return vocabularyOf(
@@ -449,7 +466,7 @@ export function vocabularyOfStored(registry: Registry, { nodes, roles }: StoredR
   );
 }
 
-/** Roles as a trace's header names them: all, and those that came from files. */
+/** The roles in a trace's header: `nodes` has all roles, and `roles` lists the roles that came from files. */
 interface StoredRoles {
   readonly nodes: Readonly<Record<string, unknown>>;
   readonly roles: readonly string[];
@@ -461,7 +478,7 @@ export function amongRoles(role: RoleDefinition, present: ReadonlySet<string>): 
   if (onlyBeside === undefined || present.has(onlyBeside.role)) return role;
   return {
     ...role,
-    protocols: role.protocols.filter(({ name }) => !onlyBeside.protocols.some((one) => one.name === name)),
+    protocols: role.protocols.filter(({ name }) => !onlyBeside.protocols.some((protocol) => protocol.name === name)),
   };
 }
 
@@ -471,36 +488,36 @@ export function measuresUnder({ measures }: Registry, faults: readonly Fault[]):
   return [...measures.values()].filter(({ needsFault }) => needsFault === undefined || isInjected(needsFault));
 }
 
-/** The part of a registry that some roles bring: a scenario's vocabulary. */
+/** The part of a registry that the named roles contribute, which is a scenario's vocabulary. */
 export function vocabularyOf(registry: Registry, roleNames: Iterable<string>): Registry {
-  const wanted = new Set([...roleNames, ...(registry.stewardship?.roles ?? [])]);
-  const key = [...wanted].sort().join(' ');
-  let known = vocabularies.get(registry);
-  if (known === undefined) vocabularies.set(registry, (known = new Map()));
-  let vocabulary = known.get(key);
+  const wantedRoles = new Set([...roleNames, ...(registry.stewardship?.roles ?? [])]);
+  const key = [...wantedRoles].sort().join(' ');
+  let cache = vocabularies.get(registry);
+  if (cache === undefined) vocabularies.set(registry, (cache = new Map()));
+  let vocabulary = cache.get(key);
   if (vocabulary === undefined) {
     vocabulary = withRoles(registry, (roles) =>
-      roles.filter(({ name }) => wanted.has(name)).map((role) => amongRoles(role, wanted)),
+      roles.filter(({ name }) => wantedRoles.has(name)).map((role) => amongRoles(role, wantedRoles)),
     );
-    if (known.size < vocabulariesMax) known.set(key, vocabulary);
+    if (cache.size < vocabulariesMax) cache.set(key, vocabulary);
   }
   return vocabulary;
 }
 
-/** By registry and names of roles: every run of a hunt asks for the same ones. */
+/** A cache by registry and names of roles, because every run of a hunt asks for the same vocabulary. */
 const vocabularies = new WeakMap<Registry, Map<string, Registry>>();
 const vocabulariesMax = 64;
 
-/** A registry with other roles in place of its own, each as built in or as a scenario's as it was. */
+/** A registry with changed roles. Each role stays built-in or own, as it was. */
 export function withRoles(
   { systems, roles, versions, own, modules, stewardship, propertyFiles = [] }: Registry,
   change: (roles: readonly RoleDefinition[]) => readonly RoleDefinition[],
 ): Registry {
   const changed = change([...roles.values(), ...(versions?.values() ?? [])]);
-  const first = changed.filter((role) => !isVersion(role));
-  const builtIn = first.filter(({ name }) => !own.has(name));
-  const supplied = first.filter(({ name }) => own.has(name));
-  const registry = withVersions(registryOf(systems, builtIn, supplied), changed.filter(isVersion));
+  const firstVersions = changed.filter((role) => !isVersion(role));
+  const builtIn = firstVersions.filter(({ name }) => !own.has(name));
+  const ownRoles = firstVersions.filter(({ name }) => own.has(name));
+  const registry = withVersions(registryOf(systems, builtIn, ownRoles), changed.filter(isVersion));
   return withPropertyFiles({ ...registry, modules, ...(stewardship && { stewardship }) }, propertyFiles);
 }
 

@@ -1,17 +1,17 @@
 /**
- * The tables of results, beside those that pg-boss keeps for batches: their statements and version.
+ * The SQL statements and the version of the tables of results. pg-boss keeps the tables of batches.
  *
- * They are in a schema of their own, so that a database may serve other programs as well. The columns are defined only
- * here; results.ts and search-table.ts read and write the rows.
+ * The tables are in a schema of their own, so that the database may serve other programs as well. The columns are
+ * defined only here; results.ts and search-table.ts read and write the rows.
  */
 import { QueueRefused } from './address.ts';
 import type { QueueDatabase } from './database.ts';
 
-/** Schemas of the database: ours, and the one that pg-boss is told to use. */
+/** The database's schemas for Orrery's tables, and for the tables of pg-boss. */
 export const resultsSchema = 'orrery_hunt';
 export const batchesSchema = 'orrery_hunt_queue';
 
-/** The version of the tables below; a database with another one is refused. */
+/** The version of the tables below. A database with another version is refused. */
 export const tablesVersion = 1;
 
 /** An arbitrary advisory lock id that no other program uses; two processes must not create the tables concurrently. */
@@ -41,7 +41,7 @@ const statements = `
   COMMIT;
 `;
 
-/** Creates the tables if they are missing. Throws `QueueRefused` for those of another version. */
+/** Creates the tables if they are missing. Throws `QueueRefused` for tables of another version. */
 export async function prepareTables(database: QueueDatabase): Promise<void> {
   // A user without the privilege to create schemas can still use tables that another user created.
   const { rows } = await database.run(`SELECT to_regclass('${resultsSchema}.alarms') IS NOT NULL AS there`);
@@ -54,7 +54,8 @@ export async function prepareTables(database: QueueDatabase): Promise<void> {
 }
 
 /**
- * The tables of guided searches. They hold no lasting results, and other hunts ignore them, so the version is the same.
+ * The tables of guided searches. They hold no lasting results, and other hunts ignore them, so they need no new
+ * `tablesVersion`.
  */
 const searchStatements = `
   BEGIN;

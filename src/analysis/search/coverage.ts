@@ -24,7 +24,7 @@ export interface WatchedStep {
   /** The sequence number of the step that sent this step's message. */
   readonly cause: number | null;
   readonly sequence: number;
-  /** The hashes of the kinds of the step's messages, observations and other commands, each once. */
+  /** The distinct hashes of the kinds of the step's messages, observations and other commands. */
   readonly effects: number[];
   /** One hash of the kinds of the step's observations, or 0 if it made none. */
   observed: number;
@@ -59,7 +59,7 @@ export interface MetHazard {
 
 /** Follows the states of all nodes through a run, and reports the situations of each step to `meet`. */
 export class CoverageTracker {
-  /** The rarest hazard that the current run has met, among those that name the holders of their data. */
+  /** Of the hazards that name the holders of their data, the rarest that the current run has met. */
   rarestHazard: MetHazard | undefined;
   readonly #meet: Meet;
   readonly #archive: Pick<Archive, 'find' | 'isSurelyMet'>;
@@ -84,9 +84,9 @@ export class CoverageTracker {
   ) {
     this.#meet = meet;
     this.#archive = archive;
-    const all = new Set([...nodesByRole.values()].flat());
+    const allNodes = new Set([...nodesByRole.values()].flat());
     for (const [name, ids] of nodesByRole) {
-      const role = new AbstractState(name, ids, all, (row) => conditionOf(ids[row]!));
+      const role = new AbstractState(name, ids, allNodes, (row) => conditionOf(ids[row]!));
       this.#roles.push(role);
       for (const [row, id] of ids.entries()) this.#positions.set(id, { index: this.#positions.size, role, row });
     }
@@ -139,7 +139,10 @@ export class CoverageTracker {
     return hash;
   }
 
-  /** Skips a situation that this run has surely met. Facts are never skipped: each rare one extends the run. */
+  /**
+   * Records a situation, unless this run has surely met it. Facts are always recorded, because each rare fact extends
+   * the run.
+   */
   #meetUnlessMet(family: number, hash: number): void {
     if (!this.#archive.isSurelyMet(family, hash)) this.#meet(family, hash);
   }
@@ -163,7 +166,10 @@ export class CoverageTracker {
     this.rarestHazard = { hazard, holders: holders.map((row) => position.role.ids[row]!), step };
   }
 
-  /** What a node and its peers are doing. The latest timer tells a leader from a follower where no field does. */
+  /**
+   * Hashes what a node and its peers are doing. The latest timer distinguishes a leader from a follower if no field
+   * does.
+   */
   #hashOfPhases({ role, row, index }: NodePosition): number {
     let hash = 0;
     for (const other of role.rows) {
@@ -180,7 +186,7 @@ export class CoverageTracker {
 
   /** Adds an observation or a start to the history, and returns whether the history has changed. */
   #addToHistory({ index: node }: NodePosition, kind: number): boolean {
-    if (kind === 0 || this.#history.some((one) => one.kind === kind && one.node === node)) return false;
+    if (kind === 0 || this.#history.some((entry) => entry.kind === kind && entry.node === node)) return false;
     this.#history = [...this.#history.slice(1 - historyLength), { node, kind }];
     return true;
   }
@@ -213,7 +219,7 @@ export class CoverageTracker {
     return hash | 0;
   }
 
-  /** Compares a node that has changed with the others of its role. */
+  /** Compares a node that has changed with the other nodes of its role. */
   #compare({ role, row }: NodePosition, fields: readonly Field[], step: number): void {
     const changed: Column[] = refresh(role.conditions) ? [role.conditions] : [];
     for (const field of fields) {
@@ -250,10 +256,10 @@ export class CoverageTracker {
   #meetDifferences(role: AbstractState, row: number, other: number): void {
     role.findDifferences(row, other, this.#differences);
     const { hashes, swappedHashes, count } = this.#differences;
-    let whole = 0;
-    for (let index = 0; index < count; index += 1) whole = mixHash(whole, hashes[index]!);
-    if (this.#metDifferences.has(whole >> 1)) return;
-    this.#metDifferences.add(whole >> 1);
+    let listHash = 0;
+    for (let index = 0; index < count; index += 1) listHash = mixHash(listHash, hashes[index]!);
+    if (this.#metDifferences.has(listHash >> 1)) return;
+    this.#metDifferences.add(listHash >> 1);
 
     for (let a = 1; a < count; a += 1) {
       for (let b = 0; b < a; b += 1) {
@@ -286,7 +292,7 @@ export class CoverageTracker {
     };
   }
 
-  /** Goes on from a checkpoint, or from the start. */
+  /** Restores a checkpoint, or resets the tracker to the start of a run. */
   load(saved: SavedCoverage | undefined): void {
     this.#starts = saved === undefined ? Array.from(this.#positions, () => 0) : [...saved.starts];
     this.#timers = saved === undefined ? Array.from(this.#positions, () => 0) : [...saved.timers];
@@ -340,7 +346,7 @@ function changeOf({ index, hash }: Field, earlier: Readings, later: Readings): n
 
 function hashOfHistory(history: ObservationHistory): number {
   return history.reduce(
-    (hash, { node, kind }) => mixHash(hash, kind + history.findIndex((one) => one.node === node)),
+    (hash, { node, kind }) => mixHash(hash, kind + history.findIndex((entry) => entry.node === node)),
     0,
   );
 }

@@ -20,7 +20,7 @@ export interface Wanted {
   readonly role?: string;
   readonly node?: string;
   readonly kind?: string;
-  /** Only events after this one. */
+  /** Only events after the event with this number are searched. */
   readonly after: number;
   readonly limit: number;
   /** For a run with programs: their messages are searched as they are shown, decoded and masked. */
@@ -35,16 +35,16 @@ export interface FoundEvent {
 
 export interface FoundEvents {
   readonly found: readonly FoundEvent[];
-  /** The last event that was looked at; null when there are no more. */
+  /** The number of the last event that was searched; null if the search reached the end of the run. */
   readonly until: number | null;
 }
 
-/** How long one search may take before it answers with what it has, in ms. */
+/** How long one search may take, in ms, before it returns the matches so far. */
 const searchMs = 200;
 
 export function searchRun(events: EventReader, records: TraceRecords, wanted: Wanted): FoundEvents {
   const { after, limit } = wanted;
-  const text = plain(wanted.text);
+  const text = normalize(wanted.text);
   const isWanted = filterOf(events, wanted);
   const found: FoundEvent[] = [];
   const began = performance.now();
@@ -69,27 +69,27 @@ function filterOf(events: EventReader, { role, node, kind }: Wanted): (event: St
   return (event) => nodes.has(event.node) && (kind ?? event.kind) === event.kind;
 }
 
-const plain = (text: string): string => text.toLowerCase().replaceAll(/["\s]/gu, '').replaceAll('=', ':');
+const normalize = (text: string): string => text.toLowerCase().replaceAll(/["\s]/gu, '').replaceAll('=', ':');
 
-/** Characters around what was found. */
-const aroundMax = 60;
+/** The characters of context on each side of a match. */
+const contextLength = 60;
 
-/** What the message of a program carries, as text. */
+/** The payload of a program's message, as text. */
 function payloadsIn(value: Value, traffic: Traffic): string {
   if (isList(value)) return value.map((part) => (isRecord(part) ? payloadsIn(part, traffic) : '')).join('');
   if (!isRecord(value)) return '';
   return traffic.describeInFull(isRecord(value['message']) ? value['message'] : value) ?? '';
 }
 
-/** The text around the first place where it is found; undefined where it is not. */
+/** The text around the first match in a record; undefined without a match. */
 function excerptOf({ kind, value }: TraceRecord, text: string, traffic: Traffic | undefined): string | undefined {
-  // An input begins with clocks and dice, whose digits would be found everywhere.
-  const told = kind === 'input' && Array.isArray(value) ? (value as readonly Value[]).slice(3) : value;
-  const payloads = traffic === undefined ? '' : payloadsIn(told, traffic);
-  const whole = plain(payloads + valueToJson(traffic?.masker.maskValue(told) ?? told));
-  const at = whole.indexOf(text);
+  // Skip the clocks and dice at the start of an input, whose digits would match everywhere.
+  const searchedValue = kind === 'input' && Array.isArray(value) ? (value as readonly Value[]).slice(3) : value;
+  const payloads = traffic === undefined ? '' : payloadsIn(searchedValue, traffic);
+  const recordText = normalize(payloads + valueToJson(traffic?.masker.maskValue(searchedValue) ?? searchedValue));
+  const at = recordText.indexOf(text);
   if (at < 0) return undefined;
-  const from = Math.max(0, at - aroundMax);
-  const to = Math.min(whole.length, at + text.length + aroundMax);
-  return `${from === 0 ? '' : '…'}${whole.slice(from, to)}${to === whole.length ? '' : '…'}`;
+  const from = Math.max(0, at - contextLength);
+  const to = Math.min(recordText.length, at + text.length + contextLength);
+  return `${from === 0 ? '' : '…'}${recordText.slice(from, to)}${to === recordText.length ? '' : '…'}`;
 }

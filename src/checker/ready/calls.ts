@@ -18,19 +18,19 @@ export interface Call {
   /** The node that was called. After the call has ended, this is the node of its last attempt. */
   node: NodeId;
   readonly verb: Verb;
-  /** The tokens of its key and of its item, value or amount; empty where it has none. */
+  /** The tokens of the call's key, and of its item, value or amount. Each is empty if the call has no such argument. */
   readonly key: string;
   readonly value: string;
   /** The fact of the call's beginning, whose `words` are the operation with its arguments. */
   readonly called: Fact;
   readonly beginTick: Tick;
-  /** An `open` call has ended without telling whether it takes effect. */
+  /** An `open` call has ended without saying whether it takes effect. */
   status: 'pending' | 'acknowledged' | 'declined' | 'open';
-  /** 0 while it is pending. */
+  /** 0 while the call is pending. */
   endTick: Tick;
   /** The fact of the call's end, whose `words` are the result where that matters. */
   ended: Fact | null;
-  /** Why its first attempt with an unknown outcome failed, if it was retried after that. */
+  /** If an attempt had an unknown outcome and the call was retried: why the first such attempt failed. */
   retryReason?: string;
   /** For a write: the tick at which a read at each node first returned its value. */
   seenTicks?: Map<NodeId, Tick>;
@@ -43,7 +43,7 @@ export interface History {
   settledTick: Tick;
 }
 
-/** A violation: the call whose answer is wrong, and the calls that show it, the most important first. */
+/** A violation: the call whose answer is wrong, and the calls that prove this, the most important first. */
 export interface Anomaly {
   readonly because: string;
   readonly wrong: Call;
@@ -58,7 +58,7 @@ export const isFinal = (call: Call, { settledTick }: History): boolean =>
 export const isAcknowledgedBy = (call: Call, tick: Tick): boolean =>
   call.status === 'acknowledged' && call.endTick < tick;
 
-/** Whether a read may show a write. */
+/** Whether a read may return a write's value. */
 export const mayShow = (read: Call, write: Call): boolean =>
   write.status !== 'declined' && write.beginTick < read.endTick;
 
@@ -66,8 +66,9 @@ export const mayShow = (read: Call, write: Call): boolean =>
 export type WriteOrder = 'per-node' | 'real-time';
 
 /**
- * Whether a later write must win over an earlier one. Replicas without a common order may let either win, as an
- * observed-remove set or Lamport clocks do, unless the node of the later write had taken or shown the earlier one.
+ * Whether a later write must win over an earlier write. Replicas without a common order may let either win, as an
+ * observed-remove set or Lamport clocks do, unless the node of the later write had accepted or returned the earlier
+ * write.
  */
 export function supersedes(later: Call, earlier: Call, order: WriteOrder): boolean {
   if (!isAcknowledgedBy(earlier, later.beginTick)) return false;
@@ -76,8 +77,8 @@ export function supersedes(later: Call, earlier: Call, order: WriteOrder): boole
 }
 
 /**
- * Notes that the node of a read has seen a write. `writes` are those that could explain the read's result, and nothing
- * is noted unless there is exactly one.
+ * Records that the node of a read has seen a write. `writes` are the writes that could explain the read's result.
+ * Nothing is recorded unless there is exactly one.
  */
 export function noteSeen(read: Call, writes: readonly CallIndex[], { calls }: History): void {
   if (writes.length !== 1) return;

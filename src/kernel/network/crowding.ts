@@ -1,4 +1,4 @@
-/** Chooses the connection that gives up its place when a listener is full. */
+/** Chooses the connection to close when a listener is full. */
 
 /** The IPv4 /24 or the IPv6 /48 of an `addressPrefixOf`. Any other name is its own network. */
 export function subnetOf(address: string): string {
@@ -6,23 +6,24 @@ export function subnetOf(address: string): string {
 }
 
 /**
- * The oldest connection of the network that has the most; `all` are in order of age. Spared ones are chosen only if
- * there are no others. Refusing the newest instead would let the first caller that fills a listener lock out the rest.
+ * The oldest connection of the network that has the most connections. `all` must be in order of age. A spared
+ * connection is chosen only if all are spared. Refusing the newest connection instead would let the first caller that
+ * fills a listener lock out the rest.
  */
 export function mostCrowded<Waiting>(
   all: readonly Waiting[],
-  networkOfOne: (one: Waiting) => string,
-  isSpared: (one: Waiting) => boolean = () => false,
+  networkOf: (connection: Waiting) => string,
+  isSpared: (connection: Waiting) => boolean = () => false,
 ): Waiting | undefined {
-  const others = all.filter((one) => !isSpared(one));
-  const waiting = others.length > 0 ? others : all;
+  const unspared = all.filter((connection) => !isSpared(connection));
+  const candidates = unspared.length > 0 ? unspared : all;
   const counts = new Map<string, number>();
-  const networks = waiting.map(networkOfOne);
-  let most = 0;
+  const networks = candidates.map(networkOf);
+  let highestCount = 0;
   for (const network of networks) {
     const count = (counts.get(network) ?? 0) + 1;
     counts.set(network, count);
-    most = Math.max(most, count);
+    highestCount = Math.max(highestCount, count);
   }
-  return waiting[networks.findIndex((network) => counts.get(network) === most)];
+  return candidates[networks.findIndex((network) => counts.get(network) === highestCount)];
 }

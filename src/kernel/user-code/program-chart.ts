@@ -1,9 +1,12 @@
-/** All that hosts and tools know of a program (programs/role.ts) without loading it: its inputs, context and surroundings. */
+/**
+ * What hosts and tools need to know of a program's role (programs/role.ts) without loading it: its inputs, its context,
+ * and the settings of restarts and name look-ups.
+ */
 import type { ValueMap } from '../codec.ts';
 import type { Micros } from '../time.ts';
 
-/** The types of a program's inputs, in the terms of its author. */
-const happenings: Readonly<Record<string, string>> = {
+/** Describes each type of a program's input in terms that the program's author knows. */
+const inputDescriptions: Readonly<Record<string, string>> = {
   start: 'it started',
   restored: 'it started',
   leaving: 'it was told to stop',
@@ -26,16 +29,21 @@ const happenings: Readonly<Record<string, string>> = {
   Unreachable: 'a port was unreachable',
 };
 
-/** What happened to a program that was given an input of this type. Its one alarm serves timers and calls of `fs`. */
+/** Describes an input of this type to a program. A program has a single alarm for both timers and calls of `fs`. */
 export function describeProgramInput(type: string): string {
   if (isUnblockEvent(type)) return 'its blocked event loop went on';
-  return type.startsWith('xstate.after.') ? 'a timer or I/O was due' : (happenings[type] ?? type);
+  return type.startsWith('xstate.after.') ? 'a timer or I/O was due' : (inputDescriptions[type] ?? type);
 }
 
-/** Whether an input ends a time in which a program was busy, so that what it did meanwhile shows in this step. */
+/**
+ * Whether an input ends a period in which a program was blocked. What the program did meanwhile appears in this step.
+ */
 export const isUnblockEvent = (type: string): boolean => type.startsWith('xstate.after.unblock.');
 
-/** The summary of a program (programs/summary.ts), if this is the context of one. Its journal means nothing to others. */
+/**
+ * The summary in a program's context (programs/summary.ts), which tools show in place of its journal; undefined for
+ * other contexts.
+ */
 export function summaryIn(context: ValueMap): ValueMap | undefined {
   const { journal, processSummary } = context;
   return journal === undefined ? undefined : (processSummary as ValueMap | undefined);
@@ -43,7 +51,7 @@ export function summaryIn(context: ValueMap): ValueMap | undefined {
 
 export const hasExitedIn = (context: ValueMap): boolean => context['hasExited'] === true;
 
-/** A context that is cheap to compare: the journal grows with each input, so its digest stands for it. */
+/** A context that is cheap to compare. The journal grows with each input, so it is replaced by its digest. */
 export const withJournalDigest = (context: ValueMap): ValueMap => ({
   ...context,
   journal: (context['journal'] as ValueMap)['digest']!,
@@ -64,7 +72,7 @@ export interface RestartPolicy {
 /** What the fault `dns` does to look-ups. A program gets it as `dns` of `restored` and `dnsChanged`. */
 export type DnsFault = { readonly error?: 'EAI_AGAIN' | 'ENOTFOUND' | 'ETIMEOUT'; readonly delayUs?: Micros };
 
-/** The observation of a look-up that meets such a fault. */
+/** The kind of observation for a look-up that such a fault hits. */
 export const lookUpKind = 'program-lookup-disturbed';
 
 /** Well-known servers for which there is no stock node, with what a program can use under test. */
@@ -75,7 +83,7 @@ export const absentServers: readonly { name: string; pattern: RegExp; port: numb
   { name: 'Kafka', pattern: /kafka/iu, port: 9_092, instead: 'a table of PostgreSQL as the queue' },
 ];
 
-/** What to do without the server that the name of a role or host suggests; undefined for other names. */
+/** Advice for a role or host whose name suggests one of `absentServers`; undefined for other names. */
 export function adviseOnAbsentServer(name: string): string | undefined {
   const server = absentServers.find(({ pattern }) => pattern.test(name));
   const mock = 'write a program that answers the requests you need, and add it to `roles`';

@@ -1,6 +1,7 @@
 /**
- * A `Packed`: a vector or named tensors in the form that `training.compression` gives them. The bytes of a vector are
- * those of a built-in worker's update (ml/tasks/compressed-updates.ts). Without compression they are the plain numbers.
+ * Packs and unpacks a `Packed`, which is a vector or named tensors compressed by `training.compression`. A vector has
+ * the same bytes as a built-in worker's update (ml/tasks/compressed-updates.ts). Without compression the bytes are the
+ * plain numbers.
  */
 import type { Value } from '../../kernel/codec.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
@@ -20,7 +21,7 @@ type TensorList = Omit<TensorsRef, 'values'>;
 /** A `Packed`. It does not name its method, so that a sender cannot choose how much memory its receiver needs. */
 export type PackedRef = {
   readonly packedValues: BlobRef;
-  /** Present if it was made of `Tensors`, and absent for a `Vector`. */
+  /** Present if the value was packed from `Tensors`, and absent for a `Vector`. */
   readonly tensors?: TensorList;
 };
 
@@ -39,9 +40,9 @@ export function isPackedRef(value: unknown): value is PackedRef {
 }
 
 /**
- * The model whose weights are laid out like the packed numbers. Integers and the untrained tensors of the scenario's
- * model count as untrained in it, so they travel exactly: a rounded label would be wrong, and a variance could turn
- * negative.
+ * A model whose weights are laid out like the packed numbers. It marks integers and the untrained tensors of the
+ * scenario's model as untrained, so that they travel exactly. A rounded label would be wrong, and a rounded variance
+ * could turn negative.
  */
 function findLayout(model: Model, tensors: TensorList | undefined): Model {
   if (tensors === undefined) return model;
@@ -70,7 +71,10 @@ export function pack(
   return { packed: wrap(compressed.update), residual: compressed.residual ?? null };
 }
 
-/** The numbers of a `Packed`, which must not be changed; or else what is wrong with its bytes, which may be hostile. */
+/**
+ * The numbers of a `Packed`, which the caller must not change. If its bytes, which may be hostile, are invalid, it
+ * returns the reason.
+ */
 export function unpackOrFindFault(
   { model, compression }: PackedForm,
   { packedValues, tensors }: PackedRef,
@@ -90,7 +94,7 @@ export function unpack(form: PackedForm, packed: PackedRef, what: string, contex
   throw new TaskRefused(`${what} is malformed, or its sender has another training.compression: ${numbers}`);
 }
 
-/** Stores the numbers of a `Packed` as the `Vector` or `Tensors` that it stands for. Throws `TaskRefused`. */
+/** Stores the numbers of a `Packed` as the `Vector` or `Tensors` from which it was packed. Throws `TaskRefused`. */
 export function writeUnpacked(form: PackedForm, packed: PackedRef, context: TaskContext): BlobRef | TensorsRef {
   const values = writeVectors([unpack(form, packed, 'a Packed', context)], context);
   return packed.tensors === undefined ? values : { ...packed.tensors, values };

@@ -1,16 +1,22 @@
-/** What a site releases of a column: counts and moments in a first sum, and its histogram in a second. */
+/**
+ * Computes what a site releases of a column: counts and moments for a first sum over all sites, and a histogram for a
+ * second sum.
+ */
 import type { StatisticsColumn } from '../models/models.ts';
 import { binned, clamped, groupsOf, hasPersons, rowsWhere, type Group, type PersonalValues } from './groups.ts';
 import { deviationOf, meanOf, momentsOf, powerOfTwoBelow, type Moments } from './moments.ts';
 import type { BoundedTally } from './noise.ts';
 import { binCounts, emptyTally, type Tally } from './tallies.ts';
 
-/** The counts of a site's policy. */
+/** The minimum numbers of persons that a site's policy demands. */
 export type Minimums = { readonly personsMin: number; readonly groupMin: number };
 
 /** A site's values of one column. A value that is not finite is a gap. */
 export interface ColumnValues extends PersonalValues {
-  /** Of categories, which `values` number as the site does: the cell of each in the tally. */
+  /**
+   * For a categorical column, whose `values` are the site's own numbers of categories: the tally's cell for each such
+   * number.
+   */
   readonly cellOf?: readonly number[];
 }
 
@@ -22,32 +28,37 @@ export interface ColumnSummary {
 
 /** The values that enough persons have, the most frequent first. */
 function commonValues({ values, persons }: PersonalValues, groupMin: number): Set<number> {
-  const common = [...Map.groupBy(persons, (_, row) => values[row]!)].filter(([, own]) => hasPersons(own, groupMin));
+  const common = [...Map.groupBy(persons, (_, row) => values[row]!)].filter(([, holders]) =>
+    hasPersons(holders, groupMin),
+  );
   return new Set(common.sort(([, a], [, b]) => b.length - a.length).map(([value]) => value));
 }
 
 /**
- * If the rare values are those of too few persons, these get the most frequent value. Otherwise the sum of a column,
- * less the values that its counts show, would be one person's value.
+ * If too few persons have rare values, replaces these values by the most frequent value. Otherwise the sum of a column,
+ * minus the values that its counts reveal, could be one person's value.
  */
 function withoutLoneValues(rows: PersonalValues, groupMin: number): PersonalValues {
   const common = commonValues(rows, groupMin);
-  const [usual] = common;
+  const [mostFrequent] = common;
   const personsWithRareValues = rows.persons.filter((_, row) => !common.has(rows.values[row]!));
 
-  if (usual === undefined || hasPersons(personsWithRareValues, groupMin)) return rows;
-  return { ...rows, values: rows.values.map((value) => (common.has(value) ? value : usual)) };
+  if (mostFrequent === undefined || hasPersons(personsWithRareValues, groupMin)) return rows;
+  return { ...rows, values: rows.values.map((value) => (common.has(value) ? value : mostFrequent)) };
 }
 
 function summaryOfNumbers(rows: PersonalValues, groupMin: number): ColumnSummary {
   const moments = momentsOf(rows.values);
 
-  // Half the width of the bins of `gridOf`, so that groups fit into them also where other sites spread less.
+  // Half the width of the bins of `gridOf`, so that groups fit into the bins even if other sites' values spread less.
   const widthMin = powerOfTwoBelow((deviationOf(moments) ?? 0) / 4);
   return { tally: { ...emptyTally, ...moments }, groups: groupsOf(rows, groupMin, widthMin) };
 }
 
-/** Rare categories go into the last cell, beside undeclared ones, whichever are declared. */
+/**
+ * The count of each category. Rare categories go into the last cell with the undeclared categories, even if they are
+ * declared.
+ */
 function categoryCells(rows: PersonalValues, cellOf: readonly number[], cells: number, groupMin: number): bigint[] {
   const common = commonValues(rows, groupMin);
   const counts = Array<number>(cells).fill(0);
@@ -55,16 +66,20 @@ function categoryCells(rows: PersonalValues, cellOf: readonly number[], cells: n
   return counts.map(BigInt);
 }
 
-/** A column in which too few persons have a value contributes nothing. */
-export function summarize(column: StatisticsColumn, all: ColumnValues, minimums: Minimums): ColumnSummary {
+/** Summarizes a site's column. A column in which too few persons have a value contributes nothing. */
+export function summarize(column: StatisticsColumn, columnValues: ColumnValues, minimums: Minimums): ColumnSummary {
   const { personsMin, groupMin } = minimums;
-  const given = rowsWhere(all, (row) => Number.isFinite(all.values[row]));
-  if (!hasPersons(given.persons, Math.max(1, personsMin, groupMin))) return { tally: emptyTally, groups: [] };
+  const rowsWithValue = rowsWhere(columnValues, (row) => Number.isFinite(columnValues.values[row]));
+  if (!hasPersons(rowsWithValue.persons, Math.max(1, personsMin, groupMin))) return { tally: emptyTally, groups: [] };
 
-  const rows = withoutLoneValues(given, groupMin);
-  const counts = { sites: 1n, count: BigInt(rows.values.length), gaps: BigInt(all.values.length - rows.values.length) };
+  const rows = withoutLoneValues(rowsWithValue, groupMin);
+  const counts = {
+    sites: 1n,
+    count: BigInt(rows.values.length),
+    gaps: BigInt(columnValues.values.length - rows.values.length),
+  };
   if (column.categories !== undefined) {
-    const cells = categoryCells(rows, all.cellOf!, column.categories.length + 1, groupMin);
+    const cells = categoryCells(rows, columnValues.cellOf!, column.categories.length + 1, groupMin);
     return { tally: { ...emptyTally, ...counts, cells }, groups: [] };
   }
 
@@ -98,21 +113,21 @@ export function histogramTally(groups: readonly Group[], pooled: Moments): Tally
 /** With noise, a value counts as if it were at most this many declared deviations from the declared mean. */
 export const deviationsMax = 4;
 
-/** The column's sums before noise. `shares` are those of `sharesOf`. Numbers count in units of their bound. */
-export function boundedTally(column: StatisticsColumn, all: ColumnValues, shares: Float64Array): BoundedTally {
+/** The column's sums before noise is added. `shares` come from `sharesOf`. Numbers count in units of their bound. */
+export function boundedTally(column: StatisticsColumn, columnValues: ColumnValues, shares: Float64Array): BoundedTally {
   const { categories, scale = { mean: 0, deviation: 1 } } = column;
   const bins = categories === undefined ? binCounts.noised.column : categories.length + 1;
   const cells = Array<number>(bins).fill(0);
 
   // A row adds to the count and to one cell, and a number also to both moments.
   const tally = { count: 0, gaps: 0, sum: 0, squares: 0, cells, squaredNormMax: categories === undefined ? 4 : 2 };
-  for (const [row, value] of all.values.entries()) {
+  for (const [row, value] of columnValues.values.entries()) {
     const share = shares[row]!;
     tally[Number.isFinite(value) ? 'count' : 'gaps'] += share;
     if (!Number.isFinite(value)) continue;
 
     if (categories !== undefined) {
-      cells[all.cellOf![value]!]! += share;
+      cells[columnValues.cellOf![value]!]! += share;
       continue;
     }
 

@@ -27,7 +27,7 @@ export const Round = integer(0, Number.MAX_SAFE_INTEGER);
 /** The weight of an update or of a sum of updates, in samples. A merge refuses more than it can weigh. */
 const Samples = integer(1, Number.MAX_SAFE_INTEGER);
 
-/** `learning/first-weights`: gives `{ weights }`, those of `start` where it is given. */
+/** `learning/first-weights`: gives `{ weights }`. If `start` is given, its weights are used. */
 export const FirstWeightsInput = Schema.Struct({
   model: Model,
   seed: Seed,
@@ -74,18 +74,21 @@ export const TrainInput = Schema.Struct({
   tag: Schema.optionalKey(Schema.String),
   epochs: integer(1, 1_000),
   /**
-   * Replaces `epochs`: so many full batches, which follow those of the worker's earlier rounds in its passes over the
-   * shard.
+   * Replaces `epochs` by a number of full batches. They continue the worker's passes over the shard from its earlier
+   * rounds.
    */
   steps: Schema.optionalKey(integer(1, localStepsMax)),
-  /** Takes those batches as they follow each other. Otherwise the samples of all `steps` are shuffled together. */
+  /** Takes the batches of `steps` in their order. Otherwise the samples of all steps are shuffled together. */
   keepsOrder: Schema.optionalKey(Schema.Literal(true)),
-  /** Asks for the optimiser's state after the training. It is that of the previous result, or null at first. */
+  /**
+   * If present, the result has the optimiser's state. The value is the state from the previous result, or null at
+   * first.
+   */
   optimizerState: Schema.optionalKey(Schema.NullOr(Schema.Struct({ moments: Blob, steps: Round }))),
   batch: integer(1, 65_536),
   rate: number(0, 1_000),
   momentum: number(0, 1),
-  /** With it, the update is the momentum that the worker keeps between rounds: see worker-momentum.ts. */
+  /** If present, the update is the momentum that the worker keeps between rounds: see worker-momentum.ts. */
   workerMomentum: Schema.optionalKey(WorkerMomentum),
   /** Set for an attacker that holds no data. Nothing is trained: the update is 0, and weighs this many samples. */
   claimedSamples: Schema.optionalKey(Samples),
@@ -94,9 +97,9 @@ export const TrainInput = Schema.Struct({
   backdoor: Schema.optionalKey(Backdoor),
   optimizer: Schema.optionalKey(Schema.Literals(optimizerNames)),
   weightDecay: Schema.optionalKey(number(0, 1_000)),
-  /** Divided by the rows of the shard, it adds to `weightDecay`. */
+  /** This value, divided by the rows of the shard, is added to `weightDecay`. */
   l2Penalty: Schema.optionalKey(L2Penalty),
-  /** Raises the decay of the mlp, by its loss and its weights: see training/weight-decay.ts. */
+  /** Raises the weight decay of the mlp, depending on its loss and its weights: see training/weight-decay.ts. */
   adaptivePenalty: Schema.optionalKey(L2Penalty),
   gradientNormMax: Schema.optionalKey(GradientNormMax),
   strategy: Schema.optionalKey(Strategy),
@@ -124,8 +127,8 @@ export const TrainInput = Schema.Struct({
 });
 
 /**
- * With these, a task that makes a model takes the strategy's step, and also gives its `state` and `broadcast`, if it
- * has them.
+ * With these fields, a task that makes a model applies the strategy's server step. Its result then includes the
+ * strategy's `state` and `broadcast`, if the strategy has them.
  */
 const serverFields = {
   strategy: Schema.optionalKey(Strategy),
@@ -136,7 +139,7 @@ const serverFields = {
   state: Schema.optionalKey(Schema.NullOr(Blob)),
 } as const;
 
-/** Updates of one round, each of one worker; their order cannot matter. */
+/** The updates of one round, one for each worker. Their order does not affect the result. */
 const Updates = Schema.Array(Schema.Struct({ update: Blob, samples: Samples, worker: Schema.String })).check(
   Schema.isMinLength(1),
   Schema.isMaxLength(limits.nodesMax),
@@ -176,7 +179,10 @@ export const UpdatesInput = Schema.Struct({
   compression: MergeInput.fields.compression,
 });
 
-/** `learning/merge-sums`: gives `{ weights, total, samples, fingerprint }`. The order of the parts cannot matter. */
+/**
+ * `learning/merge-sums`: gives `{ weights, total, samples, fingerprint }`. The order of the parts does not affect the
+ * result.
+ */
 export const MergeSumsInput = Schema.Struct({
   ...serverFields,
   model: Model,
@@ -210,12 +216,12 @@ export const EvaluateInput = Schema.Struct({
   seed: Seed,
   /** The state that the site's trainer has kept from its last training. */
   kept: Schema.optionalKey(Blob),
-  /** Of a site: who evaluates, and the model of which round. */
+  /** At a site: the node that evaluates, and the round of the model. */
   worker: Schema.optionalKey(TrainInput.fields.worker),
   round: Schema.optionalKey(Round),
   /** Whether the result also has `HeldOutSums`. */
   wantsSums: Schema.optionalKey(Schema.Boolean),
-  /** These two count only beside `wantsSums`. See `WantedScores`. */
+  /** These two fields apply only with `wantsSums`. See `WantedScores`. */
   wantsAllFigures: Schema.optionalKey(Schema.Boolean),
   groupMin: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
 });

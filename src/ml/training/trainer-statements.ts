@@ -1,4 +1,6 @@
-/** What a trainer must state in a reply before its result counts: its base, and the noise that it added. */
+/**
+ * Checks what a trainer must state in a reply before its result counts: its base model, and the noise that it added.
+ */
 import * as Schema from 'effect/Schema';
 import { TaskRefused } from '../../kernel/node/tasks.ts';
 import type { ProgramReply } from '../../kernel/user-code/programs.ts';
@@ -14,9 +16,9 @@ export type TrainerPrivacy = {
   readonly steps: number;
   /** Hexadecimal digits from which the trainer derives its samples and its noise. */
   readonly secret: string;
-  /** Set where a person has several rows: the number of persons. */
+  /** The number of persons. It is set if a person may have several rows. */
   readonly persons?: number;
-  /** How many consecutive rows each of them has. It goes into the request's arrays. */
+  /** How many consecutive rows each person has. It is sent among the request's arrays. */
   readonly rowsOfPersons?: readonly number[];
 };
 
@@ -25,8 +27,8 @@ export function unconfirmedSetting(
   { head }: Pick<ProgramReply, 'head'>,
   wanted: Partial<TrainerPrivacy>,
 ): string | undefined {
-  const stated: Record<string, unknown> = Object(head['privacy']);
-  return Object.entries(wanted).find(([key, value]) => key !== 'secret' && stated[key] !== value)?.[0];
+  const confirmed: Record<string, unknown> = Object(head['privacy']);
+  return Object.entries(wanted).find(([key, value]) => key !== 'secret' && confirmed[key] !== value)?.[0];
 }
 
 /** Throws `TaskRefused` unless the trainer's reply confirms each of the `wanted` privacy settings. */
@@ -45,15 +47,18 @@ function statedBase(head: ProgramReply['head']): Base | undefined {
 const hasBase = (head: ProgramReply['head'], wanted: Base | undefined): boolean =>
   statedBase(head)?.sha256 === wanted?.sha256;
 
-/** Whether a trainer's first reply fits a training. If 0.4.0 began that training, its base includes the drawn tensors. */
+/**
+ * Whether a trainer's first reply fits a training. If release 0.4.0 began the training, its base includes the drawn
+ * tensors.
+ */
 export const canProvideBase = (head: ProgramReply['head'], wanted: Base | undefined): boolean =>
   hasBase(head, wanted) || (wanted !== undefined && statedBase(head)?.sha256WithDrawn === wanted.sha256);
 
 /** Throws `TaskRefused` unless the trainer's reply states the base model that the training expects. */
 export function requireBase({ head }: ProgramReply, wanted: Base | undefined, who: string): void {
   if (hasBase(head, wanted)) return;
-  const found = `it has ${baseWords(statedBase(head))}, and the training has ${baseWords(wanted)}`;
+  const difference = `it has ${baseWords(statedBase(head))}, and the training has ${baseWords(wanted)}`;
   throw new TaskRefused(
-    `${who} ${trainerMistakes.otherBase}: ${found}. Load the same weights, in the same precision, everywhere`,
+    `${who} ${trainerMistakes.otherBase}: ${difference}. Load the same weights, in the same precision, everywhere`,
   );
 }

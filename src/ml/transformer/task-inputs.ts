@@ -8,31 +8,35 @@ import type { Precision, TransformerShape } from './shape.ts';
 export type Activations = readonly (Uint8Array | BlobRef)[];
 
 /**
- * What a span has been given for one request so far. A role keeps it between steps, and does not look into `inputs`.
+ * The inputs that a span of layers has received for one request so far. A role keeps this between steps, and does not
+ * read `inputs`.
  */
 export type Past = {
   /** The digest of the tokens. */
   readonly prefix: string;
   readonly tokens: number;
-  /** The inputs of these tokens: one blob for each binary digit of their number, however the steps were cut. */
+  /**
+   * The inputs of these tokens. There is one blob for each binary digit of the number of tokens, however the steps were
+   * cut.
+   */
   readonly inputs: readonly BlobRef[];
-  /** The layers that computed them. Other layers must catch up, which counts as work. */
+  /** The range of layers that has processed these tokens. Other layers must catch up, which counts as work. */
   readonly from: number;
   readonly to: number;
 };
 
 export type StepRequest = {
-  /** From the result of the request's previous step; null for its first step here. */
+  /** The `past` from the result of the request's previous step; null for its first step on this server. */
   readonly past: Past | null;
   /** The position of the first new token. It is `past.tokens`, or less to roll back. */
   readonly position: number;
-  /** The digest of all tokens, the new ones included. */
+  /** The digest of all tokens, including the new tokens. */
   readonly prefix: string;
   /** Tokens if the span begins with the embedding, and activations otherwise. */
   readonly input: { readonly tokens: readonly number[] } | { readonly activations: Activations };
   /**
-   * For a span that ends with the head: draw the token that follows each of the `last` new positions. Without it, none
-   * is drawn.
+   * For a span that ends with the head: draw the token that follows each of the `last` new positions. By default no
+   * token is drawn.
    */
   readonly draw?: { readonly sampling: Sampling; readonly last: number };
   /** Whether the result has `digests`. */
@@ -63,12 +67,12 @@ export type StepRefusal = {
   readonly words: string;
 };
 
-/** In the order of the requests. The task as a whole fails only for bad weights or lack of memory. */
+/** One result for each request, in their order. The task as a whole fails only for bad weights or lack of memory. */
 export type ForwardResult = { readonly steps: readonly (StepResult | StepRefusal)[] };
 
 /**
- * `inference/load`: loads the layers that a server now holds, and frees its others; an empty span frees all. The result
- * is null.
+ * `inference/load`: loads the layers that a server now holds, and frees its other layers. An empty span frees all
+ * layers. The result is null.
  */
 export type LoadInput = {
   readonly span: SpanWeights;
@@ -84,8 +88,8 @@ export type MeasureInput = { readonly shape: TransformerShape; readonly precisio
 export type MeasureResult = { readonly flops: number };
 
 /**
- * `inference/decode`: the text that each token from index `from` on adds. A token that ends inside a character adds
- * none.
+ * `inference/decode`: the text that each token from index `from` on adds. A token that ends inside a character adds no
+ * text.
  */
 export type DecodeInput = { readonly tokenizer: BlobRef; readonly tokens: readonly number[]; readonly from: number };
 export type DecodeResult = { readonly texts: readonly string[] };

@@ -1,14 +1,14 @@
 /**
- * The data files that a scenario's sections ask for.
+ * Reads the data files that a scenario's sections ask for.
  *
- * A file of one's own is looked for where the scenario says (`dataFolder`), then in the data folders, then from the
- * scenario's folder; published ones are in data folders alone. Those are the folders of data-folders.ts or what the
- * caller names. A missing folder or file is a problem of the scenario's section that asks for it. What is inside the
- * files is for the sections to judge (`prepare`).
+ * A user's own file is looked for in the scenario's `dataFolder`, then in the data folders, and then beside the
+ * scenario. A published file is looked for only in the data folders, which come from data-folders.ts or from the
+ * caller. A missing folder or file is reported as a problem of the section that asks for it. The sections check the
+ * contents of the files (`prepare`).
  *
- * A file that has the name of a published one and other bytes is used, since people make splits of
- * their own, and is noted: figures from it are not comparable. The run's id and the trace's header
- * hold the digest of the data either way.
+ * A file with the name of a published file but other bytes is used, since people make splits of their own. It gets a
+ * note, because figures from it are not comparable. The run's id and the trace's header hold the digest of the data
+ * either way.
  */
 import { constants } from 'node:fs';
 import { open, readFile, type FileHandle } from 'node:fs/promises';
@@ -30,19 +30,19 @@ export type DataFiles =
   | {
       readonly kind: 'read';
       readonly files: ReadonlyMap<string, Uint8Array>;
-      /** What the user should know although nothing is wrong, a sentence each. */
+      /** Sentences that the user should read, although nothing is wrong. */
       readonly notes: readonly string[];
     }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
 
-/** The sections of a scenario, and those of the scenarios that it submits if they name other files. */
+/** The sections of a scenario, and the sections of the scenarios that it submits, if these name other files. */
 function sectionsWithFiles(scenario: ResolvedScenario, registry: Registry): [string, ValueMap][] {
   const filesOf = (key: string, section: ValueMap): string => String(registry.sections.get(key)?.files?.(section));
   const submitted = registry.stewardship?.simulation?.queue?.resolveSubmissions(scenario, registry) ?? [];
-  const others = submitted
+  const submittedSections = submitted
     .flatMap(({ sections }) => Object.entries(sections))
     .filter(([key, section]) => filesOf(key, section) !== filesOf(key, scenario.sections[key]!));
-  return [...Object.entries(scenario.sections), ...others];
+  return [...Object.entries(scenario.sections), ...submittedSections];
 }
 
 /** Names of the files that a scenario asks for. */
@@ -57,8 +57,8 @@ interface ReadOptions
   extends OpenOptions, Pick<DataPlaces, 'mounted'>, Pick<ModelPlaces, 'isForeign' | 'isOffline' | 'tell'> {}
 
 /**
- * Reads every file that a section of the scenario names. `place` says where a key is in the
- * scenario file; `folders` are separated as in PATH, and undefined when none is set.
+ * Reads every file that a section of the scenario names. `place` locates a key in the scenario file. `folders` are the
+ * data folders, separated as in PATH, or undefined if none is set.
  */
 export async function readDataFiles(
   scenario: ResolvedScenario,
@@ -70,10 +70,10 @@ export async function readDataFiles(
   const { node } = opening;
   const files = new Map<string, Uint8Array>();
   const problems: Problem[] = [];
-  const own = dirname(place([]).at.file);
-  const named = scenario.dataFolder === undefined ? undefined : resolve(own, scenario.dataFolder);
-  const places = { named, folders, beside: own, mounted };
-  const said: string[] = [];
+  const scenarioFolder = dirname(place([]).at.file);
+  const dataFolder = scenario.dataFolder === undefined ? undefined : resolve(scenarioFolder, scenario.dataFolder);
+  const places = { named: dataFolder, folders, beside: scenarioFolder, mounted };
+  const sectionNotes: string[] = [];
   for (const [key, section] of sectionsWithFiles(scenario, registry)) {
     const definition = registry.sections.get(key);
     const nodeFiles = node === undefined ? undefined : definition?.filesOfNode?.(section, node, scenario.nodes);
@@ -81,7 +81,7 @@ export async function readDataFiles(
     for (const name of names) {
       const source = dataSourceOf(name);
       if (source.kind !== 'model') continue;
-      const bases = named === undefined ? [own] : [named, own];
+      const bases = dataFolder === undefined ? [scenarioFolder] : [dataFolder, scenarioFolder];
       const model = await source.read(nodeFiles === undefined, {
         bases,
         isForeign,
@@ -98,19 +98,19 @@ export async function readDataFiles(
       definition?.optionalFiles?.(section),
     );
     for (const [name, bytes] of read.files) files.set(name, bytes);
-    said.push(...read.notes);
+    sectionNotes.push(...read.notes);
     problems.push(...read.problems.map((message) => ({ ...place([key]), message: describeNeed(message, names) })));
     if (read.problems.length === 0) {
       const { nodes: indices, siteRules, draws: edition } = scenario;
       const input = { files: read.files, gunzip: gunzipData, indices, siteRules, edition };
-      if (nodeFiles === undefined) said.push(...(definition?.notesOnMissingFiles?.(section, input) ?? []));
-      said.push(...(definition?.notesOnFiles?.(section, input) ?? []));
+      if (nodeFiles === undefined) sectionNotes.push(...(definition?.notesOnMissingFiles?.(section, input) ?? []));
+      sectionNotes.push(...(definition?.notesOnFiles?.(section, input) ?? []));
     }
   }
-  const notes = [...notesOf(files), ...said];
-  const unopened =
+  const notes = [...notesOf(files), ...sectionNotes];
+  const programProblem =
     problems.length > 0 ? undefined : await openProgram(scenario, registry, place([]).at.file, files, opening);
-  if (unopened !== undefined) problems.push({ ...unopened, ...place(unopened.path) });
+  if (programProblem !== undefined) problems.push({ ...programProblem, ...place(programProblem.path) });
   notes.push(...warningsOfProgram(files));
   if (scenario.recording !== undefined) {
     const where = place(['recording']);
@@ -121,7 +121,7 @@ export async function readDataFiles(
   return problems.length > 0 ? { kind: 'refused', problems } : { kind: 'read', files, notes };
 }
 
-/** `problem` is one of `readNamedFiles`, and so begins with one of the names. */
+/** Words a problem from `readNamedFiles`, which begins with one of `names`, as a need of the section. */
 function describeNeed(problem: string, names: readonly string[]): string {
   const source = names.map((name) => dataSourceOf(name)).find(({ name }) => problem.startsWith(`${name}, `));
   return `needs the ${source?.kind === 'folder' ? 'folder' : 'data file'} ${problem}`;
@@ -141,19 +141,19 @@ async function readRecordingFile(path: string): Promise<Uint8Array | string> {
 
 /** Where files are looked for, first to last. */
 export interface DataPlaces {
-  /** A folder that the command line names: files under `name/` are read from it alone. */
+  /** A folder that the command line names. Files under `name/` are read only from there. */
   readonly mounted?: { readonly name: string; readonly folder: string } | undefined;
-  /** The folder that a scenario names for files of one's own. */
+  /** The scenario's `dataFolder`, for the user's own files. */
   readonly named?: string | undefined;
   /** Data folders, separated as in PATH; undefined when none is set. */
   readonly folders: string | undefined;
-  /** The folder of the scenario, for files of one's own that are in no other. */
+  /** The folder of the scenario, for the user's own files that are in no other folder. */
   readonly beside: string;
 }
 
 /**
- * The files of some names, and of each that cannot be read why, in words that begin with its name. `optional` ones may
- * be missing.
+ * Reads the named files. For each file that cannot be read, it returns a problem that begins with the file's name. The
+ * files in `optional` may be missing.
  */
 export async function readNamedFiles(
   names: readonly string[],
@@ -196,7 +196,10 @@ function notesOf(files: ReadonlyMap<string, Uint8Array>): string[] {
   });
 }
 
-/** A file, or why there is none, in words that go on from its name; undefined for an optional one that is nowhere. */
+/**
+ * Reads one file. On failure it returns the reason, worded to follow the file's name, or undefined for a missing
+ * optional file.
+ */
 async function readDataFile(
   name: string,
   { mounted, named, folders, beside }: DataPlaces,
@@ -217,30 +220,31 @@ async function readDataFile(
   }
   const dataFolders = splitFolders(folders);
   const isOwn = !isPublishedFile(name);
-  const first = isOwn && named !== undefined ? [named] : [];
-  const last = isOwn ? lastFoldersOf(beside) : [];
-  for (const folder of [...first, ...dataFolders, ...last]) {
+  const firstFolders = isOwn && named !== undefined ? [named] : [];
+  const lastFolders = isOwn ? lastFoldersOf(beside) : [];
+  for (const folder of [...firstFolders, ...dataFolders, ...lastFolders]) {
     const read = await readUnder(folder, name);
     if (typeof read === 'string') return read;
     if (read === undefined) continue;
     origins.set(read.bytes, resolve(folder, shownName(name)));
     const mayHide = isOwn && dataFolders.includes(folder) && resolve(folder) !== resolve(beside);
-    const other = mayHide ? await readUnder(beside, name) : undefined;
-    if (other === undefined || typeof other === 'string' || equalBytes(other.bytes, read.bytes)) return read;
+    const hiddenFile = mayHide ? await readUnder(beside, name) : undefined;
+    if (hiddenFile === undefined || typeof hiddenFile === 'string' || equalBytes(hiddenFile.bytes, read.bytes))
+      return read;
     const note = `${shownName(name)} is read from ${folder}. To use the one next to the scenario, set "dataFolder: .".`;
     return { ...read, notes: [note, ...read.notes] };
   }
   if (isOptional) return undefined;
-  const own = new Set([...first, ...last].map((folder) => resolve(folder)));
-  const nor = isOwn ? `; nor is it in ${[...own].join(' or ')}` : '';
+  const ownFolders = new Set([...firstFolders, ...lastFolders].map((folder) => resolve(folder)));
+  const nor = isOwn ? `; nor is it in ${[...ownFolders].join(' or ')}` : '';
   if (dataFolders.length === 0) return `and no data folder is set: set ORRERY_DATA=FOLDER${advice}${nor}`;
   const which = dataFolders.length === 1 ? 'not in the data folder' : 'in none of the data folders';
   return `which is ${which} ${dataFolders.join(', ')}${advice}${nor}`;
 }
 
 /**
- * The file of a name in one folder. A packed folder is a file in a stored run, and is made from the folder anywhere
- * else.
+ * Reads a named file from one folder. A packed folder is a file in a stored run, and is packed from the real folder
+ * anywhere else.
  */
 async function readUnder(folder: string, name: string): Promise<FoundFile | string | undefined> {
   const bytes = await readRegularFile(join(folder, name));
@@ -254,7 +258,7 @@ const fileBytesMax = 1024 * 1024 * 1024;
 
 /** A checkpoint holds up to three models, and the state of a strategy. */
 const modelFileBytesMax = 12 * fileBytesMax;
-const isOfModel = (path: string): boolean => path.endsWith('.safetensors') || path.endsWith(checkpointFile);
+const isModelFile = (path: string): boolean => path.endsWith('.safetensors') || path.endsWith(checkpointFile);
 
 /** Node reads less than 2 GiB in one call. */
 async function readInChunks(file: FileHandle, size: number): Promise<Uint8Array> {
@@ -267,8 +271,8 @@ async function readInChunks(file: FileHandle, size: number): Promise<Uint8Array>
 }
 
 /**
- * The bytes of a file, why it cannot be read, or undefined where there is none. Devices and pipes may never end, and
- * are not read.
+ * The bytes of a file, or why it cannot be read, or undefined if it does not exist. Devices and pipes may never end,
+ * and are not read.
  */
 async function readRegularFile(path: string): Promise<Uint8Array | string | undefined> {
   try {
@@ -278,7 +282,7 @@ async function readRegularFile(path: string): Promise<Uint8Array | string | unde
       if (!stats.isFile()) {
         return `which is not a file: ${path}${stats.isDirectory() ? ' (end the path of a data folder with /)' : ''}`;
       }
-      if (stats.size > fileBytesMax && isOfModel(path)) {
+      if (stats.size > fileBytesMax && isModelFile(path)) {
         if (stats.size > modelFileBytesMax) return `which is larger than 12 GiB: ${path}`;
         return await readInChunks(file, stats.size);
       }
@@ -294,7 +298,7 @@ async function readRegularFile(path: string): Promise<Uint8Array | string | unde
   }
 }
 
-/** How to get a published file, as the end of a sentence; empty for any other. */
+/** How to download a published file, as the end of a sentence; empty for other files. */
 async function fetchAdvice(name: string, wanted: readonly string[]): Promise<string> {
   const source = dataSourceOf(name);
   const command = source.kind === 'published' ? await source.fetchCommand(wanted) : undefined;

@@ -1,11 +1,10 @@
 /**
  * Resolves name clashes between built-in roles and a scenario's own roles.
  *
- * A user's names come first, so that a new built-in system breaks no file that was written before it. A
- * built-in role whose name is taken is left out. Anything else of built-in roles whose name is taken (a
- * protocol, section, observation kind, task, property, measure) goes by another one, `built-in-NAME`, and
- * means what it meant: the same observations reach the same properties. What no name of the scenario
- * touches stays the very same object.
+ * A user's names take precedence, so that a new built-in system breaks no file that was written before it. A built-in
+ * role whose name is taken is left out. A built-in protocol, section, observation kind, task, property or measure whose
+ * name is taken is renamed to `built-in-NAME`. It keeps its meaning: the same observations reach the same properties. A
+ * definition that no renaming affects stays the very same object.
  */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import type { Measure, ProtocolDefinition, RunOutcome, SectionDefinition } from '../../authoring/protocols/define.ts';
@@ -14,15 +13,15 @@ import type { Property, Scorer, SeenObservation } from '../../kernel/properties.
 
 type Kind = 'role' | 'protocol' | 'section' | 'observation' | 'task' | 'property' | 'measure';
 
-/** What a protocol and a role contribute alike. */
+/** The fields that both a protocol and a role can contribute. */
 type Contribution = Pick<RoleDefinition, 'section' | 'records' | 'invariants' | 'phrases' | 'measures'>;
 
-/** `accuracy` becomes `built-in-accuracy`, and a sentence stays one: `one model per round (built in)`. */
+/** `accuracy` becomes `built-in-accuracy`. A sentence gets a suffix instead: `one model per round (built in)`. */
 export const builtInName = (name: string): string => (name.includes(' ') ? `${name} (built in)` : `built-in-${name}`);
 
-/** Which names the scenario's own roles have taken, and for what. */
+/** The names that the scenario's own roles have taken, each with its definition. */
 class OwnNames {
-  readonly #things = new Map<string, unknown>();
+  readonly #definitions = new Map<string, unknown>();
 
   constructor(own: readonly RoleDefinition[]) {
     for (const role of own) {
@@ -37,7 +36,7 @@ class OwnNames {
   }
 
   #take(kind: Kind, name: string, thing: unknown): void {
-    this.#things.set(`${kind} ${name}`, thing);
+    this.#definitions.set(`${kind} ${name}`, thing);
   }
 
   #takeParts({ section, records, invariants, phrases, measures }: Contribution): void {
@@ -47,14 +46,16 @@ class OwnNames {
     for (const measure of measures ?? []) this.#take('measure', measure.name, measure);
   }
 
-  /** Whether a name means something else to the scenario's own roles. They may well use a built-in thing itself. */
+  /**
+   * Whether the own roles use this name for a different definition. They may also use the built-in definition itself.
+   */
   has(kind: Kind, name: string, thing: unknown): boolean {
-    const own = this.#things.get(`${kind} ${name}`);
+    const own = this.#definitions.get(`${kind} ${name}`);
     return own !== undefined && own !== thing;
   }
 }
 
-/** The built-in roles that can be used with a scenario's own, under names that are free. */
+/** The built-in roles that can be used together with a scenario's own roles, with clashing names replaced. */
 export function besideOwn(
   builtin: readonly RoleDefinition[],
   own: readonly RoleDefinition[],
@@ -68,45 +69,45 @@ export function besideOwn(
 
 class Renaming {
   readonly #names: OwnNames;
-  /** Observation kinds of built-in roles that have another name beside these own ones. */
-  readonly #kinds: ReadonlyMap<string, string>;
+  /** The new name of each renamed observation kind, and in `#formerKinds` the reverse. */
+  readonly #newKinds: ReadonlyMap<string, string>;
   readonly #formerKinds: ReadonlyMap<string, string>;
-  /** What several roles share (a protocol, a task) stays one thing. */
-  readonly #changed = new Map<object, object>();
+  /** A cache of the renamed definitions, so that a protocol or task that several roles share stays one object. */
+  readonly #changedByOriginal = new Map<object, object>();
 
   constructor(names: OwnNames, builtin: readonly RoleDefinition[]) {
     this.#names = names;
     const parts: readonly Contribution[] = builtin.flatMap((role) => [role, ...role.protocols]);
-    this.#kinds = this.#taken(
+    this.#newKinds = this.#listNewNames(
       'observation',
       parts.flatMap(({ records }) => Object.entries(records ?? {})),
     );
-    this.#formerKinds = new Map([...this.#kinds].map(([kind, now]) => [now, kind]));
+    this.#formerKinds = new Map([...this.#newKinds].map(([kind, newName]) => [newName, kind]));
   }
 
-  #each<Thing extends object>(things: readonly Thing[], change: (thing: Thing) => Thing): readonly Thing[] {
-    const changed = things.map((thing) => this.#once(thing, change));
+  #changeEach<Thing extends object>(things: readonly Thing[], change: (thing: Thing) => Thing): readonly Thing[] {
+    const changed = things.map((thing) => this.#changeOnce(thing, change));
     return changed.every((thing, index) => thing === things[index]) ? things : changed;
   }
 
-  #once<Thing extends object>(thing: Thing, change: (thing: Thing) => Thing): Thing {
-    const changed = (this.#changed.get(thing) as Thing | undefined) ?? change(thing);
-    this.#changed.set(thing, changed);
+  #changeOnce<Thing extends object>(thing: Thing, change: (thing: Thing) => Thing): Thing {
+    const changed = (this.#changedByOriginal.get(thing) as Thing | undefined) ?? change(thing);
+    this.#changedByOriginal.set(thing, changed);
     return changed;
   }
 
   role(role: RoleDefinition): RoleDefinition {
-    const changed = changedIn(role, {
-      ...this.#parts(role),
-      protocols: this.#each(role.protocols, (protocol) => this.#protocol(protocol)),
-      tasks: this.#each(role.tasks, (task) => this.#named('task', task)),
+    const changed = withFields(role, {
+      ...this.#renameParts(role),
+      protocols: this.#changeEach(role.protocols, (protocol) => this.#protocol(protocol)),
+      tasks: this.#changeEach(role.tasks, (task) => this.#renameIfTaken('task', task)),
     });
-    if (changed === role && this.#kinds.size === 0) return role;
+    if (changed === role && this.#newKinds.size === 0) return role;
     return {
       ...changed,
       goesBy: {
-        observations: this.#kinds,
-        tasks: this.#taken(
+        observations: this.#newKinds,
+        tasks: this.#listNewNames(
           'task',
           role.tasks.map((task) => [task.name, task]),
         ),
@@ -116,29 +117,29 @@ class Renaming {
 
   #protocol(protocol: ProtocolDefinition): ProtocolDefinition {
     const { outcome } = protocol;
-    return changedIn(this.#named('protocol', protocol), {
-      ...this.#parts(protocol),
+    return withFields(this.#renameIfTaken('protocol', protocol), {
+      ...this.#renameParts(protocol),
       ...(outcome === undefined ? {} : { outcome: this.#outcome(outcome) }),
     });
   }
 
   #outcome(outcome: RunOutcome): RunOutcome {
     const { stopped, artifact } = outcome;
-    return changedIn(this.#reading(outcome), {
-      ...(stopped && { stopped: this.#reading(stopped) }),
-      ...(artifact && { artifact: this.#reading(artifact) }),
+    return withFields(this.#withRenamedKind(outcome), {
+      ...(stopped && { stopped: this.#withRenamedKind(stopped) }),
+      ...(artifact && { artifact: this.#withRenamedKind(artifact) }),
     });
   }
 
-  #parts({ section, records, invariants, phrases, measures }: Contribution): Contribution {
+  #renameParts({ section, records, invariants, phrases, measures }: Contribution): Contribution {
     return {
-      ...(section === undefined ? {} : { section: this.#once(section, (one) => this.#section(one)) }),
+      ...(section === undefined ? {} : { section: this.#changeOnce(section, (original) => this.#section(original)) }),
       ...(records === undefined ? {} : { records: this.#records(records) }),
       ...(invariants === undefined
         ? {}
-        : { invariants: this.#each(invariants, (property) => this.#property(property)) }),
-      ...(phrases === undefined ? {} : { phrases: this.#each(phrases, (property) => this.#property(property)) }),
-      ...(measures === undefined ? {} : { measures: this.#each(measures, (measure) => this.#measure(measure)) }),
+        : { invariants: this.#changeEach(invariants, (property) => this.#property(property)) }),
+      ...(phrases === undefined ? {} : { phrases: this.#changeEach(phrases, (property) => this.#property(property)) }),
+      ...(measures === undefined ? {} : { measures: this.#changeEach(measures, (measure) => this.#measure(measure)) }),
     };
   }
 
@@ -148,59 +149,63 @@ class Renaming {
   }
 
   #records(records: Readonly<Record<string, string>>): Readonly<Record<string, string>> {
-    if (!Object.keys(records).some((kind) => this.#kinds.has(kind))) return records;
-    return Object.fromEntries(Object.entries(records).map(([kind, about]) => [this.#kinds.get(kind) ?? kind, about]));
+    if (!Object.keys(records).some((kind) => this.#newKinds.has(kind))) return records;
+    return Object.fromEntries(
+      Object.entries(records).map(([kind, about]) => [this.#newKinds.get(kind) ?? kind, about]),
+    );
   }
 
-  /** The same property about the same observations, which it sees under the names that it knows. */
+  /** A property that watches the renamed kinds, but is given their observations under the original names. */
   #property(property: Property): Property {
-    if (!property.watches.some((kind) => this.#kinds.has(kind))) return this.#named('property', property);
-    // This is another property than the original, which an own role may use too.
-    return this.#named<Property>('property', {
+    if (!property.watches.some((kind) => this.#newKinds.has(kind))) return this.#renameIfTaken('property', property);
+    // The copy differs from the original, which an own role may use too, so the copy may need a new name.
+    return this.#renameIfTaken<Property>('property', {
       ...property,
-      watches: property.watches.map((kind) => this.#kinds.get(kind) ?? kind),
-      observe: (state, observation) => property.observe(state, this.#asFormerly(observation)),
+      watches: property.watches.map((kind) => this.#newKinds.get(kind) ?? kind),
+      observe: (state, observation) => property.observe(state, this.#withFormerKind(observation)),
     });
   }
 
   #measure(measure: Measure): Measure {
     const { scorer } = measure;
-    const named = this.#reading(this.#named('measure', measure));
-    return scorer === undefined ? named : changedIn(named, { scorer: this.#once(scorer, (one) => this.#scorer(one)) });
+    const renamed = this.#withRenamedKind(this.#renameIfTaken('measure', measure));
+    return scorer === undefined
+      ? renamed
+      : withFields(renamed, { scorer: this.#changeOnce(scorer, (original) => this.#scorer(original)) });
   }
 
   #scorer(scorer: Scorer): Scorer {
-    if (!scorer.watches.some((kind) => this.#kinds.has(kind))) return scorer;
+    if (!scorer.watches.some((kind) => this.#newKinds.has(kind))) return scorer;
     return {
-      watches: scorer.watches.map((kind) => this.#kinds.get(kind) ?? kind),
-      score: (observations) => scorer.score(observations.map((observation) => this.#asFormerly(observation))),
+      watches: scorer.watches.map((kind) => this.#newKinds.get(kind) ?? kind),
+      score: (observations) => scorer.score(observations.map((observation) => this.#withFormerKind(observation))),
     };
   }
 
-  #asFormerly<Seen extends SeenObservation>(observation: Seen): Seen {
+  #withFormerKind<Seen extends SeenObservation>(observation: Seen): Seen {
     return { ...observation, kind: this.#formerKinds.get(observation.kind) ?? observation.kind };
   }
 
-  /** What reads observations of a kind. */
-  #reading<Reader extends { readonly kind: string }>(reader: Reader): Reader {
-    const kind = this.#kinds.get(reader.kind);
+  /** Points a definition that reads one kind of observation at that kind's new name. */
+  #withRenamedKind<Reader extends { readonly kind: string }>(reader: Reader): Reader {
+    const kind = this.#newKinds.get(reader.kind);
     return kind === undefined ? reader : { ...reader, kind };
   }
 
-  #named<Thing extends { readonly name: string }>(kind: Kind, thing: Thing): Thing {
+  #renameIfTaken<Thing extends { readonly name: string }>(kind: Kind, thing: Thing): Thing {
     return this.#names.has(kind, thing.name, thing) ? { ...thing, name: builtInName(thing.name) } : thing;
   }
 
-  /** Names of these things that are taken, each with the one that it goes by instead. */
-  #taken(kind: Kind, things: readonly (readonly [name: string, thing: unknown])[]): ReadonlyMap<string, string> {
+  /** The new name for each of these definitions whose name is taken. */
+  #listNewNames(kind: Kind, things: readonly (readonly [name: string, thing: unknown])[]): ReadonlyMap<string, string> {
     return new Map(
       things.filter(([name, thing]) => this.#names.has(kind, name, thing)).map(([name]) => [name, builtInName(name)]),
     );
   }
 }
 
-/** An object with other parts; the same object where they are the same. */
-function changedIn<Whole extends object>(whole: Whole, parts: Partial<Whole>): Whole {
+/** A copy of an object with some fields replaced; the same object if no field changes. */
+function withFields<Whole extends object>(whole: Whole, parts: Partial<Whole>): Whole {
   const names = Object.keys(parts) as (keyof Whole)[];
   return names.every((name) => parts[name] === whole[name]) ? whole : { ...whole, ...parts };
 }

@@ -1,9 +1,10 @@
 /**
- * Streams: frames in order over a connection, as libp2p carries them over TCP.
+ * Simulates streams, which deliver frames in order over a connection, as libp2p does over TCP.
  *
- * Loss delays a frame and those behind it by retransmission; what a fault holds back is held with
- * everything behind it on its channel; a partition stalls both directions until it heals or an end gives
- * up. A stream never reorders, doubles or corrupts; only what is urgent passes frames that wait for their blobs.
+ * A loss delays a frame and the frames behind it by a retransmission. A frame that a fault holds back also holds up the
+ * rest of its channel. A partition stalls both directions until it heals or one end gives up. A stream never duplicates
+ * or corrupts a frame. It never reorders frames either, except that urgent frames overtake frames that wait for their
+ * blobs.
  */
 import { alter, alterPayload } from '../../faults/alter.ts';
 import { judgeFrame, lossOf, type Judgement } from '../../faults/rules.ts';
@@ -29,14 +30,12 @@ import {
 } from './connections.ts';
 import { queueAtSender, refuseFrame, type NetworkParts } from './network-parts.ts';
 
-/**
- * The blobs that a frame names, divided into those that the connection has carried before and those that it has not.
- */
+/** The blobs that a frame refers to, divided by whether the connection has carried them before. */
 interface BlobsToCarry {
-  /** Names of those that have yet to be carried. */
+  /** The names of the blobs that have yet to be carried. */
   readonly fresh: readonly string[];
   readonly blobBytes: number;
-  /** When the last of the others has left, and is there. */
+  /** When the last of the previously carried blobs left the sender, and when it arrives. */
   readonly before: Pick<CarriedBlob, 'left' | 'arrival'>;
 }
 
@@ -44,7 +43,10 @@ const noBlobs: BlobsToCarry = { fresh: [], blobBytes: 0, before: { left: 0, arri
 
 const tagOf = (name: string): number => (name.charCodeAt(0) << 16) | (name.charCodeAt(1) << 8) | name.charCodeAt(2);
 
-/** No connection carries a blob twice: a node that is told of one again has it, or waits for the first copy. */
+/**
+ * A connection carries each blob only once. If a later frame refers to it, the receiver has it or waits for the first
+ * copy.
+ */
 function blobsToCarry({ carried }: Direction, { message, bulkBytes = 0, isData }: Frame): BlobsToCarry {
   if (isData === true) return { ...noBlobs, blobBytes: bulkBytes };
   const fresh: string[] = [];
@@ -53,10 +55,10 @@ function blobsToCarry({ carried }: Direction, { message, bulkBytes = 0, isData }
   let arrival = 0;
   forEachBlobRef(message, ({ blob, bytes }) => {
     const tag = tagOf(blob);
-    const known = carried.find((one) => one.tag === tag && one.name === blob);
-    if (known !== undefined) {
-      left = Math.max(left, known.left);
-      arrival = Math.max(arrival, known.arrival);
+    const carriedBlob = carried.find((entry) => entry.tag === tag && entry.name === blob);
+    if (carriedBlob !== undefined) {
+      left = Math.max(left, carriedBlob.left);
+      arrival = Math.max(arrival, carriedBlob.arrival);
     } else if (!fresh.includes(blob)) {
       fresh.push(blob);
       blobBytes += bytes;
@@ -70,7 +72,7 @@ function noteCarried({ carried }: Direction, names: readonly string[], left: Mic
   while (carried.length > carriedBlobsMax) carried.shift();
 }
 
-/** Losses in a row that are told apart; 2^30 retransmission time-outs are beyond any stall limit. */
+/** The most consecutive losses that are simulated. 2^30 retransmission time-outs exceed any stall limit. */
 const lossesMax = 30;
 
 export class SimStreams {
@@ -86,7 +88,7 @@ export class SimStreams {
   send(connection: SimConnection, frame: Frame): void {
     const { world } = this.#parts;
     if (!connection.alive) {
-      // The other end may be gone without this one knowing: then the frame goes nowhere.
+      // The other end may be gone without the sender knowing. The frame is then lost.
       world.fate(frame, 'lost');
       return this.#breaks.answerWithReset(connection, frame);
     }
@@ -106,13 +108,13 @@ export class SimStreams {
     return bulkBytesOf(direction.large) + bulkBytesOf([...held, ...direction.stalled].map(({ frame }) => frame));
   }
 
-  /** Asks the rules about a frame and sends it on, or holds it back. */
+  /** Applies the fault rules to a frame, and then sends, holds or drops it. */
   #offer(connection: SimConnection, direction: Direction, channel: ProtocolChannel, frame: Frame): void {
     const { world } = this.#parts;
     const judgement = judgeFrame(world.rules, world.named, frame);
     const { verdict, fault } = judgement;
     if (verdict.kind === 'hold' || channel.held.length > 0) {
-      // A frame queued behind a held one is judged when it is released.
+      // A frame that is queued behind a held frame is judged when it is released.
       if (verdict.kind === 'hold') world.hit(fault, frame, 'hold');
       channel.held.push({ frame, fault: verdict.kind === 'hold' ? fault : '' });
       return world.fate(frame, 'held');
@@ -207,11 +209,11 @@ export class SimStreams {
     const { frame, order } = event;
     const direction = directionOf(connection, frame.from);
     // The frame is lost if its blobs, which an earlier frame may carry, had not all left when the connection broke.
-    const isHalf = frame.blobBytes > 0 && event.left > direction.severedAt;
+    const areBlobsIncomplete = frame.blobBytes > 0 && event.left > direction.severedAt;
     if (
       event.connection !== connection.number ||
       order > direction.cut ||
-      isHalf ||
+      areBlobsIncomplete ||
       !seemsOpenTo(connection, frame.to)
     ) {
       world.fate(frame, 'lost');
@@ -240,7 +242,10 @@ export class SimStreams {
     }
   }
 
-  /** Takes what stalled on its way from a node, in order; nothing while it is cut again. */
+  /**
+   * Removes and returns the stalled frames from a node, in order. It returns no frames while the connection is cut
+   * again.
+   */
   resume(connection: SimConnection, from: NodeId, number: number): readonly FrameEvent[] {
     if (connection.number !== number || connection.cutSince >= 0) return [];
     const direction = directionOf(connection, from);
@@ -249,7 +254,7 @@ export class SimStreams {
     return stalled;
   }
 
-  /** Frames that a fault held go on in order; frames that another rule holds stay. */
+  /** Sends on the frames that a fault held, in order. Frames that another rule holds stay held. */
   release(connection: SimConnection, fault: string): void {
     for (const direction of [connection.forth, connection.back]) {
       for (const channel of direction.channels.values()) {
@@ -258,7 +263,7 @@ export class SimStreams {
         channel.held = [];
         for (const { frame } of held) {
           if (connection.alive) this.#offer(connection, direction, channel, frame);
-          else this.#parts.world.fate(frame, 'lost'); // One of those before it broke the connection.
+          else this.#parts.world.fate(frame, 'lost'); // An earlier frame broke the connection.
         }
       }
     }

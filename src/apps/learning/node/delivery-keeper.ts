@@ -16,7 +16,7 @@ import type { Artifact } from '../../../protocols/learning/private-training/arti
 import { artifactOf, jsonOf, setAside } from './delivered-model.ts';
 import type { ModelKeeperParts } from './model-keeper.ts';
 
-/** The bytes are held, because the node may free the blob before it is written. */
+/** A delivered model. It holds the bytes, because the node may free the blob before the file is written. */
 interface Delivery {
   readonly kind: string;
   readonly data: ValueMap;
@@ -26,13 +26,13 @@ interface Delivery {
   isWritten: boolean;
 }
 
-/** The names are those in the folder of a run. */
+/** The files have the same names as in the folder of a run. */
 const modelFile = 'model.safetensors';
 const metricsFile = 'metrics.json';
 const artifactFile = 'artifact.json';
 const namedModelsFolder = 'trained-models';
 
-/** Writes when the model of the last round is delivered, and when the actor has ended. */
+/** Writes the files when the model of the last round is delivered, and when the actor has ended. */
 export class DeliveryKeeper {
   readonly #parts: ModelKeeperParts;
   readonly #outcome: RunOutcome;
@@ -40,11 +40,16 @@ export class DeliveryKeeper {
   /** The newest delivery for each file, by the file's path in the node's folder. */
   readonly #deliveries = new Map<string, Delivery>();
   /** By path, the SHA-256 of what this process has written. Any other content is set aside before it is replaced. */
-  readonly #written = new Map<string, string>();
-  /** The blobs of the section, such as the test rows. Unlike those of the actor, they outlast its end. */
-  readonly #shared: BlobStore;
+  readonly #writtenDigests = new Map<string, string>();
+  /**
+   * The blobs of the section, such as the test rows. Unlike the actor's blobs, they remain after the actor has ended.
+   */
+  readonly #sectionBlobs: BlobStore;
   readonly #lastRound: number;
-  /** The observation of the run's model. At sites, a model may have no score, and so no `round-evaluated`. */
+  /**
+   * The kind of observation that reports the main model. At sites, a model may have no score, and so no
+   * `round-evaluated`.
+   */
   readonly #modelKind: string;
   /** Whether the current step has delivered a model of the last round. */
   #isDue = false;
@@ -54,7 +59,7 @@ export class DeliveryKeeper {
     this.#outcome = outcome!;
     this.#section = parts.sections[section!.key]!;
     this.#lastRound = Number(this.#section['rounds']);
-    this.#shared = shared;
+    this.#sectionBlobs = shared;
     const { kind, delivery } = this.#outcome;
     this.#modelKind = delivery?.isFor(parts.role.name ?? '', this.#section) === true ? delivery.kind : kind;
   }
@@ -64,7 +69,7 @@ export class DeliveryKeeper {
     const modelKind = this.#modelKind;
     if (entry.entry !== 'observed' || (entry.kind !== modelKind && entry.kind !== namedKind)) return;
     const { kind, data } = entry;
-    // A role may observe any name, which must not lead out of the folder.
+    // A role may observe any name, so only its last part is used. The path must not lead out of the folder.
     const name =
       kind === modelKind ? modelFile : join(namedModelsFolder, `${basename(String(data['name']))}.safetensors`);
     const round = Number(data[roundField]);
@@ -75,12 +80,15 @@ export class DeliveryKeeper {
     this.#isDue ||= round >= this.#lastRound;
   };
 
-  /** A role need not finish after its last round. */
+  /** Writes the last round's model at the end of its step, because a role need not finish after its last round. */
   readonly settled = (): void => {
     if (this.#isDue) this.write(this.#lastRound);
   };
 
-  /** Writes the new models from `roundMin` on. The metrics come first, so a reader of a model finds them too. */
+  /**
+   * Writes the new models from `roundMin` on. The metrics are written first, so that a reader who finds a model finds
+   * them too.
+   */
   write(roundMin: number = 0): void {
     this.#isDue = false;
     const unwritten = [...this.#deliveries].filter(([, { isWritten, round }]) => !isWritten && round >= roundMin);
@@ -93,34 +101,41 @@ export class DeliveryKeeper {
     }
   }
 
-  /** The result of a run that has only this node's deliveries. It cannot list the shares of the learners. */
+  /**
+   * The bytes of metrics.json, computed as for a run with only this node's deliveries. They cannot list the learners'
+   * shares.
+   */
   #makeMetrics(): Uint8Array | undefined {
     const watch = this.#outcome.result?.watch(this.#section, 1);
     for (const { kind, data } of this.#deliveries.values()) watch?.observe({ kind, data, honest: true } as Observation);
     const model = this.#deliveries.get(modelFile);
     const read = (blob: string): Uint8Array | undefined =>
-      blob === model?.blob ? model.weights : this.#shared.named(blob);
-    const stated = watch?.end(model?.blob ?? null, {}, read).stated;
-    return stated && jsonOf(stated.document);
+      blob === model?.blob ? model.weights : this.#sectionBlobs.named(blob);
+    const result = watch?.end(model?.blob ?? null, {}, read).stated;
+    return result && jsonOf(result.document);
   }
 
   /**
-   * The bytes of artifact.json; undefined without privacy. They are also undefined if the stored artifact is of the same
-   * model and counts more rounds: a restarted node may have forgotten charges, and must not replace it by a lower ε.
+   * The bytes of artifact.json; undefined without privacy. They are also undefined if the stored artifact is for the
+   * same model and counts more rounds. A restarted node may have forgotten charges, and must not replace that artifact
+   * by a lower ε.
    */
   #makeArtifact({ data }: Delivery, makeModel: () => Uint8Array): Uint8Array | undefined {
     if (this.#outcome.artifact?.isWanted(this.#section) !== true) return undefined;
     const { folder, job = 'training', provenance } = this.#parts;
     const delivered = { outcome: this.#outcome, section: this.#section, job, data };
     const hasOtherSettings = provenance?.hasOtherSettings === true;
-    const made = artifactOf(folder, { ...delivered, hasOtherSettings }, makeModel()) as Artifact;
+    const artifact = artifactOf(folder, { ...delivered, hasOtherSettings }, makeModel()) as Artifact;
     const path = join(folder, artifactFile);
     const stored = Object(existsSync(path) && parseJson(readFileSync(path, 'utf8'))) as Partial<Artifact>;
-    const isWeaker = stored.model?.sha256 === made.model.sha256 && (stored.rounds ?? 0) > made.rounds;
-    return isWeaker ? undefined : jsonOf(made);
+    const isWeaker = stored.model?.sha256 === artifact.model.sha256 && (stored.rounds ?? 0) > artifact.rounds;
+    return isWeaker ? undefined : jsonOf(artifact);
   }
 
-  /** Replaces a file atomically, and returns whether it has. A folder that cannot be written costs only a warning. */
+  /**
+   * Replaces a file atomically, and returns whether it was written. A folder that cannot be written causes only a
+   * warning.
+   */
   #writeFile(name: string, what: string, make: () => Uint8Array | undefined): boolean {
     const { folder, log } = this.#parts;
     const path = join(folder, name);
@@ -128,13 +143,17 @@ export class DeliveryKeeper {
       const bytes = make();
       if (bytes === undefined) return false;
       const digest = hash('sha256', bytes);
-      const found = existsSync(path) ? hash('sha256', readFileSync(path)) : undefined;
-      if (found !== undefined && found !== digest && found !== this.#written.get(name)) {
+      const existingDigest = existsSync(path) ? hash('sha256', readFileSync(path)) : undefined;
+      if (
+        existingDigest !== undefined &&
+        existingDigest !== digest &&
+        existingDigest !== this.#writtenDigests.get(name)
+      ) {
         log.say('info', `the earlier ${path} is kept as ${setAside(folder, name)}`);
       }
       mkdirSync(dirname(path), { recursive: true });
       replaceThrough(`${path}.unfinished`, path, writing(bytes, { flush: true }));
-      this.#written.set(name, digest);
+      this.#writtenDigests.set(name, digest);
     } catch (error) {
       log.say('warn', `could not write ${what} to ${path}: ${(error as Error).message}`);
       return false;

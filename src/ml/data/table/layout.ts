@@ -2,7 +2,7 @@
  * Detects the layout of a table file: its separator, header and label column.
  *
  * Only the first rows are inspected. A row that names the label column is the header wherever it is, so that titles and
- * remarks above it do no harm. Where two readings are possible and neither is the usual one, the file is refused with
+ * remarks above it do no harm. If two readings are possible and neither is the usual reading, the file is refused with
  * advice on how to resolve the ambiguity.
  */
 import { DatasetRefused, sampleSideMax } from '../dataset.ts';
@@ -19,7 +19,7 @@ export interface Layout {
   readonly columns: readonly string[];
   /** The text of each column's question, where an export of Qualtrics has it below the names. */
   readonly questions?: readonly string[];
-  /** The column of the label; −1 where none was looked for. */
+  /** The index of the label column; −1 if no label was looked for. */
   readonly label: number;
   /** Columns that only number or name the rows, as pandas and R write them. */
   readonly index: ReadonlySet<number>;
@@ -50,24 +50,28 @@ export type AskedLabel = string | undefined | null;
 export function layoutOf(
   name: string,
   pieces: () => Iterable<string>,
-  asked: AskedLabel,
+  askedLabel: AskedLabel,
   textColumns: readonly string[] = [],
 ): Layout {
   const hasProse = textColumns.length > 0;
   let problem: DatasetRefused | undefined;
   const read = (separator: Separator): Row[] => firstRows(name, pieces, separator, (error) => (problem ??= error));
-  const told = /^\uFEFF?"?sep=(.)/iu.exec(read('comma')[0]?.fields.join(',') ?? '')?.[1];
-  const names = typeof asked !== 'string' ? ['label'] : /^\d+$/u.test(asked) ? [] : [folded(asked)];
+  const declaredSeparator = /^\uFEFF?"?sep=(.)/iu.exec(read('comma')[0]?.fields.join(',') ?? '')?.[1];
+  const names = typeof askedLabel !== 'string' ? ['label'] : /^\d+$/u.test(askedLabel) ? [] : [folded(askedLabel)];
   const readings = (Object.keys(separators) as Separator[])
-    .filter((separator) => (told === undefined ? !hasProse || separator !== 'spaces' : separators[separator] === told))
+    .filter((separator) =>
+      declaredSeparator === undefined
+        ? !hasProse || separator !== 'spaces'
+        : separators[separator] === declaredSeparator,
+    )
     .map((separator) => ({
       separator,
-      rows: read(separator).filter(({ fields }) => told === undefined || !/^sep=/iu.test(fields[0]!)),
+      rows: read(separator).filter(({ fields }) => declaredSeparator === undefined || !/^sep=/iu.test(fields[0]!)),
     }));
   if (readings[0] === undefined) {
     throw new DatasetRefused(
       `${name}:1`,
-      `${quoted(told!)} is not a known separator: comma, semicolon, tab, "|" or spaces`,
+      `${quoted(declaredSeparator!)} is not a known separator: comma, semicolon, tab, "|" or spaces`,
     );
   }
   if (readings.every(({ rows }) => rows.length === 0)) {
@@ -75,44 +79,50 @@ export function layoutOf(
   }
   // The numbers of a single column may have decimal commas, so only its name shows that it is alone.
   const lines = readings.find(({ separator }) => separator === 'tab')?.rows ?? [];
-  if (asked === null && isSingleColumn(lines)) return withColumns(name, 'tab', lines, lines[0], 1, asked);
+  if (askedLabel === null && isSingleColumn(lines)) return withColumns(name, 'tab', lines, lines[0], 1, askedLabel);
 
   // A first row that names a text column is the header, whatever the texts below it hold.
   const textNames = textColumns.map(folded);
   for (const { separator, rows } of readings) {
     const fields = rows[0]?.fields ?? [];
-    if (fields.length > 1 && namesAny(fields, textNames) && (typeof asked !== 'string' || namesAny(fields, names))) {
-      return withColumns(name, separator, rows, rows[0], fields.length, asked);
+    if (
+      fields.length > 1 &&
+      namesAny(fields, textNames) &&
+      (typeof askedLabel !== 'string' || namesAny(fields, names))
+    ) {
+      return withColumns(name, separator, rows, rows[0], fields.length, askedLabel);
     }
   }
 
   const single = hasProse ? findSingleColumnOfProse(readings) : undefined;
   if (single !== undefined) {
     const layout = withColumns(name, single.separator, single.rows, single.rows[0], 1, null);
-    return asked === null ? layout : { ...layout, label: labelIn(name, layout.columns, [], asked) };
+    return askedLabel === null ? layout : { ...layout, label: labelIn(name, layout.columns, [], askedLabel) };
   }
 
   // A text may hold the name of a column between its commas, so such a row is no header unless its table is regular.
   const candidates = hasProse ? [mostRegular(readings)] : readings;
-  const naming = candidates.find(({ rows }) => rows.some(({ fields }) => fields.length > 1 && namesAny(fields, names)));
-  const { separator, rows } = naming ?? mostRegular(readings);
+  const readingWithLabel = candidates.find(({ rows }) =>
+    rows.some(({ fields }) => fields.length > 1 && namesAny(fields, names)),
+  );
+  const { separator, rows } = readingWithLabel ?? mostRegular(readings);
   const width = usualWidth(rows);
-  if (width < 2 && naming === undefined) {
+  if (width < 2 && readingWithLabel === undefined) {
     throw new DatasetRefused(
       `${name}:${rows[0]?.line ?? 1}`,
       'there is one column only: commas, semicolons, tabs, "|" or spaces were expected between fields',
     );
   }
-  const header = asked === null ? unaidedHeaderOf(rows, width) : headerOf(rows, width, names);
-  return withColumns(name, separator, rows, header, width, asked);
+  const header = askedLabel === null ? unaidedHeaderOf(rows, width) : headerOf(rows, width, names);
+  return withColumns(name, separator, rows, header, width, askedLabel);
 }
 
 /** The layout of a text that has commas between its fields, and the names of its columns in the first line. */
-export function plainLayoutOf(name: string, pieces: () => Iterable<string>, asked: AskedLabel): Layout {
+export function plainLayoutOf(name: string, pieces: () => Iterable<string>, askedLabel: AskedLabel): Layout {
   const rows = firstRows(name, pieces, 'comma', () => {});
   const [header] = rows;
   if (header === undefined) throw new DatasetRefused(name, 'is empty; a table was expected');
-  return withColumns(name, 'comma', rows, header, header.fields.length, asked);
+  return withColumns(name, 'comma', rows, header, header.fields.length, askedLabel);
 }
 
 /** The layout of a table whose format names its columns. `body` has some of its rows, as texts. */
@@ -121,23 +131,23 @@ export function knownLayoutOf(
   names: readonly string[],
   marked: ReadonlySet<number>,
   body: readonly (readonly string[])[],
-  asked: AskedLabel,
+  askedLabel: AskedLabel,
   hasProse = false,
 ): Layout {
-  const columns = named(names.map(visibleText));
-  refuseWidth(name, columns, hasProse ? null : asked);
+  const columns = withUniqueNames(names.map(visibleText));
+  refuseWidth(name, columns, hasProse ? null : askedLabel);
 
   // An index is stored after the other columns, and is the label only by its name.
-  const others = [...columns.keys()].filter((at) => !marked.has(at));
+  const dataColumns = [...columns.keys()].filter((at) => !marked.has(at));
   const rows = body.map((fields) => ({ line: 0, fields }));
-  const label = asked === null ? -1 : labelIn(name, columns, rows, asked, others);
+  const label = askedLabel === null ? -1 : labelIn(name, columns, rows, askedLabel, dataColumns);
   const index = new Set(names[0] === '' && names.length > 2 ? [0, ...marked] : marked);
   index.delete(label);
   return { separator: 'comma', headerLine: 1, firstLine: 2, columns, label, index };
 }
 
-function refuseWidth(where: string, { length }: readonly string[], asked: AskedLabel): void {
-  if (length < 2 && asked !== null) throw new DatasetRefused(where, 'there is no column beside the label');
+function refuseWidth(where: string, { length }: readonly string[], askedLabel: AskedLabel): void {
+  if (length < 2 && askedLabel !== null) throw new DatasetRefused(where, 'there is no column beside the label');
   if (length - 1 <= sampleSideMax) return;
   throw new DatasetRefused(where, `${length - 1} columns of features are more than ${sampleSideMax}`);
 }
@@ -176,7 +186,7 @@ function usualWidth(rows: readonly Row[]): number {
   const counts = new Map<number, number>();
   for (const { fields } of rows) counts.set(fields.length, (counts.get(fields.length) ?? 0) + 1);
   return [...counts].reduce(
-    (best, one) => (one[1] > best[1] || (one[1] === best[1] && one[0] > best[0]) ? one : best),
+    (best, entry) => (entry[1] > best[1] || (entry[1] === best[1] && entry[0] > best[0]) ? entry : best),
     [0, 0],
   )[0];
 }
@@ -194,12 +204,12 @@ const titledRegularityMin = 0.75;
 
 /** The reading of a file that has only a name in its first line, and a text in each further row. */
 function findSingleColumnOfProse(readings: readonly Reading[]): Reading | undefined {
-  if (readings.some((one) => one.rows[0]?.fields.length !== 1 || regularity(one) >= titledRegularityMin)) {
+  if (readings.some((reading) => reading.rows[0]?.fields.length !== 1 || regularity(reading) >= titledRegularityMin)) {
     return undefined;
   }
   // Tabs come first, because a file of one column need not put its commas in quotes.
   const isSingle = ({ rows }: Reading): boolean => rows.every(({ fields }) => fields.length === 1);
-  return readings.find((one) => one.separator === 'tab' && isSingle(one)) ?? readings.find(isSingle);
+  return readings.find((reading) => reading.separator === 'tab' && isSingle(reading)) ?? readings.find(isSingle);
 }
 
 /**
@@ -215,33 +225,33 @@ function mostRegular(readings: readonly Reading[]): Reading {
 
 /** The row that names the columns; undefined where there is none. */
 function headerOf(rows: readonly Row[], width: number, names: readonly string[]): Row | undefined {
-  const whole = rows.filter((row) => filledCells(row).length >= Math.max(2, width / 2));
+  const filledRows = rows.filter((row) => filledCells(row).length >= Math.max(2, width / 2));
   // A data value may equal a column name, so a row with numbers can be the header only if it is the first.
-  const mayName = rows.filter((row) => row.fields.length > 1 && (row === whole[0] || !row.fields.some(isNumber)));
-  const naming =
+  const mayName = rows.filter((row) => row.fields.length > 1 && (row === filledRows[0] || !row.fields.some(isNumber)));
+  const rowWithLabel =
     mayName.find(({ fields }) => namesAny(fields, names)) ??
     mayName.find(({ fields }) => fields.length >= width - 1 && namesAny(fields, labelNames));
-  if (naming !== undefined) return naming;
+  if (rowWithLabel !== undefined) return rowWithLabel;
   const isNumeric = Array.from({ length: width }, (_, column) => {
-    const cells = whole.map(({ fields }) => fields[column] ?? '').filter((cell) => !isMissing(cell.trim()));
+    const cells = filledRows.map(({ fields }) => fields[column] ?? '').filter((cell) => !isMissing(cell.trim()));
     return cells.filter(isNumber).length * 2 >= cells.length && cells.length > 1;
   });
-  const first = whole[0];
+  const first = filledRows[0];
   if (first === undefined) return undefined;
   if (!isNumeric.includes(true)) {
     // All columns are text. Values tend to recur in their column, and column names do not.
-    const returns = first.fields.some(
-      (cell, column) => isFilled(cell) && whole.slice(1).some(({ fields }) => fields[column] === cell),
+    const recurs = first.fields.some(
+      (cell, column) => isFilled(cell) && filledRows.slice(1).some(({ fields }) => fields[column] === cell),
     );
-    return returns ? undefined : first;
+    return recurs ? undefined : first;
   }
-  const body = whole.findIndex(({ fields }) =>
+  const body = filledRows.findIndex(({ fields }) =>
     fields.some((cell, column) => isNumeric[column] === true && isNumber(cell)),
   );
-  const above = whole.slice(0, body);
+  const above = filledRows.slice(0, body);
   if (above.length === 0) return isCounting(first) ? first : undefined;
-  const different = (row: Row): number => new Set(filledCells(row)).size;
-  return above.reduce((best, row) => (different(row) > different(best) ? row : best));
+  const countDistinctCells = (row: Row): number => new Set(filledCells(row)).size;
+  return above.reduce((best, row) => (countDistinctCells(row) > countDistinctCells(best) ? row : best));
 }
 
 /** Whether the first row has a text for each column, none of which recurs below it, while others do. */
@@ -296,7 +306,7 @@ function withColumns(
   rows: readonly Row[],
   header: Row | undefined,
   width: number,
-  asked: AskedLabel,
+  askedLabel: AskedLabel,
 ): Layout {
   const subheaders = header === undefined ? [] : subheadersOf(header, rows);
   const lastHeader = subheaders.at(-1) ?? header;
@@ -323,12 +333,12 @@ function withColumns(
     namesRows(body, separator);
   if (hasRowNames) written.unshift('');
   if (header !== undefined && written.length > 2 && written[0] === '') index.add(0);
-  const columns = header === undefined ? written.map((_, column) => `${column + 1}`) : named(written);
+  const columns = header === undefined ? written.map((_, column) => `${column + 1}`) : withUniqueNames(written);
   const where = `${name}:${header?.line ?? rows[0]!.line}`;
-  refuseWidth(where, columns, asked);
-  const label = asked === null ? -1 : labelIn(where, columns, body, asked);
+  refuseWidth(where, columns, askedLabel);
+  const label = askedLabel === null ? -1 : labelIn(where, columns, body, askedLabel);
   index.delete(label);
-  if (written.filter((one) => one !== '' && one === columns[label]).length > 1) {
+  if (written.filter((text) => text !== '' && text === columns[label]).length > 1) {
     throw new DatasetRefused(where, `two columns are called ${quoted(columns[label]!)}`);
   }
   const firstLine = lastHeader === undefined ? body[0]!.line : lastHeader.line + 1;
@@ -354,13 +364,13 @@ function namesRows(body: readonly Row[], separator: Separator): boolean {
 }
 
 /** Gives every column a unique name. */
-function named(written: readonly string[]): readonly string[] {
+function withUniqueNames(written: readonly string[]): readonly string[] {
   const taken = new Set<string>();
   return written.map((name, index) => {
-    let own = name === '' ? `column ${index + 1}` : name;
-    for (let more = 2; taken.has(own); more += 1) own = `${name} (${more})`;
-    taken.add(own);
-    return own;
+    let uniqueName = name === '' ? `column ${index + 1}` : name;
+    for (let number = 2; taken.has(uniqueName); number += 1) uniqueName = `${name} (${number})`;
+    taken.add(uniqueName);
+    return uniqueName;
   });
 }
 
@@ -386,13 +396,16 @@ function labelIn(
   where: string,
   columns: readonly string[],
   body: readonly Row[],
-  asked: string | undefined,
+  askedLabel: string | undefined,
   candidates: readonly number[] = [...columns.keys()],
 ): number {
-  if (asked !== undefined) {
-    const found = columnNamed(where, columns, asked);
+  if (askedLabel !== undefined) {
+    const found = columnNamed(where, columns, askedLabel);
     if (found >= 0) return found;
-    throw new DatasetRefused(where, `there is no column ${quoted(asked)} for the label; there are ${listed(columns)}`);
+    throw new DatasetRefused(
+      where,
+      `there is no column ${quoted(askedLabel)} for the label; there are ${listed(columns)}`,
+    );
   }
   for (const name of labelNames) {
     const found = columnNamed(where, columns, name);
