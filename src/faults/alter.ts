@@ -1,11 +1,11 @@
-/** Changes a frame on its way: one bit of its message flips. */
+/** Corrupts a frame in flight, by flipping one bit of its message. */
 import { decodeMessage, type Frame } from '../host/frames.ts';
 import { encode } from '../kernel/codec.ts';
 import type { Message } from '../kernel/contract.ts';
 import { drawUniform, purposes } from '../kernel/draws.ts';
 import { programPayloadOf } from '../kernel/user-code/program-payloads.ts';
 
-/** What a receiver finds when the bytes no longer decode. No role knows its kind. */
+/** The message that a receiver gets if the bytes no longer decode. No role knows its kind. */
 const garbage: Message = { kind: '' };
 
 function flipped(given: Uint8Array, { drawKey }: Frame): Uint8Array {
@@ -21,7 +21,10 @@ export function alter(frame: Frame): Frame {
   return { ...frame, bytes, message: decodeMessage(bytes) ?? garbage, isChecked: false };
 }
 
-/** A segment of a program with a bit of its data flipped, if it has any. Its other fields stand for the kernel. */
+/**
+ * Flips a bit in the payload of a program's segment, if it has a payload. The other fields stay, because they model the
+ * kernel's state.
+ */
 export function alterPayload(frame: Frame): Frame {
   const payload = programPayloadOf(frame.message);
   if (payload === undefined) return frame;

@@ -1,8 +1,8 @@
 /**
- * A scenario file from disk, with the roles that it supplies: the Node side of src/scenario.
+ * Loads a scenario file from disk, with the roles that it supplies. This is the part of src/scenario that needs Node.
  *
- * Reads the file, imports the role files that it names, relative to it, and resolves its words.
- * Mistakes in any of them come back as problems; nothing is thrown for them and nothing is written.
+ * It reads the file, imports the role files that the scenario names, and resolves its keys. Mistakes in any of these
+ * files are returned as problems, not thrown. Nothing is written.
  */
 import { readFile, stat } from 'node:fs/promises';
 import { dirname, relative, resolve, sep } from 'node:path';
@@ -57,37 +57,39 @@ export interface LoadRequest extends ResolveOptions {
   /** The path of the scenario file, as the user wrote it. */
   readonly file: string;
   /**
-   * The file's text where the caller has it already; the path then only says where roles are found, and what messages
-   * name.
+   * The file's text, if the caller already has it. `file` then only locates the role files, and appears in messages.
    */
   readonly text?: string;
-  /** Whether `text` is what a user wrote into the file. Only then does a note say that it names no edition. */
+  /** Whether `text` is what a user wrote into the file. Only such a text gets a note if it names no edition. */
   readonly isTextOfFile?: boolean;
   /** The values of the `--set` flags, in their order. */
   readonly overrides: readonly string[];
-  /** Values from another file, put in after the flags. */
+  /** Values from another file, which are applied after the flags. */
   readonly changes?: readonly Change[];
-  /** The environment, for the switches of sections. They leave the scenario of a stored run as it is. */
+  /** The environment variables, for the switches of sections. They do not affect the scenario of a stored run. */
   readonly variables?: Variables | undefined;
   readonly systems: readonly SystemDefinition[];
-  /** Roles at hand, in place of built-in ones and of role files of the same names. */
+  /** Role definitions that replace the built-in roles and role files of the same names. */
   readonly givenRoles?: readonly RoleDefinition[];
   /** A `sometimes` to add if the file expects nothing to happen, for a verb that judges no run. */
   readonly orExpects?: string;
-  /** For a text from elsewhere: why a module that it names may not be imported. */
+  /** For a text from another machine: returns why a module that it names must not be imported. */
   readonly refuseModule?: ((written: string) => string | undefined) | undefined;
-  /** Is asked with the file's tree before any of the scenario's code is imported. */
+  /** Called with the file's syntax tree before any of the scenario's code is imported. */
   readonly approveCode?: (root: SourceNode) => Promise<CodeVerdict>;
 }
 
-/** Why none of a scenario's code may be imported, or else which modules may not, or a warning that all may. */
+/**
+ * The result of `approveCode`: a `problem` that forbids all code, `refuseModule` to forbid some modules, or a `warning`
+ * if all code is allowed.
+ */
 export type CodeVerdict = { readonly problem?: Problem; readonly warning?: string } & Pick<LoadRequest, 'refuseModule'>;
 
 export type Loaded =
   | {
       readonly kind: 'loaded';
       readonly scenario: ResolvedScenario;
-      /** The scenario's own roles, and the built-in ones that it uses. */
+      /** The scenario's own roles, and the built-in roles that it uses. */
       readonly registry: Registry;
       /** Like `registry`, but with all roles of the loaded systems. */
       readonly available: Registry;
@@ -97,11 +99,11 @@ export type Loaded =
       readonly words: ValueMap;
       /** The paths of the keys that variables set to true. */
       readonly switched: readonly string[];
-      /** Where a key is in the file, for problems that only show later. */
+      /** Locates a key in the file, for problems that are found later. */
       readonly place: (path: KeyPath) => Pick<Problem, 'at' | 'path'>;
       /** The written keys that have no effect. `notes` has a warning for each. */
       readonly idleKeys: readonly Problem[];
-      /** What the user should know although nothing is wrong, a sentence each. */
+      /** Sentences that the user should read, although nothing is wrong. */
       readonly notes: readonly string[];
     }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
@@ -126,13 +128,18 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   if (wrong !== undefined) return refused({ file }, '', wrong);
   const given = new Set(givenRoles.map(({ name }) => name));
   const changed = withChanges(openScenario(text.text, file, locateSetModules(overrides, file), given), changes);
-  const { approveCode, ...others } = request;
+  const { approveCode, ...requestWithoutApproval } = request;
   const verdict = changed.kind === 'opened' ? await approveCode?.(changed.root) : undefined;
   if (verdict?.problem !== undefined) return { kind: 'refused', problems: [verdict.problem] };
   if (verdict?.refuseModule !== undefined) {
-    // The text is passed on, so that the scenario which is loaded is the one that was judged.
+    // The text is passed on, so that the file cannot change between its approval and its loading.
     const isTextOfFile = request.isTextOfFile ?? request.text === undefined;
-    return loadScenario({ ...others, refuseModule: verdict.refuseModule, text: text.text, isTextOfFile });
+    return loadScenario({
+      ...requestWithoutApproval,
+      refuseModule: verdict.refuseModule,
+      text: text.text,
+      isTextOfFile,
+    });
   }
   const completed = await withProjectWords(changed, request);
   const written = withExpectation(completed, request.orExpects);
@@ -146,7 +153,7 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   const parts = { written, roles, isStored: isResolvedText(text.text) };
   const needed = await loadSystems(request.systems, roleNamesIn(written.root).concat(request.strangerRole ?? []));
   let loaded = await loadAmong(needed, parts, request);
-  // The file may name an adversary of another system, and a message should offer the names of all.
+  // The file may name an adversary of another system, so try again with all systems. Messages then offer all names too.
   if (loaded.kind === 'refused' && needed.some(isUnloaded)) {
     loaded = await loadAmong(await loadSystems(needed), parts, request);
   }
@@ -166,7 +173,7 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
 /** Whether a path may be that of a project's own file, which is no scenario file. */
 const mayBeProjectFile = (file: string): boolean => /\.(?:toml|project)$/u.test(file);
 
-/** Tells the user of a scenario file without an edition which defaults it has. `written` has no defaults yet. */
+/** A note that says which defaults a scenario file without an edition gets. `written` has no defaults yet. */
 function notesOnEdition(
   written: SourceNode,
   { scenario, available }: Extract<Loaded, { kind: 'loaded' }>,
@@ -226,15 +233,15 @@ async function loadAmong(
     })),
   );
   if (opened.kind === 'refused') return opened;
-  // A stored run whose file does not say when it is stalled is older than that limit, and ended without it.
+  // A stored run whose file has no stall limit was made before that limit existed, so it is replayed without the limit.
   const resolution = resolveScenario(opened.root, available, isStored ? { ...request, stalledAfterUs: null } : request);
   if (resolution.kind === 'refused') {
     const other = otherKind(opened.root, 'scenario');
     return other === undefined ? resolution : { kind: 'refused', problems: [other] };
   }
   const { scenario } = resolution;
-  const unusable = await loadModules(scenario, available, opened.root, request);
-  if (unusable !== undefined) return unusable;
+  const moduleRefusal = await loadModules(scenario, available, opened.root, request);
+  if (moduleRefusal !== undefined) return moduleRefusal;
   // Built-in systems that the scenario does not use have no part in its run.
   const registry = vocabularyOf(available, [...available.own, ...Object.keys(scenario.nodes)]);
   const unknown = unknownKinds(scenario, registry, file, opened.root);
@@ -270,7 +277,7 @@ async function loadAmong(
       ...idleKeys.map(warningText),
       ...(resolution.notes ?? []),
       ...adviceOf(scenario, registry, resolution.root),
-      ...otherNames(registry),
+      ...notesOnRenamed(registry),
       ...notesOnVersions(registry),
       ...unknown.notes,
       ...unknownRoles(scenario, available, opened.root).map(warningText),
@@ -302,14 +309,17 @@ function withExpectation(opened: Opened, phrase: string | undefined): Opened {
   return parsed.kind === 'parsed' ? withChanges(opened, [{ path: ['expect'], value: parsed.root }]) : opened;
 }
 
-/** Names under `knows` of the scenario's own roles that are no roles. Messages to such a name go nowhere. */
+/**
+ * Problems for the names under `knows` of the scenario's own roles that are not roles. Messages to such a name go
+ * nowhere.
+ */
 function unknownRoles({ nodes }: ResolvedScenario, { roles, own, systems }: Registry, root: SourceNode): Problem[] {
   const builtIn = systems.flatMap((system) =>
     isUnloaded(system) ? system.roleNames : system.roles.map(({ name }) => name),
   );
   const inUse = [...roles.values()].filter(({ name }) => own.has(name) && nodes[name] !== undefined);
   return inUse.flatMap(({ name, knows, knowsKeysOf = [] }) => {
-    // A role that stands in for a built-in one knows roles that a scenario may do without.
+    // A role that replaces a built-in role may know built-in roles that the scenario does not use.
     const optional = builtIn.includes(name) ? builtIn : [];
     const isUnknown = (other: string): boolean =>
       nodes[other] === undefined && !own.has(other) && !optional.includes(other);
@@ -323,20 +333,23 @@ function unknownRoles({ nodes }: ResolvedScenario, { roles, own, systems }: Regi
 }
 
 function withChanges(opened: Opened, changes: readonly Change[]): Opened {
-  let now = opened;
+  let current = opened;
   for (const change of changes) {
-    if (now.kind === 'refused') return now;
-    const changed = withChange(now.root, change);
-    now =
+    if (current.kind === 'refused') return current;
+    const changed = withChange(current.root, change);
+    current =
       changed.kind === 'refused'
         ? { kind: 'refused', problems: [changed.problem] }
         : { kind: 'opened', root: changed.root };
   }
-  return now;
+  return current;
 }
 
-/** What of a built-in role in use goes by another name, because the scenario's own roles have taken it. */
-function otherNames({ sections, measures, properties, records }: Registry): string[] {
+/**
+ * Notes on the built-in sections, measures, properties and kinds that were renamed, because own roles have taken their
+ * names.
+ */
+function notesOnRenamed({ sections, measures, properties, records }: Registry): string[] {
   return [sections, measures, properties, records].flatMap((things) =>
     [...things.keys()]
       .filter((name) => things.has(builtInName(name)))
@@ -347,10 +360,12 @@ function otherNames({ sections, measures, properties, records }: Registry): stri
   );
 }
 
-/** A flag that the file overrules must not be lost in silence. */
-function seedNotes(asked: number | undefined, used: number): string[] {
-  if (asked === undefined || asked === used) return [];
-  return [`The scenario's own seed ${used} takes precedence over --seed ${asked}; --set seed=${asked} replaces it.`];
+/** A note if the scenario's own seed overrides the flag `--seed`. */
+function seedNotes(flagSeed: number | undefined, usedSeed: number): string[] {
+  if (flagSeed === undefined || flagSeed === usedSeed) return [];
+  return [
+    `The scenario's own seed ${usedSeed} takes precedence over --seed ${flagSeed}; --set seed=${flagSeed} replaces it.`,
+  ];
 }
 
 function refused(at: Problem['at'], path: string, lines: string): Refused {
@@ -363,7 +378,7 @@ const wordsByCode: Readonly<Record<string, string>> = {
   ENOTDIR: 'does not exist: a part of the path is a file',
 };
 
-/** The text of a file that people write, or why there is none. */
+/** The text of a hand-written file, or why it cannot be read. */
 export async function readText(
   file: string,
   what = 'scenario file',
@@ -385,7 +400,10 @@ export async function readText(
   }
 }
 
-/** Imports the files under `roles`, but for given ones. Their shape is checked here, their meaning by the registry. */
+/**
+ * Imports the files under `roles`, except for the roles in `given`. Their shape is checked here, and their meaning by
+ * the registry.
+ */
 async function loadRoles(root: SourceNode, request: LoadRequest, given: ReadonlySet<string>): Promise<RolesLoaded> {
   const listed = nodeAt(root, ['roles']);
   if (listed?.kind !== 'map') return { kind: 'loaded', roles: [] };
@@ -401,9 +419,10 @@ async function loadRoles(root: SourceNode, request: LoadRequest, given: Readonly
       return refused(place.at, place.path, 'expected the path of a role file, or { program: PATH }');
     }
     if (given.has(name) || isModulePath(name)) continue;
-    const named = nodeAt(root, ['roles', name, 'properties']);
+    const propertiesNode = nodeAt(root, ['roles', name, 'properties']);
     const wrong =
-      named && (await (await propertyCode()).importProperties(String(plainValue(named)), root, request, modules));
+      propertiesNode &&
+      (await (await propertyCode()).importProperties(String(plainValue(propertiesNode)), root, request, modules));
     if (wrong !== undefined) {
       return { kind: 'refused', problems: [{ ...placeOf(root, ['roles', name, 'properties']), message: wrong }] };
     }
@@ -431,7 +450,9 @@ async function loadVersions(root: SourceNode, { file, refuseModule }: LoadReques
   return { kind: 'loaded', roles };
 }
 
-/** Imports the modules that sections and `wrap` name. Sections check the exports of theirs when they are prepared. */
+/**
+ * Imports the modules that sections and `wrap` name. A section checks the exports of its modules when it is prepared.
+ */
 async function loadModules(
   scenario: ResolvedScenario,
   registry: Registry,
@@ -456,7 +477,7 @@ async function loadModules(
   return undefined;
 }
 
-/** The first key whose value is a text. */
+/** The path of the first key whose value is `text`. */
 function pathOfText(node: SourceNode, text: string): KeyPath | undefined {
   if (node.kind !== 'map') return node.kind === 'scalar' && node.value === text ? [] : undefined;
   for (const [key, entry] of node.entries) {
@@ -466,7 +487,10 @@ function pathOfText(node: SourceNode, text: string): KeyPath | undefined {
   return undefined;
 }
 
-/** Observation kinds by which a run would be judged, but which can never occur: certain and possible mistakes. */
+/**
+ * Finds the observation kinds by which a run would be judged, but which can never occur. Certain mistakes become
+ * problems, and possible mistakes become notes.
+ */
 function unknownKinds(
   { roles: files, nodes, expect }: ResolvedScenario,
   registry: Registry,
@@ -480,7 +504,8 @@ function unknownKinds(
     declared: [...records.keys()],
     printed: printedKindsIn(registry),
     asked: new Set(expect.map((expectation) => ('phrase' in expectation ? expectation.phrase : expectation.measure))),
-    // One role may record what a property of another watches. Roles that a test gives have no file.
+    // A role may record a kind that another role's property watches, so all texts are needed. Roles that a test gives
+    // have no file.
     texts: () =>
       (texts ??= {
         all: inUse.some((name) => files[name] === undefined)
@@ -488,7 +513,7 @@ function unknownKinds(
           : textsOfRoles(Object.values(files).map((path) => resolve(dirname(file), path))),
       }).all,
   };
-  const told = new Set<string>();
+  const reportedMessages = new Set<string>();
   const problems: Problem[] = [];
   const notes: string[] = [];
   for (const name of inUse) {
@@ -497,8 +522,8 @@ function unknownKinds(
     const role = present(roles.get(name) ?? versions?.get(name), `the role "${name}"`);
     for (const { message, nearest, isWrong } of unknownKindsOf(role, known)) {
       // Roles that speak one protocol have its properties in common.
-      if (told.has(message)) continue;
-      told.add(message);
+      if (reportedMessages.has(message)) continue;
+      reportedMessages.add(message);
       if (!isWrong) {
         notes.push(`${who}: ${message}, so it is never tested here.`);
         continue;
@@ -513,7 +538,7 @@ function unknownKinds(
   return { problems, notes };
 }
 
-/** The registry of a scenario. What its own roles clash over is a problem of the file. */
+/** The registry of a scenario. A name clash between its own roles becomes a problem of the file. */
 function registryOf(
   systems: readonly SystemDefinition[],
   own: readonly RoleDefinition[],
@@ -528,8 +553,8 @@ function registryOf(
 }
 
 /**
- * The same scenario with the paths of its role files, of a recording and of the folder that its data `files` may lie
- * in, as seen from another folder, for scenario.resolved.yaml, which does not lie where the scenario file lies.
+ * The same scenario with its paths made relative to `folder`, for the scenario.resolved.yaml in that folder. These are
+ * the paths of role files, of a recording, of the program's folder, and of the folder that may hold the data `files`.
  */
 export function withRolesSeenFrom(
   scenario: ResolvedScenario,
@@ -537,13 +562,13 @@ export function withRolesSeenFrom(
   folder: string,
   files: ReadonlyMap<string, Uint8Array>,
 ): ResolvedScenario {
-  const seenFrom = (path: string): string => {
+  const relativeToFolder = (path: string): string => {
     const steps = relative(folder, resolve(dirname(scenarioFile), path))
       .split(sep)
       .join('/');
     return steps.startsWith('.') ? steps : `./${steps}`;
   };
-  // A copy in a run folder is replaced by its original, where a bug will be fixed.
+  // A copy in a run folder is replaced by its unchanged original, because that is where the user will fix a bug.
   const originalOf = (path: string): string => {
     const absolute = resolve(dirname(scenarioFile), path);
     if (isProgramPath(path)) return currentProgram(absolute);
@@ -556,11 +581,13 @@ export function withRolesSeenFrom(
     .filter((name) => !isPublishedFile(name) && !isShipped(name));
   return {
     ...scenario,
-    roles: Object.fromEntries(Object.entries(scenario.roles).map(([name, path]) => [name, seenFrom(originalOf(path))])),
-    ...(recording === undefined ? {} : { recording: seenFrom(recording) }),
-    ...(dataFolder === undefined && ownFiles.length === 0 ? {} : { dataFolder: seenFrom(dataFolder ?? '.') }),
+    roles: Object.fromEntries(
+      Object.entries(scenario.roles).map(([name, path]) => [name, relativeToFolder(originalOf(path))]),
+    ),
+    ...(recording === undefined ? {} : { recording: relativeToFolder(recording) }),
+    ...(dataFolder === undefined && ownFiles.length === 0 ? {} : { dataFolder: relativeToFolder(dataFolder ?? '.') }),
     ...(programFolder === undefined && !files.has(programFileName)
       ? {}
-      : { programFolder: seenFrom(programFolder ?? '.') }),
+      : { programFolder: relativeToFolder(programFolder ?? '.') }),
   };
 }

@@ -1,9 +1,9 @@
 /**
  * Decides which steps of a run an explanation needs in detail.
  *
- * The answer depends on the failure and its causal past, which are known only after the run. The folder of a
- * stored run has both, so the focus can be predicted from it. A prediction is never trusted: explain.ts
- * compares it with the focus that its own execution gives.
+ * The answer depends on the failure and its causal past, which are known only after the run. The folder of a stored run
+ * has both, so this *focus* can be predicted from the folder. A prediction is never trusted: explain.ts compares it
+ * with the focus that its own execution gives.
  */
 import { join } from 'node:path';
 import type { Finding } from '../../judge/verdict.ts';
@@ -27,13 +27,15 @@ export type Focus = {
   readonly wanted: ReadonlySet<number>;
 } | null;
 
-/** Whether something did not happen. A failure of `recovers` without a fact is a lack of progress. */
+/**
+ * Whether the failure is that something did not happen. A failure of `recovers` without a fact is a lack of progress.
+ */
 const isAbsence = (finding: Finding): boolean =>
   finding.class === 'stalled' ||
   finding.class === 'vacuous' ||
   (isRecoveryFinding(finding) && finding.facts.length === 0);
 
-/** Whether a finding is one of the ready property `recovers`. */
+/** Whether a finding comes from the ready property `recovers`. */
 export const isRecoveryFinding = ({ property }: Finding): boolean =>
   property === recovers.phrase || property === builtInName(recovers.phrase);
 
@@ -45,17 +47,17 @@ export function focusOf(log: StepLog, finding: Finding): Focus {
   return { facts, past: causalPast(log, facts), wanted: new Set([...facts, ...chain.map(({ sequence }) => sequence)]) };
 }
 
-/** The steps that a finding names: those of its facts or, if it has none, the step at which it was detected. */
+/** The steps that a finding names: the steps of its facts or, without facts, the step at which it was detected. */
 function factSteps(log: StepLog, { facts, event, node }: Finding): number[] {
-  const named = facts.map((fact) => ({ event: fact.sequence, node: fact.node }));
-  const places = named.length > 0 ? named : [{ event, node }];
+  const factPlaces = facts.map((fact) => ({ event: fact.sequence, node: fact.node }));
+  const places = factPlaces.length > 0 ? factPlaces : [{ event, node }];
   const steps = places.map((place) =>
     log.lastUpTo(place.event, parseNodeId(place.node) === undefined ? undefined : place.node),
   );
   return [...new Set(steps.flatMap((step) => (step === undefined ? [] : [step.sequence])))].sort((a, b) => a - b);
 }
 
-/** The focus according to the list of events in a run folder; null also where that list cannot be read. */
+/** The focus according to the list of events in a run folder. It is also null if that list cannot be read. */
 export function predictedFocus(folder: string, finding: Finding): Focus {
   if (isAbsence(finding)) return null;
   let events: EventReader | undefined;

@@ -37,8 +37,8 @@ export const rowsMax = 7;
 const columnsMax = 96;
 const differencesMax = 16;
 /**
- * Two counters are taken to count the same thing once one has risen to the other's value this often, and in half of its
- * rises.
+ * Two counters are assumed to count the same thing once the first has risen to the second's value this often, and in at
+ * least half of its rises.
  */
 const matchesMin = 12;
 /** A counter that rises this many times as often as it falls is taken to be monotonic. */
@@ -46,15 +46,15 @@ const risesPerFall = 6;
 
 /** The first `differencesMax` differences between two nodes. */
 export class NodeDifferences {
-  /** The hash of each difference, and that of the same difference with the nodes swapped. */
+  /** The hash of each difference, and the hash of the same difference with the nodes swapped. */
   readonly hashes = new Int32Array(differencesMax);
   readonly swappedHashes = new Int32Array(differencesMax);
   count = 0;
 
-  add(hash: number, ofA: number, ofB: number): void {
+  add(hash: number, codeA: number, codeB: number): void {
     if (this.count === differencesMax) return;
-    this.hashes[this.count] = mixHash(mixHash(hash, ofA), ofB);
-    this.swappedHashes[this.count] = mixHash(mixHash(hash, ofB), ofA);
+    this.hashes[this.count] = mixHash(mixHash(hash, codeA), codeB);
+    this.swappedHashes[this.count] = mixHash(mixHash(hash, codeB), codeA);
     this.count += 1;
   }
 }
@@ -78,20 +78,25 @@ export class AbstractState {
   readonly conditions: Column;
   /** The rows that are compared. */
   readonly rows: readonly number[];
-  readonly #names: readonly number[];
+  readonly #idHashes: readonly number[];
   readonly #columnsOf: Column[][] = [];
   readonly #matches = new Uint32Array(fieldsMax * fieldsMax);
   /** Pairs of fields that count the same thing, such as a commit index (`count`) and a log (`covering`). */
   readonly #relatedFields: { readonly count: Field; readonly covering: Field }[] = [];
-  readonly #compared = new Set<number>();
+  readonly #relatedPairs = new Set<number>();
 
-  constructor(role: string, ids: readonly NodeId[], all: ReadonlySet<NodeId>, conditionOf: (row: number) => number) {
+  constructor(
+    role: string,
+    ids: readonly NodeId[],
+    allNodes: ReadonlySet<NodeId>,
+    conditionOf: (row: number) => number,
+  ) {
     this.ids = ids;
-    this.fields = new Fields(role, all);
+    this.fields = new Fields(role, allNodes);
     this.messageFields = new MessageFields(this.fields);
     this.readings = ids.map(() => []);
-    this.#names = ids.slice(0, rowsMax).map((id) => hashOfName(id));
-    this.rows = [...this.#names.keys()];
+    this.#idHashes = ids.slice(0, rowsMax).map((id) => hashOfName(id));
+    this.rows = [...this.#idHashes.keys()];
     this.conditions = this.#addColumn(hashOfName(role), [], conditionOf);
   }
 
@@ -131,7 +136,7 @@ export class AbstractState {
     return this.commitIndexes.committedOf(list, this.readings[row]!);
   }
 
-  /** The growing lists among these fields, and the lists whose commit index is among them. */
+  /** The growing lists among `fields`, and the lists whose commit index is among `fields`. */
   listsAround(fields: readonly Field[]): Field[] {
     const lists = fields.filter((field) => field.isList && isMonotonic(field));
     for (const { count, list } of this.commitIndexes.all) {
@@ -153,29 +158,31 @@ export class AbstractState {
 
   /** Encodes how a node's field compares with the same field of the other nodes, and with its own past. */
   #encodeRank(field: Field, row: number): number {
-    const own = this.at(field, row);
-    if (own.kind === 'enum') return own.number;
-    let code = own.kind === 'id' ? 1 : 2;
-    for (let other = 0; other < this.#names.length; other += 1) {
-      const theirs = this.at(field, other);
-      if (theirs.kind !== own.kind) continue;
-      const isSameIdOrAhead = own.kind === 'id' ? theirs.number === own.number : theirs.number > own.number;
+    const ownReading = this.at(field, row);
+    if (ownReading.kind === 'enum') return ownReading.number;
+    let code = ownReading.kind === 'id' ? 1 : 2;
+    for (let other = 0; other < this.#idHashes.length; other += 1) {
+      const otherReading = this.at(field, other);
+      if (otherReading.kind !== ownReading.kind) continue;
+      const isSameIdOrAhead =
+        ownReading.kind === 'id' ? otherReading.number === ownReading.number : otherReading.number > ownReading.number;
       if (isSameIdOrAhead) code += 0x10;
-      if (hasConflict(own, theirs)) code += 0x100;
+      if (hasConflict(ownReading, otherReading)) code += 0x100;
     }
-    if (own.kind === 'id') return code + (own.number === this.#names[row] ? 4 : 0);
-    return code + (isMonotonic(field) && own.number < own.highest ? 4 : 0);
+    if (ownReading.kind === 'id') return code + (ownReading.number === this.#idHashes[row] ? 4 : 0);
+    return code + (isMonotonic(field) && ownReading.number < ownReading.highest ? 4 : 0);
   }
 
   /** Encodes how many nodes lack what a node's counter refers to, such as the log entries up to its commit index. */
   #encodeReplication(count: Field, covering: Field, row: number): number {
     const needed = this.at(count, row).number;
-    const own = this.at(covering, row);
-    let code = Math.sign(own.number - needed);
-    for (let other = 0; other < this.#names.length; other += 1) {
-      const theirs = this.at(covering, other);
-      if (theirs.number < needed) code += 0x10;
-      if (commonLengthOf(own, theirs) < Math.min(needed, own.number, theirs.number)) code += 0x100;
+    const ownReading = this.at(covering, row);
+    let code = Math.sign(ownReading.number - needed);
+    for (let other = 0; other < this.#idHashes.length; other += 1) {
+      const otherReading = this.at(covering, other);
+      if (otherReading.number < needed) code += 0x10;
+      if (commonLengthOf(ownReading, otherReading) < Math.min(needed, ownReading.number, otherReading.number))
+        code += 0x100;
     }
     return code;
   }
@@ -188,10 +195,10 @@ export class AbstractState {
       if (a.content === undefined) continue;
       const b = this.at(covering, rowB);
       const shared = commonLengthOf(a, b);
-      // 0: the other node has all the items that this node counts. 1: it has too few. 2: it has different ones.
-      const ofA = shared >= this.at(count, rowA).number ? 0 : 1 + Number(shared < b.number);
-      const ofB = shared >= this.at(count, rowB).number ? 0 : 1 + Number(shared < a.number);
-      if (ofA + ofB > 0) differences.add(count.hash ^ covering.hash, ofA, ofB);
+      // 0: the other node has all the items that this node counts. 1: it has too few items. 2: it has different items.
+      const codeA = shared >= this.at(count, rowA).number ? 0 : 1 + Number(shared < b.number);
+      const codeB = shared >= this.at(count, rowB).number ? 0 : 1 + Number(shared < a.number);
+      if (codeA + codeB > 0) differences.add(count.hash ^ covering.hash, codeA, codeB);
     }
 
     for (const field of this.fields.all) {
@@ -222,12 +229,12 @@ export class AbstractState {
       const matches = (this.#matches[field.index * fieldsMax + other.index]! += 1);
       if (matches < matchesMin || 2 * matches < field.rises) continue;
       const pair = Math.min(field.index, other.index) * fieldsMax + Math.max(field.index, other.index);
-      if (this.#compared.has(pair)) continue;
-      this.#compared.add(pair);
+      if (this.#relatedPairs.has(pair)) continue;
+      this.#relatedPairs.add(pair);
       const [count, covering] = this.at(field, row).content === undefined ? [field, other] : [other, field];
       this.#relatedFields.push({ count, covering });
-      this.#addColumn(mixHash(count.hash, covering.hash), [count, covering], (one) =>
-        this.#encodeReplication(count, covering, one),
+      this.#addColumn(mixHash(count.hash, covering.hash), [count, covering], (columnRow) =>
+        this.#encodeReplication(count, covering, columnRow),
       );
     }
   }

@@ -2,8 +2,8 @@
  * Keeps shrinking from producing a scenario that correct code would fail too.
  *
  * Any protocol stalls without its server, and many lose data when all nodes are down at once. The fixed code is not at
- * hand, so a smaller scenario is compared with the failing one, and its *calm* run, without any fault, stands in for
- * the run of correct code.
+ * hand, so a smaller scenario is compared with the failing scenario. Its *calm* run, which has no faults, serves as a
+ * substitute for a run of correct code.
  */
 import { isOverAtOnce, selectionsOf } from '../../faults/effects.ts';
 import type { Fault } from '../../faults/faults.ts';
@@ -48,7 +48,10 @@ export function calmed(original: ResolvedScenario): ResolvedScenario {
 /** Makes the scenario of a control run, which lacks something that a failure may need. */
 export type Control = (scenario: ResolvedScenario) => ResolvedScenario;
 
-/** A scenario without its list of faults, and without every disturbance. A reseed is none: it only changes draws. */
+/**
+ * The two controls: a scenario without its list of faults, and without any disturbance. Reseeds stay, because they only
+ * change draws.
+ */
 export const controls: readonly Control[] = [
   (scenario) => ({ ...scenario, faults: [] }),
   (scenario) => ({ ...calmed(scenario), reseed: scenario.reseed }),
@@ -59,7 +62,10 @@ function propertiesOf(scenario: ResolvedScenario, registry: Registry): Property[
   return [...expectations.map(({ property }) => property), ...invariants];
 }
 
-/** Whether a run fails because something has not happened in time. Correct code does that too, with less time. */
+/**
+ * Whether a run fails because something has not happened in time. Correct code also fails that way if it gets too
+ * little time.
+ */
 export function isLack({ scenario, finding, execution }: FailingRun, registry: Registry): boolean {
   if (finding.class === 'crash' || finding.timeline !== undefined) return false;
   if (finding.node === '' && finding.at >= execution.virtualUs) return true;
@@ -93,7 +99,9 @@ const targetsOf = ({ effect }: Fault): readonly string[] =>
 function listUnhealed({ faults }: ResolvedScenario): { family: string; target: string }[] {
   const revivals = faults.filter(({ effect }) => effect.kind === 'restart' || effect.kind === 'join');
   const isRevived = (target: string, { trigger }: Fault): boolean =>
-    revivals.some((one) => targetsOf(one).includes(target) && (startOf(one) ?? Infinity) >= earliestOf(trigger));
+    revivals.some(
+      (revival) => targetsOf(revival).includes(target) && (startOf(revival) ?? Infinity) >= earliestOf(trigger),
+    );
 
   return faults.flatMap((fault) => {
     const stopsNodes = faultKindOf(fault.effect).lasts === 'restart';
@@ -103,7 +111,10 @@ function listUnhealed({ faults }: ResolvedScenario): { family: string; target: s
   });
 }
 
-/** A node counts as down for each of these times after its restart, since it may have to recover. */
+/**
+ * A node still counts as down for a while after its restart, since it may have to recover. Each of these durations is
+ * checked.
+ */
 const recoveriesUs = [0, microsPerSecond];
 
 /** For each of `recoveriesUs`, counts the most nodes that were down, or within that time of their restart, at once. */
@@ -134,18 +145,18 @@ export const isAmong = (finding: Finding, others: readonly Finding[]): boolean =
 
 export class Fairness {
   readonly isLack: boolean;
-  readonly #found: FailingRun;
-  readonly #calm: readonly Finding[];
+  readonly #failing: FailingRun;
+  readonly #calmFindings: readonly Finding[];
   readonly #quietTimes: QuietTimes;
   readonly #downAtOnce: readonly number[];
 
   /** `calm` are the findings of the failing scenario's calm run. */
-  constructor(found: FailingRun, calm: readonly Finding[], registry: Registry) {
-    this.#found = found;
-    this.#calm = calm;
-    this.isLack = isLack(found, registry);
-    this.#quietTimes = new QuietTimes(found.scenario, found.notes);
-    this.#downAtOnce = downAtOnce(found.scenario, found.notes);
+  constructor(failing: FailingRun, calm: readonly Finding[], registry: Registry) {
+    this.#failing = failing;
+    this.#calmFindings = calm;
+    this.isLack = isLack(failing, registry);
+    this.#quietTimes = new QuietTimes(failing.scenario, failing.notes);
+    this.#downAtOnce = downAtOnce(failing.scenario, failing.notes);
   }
 
   /** Whether a scenario is worth a run. */
@@ -153,55 +164,66 @@ export class Fairness {
     return scenario.faults.every((fault) => this.#isShortEnough(fault)) && this.#keepsEnough(scenario);
   }
 
-  /** A protocol may assume a bound on pauses and outages, and the failing run is all that is known of it. */
+  /**
+   * Whether a fault lasts no longer than similar faults of the failing run. A protocol may assume a bound on pauses and
+   * outages, and the failing run is the only evidence of that bound.
+   */
   #isShortEnough(fault: Fault): boolean {
     const isLink = fault.effect.kind === 'link';
-    const alike = this.#found.scenario.faults.filter((other) => isLink || familyOf(other) === familyOf(fault));
+    const similarFaults = this.#failing.scenario.faults.filter(
+      (other) => isLink || familyOf(other) === familyOf(fault),
+    );
     const harmlessUs = isLink ? microsPerSecond : leastSpanUs;
-    return (lengthOf(fault) ?? 0) <= Math.max(harmlessUs, ...alike.map((other) => lengthOf(other) ?? 0));
+    return (lengthOf(fault) ?? 0) <= Math.max(harmlessUs, ...similarFaults.map((other) => lengthOf(other) ?? 0));
   }
 
-  /** Whether a scenario has the nodes and restarts that correct code may need, where no run can tell. */
+  /** Whether a scenario keeps the nodes and restarts that correct code may need. No run could show their lack. */
   #keepsEnough(scenario: ResolvedScenario): boolean {
-    const { scenario: original, finding } = this.#found;
+    const { scenario: original, finding } = this.#failing;
     const unhealed = listUnhealed(scenario);
     const unhealedBefore = new Set(listUnhealed(original).map(({ family, target }) => `${family} ${target}`));
     if (unhealed.some(({ family, target }) => !unhealedBefore.has(`${family} ${target}`))) return false;
 
     const roles = Object.keys(original.nodes);
     if (!this.isLack) {
-      const showsProgress = this.#calm.every((one) => one.class !== 'crash' && one.class !== 'stalled');
+      const showsProgress = this.#calmFindings.every(
+        (calmFinding) => calmFinding.class !== 'crash' && calmFinding.class !== 'stalled',
+      );
       return showsProgress || roles.every((role) => role in scenario.nodes);
     }
     const weakened = [
       ...unhealed.map(({ target }) => parseNodeId(target)?.role ?? target),
       ...scenario.wrap.map(({ role }) => role),
     ];
-    const whole = isAmong(finding, this.#calm) ? roles : weakened;
-    return whole.every((role) => scenario.nodes[role]?.length === original.nodes[role]?.length);
+    const rolesToKeepWhole = isAmong(finding, this.#calmFindings) ? roles : weakened;
+    return rolesToKeepWhole.every((role) => scenario.nodes[role]?.length === original.nodes[role]?.length);
   }
 
   /** Whether no more nodes were down at once than in the failing run, and the system had as much time. */
   isNoHarsher(scenario: ResolvedScenario, notes: RunNotes): boolean {
     // With `finally`, the time to settle follows the last fault or call, whenever that is.
     const hasFixedEnd = this.isLack && scenario.calls?.ending === undefined;
-    if (hasFixedEnd && momentsOf(scenario).at(-1)! > lastChangeOf(this.#found)) return false;
-    if (measureOverrunUs(scenario, notes) > measureOverrunUs(this.#found.scenario, this.#found.notes)) return false;
+    if (hasFixedEnd && momentsOf(scenario).at(-1)! > lastChangeOf(this.#failing)) return false;
+    if (measureOverrunUs(scenario, notes) > measureOverrunUs(this.#failing.scenario, this.#failing.notes)) return false;
     // A workload without an answer makes a run vacuous.
-    if (scenario.calls?.workloads.length && hasAnswer(this.#found.notes) && !hasAnswer(notes)) return false;
+    if (scenario.calls?.workloads.length && hasAnswer(this.#failing.notes) && !hasAnswer(notes)) return false;
     if (!this.#quietTimes.areKept(scenario, notes)) return false;
     return downAtOnce(scenario, notes).every((nodes, place) => nodes <= this.#downAtOnce[place]!);
   }
 
-  /** Whether a scenario's run and its calm run lack nothing that those of the failing scenario had. */
+  /**
+   * Whether a smaller scenario's run and its calm run have no new stalls or findings, compared with the failing
+   * scenario's runs.
+   */
   losesNothing(findings: readonly Finding[], calm: readonly Finding[]): boolean {
-    const { execution, finding } = this.#found;
+    const { execution, finding } = this.#failing;
     const before = trialEnd(execution).findings;
-    if (findings.some((one) => one.class === 'stalled' && !isAmong(one, before))) return false;
+    if (findings.some((newFinding) => newFinding.class === 'stalled' && !isAmong(newFinding, before))) return false;
     // `Trials.controls` decide whether a violation may need no fault. A crash would hide what else the calm run lacks.
-    const allowed = this.isLack || finding.class === 'crash' ? this.#calm : [...this.#calm, finding];
-    // Beside a drawn fault a `sometimes` need not hold. Any other vacuous result would remain once the bug is fixed.
-    const isExcused = (one: Finding): boolean => one.class === 'vacuous' && one.property in execution.summary.sometimes;
-    return calm.every((one) => isExcused(one) || isAmong(one, allowed));
+    const allowed = this.isLack || finding.class === 'crash' ? this.#calmFindings : [...this.#calmFindings, finding];
+    // With a drawn fault, a `sometimes` need not hold. Any other vacuous result would remain once the bug is fixed.
+    const isExcused = (calmFinding: Finding): boolean =>
+      calmFinding.class === 'vacuous' && calmFinding.property in execution.summary.sometimes;
+    return calm.every((calmFinding) => isExcused(calmFinding) || isAmong(calmFinding, allowed));
   }
 }

@@ -3,9 +3,9 @@
  *
  * The *projection* of a history onto some items leaves out all other items. Queues, stacks, lists and sets are *closed
  * under projection*: if a history is linearizable, so are its projections (Bouajjani, Emmi, Enea & Hamza 2015). A
- * violation in a projection, which is short enough to search, is therefore one of the whole history.
+ * violation in a projection, which is short enough to search, is therefore a violation in the whole history.
  *
- * A user's model need not be closed; a queue with a capacity is not. So each model is tested for it first.
+ * A user's model need not be closed; a queue with a capacity is not. So each model is first tested for closure.
  */
 import { present } from '../../kernel/assert.ts';
 import { fromPlain } from '../../kernel/values/rich-values.ts';
@@ -28,8 +28,8 @@ interface History {
 }
 
 /**
- * Returns a small projection with its violation. Undefined says nothing about the history.
- * `last` is the call with which the history ends, and for which the search found no order.
+ * Returns a small projection with its violation. Undefined proves nothing about the history. `last` is the call with
+ * which the history ends, and for which the search found no order.
  */
 export function findProjectedViolation(history: History, last: Call): JudgedPart | undefined {
   const { calls, items } = history;
@@ -69,16 +69,16 @@ function shrinkCandidate(history: History, candidate: readonly Item[]): readonly
 /** Lists sets of items whose projection may have a violation, the likeliest first. */
 function listCandidates({ model, calls, items }: History, last: Call): Item[][] {
   // An open call has surely added its item only if some result shows it.
-  const shown = new Set(calls.flatMap((call) => items.shownBy(call)));
+  const shownItems = new Set(calls.flatMap((call) => items.shownBy(call)));
   const added = calls
-    .filter((call) => items.isAddedBy(call) && (call.end !== null || shown.has(call.input)))
+    .filter((call) => items.isAddedBy(call) && (call.end !== null || shownItems.has(call.input)))
     .sort((a, b) => (a.end?.rank ?? a.begun) - (b.end?.rank ?? b.begun))
     .map(({ input }) => input);
 
-  // Each open removal explains one missing item, so it takes one more to prove a loss.
+  // Each open removal may explain one missing item, so proving a loss needs one item more than there are open removals.
   const operations = operationsOf(model.newMachine(), calls);
   const openRemovals = operations.filter(({ call, effect }) => effect !== 'reads' && items.mayHaveTaken(call));
-  const neverShown = added.filter((item) => !shown.has(item)).slice(0, openRemovals.length + 1);
+  const neverShown = added.filter((item) => !shownItems.has(item)).slice(0, openRemovals.length + 1);
 
   const inLastResult = new Set(items.shownBy(last));
   const oldestOmitted = added.filter((item) => !inLastResult.has(item)).slice(0, 1);
@@ -100,7 +100,7 @@ function projectCall(call: Call, items: Items, kept: ReadonlySet<Item>): Call | 
   if (items.isAddedBy(call) && !kept.has(input)) return undefined;
   if (end === null || end.result === null) return call;
 
-  // A result without items, such as a size, may depend on those left out. Null accepts any result.
+  // A result without items, such as a size, may depend on the omitted items. Null accepts any result.
   if (!items.showing.has(name)) return { ...call, end: { ...end, result: null } };
   // A result whose value was not recorded cannot be projected, so its call counts as open.
   if (end.value === undefined) return { ...call, end: null };
@@ -116,15 +116,17 @@ function isClosedUnderProjection(history: History, kept: readonly Item[]): boole
 
   // Adding all items first reveals a capacity. Each other operation then runs once for every item.
   const filling = calls.filter((call) => items.isAddedBy(call));
-  const others = calls.filter((call) => !items.isAddedBy(call));
-  const byOperation = [...Map.groupBy(others, ({ name }) => name).values()];
+  const otherCalls = calls.filter((call) => !items.isAddedBy(call));
+  const byOperation = [...Map.groupBy(otherCalls, ({ name }) => name).values()];
   const emptying = filling.flatMap((_, index) => byOperation.map((group) => group[index % group.length]!));
 
   const sequences = [calls, calls.toReversed(), [...filling, ...emptying]];
   return sequences.every((sequence) => agreesWithProjection(history, sequence, new Set(kept)));
 }
 
-/** Whether a model that gets only the kept items gives the projected results of one that gets all. */
+/**
+ * Whether a model that gets only the kept items returns the projection of the results of a model that gets all items.
+ */
 function agreesWithProjection({ model, items }: History, sequence: readonly Call[], kept: ReadonlySet<Item>): boolean {
   const applyToWhole = present(model.newCopy?.(), "a copy of the user's model");
   const applyToProjection = present(model.newCopy?.(), "a copy of the user's model");

@@ -1,7 +1,7 @@
 /**
- * What an intruder can compute from some terms. It first takes them apart as far as its keys reach, and then composes
- * on demand (`analz` and `synth` of Paulson, "The inductive approach to verifying cryptographic protocols", 1998). Each
- * result has a recipe.
+ * What an intruder can compute from some terms. It first decomposes them as far as its keys allow, and then composes
+ * terms on demand (`analz` and `synth` of Paulson, "The inductive approach to verifying cryptographic protocols",
+ * 1998). Each derived term has a *recipe*, which says how to compute it.
  */
 import { keyBytes } from '../primitives.ts';
 import { recipeOf, type Recipe } from '../recipes.ts';
@@ -11,23 +11,23 @@ import { byNumber, type Term, type Terms } from './terms.ts';
 export type Given = readonly [Term, Recipe];
 
 export class Knowledge {
-  /** What it was given or found inside, ordered by number. */
+  /** The terms that the intruder was given or has extracted from them, ordered by number. */
   readonly held: readonly Term[];
   readonly #terms: Terms;
-  /** Never overwritten, so no recipe depends on itself. */
+  /** A term's recipe is never overwritten, so that no recipe depends on itself. */
   readonly #recipes = new Map<Term, Recipe>();
-  readonly #unknown = new Set<Term>();
+  readonly #underivable = new Set<Term>();
 
   constructor(terms: Terms, given: readonly Given[]) {
     this.#terms = terms;
     const held = new Set<Term>();
-    for (let found = given; found.length > 0;) {
-      for (const [term, recipe] of found) {
+    for (let newTerms = given; newTerms.length > 0;) {
+      for (const [term, recipe] of newTerms) {
         held.add(term);
         if (!this.#recipes.has(term) && term.is !== 'bytes') this.#recipes.set(term, recipe);
       }
-      this.#unknown.clear();
-      found = [...held].flatMap((term) => this.#inside(term)).filter(([term]) => !held.has(term));
+      this.#underivable.clear();
+      newTerms = [...held].flatMap((term) => this.#decompose(term)).filter(([term]) => !held.has(term));
     }
     this.held = [...held].sort(byNumber);
   }
@@ -37,14 +37,14 @@ export class Knowledge {
   }
 
   recipeFor(term: Term): Recipe | undefined {
-    if (this.#unknown.has(term)) return undefined;
-    const recipe = this.#recipes.get(term) ?? this.#composed(term);
-    if (recipe === undefined) this.#unknown.add(term);
+    if (this.#underivable.has(term)) return undefined;
+    const recipe = this.#recipes.get(term) ?? this.#compose(term);
+    if (recipe === undefined) this.#underivable.add(term);
     else this.#recipes.set(term, recipe);
     return recipe;
   }
 
-  #composed({ is, name, parts, bytes }: Term): Recipe | undefined {
+  #compose({ is, name, parts, bytes }: Term): Recipe | undefined {
     if (is === 'random' || is === 'hole') return undefined;
     if (is === 'own') return recipeOf('own', name, String(bytes.length));
     if (is === 'bytes') return `0x${name}`;
@@ -60,7 +60,8 @@ export class Knowledge {
       : undefined;
   }
 
-  #inside(term: Term): readonly Given[] {
+  /** The terms that the intruder can extract from a term, by decrypting or slicing it. */
+  #decompose(term: Term): readonly Given[] {
     const { is, parts } = term;
     const opened = (content: Term, recipe: Recipe | undefined): Given[] =>
       recipe === undefined ? [] : [[content, recipe]];

@@ -13,7 +13,7 @@ export interface Runtime {
   readonly program: Program;
   /** The step of the start script that the process runs; undefined for the program itself. */
   readonly step: StartStep | undefined;
-  /** What the node knows of native addons. The processes of one start share it. */
+  /** What the node knows of native addons. All processes of one start of the node share this object. */
   readonly addons: AddonImports;
   readonly machine: Machine;
   readonly realm: Realm;
@@ -25,17 +25,23 @@ export interface Runtime {
   readonly natives: Set<{ close(): void }>;
   /** The hooks of promises that `node:async_hooks` has asked for. */
   promiseHooks: readonly unknown[] | undefined;
-  /** Ends the run, even if the program catches what this throws. `what` is a noun, such as `worker threads`. */
+  /**
+   * Ends the run because the program needs an unsupported feature, even if the program catches what this throws. `what`
+   * is a noun, such as `worker threads`.
+   */
   refuse(what: string, advice?: string): never;
   /** Ends the process. It throws, to unwind the program's stack. */
   exit(code: number): never;
-  /** Sends the process a signal from itself. It throws if that ends the process. */
+  /** Delivers a signal that the process has sent to itself. It throws if the signal ends the process. */
   signal(name: string): void;
-  /** Gives an error to the program's `uncaughtException`, or else crashes it. */
+  /** Passes an error to the program's handler of `uncaughtException`, or crashes the program if it has no handler. */
   uncaught(error: unknown, isRejection: boolean): void;
-  /** Code of the program may still run while its stack unwinds. It must have no effect then. */
+  /**
+   * Whether the process has ended. The program's code may still run while its stack unwinds, and must then have no
+   * effect.
+   */
   readonly hasEnded: boolean;
 }
 
-/** Makers of bindings or modules, by name. Each is called once in a process, when its name is first needed. */
+/** Factories of bindings or modules, by name. Each is called once in a process, when its name is first needed. */
 export type Makers = Readonly<Record<string, (runtime: Runtime) => object>>;

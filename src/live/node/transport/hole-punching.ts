@@ -3,9 +3,9 @@
  * which their relay knows them, so that each router takes the other's packets for an answer. They coordinate
  * by libp2p's DCUtR (https://github.com/libp2p/specs/blob/master/relay/DCUtR.md).
  *
- * js-libp2p's own service does not succeed on Node (js-libp2p issue 2620): it announces addresses that no
- * router has mapped, dials from another port, and loses the information which end begins the handshake. So
- * this file gives it the address at which the relay sees this node, and a way to dial from that port.
+ * js-libp2p's own service does not succeed on Node (js-libp2p issue 2620): it announces addresses that no router has
+ * mapped, dials from another port, and forgets which end begins the handshake. So this file gives the service the
+ * address at which the relay sees this node, and a way to dial from that port.
  *
  * DCUtR ignores private addresses, so nodes first try to dial back.
  */
@@ -20,12 +20,12 @@ import { placeOf, type SharedPorts } from './shared-ports.ts';
 const placePattern = /^\/ip[46]\/[\da-f.:]{2,45}\/tcp\/\d{1,5}$/u;
 
 /**
- * Maximum number of addresses of one peer that are dialed. An Orrery node sends one; others may send all that
- * they have observed.
+ * The most addresses of one peer that are dialed. An Orrery node sends one address, but other libp2p nodes may send all
+ * addresses that they have observed.
  */
 const placesMax = 4;
 
-/** Some routers refuse a connection that arrives too early, so it has to be dialed again. */
+/** Some routers refuse a connection that arrives too early, so the dial is repeated after this pause. */
 const pauseMs = 200;
 const attemptsMax = 10;
 
@@ -38,12 +38,12 @@ interface ConnectionUpgrade {
 type OpenConnection = DCUtRServiceComponents['connectionManager']['openConnection'];
 
 /** The address at which the relay of a connection sees this node, and the local port behind it. */
-interface Outside {
+interface ObservedAddress {
   readonly place: string;
   readonly localPort: number;
 }
 
-/** The components that libp2p passes to its services, of which this is one. */
+/** The components that libp2p passes to its services, such as `HolePunching`. */
 export interface HolePunchingComponents extends DCUtRServiceComponents {
   readonly peerId: PeerId;
   readonly events: Pick<Libp2p, 'addEventListener'>;
@@ -59,87 +59,86 @@ export interface HolePunchingParts {
 export class HolePunching {
   readonly #components: HolePunchingComponents;
   readonly #parts: HolePunchingParts;
-  /** The address at which the other end of a connection sees this node, once it has reported it. */
-  readonly #seen = new WeakMap<Connection, PromiseWithResolvers<Multiaddr | undefined>>();
+  /** For each connection, a promise of the address at which the other end sees this node. */
+  readonly #observedAddresses = new WeakMap<Connection, PromiseWithResolvers<Multiaddr | undefined>>();
   /**
-   * Peers that have recently asked for hole punching. Each names addresses that this node then dials, so the
-   * requests are limited.
+   * The peers that have recently asked for hole punching. Their requests are rate-limited, because each request makes
+   * this node dial addresses of the peer's choice.
    */
-  readonly #answered = new Set<string>();
+  readonly #recentRequesters = new Set<string>();
   /** Peers with a hole punching attempt in progress, by peer id, and the side that started it. */
-  readonly #met = new Map<string, 'self' | 'peer'>();
+  readonly #attempts = new Map<string, 'self' | 'peer'>();
 
   constructor(components: HolePunchingComponents, parts: HolePunchingParts) {
     this.#components = components;
     this.#parts = parts;
     components.events.addEventListener('peer:identify', ({ detail: { connection, observedAddr } }) => {
-      this.#seenOver(connection).resolve(observedAddr); // Unchecked text of the peer; its parser catches errors.
+      this.#observedAddressOver(connection).resolve(observedAddr); // Unchecked text of the peer; its parser catches errors.
     });
   }
 
-  #seenOver(connection: Connection): PromiseWithResolvers<Multiaddr | undefined> {
-    let seen = this.#seen.get(connection);
-    if (seen === undefined) this.#seen.set(connection, (seen = Promise.withResolvers()));
+  #observedAddressOver(connection: Connection): PromiseWithResolvers<Multiaddr | undefined> {
+    let seen = this.#observedAddresses.get(connection);
+    if (seen === undefined) this.#observedAddresses.set(connection, (seen = Promise.withResolvers()));
     return seen;
   }
 
-  /** Tries to replace a relayed connection by a direct one. Where that fails, it stays. */
+  /** Tries to replace a relayed connection by a direct connection. If that fails, the relayed connection stays. */
   async begin(relayed: Connection): Promise<void> {
-    if (this.#met.has(relayed.remotePeer.toString())) return;
-    await this.#meet(relayed, 'self', (upgrade, kept) => upgrade.upgradeInbound(kept)).catch(() => {});
+    if (this.#attempts.has(relayed.remotePeer.toString())) return;
+    await this.#punch(relayed, 'self', (upgrade, unclosable) => upgrade.upgradeInbound(unclosable)).catch(() => {});
   }
 
   /** Answers the request of a relayed peer for hole punching. */
   async answer(stream: Stream, relayed: Connection): Promise<void> {
     const [self, peer] = [this.#components.peerId, relayed.remotePeer].map(String) as [string, string];
-    // Where both have started at once, one of them has to yield, or both would wait for the other's
-    // handshake.
-    if (this.#met.get(peer) === 'self' && self < peer) {
+    // If both ends have started at once, one end has to yield. Otherwise each would wait for the other's handshake.
+    if (this.#attempts.get(peer) === 'self' && self < peer) {
       throw new Error('this node is already hole punching to that peer');
     }
-    if (this.#answered.has(peer)) throw new Error('this node tried hole punching to that peer a moment ago');
-    this.#answered.add(peer);
-    setTimeout(() => this.#answered.delete(peer), this.#parts.limits.dialTimeoutMs).unref();
-    await this.#meet(relayed, 'peer', (upgrade, kept) => upgrade.handleIncomingUpgrade(stream, kept));
+    if (this.#recentRequesters.has(peer)) throw new Error('this node tried hole punching to that peer a moment ago');
+    this.#recentRequesters.add(peer);
+    setTimeout(() => this.#recentRequesters.delete(peer), this.#parts.limits.dialTimeoutMs).unref();
+    await this.#punch(relayed, 'peer', (upgrade, unclosable) => upgrade.handleIncomingUpgrade(stream, unclosable));
   }
 
-  async #meet(
+  async #punch(
     relayed: Connection,
     begunBy: 'self' | 'peer',
-    how: (upgrade: ConnectionUpgrade, kept: Connection) => Promise<void>,
+    runUpgrade: (upgrade: ConnectionUpgrade, unclosable: Connection) => Promise<void>,
   ): Promise<void> {
     const name = relayed.remotePeer.toString();
-    this.#met.set(name, begunBy);
+    this.#attempts.set(name, begunBy);
     try {
-      const outside = await this.#outside(relayed);
-      if (outside === undefined) throw new Error('no relay reports an observed address for this node');
+      const observed = await this.#findObservedAddress(relayed);
+      if (observed === undefined) throw new Error('no relay reports an observed address for this node');
       // The service would close the relayed connection while it still has frames in transit; the session
       // closes it when it is idle.
-      const kept = Object.create(relayed, { close: { value: async () => {} } }) as Connection;
-      await how(this.#upgradeOf(relayed, outside), kept);
+      const unclosable = Object.create(relayed, { close: { value: async () => {} } }) as Connection;
+      await runUpgrade(this.#upgradeOf(relayed, observed), unclosable);
     } finally {
-      this.#met.delete(name);
+      this.#attempts.delete(name);
     }
   }
 
-  async #outside({ remoteAddr }: Connection): Promise<Outside | undefined> {
+  async #findObservedAddress({ remoteAddr }: Connection): Promise<ObservedAddress | undefined> {
     const { ports, limits } = this.#parts;
     const relay = /\/p2p\/(?<relay>[^/]+)\/p2p-circuit/u.exec(remoteAddr.toString())?.groups?.['relay'];
     const connections = this.#components.connectionManager.getConnections();
     const connection = connections.find(
-      (one) => one.remotePeer.toString() === relay && ports.portOf(one) !== undefined,
+      (candidate) => candidate.remotePeer.toString() === relay && ports.portOf(candidate) !== undefined,
     );
     if (connection === undefined) return undefined;
-    const late = sleep(limits.questionTimeoutMs, undefined, { ref: false });
-    const place = await Promise.race([this.#seenOver(connection).promise, late]);
+    const timeout = sleep(limits.questionTimeoutMs, undefined, { ref: false });
+    const place = await Promise.race([this.#observedAddressOver(connection).promise, timeout]);
     return place === undefined ? undefined : { place: placeOf(place), localPort: ports.portOf(connection)! };
   }
 
   /**
-   * libp2p's service for one relayed connection. It gets no addresses of the peer, because those have been
-   * tried before.
+   * An instance of libp2p's service for one relayed connection. It gets no stored addresses of the peer, because these
+   * have been tried before.
    */
-  #upgradeOf(relayed: Connection, { place, localPort }: Outside): ConnectionUpgrade {
+  #upgradeOf(relayed: Connection, { place, localPort }: ObservedAddress): ConnectionUpgrade {
     const { peerStore, registrar, transportManager, logger, addressManager, connectionManager } = this.#components;
     const openConnection: OpenConnection = (addresses, options) =>
       this.#dial(relayed, localPort, [addresses].flat() as Multiaddr[], options);

@@ -77,7 +77,7 @@ export function layoutOf(
   if (readings.every(({ rows }) => rows.length === 0)) {
     throw problem ?? new DatasetRefused(name, 'is empty; a table was expected');
   }
-  // The numbers of a single column may have decimal commas, so only its name shows that it is alone.
+  // The numbers of a single column may have decimal commas, so only its header shows that the file has one column.
   const lines = readings.find(({ separator }) => separator === 'tab')?.rows ?? [];
   if (askedLabel === null && isSingleColumn(lines)) return withColumns(name, 'tab', lines, lines[0], 1, askedLabel);
 
@@ -100,7 +100,8 @@ export function layoutOf(
     return askedLabel === null ? layout : { ...layout, label: labelIn(name, layout.columns, [], askedLabel) };
   }
 
-  // A text may hold the name of a column between its commas, so such a row is no header unless its table is regular.
+  // Free text may contain a column's name between commas, so for prose only the most regular reading may supply the
+  // header.
   const candidates = hasProse ? [mostRegular(readings)] : readings;
   const readingWithLabel = candidates.find(({ rows }) =>
     rows.some(({ fields }) => fields.length > 1 && namesAny(fields, names)),
@@ -137,7 +138,7 @@ export function knownLayoutOf(
   const columns = withUniqueNames(names.map(visibleText));
   refuseWidth(name, columns, hasProse ? null : askedLabel);
 
-  // An index is stored after the other columns, and is the label only by its name.
+  // A stored index comes after the other columns, and becomes the label only if it is named as such.
   const dataColumns = [...columns.keys()].filter((at) => !marked.has(at));
   const rows = body.map((fields) => ({ line: 0, fields }));
   const label = askedLabel === null ? -1 : labelIn(name, columns, rows, askedLabel, dataColumns);
@@ -199,7 +200,9 @@ function regularity({ rows }: Reading): number {
   return width < 2 ? 0 : rows.filter(({ fields }) => fields.length === width).length / rows.length;
 }
 
-/** Below a title, at least this share of the rows has the same number of fields. The commas of texts are less regular. */
+/**
+ * Below a title, at least this share of the rows has the same number of fields. Commas in free text are less regular.
+ */
 const titledRegularityMin = 0.75;
 
 /** The reading of a file that has only a name in its first line, and a text in each further row. */
@@ -223,7 +226,7 @@ function mostRegular(readings: readonly Reading[]): Reading {
   )[0]!;
 }
 
-/** The row that names the columns; undefined where there is none. */
+/** The row that names the columns; undefined if the table has no header. */
 function headerOf(rows: readonly Row[], width: number, names: readonly string[]): Row | undefined {
   const filledRows = rows.filter((row) => filledCells(row).length >= Math.max(2, width / 2));
   // A data value may equal a column name, so a row with numbers can be the header only if it is the first.
@@ -254,7 +257,9 @@ function headerOf(rows: readonly Row[], width: number, names: readonly string[])
   return above.reduce((best, row) => (countDistinctCells(row) > countDistinctCells(best) ? row : best));
 }
 
-/** Whether the first row has a text for each column, none of which recurs below it, while others do. */
+/**
+ * Whether the first row has a text for each column that does not recur below it, while some column's values do recur.
+ */
 function isNameList([first, ...below]: readonly Row[], width: number): boolean {
   if (first?.fields.length !== width || first.fields.some(isNumber)) return false;
   const columns = first.fields.map((_, column) => below.map(({ fields }) => fields[column]));
@@ -262,9 +267,9 @@ function isNameList([first, ...below]: readonly Row[], width: number): boolean {
   return columns.some((cells) => 2 * new Set(cells).size <= cells.length);
 }
 
-/** The header where no name of a column is known. Titles are passed over, and some names may be numbers. */
+/** Finds the header when no column's name is known. Titles are skipped, and some names may be numbers. */
 function unaidedHeaderOf(rows: readonly Row[], width: number): Row | undefined {
-  // The header of R's tables is the only one that is a field short.
+  // Only the header of R's tables is one field short.
   const short = rows.findIndex(({ fields }) => fields.length >= width - 1);
   const isTitle = rows[short]?.fields.length === width - 1 && isNameList(rows.slice(short + 1), width);
   const full = rows.slice(isTitle ? short + 1 : 0).filter(({ fields }) => fields.length >= width - 1);
@@ -273,7 +278,7 @@ function unaidedHeaderOf(rows: readonly Row[], width: number): Row | undefined {
   const [first, ...below] = start < 0 ? [] : full.slice(start);
   if (first === undefined || (found !== undefined && found.line >= first.line)) return found;
 
-  // A name stands alone above a column of numbers, or of texts that recur.
+  // A name is a text that occurs once, above a column of numbers or of recurring texts.
   const isName = (cell: string, column: number): boolean => {
     const cells = below.map(({ fields }) => fields[column] ?? '');
     if (isNumber(cell) || isMissing(cell.trim()) || cells.includes(cell)) return false;
@@ -282,7 +287,7 @@ function unaidedHeaderOf(rows: readonly Row[], width: number): Row | undefined {
   return first.fields.some(isName) ? first : found;
 }
 
-/** Whether a row is 0, 1, 2 … or 1, 2, 3 …, as pandas calls columns that have no names; the index has an empty name. */
+/** Whether a row is 0, 1, 2 … or 1, 2, 3 …, which is how pandas names unnamed columns. Its index has an empty name. */
 function isCounting({ fields }: Row): boolean {
   const names = fields[0]!.trim() === '' ? fields.slice(1) : fields;
   return (
@@ -292,7 +297,7 @@ function isCounting({ fields }: Row): boolean {
   );
 }
 
-/** The rows that Qualtrics writes below the names: the questions, and then mostly their ids for an import. */
+/** The rows that Qualtrics writes below the names: the questions, and usually also their ids for an import. */
 function subheadersOf(header: Row, rows: readonly Row[]): Row[] {
   const [questions, ids] = rows.filter(({ line }) => line > header.line);
   if (questions === undefined) return [];
@@ -375,7 +380,7 @@ function withUniqueNames(written: readonly string[]): readonly string[] {
 }
 
 /**
- * The index of a named column, ignoring case if there is no exact match; −1 if there is none. Throws if the name is
+ * The index of a named column, ignoring case if there is no exact match; −1 without a match. Throws if the name is
  * ambiguous.
  */
 export function columnNamed(where: string, columns: readonly string[], wanted: string): number {
@@ -391,7 +396,10 @@ export function columnNamed(where: string, columns: readonly string[], wanted: s
   return alike[0] ?? -1;
 }
 
-/** Without a name to go by, the label is the last of the `candidates`, if that is the only one of texts. */
+/**
+ * The index of the label column. If no name identifies it, it is the last of the `candidates`, provided that this is
+ * the only column of texts.
+ */
 function labelIn(
   where: string,
   columns: readonly string[],
@@ -423,7 +431,7 @@ function labelIn(
   );
 }
 
-/** A few names of columns. */
+/** Lists column names for a message, and abridges a long list. */
 export function listed(columns: readonly string[]): string {
   const shown =
     columns.length > 12 ? [...columns.slice(0, 10).map(quoted), '…', quoted(columns.at(-1)!)] : columns.map(quoted);

@@ -35,7 +35,7 @@ import {
   type SeatOptions,
 } from './seat.ts';
 
-/** Inputs of a seat; those from `hear` on stand for a message and its sender. */
+/** The numbers of a seat's inputs. The numbers from `hear` on encode a message and its sender. */
 export const inputs = {
   save: 0,
   stand: 1,
@@ -48,17 +48,17 @@ export const inputs = {
   hear: 8,
 } as const;
 
-/** What a seat does with an input, in numbers; members are their places. */
+/** A seat's reaction to an input, with all parts as numbers. Members are given by their index. */
 export interface NumberedReaction {
   readonly seat: number;
   readonly sent: readonly { readonly to: number; readonly message: number }[];
-  /** Places of the followers to whom a leader went back. */
+  /** The indices of the followers for which a leader went back (frame-numbers.ts). */
   readonly steppedBackTo: readonly number[];
-  /** The number of what was recorded; −1 for nothing. */
+  /** The number of the recorded observations; −1 if nothing was recorded. */
   readonly recorded: number;
 }
 
-/** The channel on which nothing is on its way. */
+/** The number of the channel without messages. */
 export const emptyChannel = 0;
 
 const canonical = (value: Value): string => toHex(encode(value));
@@ -66,7 +66,7 @@ const canonical = (value: Value): string => toHex(encode(value));
 export class Parts {
   readonly members: readonly NodeId[];
   readonly memories: Memories;
-  /** What is special about a network of echoes; null on others. */
+  /** The extra logic of the network `echoes`; null for other networks. */
   readonly echoes: Echoes | null;
   readonly #options: SeatOptions;
   readonly #network: Network;
@@ -78,7 +78,7 @@ export class Parts {
   readonly #reactionTo = new PairTable();
   readonly #crashed = new PairTable();
   readonly #appended = new PairTable();
-  readonly #taken = new PairTable();
+  readonly #withoutMessage = new PairTable();
   readonly #outdated = new PairTable();
   readonly #unspent = new PairTable();
   readonly #addedInputs: ((state: RoundCommitState) => CommitteeOutcome)[] = [];
@@ -113,7 +113,8 @@ export class Parts {
   }
 
   /**
-   * The messages of a channel: of a stream oldest first, of others in the order of their bytes; of echoes each once.
+   * The messages of a channel. A stream has the oldest first, and other networks sort them by their bytes. `echoes` has
+   * no duplicates.
    */
   channel(number: number): readonly number[] {
     return this.#channels.value(number);
@@ -132,19 +133,26 @@ export class Parts {
 
   /** The channel without the message at `position`. */
   without(channel: number, position: number): number {
-    return this.#taken.get(channel, position, () => this.numberChannel(this.channel(channel).toSpliced(position, 1)));
-  }
-
-  /** The channel once the leader of `term` at one of its ends went back to the other end. */
-  outdated(channel: number, term: number): number {
-    return this.#outdated.get(channel, term, () =>
-      this.numberChannel(this.channel(channel).map((one) => this.numberMessage(outdatedIn(this.message(one), term)))),
+    return this.#withoutMessage.get(channel, position, () =>
+      this.numberChannel(this.channel(channel).toSpliced(position, 1)),
     );
   }
 
   /**
-   * The channel from the member at `from` without messages that can never change anything at the seat
-   * of their receiver. `outlives` says whether messages may arrive after a crash of the receiver.
+   * The channel with its messages marked as outdated, after the leader of `term` went back for the follower at its
+   * other end.
+   */
+  outdated(channel: number, term: number): number {
+    return this.#outdated.get(channel, term, () =>
+      this.numberChannel(
+        this.channel(channel).map((message) => this.numberMessage(outdatedIn(this.message(message), term))),
+      ),
+    );
+  }
+
+  /**
+   * The channel from the member `from`, without the messages that can never change the receiver's seat. `outlives` says
+   * whether messages may arrive after a crash of the receiver.
    */
   withoutSpent(channel: number, from: number, seat: number, outlives: boolean): number {
     if (channel === emptyChannel) return channel;
@@ -155,21 +163,21 @@ export class Parts {
   }
 
   /**
-   * Whether a message can never change anything at its receiver. These kinds are answered by nothing. A
-   * vote or an acknowledgement of an earlier term stays without effect, since terms only grow in a
-   * life; so does one of the present term that is without effect now: a candidate of a term that is
-   * past does not stand in it again, and what is known to be stored only grows in a term.
+   * Whether a message can never change anything at its receiver. Only kinds that get no answer qualify. A vote or an
+   * acknowledgement of an earlier term stays without effect, since terms only grow within an incarnation. So does such
+   * a message of the current term that has no effect now: a member does not stand twice in one term, and what is known
+   * to be stored only grows within a term.
    */
   #isSpent(number: number, from: number, message: number, outlives: boolean): boolean {
     const heard = this.message(message);
-    const answersNothing =
+    const getsNoAnswer =
       heard.kind === 'VoteAnswered' || heard.kind === 'EntriesAnswered' || heard.kind === 'EntriesStored';
     const { state, pending } = this.seat(number);
     if (this.echoes?.leftOut.has(number, from, message)) return true;
-    if (!answersNothing || heard.term > state.term) return false;
+    if (!getsNoAnswer || heard.term > state.term) return false;
     // A follower may yet learn that the sender is a member.
-    const isOfStranger = !state.followers.some(({ node }) => node === this.members[from]);
-    if (isOfStranger && heard.kind === 'EntriesStored' && heard.term === state.term) return false;
+    const isFromStranger = !state.followers.some(({ node }) => node === this.members[from]);
+    if (isFromStranger && heard.kind === 'EntriesStored' && heard.term === state.term) return false;
     const { seat, sent, recorded } = this.react(number, this.hearing(from, message));
     if (seat !== number || sent.length > 0 || recorded !== -1) return false;
     if (!outlives) return true;
@@ -178,7 +186,7 @@ export class Parts {
     return crashed.every((next) => this.#isSpent(this.react(next, inputs.restart).seat, from, message, false));
   }
 
-  /** Numbers a further input. These count down from −1. */
+  /** Gives a number to a further input. These numbers count down from −1. */
   addInput(input: (state: RoundCommitState) => CommitteeOutcome): number {
     return -this.#addedInputs.push(input);
   }
@@ -190,7 +198,7 @@ export class Parts {
 
   react(seat: number, input: number): NumberedReaction {
     const index = this.#reactionTo.get(seat, input, () => {
-      const reaction = this.#numbered(this.#compute(this.seat(seat), input), input);
+      const reaction = this.#numberReaction(this.#compute(this.seat(seat), input), input);
       return this.#reactions.push(reaction) - 1;
     });
     return this.#reactions[index]!;
@@ -206,26 +214,26 @@ export class Parts {
     if (input === inputs.refuse) return refuseSave(seat, this.#options);
     if (input === inputs.saveAgain) return tryAgain(seat, this.#options);
     if (input === inputs.resign) return resign(seat, this.#options);
-    return hear(seat, this.members[this.#senderOf(input)]!, this.#heard(input)!, this.#options);
+    return hear(seat, this.members[this.#senderOf(input)]!, this.#messageOf(input)!, this.#options);
   }
 
   #senderOf(input: number): number {
     return (input - inputs.hear) % this.members.length;
   }
 
-  /** What is heard by an input, and from whom. */
+  /** The message and the sender that an input encodes. */
   heardBy(input: number): { readonly from: number; readonly message: RoundCommitMessage } {
-    return { from: this.#senderOf(input), message: this.#heard(input)! };
+    return { from: this.#senderOf(input), message: this.#messageOf(input)! };
   }
 
-  /** The message of an input; null when it is none. */
-  #heard(input: number): RoundCommitMessage | null {
+  /** The message that an input encodes; null for other inputs. */
+  #messageOf(input: number): RoundCommitMessage | null {
     return input < inputs.hear ? null : this.message(Math.floor((input - inputs.hear) / this.members.length));
   }
 
-  #numbered({ seat, sent, recorded }: Reaction, input: number): NumberedReaction {
+  #numberReaction({ seat, sent, recorded }: Reaction, input: number): NumberedReaction {
     const place = (node: NodeId): number => this.members.indexOf(node);
-    const heard = this.#heard(input);
+    const heard = this.#messageOf(input);
     return {
       seat: this.numberSeat(seat),
       sent: sent.map(({ to, message }) => ({
@@ -237,7 +245,9 @@ export class Parts {
     };
   }
 
-  /** The seat after a crash that keeps the first `kept` saves, or, below 0, nothing that ever was on the disk. */
+  /**
+   * The seat after a crash that keeps the first `kept` pending saves. If `kept` is negative, the disk loses everything.
+   */
   crashed(seat: number, kept: number): number {
     return this.#crashed.get(seat, kept + 1, () => this.numberSeat(crash(this.seat(seat), kept)));
   }

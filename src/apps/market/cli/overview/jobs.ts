@@ -1,4 +1,4 @@
-/** `orrery market jobs`: all jobs of a chain and the data on offer, or one of them. */
+/** `orrery market jobs`: lists all jobs of a chain and the data products on offer, or shows one job or product. */
 import { compareJobs, isOpenJob, jobColumns, jobsTable } from '../../../../actors/chain/explorer/job-summary.ts';
 import { ownerStandingOf, type Overview } from '../../../../actors/market/explorer/overview.ts';
 import { namingOf, productsTable, shortId } from '../../../../actors/market/explorer/tables.ts';
@@ -16,7 +16,8 @@ import { readState, type State } from '../../../chain/cli/state.ts';
 import { offerOf, overviewOfState, productsOnOffer } from './from-state.ts';
 import { ownJobsOf, recordJson, recordRow, type OwnJob } from './own-jobs.ts';
 
-interface Known {
+/** The chain's proved state, and the user's own records of jobs in `own`. */
+interface JobSources {
   readonly reader: Reader;
   readonly state: State;
   readonly overview: Overview;
@@ -25,10 +26,10 @@ interface Known {
   readonly unproved: readonly OwnJob[];
 }
 
-/** The most rows for ended jobs, counted separately for proved and unproved ones. JSON output has all jobs. */
+/** The most rows for ended jobs, counted separately for proved and unproved jobs. JSON output has all jobs. */
 const endedRowsMax = 20;
 
-const nameOf = ({ own }: Known, id: string): string | null => own.find(({ job }) => job === id)?.name ?? null;
+const nameOf = ({ own }: JobSources, id: string): string | null => own.find(({ job }) => job === id)?.name ?? null;
 
 function productJson(overview: Overview, { id, price, ...listing }: Product): ValueMap {
   const standing = ownerStandingOf(overview, listing.owner);
@@ -41,43 +42,43 @@ function productJson(overview: Overview, { id, price, ...listing }: Product): Va
 }
 
 /** The proved jobs in their order, without the pieces of the user's own sharded jobs. */
-function wholeJobsOf({ overview, own }: Known): Overview['jobs'] {
+function wholeJobsOf({ overview, own }: JobSources): Overview['jobs'] {
   const pieces = new Set(own.flatMap(({ sharding }) => sharding?.pieces.map(({ job }) => job) ?? []));
   return overview.jobs.filter(({ job }) => !pieces.has(job)).toSorted(compareJobs);
 }
 
-function jobLines(known: Known, endedMax: number): string[] {
-  const { overview, unproved } = known;
-  const proved = wholeJobsOf(known);
+function jobLines(sources: JobSources, endedMax: number): string[] {
+  const { overview, unproved } = sources;
+  const proved = wholeJobsOf(sources);
   const open = proved.filter(isOpenJob).length;
-  const label = (id: string): string => `${shortId(id)} ${nameOf(known, id) ?? ''}`.trimEnd();
+  const label = (id: string): string => `${shortId(id)} ${nameOf(sources, id) ?? ''}`.trimEnd();
   const listed = proved.slice(0, open + endedMax);
   const table = jobsTable(listed, { ...namingOf(overview), job: label });
   const running = unproved.filter(({ sharding, endedAt }) => sharding?.pieces[0] !== undefined && endedAt === null);
-  const others = unproved.filter((record) => !running.includes(record)).slice(0, endedMax);
+  const endedRecords = unproved.filter((record) => !running.includes(record)).slice(0, endedMax);
   const rowOf = (record: OwnJob): string[] => recordRow(record, label(record.job));
-  const rows = [...running.map(rowOf), ...table.rows, ...others.map(rowOf)];
+  const rows = [...running.map(rowOf), ...table.rows, ...endedRecords.map(rowOf)];
   const omitted = proved.length + unproved.length - rows.length;
   if (rows.length === 0) return ['The chain has no job.'];
   return [...linesOf({ ...table, rows }), ...(omitted === 0 ? [] : [`--all adds ${counted(omitted, 'older job')}.`])];
 }
 
-function shownList(known: Known, endedMax: number): Shown {
-  const { reader, state, overview, unproved } = known;
-  const proved = wholeJobsOf(known).map((job) => ({
+function shownList(sources: JobSources, endedMax: number): Shown {
+  const { reader, state, overview, unproved } = sources;
+  const proved = wholeJobsOf(sources).map((job) => ({
     ...summaryJson(job),
-    name: nameOf(known, job.job),
+    name: nameOf(sources, job.job),
     isProved: true,
   }));
   const json = {
     jobs: [...proved, ...unproved.map(recordJson)],
-    products: productsOnOffer(state).map((one) => productJson(overview, one)),
+    products: productsOnOffer(state).map((product) => productJson(overview, product)),
   };
   const offers = linesOf(productsTable(overview, overview.products));
-  return reader.shown(json, [...jobLines(known, endedMax), ...(offers.length === 0 ? [] : ['', ...offers])]);
+  return reader.shown(json, [...jobLines(sources, endedMax), ...(offers.length === 0 ? [] : ['', ...offers])]);
 }
 
-function shownProduct({ reader, overview }: Known, entry: Product): Shown {
+function shownProduct({ reader, overview }: JobSources, entry: Product): Shown {
   const { product, name, owner, purpose, price, details } = offerOf(entry);
   const standing = ownerStandingOf(overview, owner);
   const rows = [
@@ -99,8 +100,8 @@ function shownRecord(record: OwnJob): Shown {
   return { json: recordJson(record), lines: tableLines(rows.filter(([, text]) => text !== '')) };
 }
 
-/** The requester's record of a sharded job, and those of its pieces that the state proves. */
-function shownSharded({ reader, overview }: Known, record: OwnJob): Shown {
+/** Shows the requester's record of a sharded job, and the pieces of that job that the state proves. */
+function shownSharded({ reader, overview }: JobSources, record: OwnJob): Shown {
   const places = new Map(
     record.sharding!.pieces.map(({ job, round, shard }) => [job, `round ${round + 1}, shard ${shard + 1}`]),
   );
@@ -112,14 +113,17 @@ function shownSharded({ reader, overview }: Known, record: OwnJob): Shown {
   return reader.shown({ ...json, pieces: pieces.map(summaryJson) }, [...lines, '', ...linesOf(table)]);
 }
 
-/** A name of the user's own jobs goes first, then an id, and then the name of a product, which any stranger chooses. */
-function idCalled({ state, overview, own }: Known, text: string): string {
+/**
+ * Resolves a name or id prefix to an id. A name of the user's own jobs takes precedence, then an id, and last the name
+ * of a product, because any stranger can choose that.
+ */
+function resolveId({ state, overview, own }: JobSources, text: string): string {
   const products = state.under(productKey(''));
   const ownNamed = own.filter(({ name }) => name === text).map(({ job }) => job);
   const offered = products.filter(([, { name }]) => name === text && !isIdPrefix(name)).map(([id]) => id);
-  const named = ownNamed.length > 0 ? ownNamed : offered;
-  if (named.length > 1) throw new CommandRefused(`${named.map(shortId).join(', ')} have that name: give an id`);
-  if (named.length === 1) return named[0]!;
+  const namedIds = ownNamed.length > 0 ? ownNamed : offered;
+  if (namedIds.length > 1) throw new CommandRefused(`${namedIds.map(shortId).join(', ')} have that name: give an id`);
+  if (namedIds.length === 1) return namedIds[0]!;
   if (!isIdPrefix(text)) {
     const words = `no job of yours and no product is called "${printable(text.slice(0, 80))}"`;
     throw new CommandRefused(`${words}: give a name from the list, or at least 6 digits of an id`);
@@ -129,14 +133,14 @@ function idCalled({ state, overview, own }: Known, text: string): string {
   return isDigest(prefix) ? prefix : completedId(prefix, ids);
 }
 
-async function shownOne(call: Call, known: Known, id: string): Promise<Shown> {
-  const product = known.state.entry(productKey(id));
-  if (product !== null) return shownProduct(known, product);
-  const record = known.unproved.find(({ job }) => job === id);
-  if (record?.sharding !== undefined) return shownSharded(known, record);
+async function shownOne(call: Call, sources: JobSources, id: string): Promise<Shown> {
+  const product = sources.state.entry(productKey(id));
+  if (product !== null) return shownProduct(sources, product);
+  const record = sources.unproved.find(({ job }) => job === id);
+  if (record?.sharding !== undefined) return shownSharded(sources, record);
   if (record !== undefined) return shownRecord(record);
-  const { json, lines } = await shownJob(call, known.reader, id);
-  return { json: { ...json, name: nameOf(known, id), isProved: true }, lines };
+  const { json, lines } = await shownJob(call, sources.reader, id);
+  return { json: { ...json, name: nameOf(sources, id), isProved: true }, lines };
 }
 
 export async function jobs(call: Call<{ readonly all?: boolean }>, written: string | undefined): Promise<Shown> {
@@ -147,7 +151,7 @@ export async function jobs(call: Call<{ readonly all?: boolean }>, written: stri
   const state = await readState(reader);
   const overview = overviewOfState(state, call.views, localNamesOf(call));
   const proved = new Set(overview.jobs.map(({ job }) => job));
-  const known = { reader, state, overview, own, unproved: own.filter(({ job }) => !proved.has(job)).toReversed() };
-  if (written === undefined) return shownList(known, all ? Infinity : endedRowsMax);
-  return shownOne(call, known, idCalled(known, written));
+  const sources = { reader, state, overview, own, unproved: own.filter(({ job }) => !proved.has(job)).toReversed() };
+  if (written === undefined) return shownList(sources, all ? Infinity : endedRowsMax);
+  return shownOne(call, sources, resolveId(sources, written));
 }
