@@ -1,10 +1,9 @@
 /**
- * Linearizability as a property over observations: an operation begins, an operation returns.
+ * Linearizability as a property over two observations: an operation begins, and an operation returns.
  *
- * Its state is the history itself, with the real-time order that linearizability is about: for each
- * operation, how many of every other client's had returned when it began, as Stateright's tester keeps
- * it. The same property so judges a run and every state of a checked system. How an order is looked
- * for is in linearizability.ts.
+ * The property's state is the history with its real-time order. As in Stateright's tester, each operation stores how
+ * many operations of every other client had returned when it began. The same property can thus judge a run and every
+ * state of a checked system. linearizability.ts searches for an order.
  */
 import { assert } from '../kernel/assert.ts';
 import type { Value } from '../kernel/codec.ts';
@@ -27,16 +26,18 @@ export const operationReturned = 'operation-returned';
 
 interface ClientOperation {
   readonly operation: Value;
-  /** As a list of one, or of none while it is pending: a result may be anything, null too. */
+  /**
+   * The result in a list of one item, or an empty list while the operation is pending. A result may be any value, even
+   * null.
+   */
   result: Value[];
-  /** How many operations of each client had returned when this one began; clients without any are left out. */
+  /** How many operations of each client had returned when this operation began. Clients with none are left out. */
   readonly after: Readonly<Record<NodeId, number>>;
 }
 
 /**
- * A history, by client in the order of its operations. A client has one under way at a time; one
- * that it had under way when it crashed stays pending, also when the next incarnation begins
- * others.
+ * A history: each client's operations in their order. A client has one operation in progress at a time. An operation
+ * that was in progress at a crash stays pending, even when the next incarnation begins further operations.
  */
 type History = { clients: Record<NodeId, ClientOperation[]> };
 
@@ -51,7 +52,7 @@ const stepsDefault = 1_000_000;
 
 /**
  * The property that what clients saw could have happened one operation after another. A history that takes too many
- * steps fails an assertion: it must not be taken for one that was judged.
+ * steps fails an assertion: it must not count as judged.
  *
  * @example
  * ```ts
@@ -69,16 +70,16 @@ export function linearizableProperty<State, Operation extends Value, Result exte
   const { name, specification, stepsMax = stepsDefault } = declaration;
   const judge = (history: History, observation: Observation): PropertyOutcome => {
     const { operations, clients } = inOneList<Operation, Result>(history);
-    const found = linearize({ ...specification, sameResult: isSameValue, operations, stepsMax });
+    const linearization = linearize({ ...specification, sameResult: isSameValue, operations, stepsMax });
     const unjudged = (): string =>
       `"${name}" cannot be judged: ${operations.length} operations have no order within ${stepsMax} steps`;
-    assert(found.verdict !== 'unknown', unjudged);
-    if (found.verdict === 'linearizable') return satisfied;
-    const told = operations.map(
+    assert(linearization.verdict !== 'unknown', unjudged);
+    if (linearization.verdict === 'linearizable') return satisfied;
+    const descriptions = operations.map(
       ({ operation, result }, index) => `${clients[index]} ${textOf(operation)} → ${textOf(result)}`,
     );
     return violated(
-      `no order of the operations explains their results: ${told.join('; ')}`,
+      `no order of the operations explains their results: ${descriptions.join('; ')}`,
       factOf(observation, `${observation.node} was told ${textOf(observation.data['result']!)}`),
     );
   };
@@ -119,17 +120,17 @@ function inOneList<Operation, Result>({
   readonly operations: readonly HistoricOperation<Operation, Result>[];
   readonly clients: readonly NodeId[];
 } {
-  const all = inIdOrder(Object.keys(clients)).flatMap((client) => clients[client]!.map((one) => ({ client, one })));
+  const all = inIdOrder(Object.keys(clients)).flatMap((client) => clients[client]!.map((entry) => ({ client, entry })));
   const returnedOf: Record<NodeId, number[]> = {};
-  for (const [index, { client, one }] of all.entries()) {
+  for (const [index, { client, entry }] of all.entries()) {
     const returned = (returnedOf[client] ??= []);
-    if (hasReturned(one)) returned.push(index);
+    if (hasReturned(entry)) returned.push(index);
   }
-  const operations = all.map(({ client, one: { operation, result, after } }, index) => ({
+  const operations = all.map(({ client, entry: { operation, result, after } }, index) => ({
     operation: operation as Operation,
     result: result[0] as Result | undefined,
     after: [
-      ...returnedOf[client]!.filter((own) => own < index).slice(-1),
+      ...returnedOf[client]!.filter((ownIndex) => ownIndex < index).slice(-1),
       ...Object.entries(after).map(([other, returned]) => returnedOf[other]![returned - 1]!),
     ],
   }));
@@ -138,5 +139,5 @@ function inOneList<Operation, Result>({
 
 const textOf = (value: unknown): string => (value === undefined ? '…' : JSON.stringify(value));
 
-/** Results are small plain values, and equal ones are written alike. */
+/** Results are small plain values, so equal results have the same JSON. */
 const isSameValue = (a: Value, b: Value): boolean => JSON.stringify(a) === JSON.stringify(b);

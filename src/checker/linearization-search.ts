@@ -2,17 +2,17 @@
  * Searches for a sequential order of one object's operations, for linearizability.ts: Wing & Gong (1993) with Lowe's
  * memoization (2017).
  *
- * It places next an operation whose predecessors are all placed, and which gives its recorded result there. It
- * backtracks when no operation can follow. The placed set is closed under predecessors, so the operations that may come
- * next identify it. The memo is keyed by those and the state in place of Lowe's bit set, so its keys stay short in long
- * histories. The search is iterative, and bounded by a number of steps.
+ * Each step places an operation that is *ready*, because all its predecessors are placed, and that gives its recorded
+ * result there. It backtracks when no operation can follow. The placed set is closed under predecessors, so the ready
+ * operations identify it. The memo is keyed by the ready operations and the state, in place of Lowe's bit set, so its
+ * keys stay short in long histories. The search is iterative, and bounded by a number of steps.
  */
 import { isObject } from '../kernel/user-code/user-calls.ts';
 import type { HistoricOperation, LinearizationRequest, SequentialSpecification } from './linearizability.ts';
 import { changedState } from './state-words.ts';
 
 /** Steps between two checks for cancellation. */
-const stepsBetweenAsking = 256;
+const stepsBetweenPolls = 256;
 
 export type Search<Result> =
   | { readonly kind: 'found'; readonly order: readonly number[]; readonly steps: number }
@@ -29,14 +29,14 @@ interface Refusal<Result> {
   readonly expected: Result;
 }
 
-/** A place in the search: what is placed so far, and what may come next. */
-interface Place<State, Result> {
+/** A frame of the search: the state after the placed operations, and the moves that may come next. */
+interface SearchFrame<State, Result> {
   readonly state: State;
-  /** Operations not placed whose predecessors all are, ascending. */
+  /** The operations that are not placed, but whose predecessors all are, in ascending order. */
   readonly ready: readonly number[];
   readonly moves: readonly Move<State>[];
   readonly refused: readonly Refusal<Result>[];
-  /** Moves that were tried. */
+  /** How many of `moves` have been tried. */
   tried: number;
 }
 
@@ -48,7 +48,7 @@ interface Move<State> {
 
 type History<Operation, Result> = readonly HistoricOperation<Operation, Result>[];
 
-/** Looks for an order of all operations that returned, and of pending ones as needed. */
+/** Looks for an order of all operations that returned, together with any pending operations that it needs. */
 export function searchOrder<State, Operation, Result>(
   operations: History<Operation, Result>,
   specification: SequentialSpecification<State, Operation, Result> &
@@ -57,60 +57,60 @@ export function searchOrder<State, Operation, Result>(
 ): Search<Result> {
   const { start, key, stopped } = specification;
   const followers = followersOf(operations);
-  const missing = Int32Array.from(operations, ({ after }) => new Set(after).size);
+  const unplacedPredecessors = Int32Array.from(operations, ({ after }) => new Set(after).size);
   let unplaced = operations.filter(({ result }) => result !== undefined).length;
   let steps = 0;
-  let askedAt = 0;
+  let polledAtStep = 0;
   const seen = new Set<string>();
   const order: number[] = [];
   let longest: { order: readonly number[]; refused: readonly Refusal<Result>[]; unplaced: number } | undefined;
 
-  const openPlace = (state: State, stateKey: string, ready: readonly number[]): Place<State, Result> => {
+  const openFrame = (state: State, stateKey: string, ready: readonly number[]): SearchFrame<State, Result> => {
     const { moves, refused, tried } = movesFrom(operations, specification, { state, stateKey, ready });
     steps += tried;
     return { state, ready, moves, refused, tried: 0 };
   };
 
-  const places = [openPlace(start, key(start), readyAtFirst(missing))];
+  const frames = [openFrame(start, key(start), readyAtFirst(unplacedPredecessors))];
   for (;;) {
     if (unplaced === 0) return { kind: 'found', order, steps };
     if (steps > stepsMax) return { kind: 'stopped', because: `no answer within ${stepsMax} steps` };
-    if (steps - askedAt >= stepsBetweenAsking) {
-      askedAt = steps;
+    if (steps - polledAtStep >= stepsBetweenPolls) {
+      polledAtStep = steps;
       if (stopped?.() === true) return { kind: 'stopped', because: 'the time limit was reached' };
     }
-    const place = places.at(-1)!;
-    const move = place.moves[place.tried];
+    const frame = frames.at(-1)!;
+    const move = frame.moves[frame.tried];
     if (move === undefined) {
       if (longest === undefined || unplaced < longest.unplaced) {
-        longest = { order: [...order], refused: place.refused, unplaced };
+        longest = { order: [...order], refused: frame.refused, unplaced };
       }
       const last = order.pop();
-      places.pop();
+      frames.pop();
       if (last === undefined) return { kind: 'stuck', order: longest.order, refused: longest.refused };
-      for (const follower of followers[last]!) missing[follower] = missing[follower]! + 1;
+      for (const follower of followers[last]!) unplacedPredecessors[follower] = unplacedPredecessors[follower]! + 1;
       if (operations[last]!.result !== undefined) unplaced += 1;
       continue;
     }
-    place.tried += 1;
-    const ready = readyAfter(move.index, place.ready, followers, missing);
-    const name = `${ready.join(',')}|${move.key}`;
-    if (seen.has(name)) {
-      for (const follower of followers[move.index]!) missing[follower] = missing[follower]! + 1;
+    frame.tried += 1;
+    const ready = readyAfter(move.index, frame.ready, followers, unplacedPredecessors);
+    const memoKey = `${ready.join(',')}|${move.key}`;
+    if (seen.has(memoKey)) {
+      for (const follower of followers[move.index]!)
+        unplacedPredecessors[follower] = unplacedPredecessors[follower]! + 1;
       continue;
     }
-    seen.add(name);
+    seen.add(memoKey);
     order.push(move.index);
     if (operations[move.index]!.result !== undefined) unplaced -= 1;
-    places.push(openPlace(move.state, move.key, ready));
+    frames.push(openFrame(move.state, move.key, ready));
   }
 }
 
 /**
- * What may come next, first of all what leaves the state as it is. An operation that only reads can
- * come as soon as it fits, independent of those that follow: then it is the only move. A write of
- * what is there already is another thing, because it may be needed later, to bring that back. A
- * pending one that changes nothing need not come now.
+ * The moves that may come next, with the moves that leave the state unchanged first. A read-only operation that fits
+ * can be placed at once without losing any order, so it becomes the only move. That does not hold for a write of the
+ * current value, which may be needed later to restore that value. A pending operation that changes nothing is skipped.
  */
 function movesFrom<State, Operation, Result>(
   operations: History<Operation, Result>,
@@ -146,24 +146,24 @@ function followersOf<Operation, Result>(operations: History<Operation, Result>):
   return followers;
 }
 
-function readyAtFirst(missing: Int32Array): readonly number[] {
+function readyAtFirst(unplacedPredecessors: Int32Array): readonly number[] {
   const ready: number[] = [];
-  for (const [index, count] of missing.entries()) if (count === 0) ready.push(index);
+  for (const [index, count] of unplacedPredecessors.entries()) if (count === 0) ready.push(index);
   return ready;
 }
 
-/** What is ready once an operation is placed; counts down what its followers still miss. */
+/** The ready operations after `placed` has been placed. It also decrements the counts of unplaced predecessors. */
 function readyAfter(
   placed: number,
   ready: readonly number[],
   followers: readonly (readonly number[])[],
-  missing: Int32Array,
+  unplacedPredecessors: Int32Array,
 ): readonly number[] {
   const next = ready.filter((index) => index !== placed);
   for (const follower of followers[placed]!) {
-    const left = missing[follower]! - 1;
-    missing[follower] = left;
-    if (left === 0) next.push(follower);
+    const remaining = unplacedPredecessors[follower]! - 1;
+    unplacedPredecessors[follower] = remaining;
+    if (remaining === 0) next.push(follower);
   }
   return next.sort((a, b) => a - b);
 }

@@ -1,4 +1,4 @@
-/** The lines that the programs of a run have logged. They are read from its observations once. */
+/** Serves the lines that the programs of a run have logged. The lines are read from the run's observations once. */
 import { logKind, withoutColours } from '../kernel/user-code/program-lines.ts';
 import { isMap } from '../report/run-tables/reading.ts';
 import type { ProgramLog } from './api.ts';
@@ -15,7 +15,7 @@ const observationsPerBatch = 20_000;
 
 const logs = new WeakMap<ShownRun, Promise<{ readonly lines: readonly Line[]; readonly dropped: number }>>();
 
-async function read(run: ShownRun): Promise<{ lines: Line[]; dropped: number }> {
+async function readLines(run: ShownRun): Promise<{ lines: Line[]; dropped: number }> {
   const lines: Line[] = [];
   let count = 0;
   let characters = 0;
@@ -30,21 +30,23 @@ async function read(run: ShownRun): Promise<{ lines: Line[]; dropped: number }> 
     characters += line.length + node.length;
     if (characters <= charactersMax) continue;
     const earlier = lines.splice(0, lines.length >> 2);
-    characters -= earlier.reduce((sum, one) => sum + one.line.length + one.node.length, 0);
+    characters -= earlier.reduce((sum, entry) => sum + entry.line.length + entry.node.length, 0);
     dropped += earlier.length;
   }
   return { lines, dropped };
 }
 
-/** The last lines that match. */
+/** The last lines that match the query's node and text. */
 export async function answerLog(run: ShownRun, query: Query): Promise<ProgramLog> {
   const node = query.text('node');
   const text = query.text('text')?.toLowerCase() ?? '';
   const limit = query.number('limit', { max: answerLinesMax, otherwise: answerLinesMax });
-  if (!logs.has(run)) logs.set(run, read(run));
+  if (!logs.has(run)) logs.set(run, readLines(run));
   const { lines, dropped } = await logs.get(run)!;
-  const found = lines.filter((one) => (node ?? one.node) === one.node && one.line.toLowerCase().includes(text));
-  const shown = found.slice(Math.max(0, found.length - limit));
-  const earlier = found.length - shown.length;
-  return { lines: shown.map((one) => ({ ...one, event: eventUpTo(run.events, one.event) })), earlier, dropped };
+  const matching = lines.filter(
+    (entry) => (node ?? entry.node) === entry.node && entry.line.toLowerCase().includes(text),
+  );
+  const shown = matching.slice(Math.max(0, matching.length - limit));
+  const earlier = matching.length - shown.length;
+  return { lines: shown.map((entry) => ({ ...entry, event: eventUpTo(run.events, entry.event) })), earlier, dropped };
 }

@@ -1,8 +1,8 @@
 /**
- * Finds runs by name: those in the working folder, and folders that the user named.
+ * Finds runs by name, both in the working folder and in folders that the user named.
  *
- * A name can never lead to another folder. The most recently viewed runs stay open; one whose folder was
- * written again meanwhile is opened again.
+ * A name can never lead to any other folder. The most recently viewed runs stay open. A run whose folder was rewritten
+ * meanwhile is opened again.
  */
 import { existsSync, readFileSync, readdirSync, realpathSync, statSync } from 'node:fs';
 import { dirname, join, relative, resolve, sep } from 'node:path';
@@ -21,9 +21,9 @@ import { storedResultsIn } from './stored-results.ts';
 /** Maximum number of open runs. */
 const openMax = 8;
 
-interface Held {
+interface OpenRun {
   readonly run: OpenedRun;
-  /** Distinguishes the folder from a later one at the same path. */
+  /** Distinguishes the folder from a later folder at the same path. */
   readonly stamp: string;
 }
 
@@ -31,8 +31,8 @@ export class RunCatalogue {
   readonly #root: string;
   readonly #dependencies: RunDependencies;
   /** Folders that the user named, by name. */
-  readonly #named = new Map<string, string>();
-  readonly #held = new Map<string, Held>();
+  readonly #foldersByName = new Map<string, string>();
+  readonly #openRuns = new Map<string, OpenRun>();
   readonly #growing: GrowingRuns;
 
   /** `root` is the folder that contains `runs`. */
@@ -45,12 +45,12 @@ export class RunCatalogue {
   /** Gives a run folder a name, by which later requests find it. */
   nameOf(folder: string): string {
     const path = existingPath(resolve(folder));
-    const inside = relative(existingPath(this.#root), path);
+    const pathInRuns = relative(existingPath(this.#root), path);
     const shown = shortPath(path);
     // `calm/1` outside `runs` must not hide `runs/calm/1`.
-    const outside = existsSync(join(this.#root, shown)) ? `./${shown}` : shown;
-    const name = (inside.startsWith('..') || inside === '' ? outside : inside).split(sep).join('/');
-    this.#named.set(name, shown);
+    const nameOutsideRuns = existsSync(join(this.#root, shown)) ? `./${shown}` : shown;
+    const name = (pathInRuns.startsWith('..') || pathInRuns === '' ? nameOutsideRuns : pathInRuns).split(sep).join('/');
+    this.#foldersByName.set(name, shown);
     return name;
   }
 
@@ -64,7 +64,7 @@ export class RunCatalogue {
     return this.nameOf(place);
   }
 
-  /** The unfinished run that will get this folder, or is in it; undefined where there is none. */
+  /** The unfinished run that is in this folder, or will be moved to it; undefined without such a run. */
   growingFor(folder: string): RunEntry | undefined {
     // A live run has a folder of its own, to which the path of its scenario and seed links as soon as it has
     // ended.
@@ -74,42 +74,42 @@ export class RunCatalogue {
   }
 
   folderOf(name: string): string {
-    const named = this.#named.get(name);
-    if (named !== undefined) return named;
+    const namedFolder = this.#foldersByName.get(name);
+    if (namedFolder !== undefined) return namedFolder;
     if (isBelowRuns(name)) return join(this.#root, name);
     throw new RequestRefused(404, `there is no run called ${name}`);
   }
 
   /**
-   * Opens a run, or returns the open one; an unfinished run in its current state. Throws `FolderRefused` and
-   * `RequestRefused`.
+   * Opens a run, or returns it if it is already open. An unfinished run is opened in its current state. Throws
+   * `FolderRefused` and `RequestRefused`.
    */
   open(name: string): OpenedRun | Promise<OpenedRun> {
     const folder = this.folderOf(name);
     if (folder.endsWith('.tmp') && livingOwner(folder) !== undefined) return this.#growing.open(folder);
-    const held = this.#held.get(name);
+    const cached = this.#openRuns.get(name);
     const stamp = stampOf(folder);
-    if (held !== undefined && held.stamp === stamp) {
-      this.#held.delete(name);
-      this.#held.set(name, held);
-      return held.run;
+    if (cached !== undefined && cached.stamp === stamp) {
+      this.#openRuns.delete(name);
+      this.#openRuns.set(name, cached);
+      return cached.run;
     }
     this.#drop(name);
     const run = openStoredRun(folder, this.#dependencies);
-    this.#held.set(name, { run, stamp });
-    if (this.#held.size > openMax) this.#drop(this.#held.keys().next().value!);
+    this.#openRuns.set(name, { run, stamp });
+    if (this.#openRuns.size > openMax) this.#drop(this.#openRuns.keys().next().value!);
     return run;
   }
 
   #drop(name: string): void {
-    this.#held.get(name)?.run.close();
-    this.#held.delete(name);
+    this.#openRuns.get(name)?.run.close();
+    this.#openRuns.delete(name);
   }
 
   /** All folders that may hold a run, by name. */
   #folders(): [string, string][] {
     const folders = new Map([...runFoldersIn(this.#root)].map((name) => [name, join(this.#root, name)]));
-    for (const [name, folder] of this.#named) folders.set(name, folder);
+    for (const [name, folder] of this.#foldersByName) folders.set(name, folder);
     return [...folders];
   }
 
@@ -120,7 +120,7 @@ export class RunCatalogue {
     );
   }
 
-  /** Unfinished runs, and then the newest finished ones, as far as they can be read. */
+  /** Lists the unfinished runs, and then the newest finished runs, as far as they can be read. */
   list(limit: number): RunList {
     for (const folder of storedResultsIn(dirname(this.#root)).runFolders) {
       if (dirname(dirname(folder)) !== this.#root) this.nameOf(folder);
@@ -141,27 +141,28 @@ export class RunCatalogue {
     };
   }
 
-  /** The original of a branch, as long as no other run has replaced it, and the changes. */
+  /** The run from which a branch was made, unless another run has replaced it, and the branch's changes. */
   branchOf(folder: string): BranchWords {
     const branch = readBranchFile(folder);
     if (branch === null) return { of: null, edits: [] };
     const { of, edits, trace } = branch;
-    const isThere = (this.#named.has(of) || isBelowRuns(of)) && verdictIn(this.folderOf(of))?.trace === trace;
-    return { of: isThere ? of : null, edits };
+    const hasOriginal =
+      (this.#foldersByName.has(of) || isBelowRuns(of)) && verdictIn(this.folderOf(of))?.trace === trace;
+    return { of: hasOriginal ? of : null, edits };
   }
 
   close(): void {
-    for (const name of this.#held.keys()) this.#drop(name);
+    for (const name of this.#openRuns.keys()) this.#drop(name);
     this.#growing.close();
   }
 }
 
-/** Whether a name is that of a folder two levels below `runs`, so that it cannot lead elsewhere. */
+/** Whether a name refers to a folder two levels below `runs`, so that it cannot lead elsewhere. */
 function isBelowRuns(name: string): boolean {
   return /^[^/\\]+\/[^/\\]+$/u.test(name) && !name.split('/').some((part) => part.startsWith('.'));
 }
 
-/** The verdict of a run; undefined for a folder without a readable one. */
+/** The verdict of a run; undefined if the folder has no readable verdict. */
 function verdictIn(folder: string): VerdictFile | undefined {
   try {
     const parsed = parseVerdictFile(readFileSync(join(folder, runFiles.verdict), 'utf8'));
@@ -171,7 +172,7 @@ function verdictIn(folder: string): VerdictFile | undefined {
   }
 }
 
-/** A path relative to the working folder, where it is inside. */
+/** A path relative to the working folder if it is inside that folder, and otherwise unchanged. */
 function shortPath(path: string): string {
   const short = relative('.', path);
   return short === '' || short.startsWith('..') ? path : short;
@@ -207,6 +208,6 @@ function writtenAt(folder: string): number {
 }
 
 function stampOf(folder: string): string {
-  const found = statSync(join(folder, runFiles.verdict), { throwIfNoEntry: false });
-  return found === undefined ? '' : `${found.ino} ${found.mtimeMs}`;
+  const stats = statSync(join(folder, runFiles.verdict), { throwIfNoEntry: false });
+  return stats === undefined ? '' : `${stats.ino} ${stats.mtimeMs}`;
 }

@@ -8,17 +8,18 @@
  *
  * A record: u32 length of what follows | u8 kind | u64 at (µs) | u64 sequence | u32 node | value.
  *
- * Format 3 differs from format 2 in naming things by number. The arrival and the fate of a frame have, in place of
- * their own sequence number, that of the record that sent the frame; and some values are shorter (`expanded`).
+ * Format 3 differs from format 2 in naming things by number. The arrival and the fate of a frame carry the sequence
+ * number of the record that sent the frame, in place of their own. Some values are also shorter (`expanded`).
  *
- * In both, a value may refer to large parts of earlier records in its segment (kernel/encoding/shared-parts), and a
- * record may end its segment early (`endsSegmentBit`). Readers from before these two refuse such a record.
+ * In both formats, a value may refer to large parts of earlier records in its segment (kernel/encoding/shared-parts),
+ * and a record may end its segment early (`endsSegmentBit`). Readers that predate these two features refuse such a
+ * record.
  */
 import { decode, encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import { equalBytes } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
 
-/** A run of edition 1 is written in format 2, so that it keeps its hash; any other in format 3. */
+/** A run of edition 1 is written in format 2, so that it keeps its hash. Later editions use format 3. */
 export type TraceFormat = 2 | 3;
 
 /** Records that are hashed together; the last segment of a trace may be shorter. */
@@ -28,8 +29,9 @@ export const recordsPerSegment = 4_096;
 export const endsSegmentBit = 0x8000_0000;
 
 /**
- * Whether a writer ends the segment with a record. Earlier versions had no records that share parts, and read none
- * above 16 MiB. Any other record ends only a segment of 1 GiB, so that the runs of those versions keep their hashes.
+ * Whether a writer ends the segment early after a record. Earlier releases had no records that share parts, and read no
+ * record above 16 MiB. A record that they could write ends only a segment of 1 GiB, so that their runs keep their
+ * hashes.
  */
 export function endsSegment(recordBytes: number, segmentBytes: number, shares: boolean): boolean {
   if (segmentBytes < 128 * 1_048_576) return false;
@@ -48,16 +50,16 @@ export const recordKinds = Object.freeze({
   faultHit: 4,
   /** An observation that a node made by `record`; it goes to the chain of observations. */
   observation: 5,
-  /** Reserved in format 3: what a node asked of its vault, by handles and public values. Readers pass over it. */
+  /** Reserved in format 3: what a node asked of its vault, by handles and public values. Readers skip it. */
   vaultAct: 6,
-  /** Reserved in format 3: the session under which a frame was sealed. Readers pass over it. */
+  /** Reserved in format 3: the session under which a frame was sealed. Readers skip it. */
   sealedMessage: 7,
 } as const);
 
 export type RecordKindName = keyof typeof recordKinds;
 export type RecordKind = (typeof recordKinds)[RecordKindName];
 
-/** The two hash chains of a run. Observations have their own, so that they do not change the trace hash. */
+/** The two hash chains of a run. Observations have a separate chain, so that they do not change the trace hash. */
 export type ChainName = 'trace' | 'observations';
 
 /** The node index of a record that belongs to no node. */
@@ -66,7 +68,7 @@ export const worldNodeIndex = 0xffff_ffff;
 /** Offsets inside a record, in bytes. `kind` is also the width of the length field. */
 export const recordOffsets = Object.freeze({ kind: 4, at: 5, sequence: 13, node: 21, value: 25 } as const);
 
-/** Largest record that a reader accepts: a restart restores a whole disk in one. */
+/** The largest record that a reader accepts. A restart restores a whole disk in one record. */
 export const recordBytesMax = 1_536 * 1_048_576;
 
 /** Largest header that a reader accepts. */
@@ -83,7 +85,7 @@ export interface TraceHeader {
   readonly data: ValueMap;
 }
 
-/** A trace that cannot be read, with the reason; `sequence` names the damaged record where there is one. */
+/** A trace that cannot be read, with the reason. `sequence` names the damaged record, if any. */
 export class TraceRefused extends Error {
   static override readonly name = 'TraceRefused';
   override readonly name = 'TraceRefused';
@@ -105,9 +107,9 @@ export function recordKindName(kind: number, format: TraceFormat): RecordKindNam
 }
 
 /**
- * A value of format 3 as format 2 has it, which is the form that readers are given; undefined where it names no node of
- * the header. Format 3 has a peer by its index, `['cancel', id]`, and no event in an `arm` whose id is that event. The
- * value is changed in place.
+ * Converts a value of format 3, in place, to format 2, which is the form that readers get. Format 3 gives a peer by its
+ * index, writes `['cancel', id]`, and omits the event of an `arm` if it equals the id. The result is undefined for a
+ * malformed value, such as an index that names no node of the header.
  */
 export function expanded(kind: RecordKindName, value: Value, nodes: readonly NodeId[]): Value | undefined {
   if (!Array.isArray(value)) return value;

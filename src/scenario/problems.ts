@@ -1,8 +1,8 @@
 /**
- * What is wrong with a scenario, as data: where, under which key, and what was meant.
+ * The mistakes of a scenario as data: their position, their key, and a suggested correction.
  *
- * Problems are collected, not thrown, so that one reading names all of them. `file` is the scenario
- * file's name as the user wrote it, or the flag whose value is wrong.
+ * Problems are collected, not thrown, so that one pass reports all of them. `file` is the scenario file's name as the
+ * user wrote it, or the flag whose value is wrong.
  */
 
 import { printable } from '../kernel/text/plain-words.ts';
@@ -23,9 +23,9 @@ export interface Problem {
   readonly path: string;
   /** One sentence without a full stop at its end. */
   readonly message: string;
-  /** The nearest right word, when there is one. */
+  /** The most similar valid word, if any. */
   readonly nearest?: string;
-  /** What may be written instead, as it would be in the file. */
+  /** A suggested replacement, in the syntax of the file. */
   readonly write?: string;
   /** The last lines that a user's program printed, which are shown below the message. */
   readonly output?: readonly string[];
@@ -46,7 +46,7 @@ export function problemText(problem: Problem): string {
   return lines.map(printable).join('\n  ');
 }
 
-/** Sorts problems by line and column. Problems without a line, such as those of flags, come last. */
+/** Sorts problems by line and column. Problems without a line, such as mistakes in flags, come last. */
 export function inOrderOfPlace(problems: readonly Problem[]): Problem[] {
   const line = (problem: Problem): number => problem.at.line ?? Number.MAX_SAFE_INTEGER;
   return [...problems].sort((a, b) => line(a) - line(b) || (a.at.column ?? 0) - (b.at.column ?? 0));

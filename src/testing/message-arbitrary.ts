@@ -1,8 +1,8 @@
 /**
- * Draws messages of a protocol: valid ones, and ones that are almost valid.
+ * fast-check arbitraries for the messages of a protocol: valid messages, and *hostile* messages that are almost valid.
  *
- * A valid message passes the check that every receiver makes; a hostile one fails it, so that the host
- * refuses it before it reaches an actor. The test decides who sends them, and when.
+ * A valid message passes the check that every receiver makes. A hostile message fails it, so that the host refuses the
+ * message before it reaches an actor. The test decides who sends them, and when.
  */
 import type * as FastCheck from 'fast-check';
 import type { MessageDefinition, ProtocolDefinition } from '../authoring/protocols/define.ts';
@@ -14,9 +14,9 @@ import { valuesOf } from './schema-arbitrary.ts';
 
 /** Narrows the messages that `messagesOf` draws. */
 export interface MessageChoice {
-  /** The kinds to draw; all kinds of the protocol where it is left out. */
+  /** The kinds to draw; by default all kinds of the protocol. */
   readonly kinds?: readonly string[];
-  /** Arbitraries that replace the derived ones, by field: such as ids of existing nodes. */
+  /** Arbitraries that replace the derived arbitraries of some fields, for example to draw the ids of existing nodes. */
   readonly fields?: Readonly<Record<string, FastCheck.Arbitrary<unknown>>>;
 }
 
@@ -35,7 +35,9 @@ export interface MessageChoice {
  * ```
  */
 export function messagesOf(protocol: ProtocolDefinition, choice: MessageChoice = {}): FastCheck.Arbitrary<Message> {
-  return fc.oneof(...chosen(protocol, choice).map((definition) => messagesOfKind(definition, choice.fields ?? {})));
+  return fc.oneof(
+    ...selectDefinitions(protocol, choice).map((definition) => messagesOfKind(definition, choice.fields ?? {})),
+  );
 }
 
 function messagesOfKind(
@@ -43,18 +45,18 @@ function messagesOfKind(
   fields: NonNullable<MessageChoice['fields']>,
 ): FastCheck.Arbitrary<Message> {
   const derived = valuesOf(definition.schema) as unknown as FastCheck.Arbitrary<Message>;
-  const own = Object.entries(fields).filter(([name]) => definition.fields.has(name));
-  if (own.length === 0) return derived;
-  return fc.tuple(derived, fc.record(Object.fromEntries(own))).map(([message, given]) => {
-    const whole = { ...message, ...given } as Message;
+  const replacedFields = Object.entries(fields).filter(([name]) => definition.fields.has(name));
+  if (replacedFields.length === 0) return derived;
+  return fc.tuple(derived, fc.record(Object.fromEntries(replacedFields))).map(([message, given]) => {
+    const completed = { ...message, ...given } as Message;
     const refused = () => `a given field of ${definition.kind} is outside of its schema: ${JSON.stringify(given)}`;
-    assert(definition.accepts(whole), refused);
-    return whole;
+    assert(definition.accepts(completed), refused);
+    return completed;
   });
 }
 
 /**
- * Messages with the protocol's kinds that it does not allow.
+ * Messages that have one of the protocol's kinds, but violate the schema of that kind.
  *
  * @example
  * ```ts
@@ -71,9 +73,11 @@ export function hostileMessagesOf(
   choice: Pick<MessageChoice, 'kinds'> = {},
 ): FastCheck.Arbitrary<Message> {
   return fc.oneof(
-    ...chosen(protocol, choice).map((definition) => {
-      const near = nearMissesOf(definition.schema.ast) as FastCheck.Arbitrary<unknown>;
-      return near.filter((value): value is Message => hasKind(value, definition.kind) && !definition.accepts(value));
+    ...selectDefinitions(protocol, choice).map((definition) => {
+      const nearMisses = nearMissesOf(definition.schema.ast) as FastCheck.Arbitrary<unknown>;
+      return nearMisses.filter(
+        (value): value is Message => hasKind(value, definition.kind) && !definition.accepts(value),
+      );
     }),
   );
 }
@@ -82,12 +86,13 @@ export function hostileMessagesOf(
 const hasKind = (value: unknown, kind: string): boolean =>
   typeof value === 'object' && value !== null && (value as { kind?: unknown }).kind === kind;
 
-function chosen(
+function selectDefinitions(
   { name, messages }: ProtocolDefinition,
   { kinds }: Pick<MessageChoice, 'kinds'>,
 ): readonly MessageDefinition[] {
   const wanted = kinds === undefined ? messages : messages.filter(({ kind }) => kinds.includes(kind));
-  const none = () => `the protocol ${name} has no such message; it has ${messages.map(({ kind }) => kind).join(', ')}`;
-  assert(wanted.length > 0, none);
+  const describeNoMatch = () =>
+    `the protocol ${name} has no such message; it has ${messages.map(({ kind }) => kind).join(', ')}`;
+  assert(wanted.length > 0, describeNoMatch);
   return wanted;
 }

@@ -1,5 +1,5 @@
 /**
- * Runs the controls of an attack on learning, which tell a flawed rule from a hard task.
+ * Runs the controls of an attack on learning, which distinguish a flawed rule from a hard task.
  *
  * The baseline shows what the training reaches undisturbed. If the run with dead attackers fails too, the loss of their
  * data is enough to explain the failure. If the reference rule fails too, the attack is too strong for more than one rule.
@@ -26,7 +26,7 @@ import { refusalOfVariants } from '../../scenario/subprocesses/programs.ts';
 import { baselineGapMax, findLowestQuality, findUnusedRule, type Evidence } from '../results/evidence.ts';
 import { describeFinding, describeOtherEnd, type WantedFailure } from './control-ends.ts';
 
-/** A run that has failed. `property` is empty if its failure concerns none, as that of a stall does. */
+/** A run that has failed. `property` is empty if the failure concerns no property, as with a stall. */
 export interface AttackedRun extends Pick<TrialOptions, 'registry' | 'files' | 'signal'> {
   readonly scenario: ResolvedScenario;
   readonly property: string;
@@ -35,7 +35,7 @@ export interface AttackedRun extends Pick<TrialOptions, 'registry' | 'files' | '
 interface Control {
   readonly title: string;
   readonly scenario: ResolvedScenario;
-  /** What follows if this run has the failure too. */
+  /** The conclusion if this control has the failure too. */
   readonly conclusion: string;
   readonly isOfOtherRule?: boolean;
 }
@@ -44,14 +44,14 @@ interface ControlRunner {
   readonly execute: (scenario: ResolvedScenario) => Promise<Execution>;
   /** Runs the failing scenario, once. Only a control that misses the same expectation has to be compared with it. */
   readonly repeatFailure: () => Promise<Execution>;
-  /** The measure that is shown if the failure is not that of a bound. */
+  /** The measure that is shown if the failure is not a missed bound. */
   readonly quality: string;
   readonly signal: AbortSignal | undefined;
 }
 
 const deathsId = 'attackers-are-dead';
 
-/** A line for each attack of the run, and one for each control. A run without an attack on learning has none. */
+/** One line for each attack of the run, and one for each control. There are no lines without an attack on learning. */
 export async function runAttackControls(run: AttackedRun): Promise<string[]> {
   const attacks = listAttacksOnLearning(run.scenario, run.registry);
   const lines = attacks.map((attack) => `the attack: ${describeAttack(attack, run.registry)}`);
@@ -62,8 +62,8 @@ export async function runAttackControls(run: AttackedRun): Promise<string[]> {
   const options = { registry, files, quick: true, ...(signal && { signal }) };
   // All controls are held to the bound of the failing run, and not to a baseline under their own rule.
   const scenario = await trials.learnBaseline(run.scenario, options);
-  const execute: ControlRunner['execute'] = async (one) =>
-    trials.execute(one, { ...options, mergeWatch: await startMergeWatch() });
+  const execute: ControlRunner['execute'] = async (control) =>
+    trials.execute(control, { ...options, mergeWatch: await startMergeWatch() });
   let failed: Promise<Execution> | undefined;
   const repeatFailure = (): Promise<Execution> => (failed ??= execute(scenario));
   const runner = { execute, repeatFailure, quality: registry.progress?.quality ?? '', signal };
@@ -96,9 +96,9 @@ export async function warnOfLowBaseline(
   try {
     const baselineWithMean = await measureBaseline(mean.sections);
     if (baselineWithMean - findLowestQuality(evidence) <= baselineGapMax) return undefined;
-    const own = await measureBaseline(scenario.sections);
-    const figures = `${measure} ${own.toFixed(3)} without attackers, and ${mean.name} ${baselineWithMean.toFixed(3)}`;
-    return baselineWithMean - own > baselineGapMax
+    const baselineWithRule = await measureBaseline(scenario.sections);
+    const figures = `${measure} ${baselineWithRule.toFixed(3)} without attackers, and ${mean.name} ${baselineWithMean.toFixed(3)}`;
+    return baselineWithMean - baselineWithRule > baselineGapMax
       ? `this rule reaches ${figures}, so a bound relative to its baseline says little: add a fixed bound`
       : undefined;
   } catch (error) {
@@ -122,7 +122,7 @@ function listControls({ scenario, registry }: AttackedRun, attacks: readonly Wra
     drawn: false,
   };
   // Attackers without data stay wrapped, so that the honest workers keep their shares.
-  const wrap = withoutAttackers(scenario.wrap, (one) => attacks.includes(one) && one.holdsData !== false);
+  const wrap = withoutAttackers(scenario.wrap, (entry) => attacks.includes(entry) && entry.holdsData !== false);
   const references = listReferenceRules(scenario, registry, attackers.length);
   return [
     {

@@ -10,8 +10,8 @@
  * - *state*: on a node with a kept step, an earlier step that had a lasting effect (an observation, a save or its
  *   response, a restart) and shares a key with the failure. A key is a declared key field with its value, such as
  *   `round=5`, taken from those observations of a fact that the property watches (for a crash, from any input or output
- *   of the fact). A key that more than half of all steps have is ignored, unless there is no rarer one. If the facts
- *   have no keys, a step counts as sharing one when it made an observation of a watched kind. Elections are included
+ *   of the fact). A key that more than half of all steps have is ignored, unless there is no rarer key. If the facts
+ *   have no keys, a step counts as sharing a key when it made an observation of a watched kind. Elections are included
  *   this way, because roles emit observations for them.
  * - *watched*: on such a node, the last step before each fact that made an observation of a watched kind, regardless of
  *   its keys.
@@ -19,9 +19,8 @@
  * - *led to state*: `stateDepth` direct causes back from a state, watched or life step.
  *
  * Program order alone therefore keeps nothing. The slice also lists frames that are not in the past because they never
- * arrived: those lost or held on the way to a node while one of its kept timers was running, and those lost or held
- * between kept nodes that share a key with the failure. The main steps and the faults of the story (story/story.ts) are
- * added to it.
+ * arrived. Such a frame is listed if a kept timer of its receiver was running, or if it ran between kept nodes and
+ * shares a key with the failure. The main steps and the faults of the story (story/story.ts) are added to the slice.
  */
 import { partitionPoint } from '../../kernel/collections/binary-search.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
@@ -49,7 +48,7 @@ export interface SliceEdge {
   readonly to: number;
   /** `order` joins consecutive kept steps of one node, whether or not steps between them were omitted. */
   readonly kind: CauseKind | 'order';
-  /** What happened to the frame of a message that arrived nevertheless. */
+  /** The faults that hit the frame of a message that arrived nevertheless. */
   readonly troubles: readonly FrameTrouble[];
 }
 
@@ -61,7 +60,7 @@ export interface CausalSlice {
   readonly missing: readonly FrameTrouble[];
   /** Faults that struck nodes of the slice before the failure. */
   readonly strikes: readonly Strike[];
-  /** What the facts have in common with other steps, as `round=5`. */
+  /** The keys of the failure, such as `round=5`. */
   readonly keys: readonly string[];
 }
 
@@ -69,7 +68,7 @@ export interface SliceOptions {
   readonly facts: readonly number[];
   /** The facts whose observations give the keys; all of them by default. */
   readonly keyFacts?: readonly number[];
-  /** Kinds of observations that the property watches; none for a crash. */
+  /** The kinds of observation that the property watches; empty for a crash. */
   readonly watches: ReadonlySet<string>;
   readonly keyFields: ReadonlySet<string>;
   readonly depth: number;
@@ -83,12 +82,12 @@ const stateDepth = 2;
 /** Maximum number of direct causes examined in one chain. */
 export const chainMax = 1_000;
 
-/** Computes the slice; `log` and `details` are of the same run. */
+/** Computes the slice. `log` and `details` must come from the same run. */
 export function causalSliceOf(log: StepLog, details: StepDetails, options: SliceOptions): CausalSlice {
-  return new Cutting(log, details, options).cut();
+  return new Slicer(log, details, options).slice();
 }
 
-class Cutting {
+class Slicer {
   readonly #log: StepLog;
   readonly #details: StepDetails;
   readonly #options: SliceOptions;
@@ -98,7 +97,7 @@ class Cutting {
   readonly #lastKept = new Map<NodeId, number>();
   /** Details by node, in the order of time. */
   readonly #byNode = new Map<NodeId, StepDetail[]>();
-  /** By node: up to which step its past was searched for state. */
+  /** By node: the step up to which its past has been searched for steps with a lasting effect. */
   readonly #searched = new Map<NodeId, number>();
 
   constructor(log: StepLog, details: StepDetails, options: SliceOptions) {
@@ -106,9 +105,9 @@ class Cutting {
     this.#details = details;
     this.#options = options;
     for (const detail of details.steps.values()) {
-      const row = this.#byNode.get(detail.node);
-      if (row === undefined) this.#byNode.set(detail.node, [detail]);
-      else row.push(detail);
+      const nodeDetails = this.#byNode.get(detail.node);
+      if (nodeDetails === undefined) this.#byNode.set(detail.node, [detail]);
+      else nodeDetails.push(detail);
     }
     const { keyFacts = options.facts } = options;
     for (const fact of keyFacts) {
@@ -134,14 +133,14 @@ class Cutting {
     for (const key of rare) this.#keys.add(key);
   }
 
-  cut(): CausalSlice {
+  slice(): CausalSlice {
     const { facts, depth } = this.#options;
     for (const fact of facts) this.#keep(fact, 'fact');
     for (const fact of facts) this.#keepChain(fact, depth, 'chain', true);
     for (const fact of facts) this.#keepLastWatched(fact);
-    // Each round may bring in further nodes, whose state is looked through in the next one.
-    for (let known = -1; known !== this.#kept.size;) {
-      known = this.#kept.size;
+    // Each pass may add further nodes, whose past the next pass searches.
+    for (let keptCount = -1; keptCount !== this.#kept.size;) {
+      keptCount = this.#kept.size;
       for (const [node, last] of [...this.#lastKept].sort(([a], [b]) => compareNodeIds(a, b))) {
         this.#keepState(node, last);
       }
@@ -164,22 +163,24 @@ class Cutting {
   #keepChain(effectSequence: number, depth: number, reason: Reason, onward = false): void {
     let step = this.#log.step(effectSequence);
     if (step === undefined) return;
-    let left = depth;
+    let remainingDepth = depth;
     for (const cause of directCauses(this.#log, step, chainMax)) {
-      const again: boolean = step!.causedBy === 'timer' && cause.causedBy === 'timer' && cause.event === step!.event;
-      if (left === 0) return;
+      const isRearmedTimer: boolean =
+        step!.causedBy === 'timer' && cause.causedBy === 'timer' && cause.event === step!.event;
+      if (remainingDepth === 0) return;
       this.#keep(cause.sequence, reason);
       // The chain of a timer that re-arms itself leads back to the start of its node and adds no information.
-      if (again) return;
-      left = onward && this.#shares(this.#details.steps.get(cause.sequence)?.pairs) ? depth : left - 1;
+      if (isRearmedTimer) return;
+      remainingDepth =
+        onward && this.#sharesKey(this.#details.steps.get(cause.sequence)?.pairs) ? depth : remainingDepth - 1;
       step = cause;
     }
   }
 
   #keepLastWatched(fact: number): void {
     const node = this.#log.step(fact)?.node;
-    const row = this.#byNode.get(node ?? '') ?? [];
-    const last = row.findLast(({ sequence, records }) => sequence < fact && this.#recordedWatched(records));
+    const nodeDetails = this.#byNode.get(node ?? '') ?? [];
+    const last = nodeDetails.findLast(({ sequence, records }) => sequence < fact && this.#recordedWatched(records));
     if (last !== undefined && this.#keep(last.sequence, 'watched')) {
       this.#keepChain(last.sequence, stateDepth, 'led to state');
     }
@@ -209,11 +210,11 @@ class Cutting {
     if (step.event === 'start' || step.event === 'restored') return settles ? 'life' : undefined;
     if (records.length === 0 && saves.length === 0 && !settles) return undefined;
     if (this.#keys.size === 0) return this.#recordedWatched(records) ? 'state' : undefined;
-    const shares = settles && step.cause !== null ? this.#shares(this.#details.steps.get(step.cause)?.pairs) : false;
-    return shares || this.#shares(pairs) ? 'state' : undefined;
+    const shares = settles && step.cause !== null ? this.#sharesKey(this.#details.steps.get(step.cause)?.pairs) : false;
+    return shares || this.#sharesKey(pairs) ? 'state' : undefined;
   }
 
-  #shares(pairs: readonly string[] | undefined): boolean {
+  #sharesKey(pairs: readonly string[] | undefined): boolean {
     if (pairs === undefined) return false;
     for (const pair of pairs) if (this.#keys.has(pair)) return true;
     return false;
@@ -236,8 +237,8 @@ class Cutting {
       const joined = cause !== null && this.#kept.has(cause);
       if (joined) {
         const causeTrouble = causedBy === 'message' ? troubles.get(cause) : undefined;
-        const befell = causeTrouble?.filter(({ to, kind }) => to === node && kind === event) ?? [];
-        edges.push({ from: cause, to: sequence, kind: causedBy, troubles: befell });
+        const frameTroubles = causeTrouble?.filter(({ to, kind }) => to === node && kind === event) ?? [];
+        edges.push({ from: cause, to: sequence, kind: causedBy, troubles: frameTroubles });
       }
       const before = latest.get(node);
       if (before !== undefined && !(joined && before === cause)) {
@@ -254,13 +255,13 @@ class Cutting {
     const last = steps.at(-1)?.step.at ?? 0;
     return this.#details.troubles.filter((trouble) => {
       if (!keptBack(trouble) || trouble.at > last) return false;
-      if (nodes.has(trouble.from) && nodes.has(trouble.to) && this.#shares(pairsOfKey(trouble.key))) return true;
+      if (nodes.has(trouble.from) && nodes.has(trouble.to) && this.#sharesKey(pairsOfKey(trouble.key))) return true;
       if (!nodes.has(trouble.from)) return false;
       return waits.get(trouble.to)?.has(trouble.at) ?? false;
     });
   }
 
-  /** By node: when one of its kept timers ran, from its arming to its firing. */
+  /** By node: the periods in which its kept timers ran, from arming to firing. */
   #waitsByNode(steps: readonly SliceStep[]): ReadonlyMap<NodeId, Spans> {
     const waits = new Map<NodeId, Spans>();
     // Steps come in the order of time, so the spans of a node come in the order of their ends.
@@ -285,14 +286,19 @@ class Cutting {
       fault === null ? [] : { at, node: to, fault, what: fate },
     );
     const listed = new Set(strikesInSlice.map(({ fault }) => fault));
-    const others = [...strikes, ...onFrames].filter(
+    const storyFaultHits = [...strikes, ...onFrames].filter(
       ({ fault, at }) => told.faults.has(fault) && !listed.has(fault) && at <= last,
     );
-    return [...strikesInSlice, ...Array.from(Map.groupBy(others, ({ fault }) => fault).values(), (hits) => hits[0]!)];
+    return [
+      ...strikesInSlice,
+      ...Array.from(Map.groupBy(storyFaultHits, ({ fault }) => fault).values(), (hits) => hits[0]!),
+    ];
   }
 }
 
-/** Time intervals, added in order of end time. Overlapping ones are merged, so that a lookup is a binary search. */
+/**
+ * Time intervals, added in order of end time. Overlapping intervals are merged, so that a lookup is a binary search.
+ */
 class Spans {
   readonly #spans: { from: Micros; to: Micros }[] = [];
 

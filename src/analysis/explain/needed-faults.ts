@@ -1,8 +1,8 @@
 /**
- * Finds the faults that a failure needs, by running its scenario without each one.
+ * Finds the faults that a failure needs, by running its scenario without each fault in turn.
  *
- * A lost message or a dead node causes by absence, so no chain of steps leads back to it. An adversary counts as a
- * fault.
+ * A lost message or a dead node causes a failure by its absence, so no chain of steps leads back to it. An adversary
+ * counts as a fault.
  */
 import { SectionRefused } from '../../authoring/protocols/define.ts';
 import { faultWords } from '../../faults/naming.ts';
@@ -14,17 +14,20 @@ import { wrapWords } from '../../run/verdict-of.ts';
 import { withoutAttackers, type ResolvedScenario } from '../../scenario/resolved.ts';
 import { refusalOfVariants } from '../../scenario/subprocesses/programs.ts';
 
-/** How a run ends without a fault. It `passes` also if it is only vacuous, as when another fault no longer hits. */
+/** How a run ends without a fault. A vacuous run counts as `passes`, as when another fault no longer hits. */
 export type Without = 'passes' | 'fails otherwise' | 'fails by other steps' | 'fails alike';
 
-/** A `replaceable` fault is needed once the `spare` ones are gone: two faults may each suffice. */
+/**
+ * A `spare` fault is not needed. A `replaceable` fault is needed once the spare faults are gone, as when each of two
+ * faults suffices.
+ */
 export type Need = 'needed' | 'replaceable' | 'spare' | 'untested';
 
 export interface FaultNeed {
   readonly id: string;
   readonly words: string;
   readonly need: Need;
-  /** Null if that was not tried. */
+  /** How the run ends without this fault; null if that was not tried. */
   readonly without: Without | null;
 }
 
@@ -33,12 +36,12 @@ export interface Needs {
   readonly faults: readonly FaultNeed[];
   /** Whether a run with only the needed and replaceable faults has failed alike. */
   readonly areEnough: boolean;
-  /** Why some runs were not made; empty if all were. */
+  /** Why some reruns were not made; empty if all were made. */
   readonly cut: string;
 }
 
 export interface Reruns {
-  /** Starts the time for reruns, and returns the signal of its end. */
+  /** Starts the time limit for reruns, and returns a signal that fires at its end. */
   readonly begin: () => AbortSignal;
   readonly onRun?: (made: number) => void;
 }
@@ -59,7 +62,10 @@ type Rerun = (removed: readonly string[]) => Promise<Without | null>;
 
 const timeOverWords = 'give more --seconds';
 
-/** The `suspects` hit before the failure, and are tested latest first. The others are first removed together. */
+/**
+ * Tests which faults a failure needs. The `suspects` hit before the failure, and are tested latest first. The remaining
+ * faults are first removed all together.
+ */
 export async function needsOf(request: NeedsRequest, failure: Failure, suspects: readonly string[]): Promise<Needs> {
   const { scenario, files, reruns } = request;
   const words = new Map([
@@ -70,24 +76,24 @@ export async function needsOf(request: NeedsRequest, failure: Failure, suspects:
   const rerun: Rerun =
     reruns === undefined || refusal !== undefined ? () => Promise.resolve(null) : rerunOf(request, reruns, failure);
   const ids = [...new Set([...suspects, ...words.keys()])].filter((id) => words.has(id));
-  const ends = new Map<string, Without | null>();
+  const outcomeWithout = new Map<string, Without | null>();
   const idle = ids.filter((id) => !suspects.includes(id));
   const areIdleSpare = idle.length > 2 && (await rerun(idle)) === 'fails alike';
-  for (const id of ids) ends.set(id, areIdleSpare && idle.includes(id) ? 'fails alike' : await rerun([id]));
-  const isWhole = ids.every((id) => ends.get(id) !== null);
-  // If each of several faults is enough for the failure, the earliest is kept, because the later ones may have met
-  // damage that was already done.
-  const unneeded = [...suspects.toReversed(), ...idle].filter((id) => ends.get(id) === 'fails alike');
-  const replaceable = isWhole ? await replaceableAmong(unneeded, rerun) : undefined;
+  for (const id of ids) outcomeWithout.set(id, areIdleSpare && idle.includes(id) ? 'fails alike' : await rerun([id]));
+  const areAllTested = ids.every((id) => outcomeWithout.get(id) !== null);
+  // If each of several faults is enough for the failure, the earliest is kept, because the later faults may only have
+  // added to damage that was already done.
+  const unneeded = [...suspects.toReversed(), ...idle].filter((id) => outcomeWithout.get(id) === 'fails alike');
+  const replaceable = areAllTested ? await replaceableAmong(unneeded, rerun) : undefined;
   const faults = Array.from(words, ([id, text]): FaultNeed => {
-    const without = ends.get(id) ?? null;
+    const without = outcomeWithout.get(id) ?? null;
     return { id, words: text, need: replaceable?.includes(id) === true ? 'replaceable' : needOf(without), without };
   });
   const areEnough = replaceable !== undefined;
   return { faults, areEnough, cut: areEnough ? '' : (refusal ?? timeOverWords) };
 }
 
-/** Shortens the lists of all nodes, and of all nodes of a role. */
+/** Abbreviates the lists of all nodes, and of all nodes of a role, in a fault's description. */
 function withWholeRoles(words: string, { nodes }: ResolvedScenario): string {
   const roles = Object.entries(nodes).map(([role, indices]) => ({
     name: `every ${role}`,
@@ -103,8 +109,8 @@ function needOf(without: Without | null): Need {
 }
 
 /**
- * Each of the `unneeded` faults can be removed alone. Returns the ones that must stay when the others are removed
- * together, or undefined if the time is up.
+ * Each of the `unneeded` faults can be removed alone. Returns the faults that must stay when as many as possible are
+ * removed together, or undefined if the time is up.
  */
 async function replaceableAmong(unneeded: readonly string[], rerun: Rerun): Promise<string[] | undefined> {
   if (unneeded.length < 2) return [];
@@ -130,13 +136,13 @@ function rerunOf(request: NeedsRequest, { begin, onRun }: Reruns, failure: Failu
     const signal = AbortSignal.any([request.signal, timeOver]);
     if (signal.aborted) return null;
     const stays = ({ id }: { readonly id: string }): boolean => !removed.includes(id);
-    const wrap = withoutAttackers(scenario.wrap, (one) => !stays(one));
+    const wrap = withoutAttackers(scenario.wrap, (entry) => !stays(entry));
     const smaller = { ...scenario, faults: scenario.faults.filter(stays), wrap };
     try {
       const execution = await trials.execute(smaller, { registry, files, signal, quick: true });
       if (signal.aborted) return null;
       onRun?.((made += 1));
-      return compared(trialEnd(execution), failure);
+      return compareWithFailure(trialEnd(execution), failure);
     } catch (error) {
       if (error instanceof SectionRefused) return 'fails otherwise';
       throw error;
@@ -144,8 +150,10 @@ function rerunOf(request: NeedsRequest, { begin, onRun }: Reruns, failure: Failu
   };
 }
 
-function compared({ verdict, findings, shape }: TrialEnd, { finding, shape: wanted }: Failure): Without {
-  const place = findings.findIndex((one) => one.class === finding.class && one.property === finding.property);
+function compareWithFailure({ verdict, findings, shape }: TrialEnd, { finding, shape: wanted }: Failure): Without {
+  const place = findings.findIndex(
+    (candidate) => candidate.class === finding.class && candidate.property === finding.property,
+  );
   if (place < 0) return verdict === 'pass' || verdict === 'vacuous' ? 'passes' : 'fails otherwise';
   // Only the first finding of a run has a shape.
   if (place > 0 || shape === null || wanted === null) return 'fails alike';

@@ -40,13 +40,13 @@ import type { BaselineOptions } from './baseline.ts';
 import type { HuntPlan, HuntRoleFile, HuntScenario } from './work.ts';
 
 export interface HuntRequest extends Pick<LoadRequest, 'refuseModule' | 'variables'> {
-  /** Text and overrides came through a queue. */
+  /** Whether the text and overrides came from another machine, through a queue. */
   readonly isForeign?: boolean;
   /** Scenario files, as the user wrote them. */
   readonly files: readonly string[];
   /** Values of the `--set` flags. */
   readonly overrides: readonly string[];
-  /** In their order, at least one. */
+  /** The seeds in their order; at least one. */
   readonly seeds: readonly number[];
   readonly systems: readonly SystemDefinition[];
   /** The folder of data files; undefined when none is set. */
@@ -72,9 +72,12 @@ export type PlannedHunt =
 export interface Planned {
   readonly kind: 'planned';
   readonly scenario: HuntScenario;
-  /** What this process has loaded of it, and how it resolves with the first seed. */
+  /** The scenario as this process has loaded it, and as it resolves with the first seed. */
   readonly subject: SearchSubject & { readonly scenario: ResolvedScenario };
-  /** The values that name the finds and corpora. They contain nothing that was learned. */
+  /**
+   * The scenario's values from which finds and corpora get their names. They contain nothing that a baseline run has
+   * added.
+   */
   readonly keyedRoot?: SourceNode;
   /** The values that the user has written, in the file or in flags. */
   readonly writtenRoot: SourceNode;
@@ -87,10 +90,11 @@ export interface Planned {
 
 /** The worst case of a scenario's rule, and what the hunt does with it. */
 export interface HuntedWorstCase {
-  /** A text says why the rule was not searched. */
+  /** The worst case, or a text that says why the rule was not searched. */
   readonly found: WorstCase | string;
   /**
-   * Whether the hunt's attackers exploit the flaw that the search found, or why not. It is `none` if it found no flaw.
+   * Whether the hunt's attackers exploit the flaw that the search found, or why not. It is `none` if the search found
+   * no flaw.
    */
   readonly played: 'found' | 'notInEdition' | 'notUsable' | 'none';
 }
@@ -105,21 +109,21 @@ export async function planHunt(request: HuntRequest): Promise<PlannedHunt> {
   const runs = request.files.length * request.seeds.length;
   if (runs > limits.huntRunsMax) messages.push(`this hunt has ${runs} runs; the limit is ${limits.huntRunsMax}`);
   for (const file of request.files) {
-    const one = await planScenario(file, request, undefined, { runSeconds: fitRunSeconds(request) });
-    if (one.kind === 'refused') messages.push(...one.problems.map(problemText));
-    else unlearned.push(one);
+    const result = await planScenario(file, request, undefined, { runSeconds: fitRunSeconds(request) });
+    if (result.kind === 'refused') messages.push(...result.problems.map(problemText));
+    else unlearned.push(result);
   }
   const scenarios = unlearned.map(({ scenario }) => scenario);
   for (const [index, { digest, file }] of scenarios.entries()) {
-    const same = scenarios.findIndex((other) => other.digest === digest);
-    if (same < index) {
-      messages.push(`${file} and ${scenarios[same]!.file} are the same scenario, whose seeds would run twice`);
+    const firstIndex = scenarios.findIndex((other) => other.digest === digest);
+    if (firstIndex < index) {
+      messages.push(`${file} and ${scenarios[firstIndex]!.file} are the same scenario, whose seeds would run twice`);
     }
   }
   if (messages.length > 0) return { kind: 'refused', messages };
 
   const planned: Planned[] = [];
-  for (const one of unlearned) planned.push(await searchAndLearn(one, request));
+  for (const firstPlan of unlearned) planned.push(await searchAndLearn(firstPlan, request));
   return {
     kind: 'planned',
     plan: { code: codeId(), scenarios: planned.map(({ scenario }) => scenario), seeds: request.seeds },
@@ -128,13 +132,18 @@ export async function planHunt(request: HuntRequest): Promise<PlannedHunt> {
   };
 }
 
-/** A run with faults may be computed twice, in a new process, and beside other jobs. */
+/**
+ * How much slower than the baseline a run may be. It may be computed twice, in a new process, and beside other jobs.
+ */
 const slowdownMax = 6;
-/** Gives a call of a baseline run the ten minutes that it has in `orrery run`. */
+/** The limit before a baseline is measured. It gives one call the ten minutes that the call has in `orrery run`. */
 const unmeasuredRunSeconds = 800;
 const baselineSecondsMax = 6 * 3_600;
 
-/** The time limit of runs whose baseline run took `wallSeconds`. It is part of their keys, so it grows by doubling. */
+/**
+ * The time limit of runs whose baseline run took `wallSeconds`. The limit is part of the runs' keys, so it grows only
+ * by doubling.
+ */
 export function fitRunSeconds(
   { runSeconds, fitsRunSeconds }: Pick<HuntRequest, 'runSeconds' | 'fitsRunSeconds'>,
   wallSeconds?: number,
@@ -171,10 +180,10 @@ async function searchAndLearn(first: Planned, request: HuntRequest): Promise<Pla
   if (!isEnabled('attackersPlayParts', scenario.draws)) return learnUnplayed('notInEdition');
 
   const playing = { ...request, overrides: [...request.overrides, `${planPath.join('.')}=${JSON.stringify(plan)}`] };
-  const again = await planScenario(file, playing, text, { runSeconds: fitRunSeconds(request), files });
-  // The key `plan` is refused where `any` leaves the attack `worst-case` out.
-  if (again.kind === 'refused') return learnUnplayed('notUsable');
-  const learned = await learnScenario({ ...first, subject: again.subject, scenario: again.scenario }, playing);
+  const replanned = await planScenario(file, playing, text, { runSeconds: fitRunSeconds(request), files });
+  // The key `plan` is refused if `as: any` does not include the attack `worst-case`.
+  if (replanned.kind === 'refused') return learnUnplayed('notUsable');
+  const learned = await learnScenario({ ...first, subject: replanned.subject, scenario: replanned.scenario }, playing);
   return {
     ...learned,
     scenario: { ...learned.scenario, givenOverrides: request.overrides },
@@ -189,21 +198,23 @@ async function learnScenario(first: Planned, request: HuntRequest): Promise<Plan
   const learner = findLearner(scenario, registry) ?? findLawLearner(scenario, registry);
   if (learner === undefined || request.baseline === undefined) return first;
 
-  // What is assumed comes first, since the baseline run may take long.
+  // Print the assumptions first, since the baseline run may take long.
   for (const note of first.notes) request.baseline.tell(note);
   const isWritten = (path: string): boolean => isDecided(first.writtenRoot, path);
   const plan = async (learned: readonly string[], wallSeconds?: number): Promise<Planned> => {
     const runSeconds = fitRunSeconds(request, wallSeconds);
-    const again = await planScenario(file, request, first.scenario.text, { learned, runSeconds, files });
-    assert(again.kind === 'planned', () => ('problems' in again ? again.problems.map(problemText).join('; ') : ''));
+    const replanned = await planScenario(file, request, first.scenario.text, { learned, runSeconds, files });
+    assert(replanned.kind === 'planned', () =>
+      'problems' in replanned ? replanned.problems.map(problemText).join('; ') : '',
+    );
     return {
       ...first,
       notes: [],
-      subject: again.subject,
-      scenario: { ...again.scenario, givenOverrides: request.overrides },
+      subject: replanned.subject,
+      scenario: { ...replanned.scenario, givenOverrides: request.overrides },
     };
   };
-  // A project that names no edition gets the latest hunt.
+  // A project that names no edition is hunted by the rules of the latest edition.
   const edition = first.scenario.isProject
     ? readProjectEdition(withOneEdition(first.writtenRoot, registry), registry)
     : (scenario.draws ?? firstEdition);
@@ -252,23 +263,23 @@ export async function planScenario(
     variables,
   });
   if (loaded.kind === 'refused') return loaded;
-  // The processes that make the runs, on other machines too, read no variables.
+  // The processes that make the runs read no environment variables, so the switches become overrides.
   const overrides = [...request.overrides, ...assumed, ...overridesOf(loaded.switched)];
   const { scenario, registry, place } = loaded;
-  const unfit = findUnhuntable(loaded);
-  if (unfit !== undefined) return { kind: 'refused', problems: [unfit] };
+  const problem = findUnhuntable(loaded);
+  if (problem !== undefined) return { kind: 'refused', problems: [problem] };
   const foreign = isForeign ? await foreignCommand(loaded, { file, systems }) : undefined;
   if (foreign !== undefined) return { kind: 'refused', problems: [{ ...place([]), message: foreign }] };
-  const known = files && { kind: 'read' as const, files, notes: [] };
-  const data = known ?? (await readDataFiles(scenario, registry, place, dataFolder, { isHunt: true, isForeign }));
+  const givenData = files && { kind: 'read' as const, files, notes: [] };
+  const data = givenData ?? (await readDataFiles(scenario, registry, place, dataFolder, { isHunt: true, isForeign }));
   if (data.kind === 'refused') return data;
-  // Nor do those processes read what a project states.
-  const stated = {
+  // Those processes do not read a project's files either, so what the project states is written into the text.
+  const projectKeys = {
     name: scenario.name,
     nodes: loaded.words['nodes']!,
     ...listGuessed(loaded.words, openScenario(read.text, file, overrides), kind),
   };
-  const wholeText = kind ? addWords(read.text, file, stated) : read.text;
+  const wholeText = kind ? addWords(read.text, file, projectKeys) : read.text;
   const opened = openScenario(wholeText, file, overrides);
   if (opened.kind === 'refused') return opened;
   const root = withProjectDefaults(withOneEdition(opened.root, registry), registry);
@@ -302,7 +313,9 @@ export async function planScenario(
   };
 }
 
-/** The values under which a hunt stores its results. Known failures change no run, so their list is not among them. */
+/**
+ * The values under which a hunt stores its results. The list of known failures is left out, because it changes no run.
+ */
 function toKeyed(root: SourceNode, registry: Registry): SourceNode {
   return withoutKey(withEditionAsDraws(root, registry), youngerKey('knownFailures', registry));
 }
@@ -327,8 +340,8 @@ const callShare = 3 / 4;
 const keyedCallShare = 1 / 4;
 
 /**
- * What a hunt sets for a project whose scenario does not: faults, and a time limit that names an endless loop before its
- * run counts as hung. They are overrides, so each printed command has them.
+ * The overrides that a hunt assumes for a project whose scenario lacks them: faults, and a time limit that reports an
+ * endless loop before the run counts as hung. As overrides, they appear in each printed command.
  */
 function assumeForProject(
   root: SourceNode,
@@ -343,7 +356,7 @@ function assumeForProject(
   return [...assumed, `${section}.timeout=${Math.ceil(runSeconds * share)}s`];
 }
 
-/** The keys of a project's section that were guessed, since neither the file nor a flag has them. */
+/** The keys of a project's section that were guessed, because neither the file nor a flag sets them. */
 function listGuessed(
   words: ValueMap,
   written: ReturnType<typeof openScenario>,
@@ -368,7 +381,7 @@ function roleFilesOf({ roles }: ResolvedScenario, file: string): HuntRoleFile[] 
   });
 }
 
-/** The scenario part of the runs' keys. Comments and spaces of the file, and its own seed, are not part of it. */
+/** The scenario part of the runs' keys. It ignores the file's comments, spaces and own seed. */
 function digestOf(
   root: SourceNode,
   registry: Registry,

@@ -1,9 +1,9 @@
 /**
- * Batches in pg-boss: sent, taken, kept alive, finished, given back.
+ * The queue of batches in pg-boss: sending, taking, keeping alive, finishing and giving back.
  *
- * Each version of the code has a queue of its own, so that a worker is never handed work that it would run with
- * different code. pg-boss delivers at least once: a batch whose worker goes silent is handed out again. What a batch
- * means, and whether its results are there, is not decided here.
+ * Each version of the code has its own queue, so that a worker never gets work that it would run with different code.
+ * pg-boss delivers at least once: a batch whose worker goes silent is handed out again. This file does not interpret a
+ * batch, or check whether its results exist.
  */
 import { PgBoss } from 'pg-boss';
 import { batchId, decodeBatch, workDigest, type Batch } from './batch.ts';
@@ -17,7 +17,7 @@ export interface TakenBatch {
   readonly batch: Batch;
 }
 
-/** A job that holds no batch that can be read. */
+/** A job whose data are not a valid batch. */
 export interface SpoiltBatch {
   readonly id: string;
   readonly attempt: number;
@@ -33,12 +33,15 @@ export interface BatchQueueOptions {
   readonly onError: (error: unknown) => void;
 }
 
-/** How often a batch is handed out before it is given up: each time, a worker went silent with it or gave it back. */
+/**
+ * How often a batch is handed out before it is given up. An attempt ends when its worker goes silent or gives the batch
+ * back.
+ */
 export const attemptsMax = 10;
 
 /**
- * How long a worker may be silent before its batches go to others. The minimum is the shortest heartbeat that pg-boss
- * allows.
+ * How long a worker may be silent before its batches go to other workers. The minimum is the shortest heartbeat that
+ * pg-boss allows.
  */
 export const takeOverSeconds = { min: 10, max: 3_600 } as const;
 
@@ -64,7 +67,10 @@ const sentAtOnceMax = 50;
 /** Characters of the code's digest in the name of its queue. */
 const codeLetters = 16;
 
-/** Begins the name of a queue of seeds, or of one of lanes. A worker that knows no lanes never looks at the second. */
+/**
+ * The prefix of a queue's name: `code-` for seeds, and `lanes-` for lanes. A worker that does not support lanes never
+ * reads that queue.
+ */
 type QueuePrefix = 'code-' | 'lanes-';
 
 function bossOf(database: QueueDatabase, options: BatchQueueOptions): PgBoss {
@@ -111,7 +117,7 @@ export class BatchQueue {
     }
   }
 
-  /** Opens the queue for the lanes of guided searches. It is closed with this one. */
+  /** Opens the queue for the lanes of guided searches. It is closed together with this queue. */
   async openLanes(): Promise<BatchQueue> {
     const lanes = new BatchQueue(this.#database, this.#options, this.#boss, 'lanes-');
     await lanes.#create();
@@ -142,7 +148,7 @@ export class BatchQueue {
     return jobs.map(({ id }) => id);
   }
 
-  /** Takes the oldest waiting batch, skipping those whose work (by digest) this process has refused. */
+  /** Takes the oldest waiting batch. It skips the batches whose work, by digest, this process has refused. */
   async take(refusedWorks: readonly string[]): Promise<TakenBatch | SpoiltBatch | undefined> {
     const [job] = await this.#boss.fetch<unknown>(this.#name, {
       ignoreGroups: [...refusedWorks],
@@ -156,12 +162,12 @@ export class BatchQueue {
     return { id, attempt, batch };
   }
 
-  /** Sends a heartbeat for these batches, and returns the ids of those that this process no longer holds. */
+  /** Sends a heartbeat for these batches, and returns the ids of the batches that this process no longer holds. */
   async keepAlive(taken: readonly Pick<TakenBatch, 'id' | 'attempt'>[]): Promise<readonly string[]> {
     const lost: string[] = [];
-    for (const one of taken) {
-      const answer = await this.#boss.touch(this.#name, attemptOf(one));
-      if (affectedBy(answer) === 0) lost.push(one.id);
+    for (const batch of taken) {
+      const answer = await this.#boss.touch(this.#name, attemptOf(batch));
+      if (affectedBy(answer) === 0) lost.push(batch.id);
     }
     return lost;
   }
@@ -171,7 +177,7 @@ export class BatchQueue {
     await this.#boss.complete(this.#name, attemptOf(taken));
   }
 
-  /** Gives a batch back, for others to take at once. */
+  /** Gives a batch back, so that another worker can take it at once. */
   async giveBack(taken: Pick<TakenBatch, 'id' | 'attempt'>, why: string): Promise<void> {
     await this.#boss.fail(this.#name, attemptOf(taken), { message: why });
   }
@@ -193,7 +199,7 @@ export class BatchQueue {
     if (ids.length > 0) await this.#boss.deleteJob(this.#name, [...ids]);
   }
 
-  /** What became of batches; those that the queue does not know are left out. */
+  /** The state of each batch. Batches that the queue does not know are left out. */
   async states(ids: readonly string[]): Promise<ReadonlyMap<string, BatchState>> {
     const text = `SELECT id::text AS id, state::text AS state FROM ${batchesSchema}.job WHERE name = $1 AND id = ANY($2::uuid[])`;
     const { rows } = await this.#database.run(text, [this.#name, ids]);

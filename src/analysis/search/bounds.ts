@@ -1,6 +1,6 @@
 /**
- * Which faults a search may inject: those that `chaos` permits, or those that the search assumes if there is no
- * `chaos`. Faults act from the start of a run until `chaos.until`, and that time is the *fault window*.
+ * Decides which faults a search may inject: the faults that `chaos` permits, or assumed faults if there is no `chaos`.
+ * Faults act from the start of a run until `chaos.until`, and that time is the *fault window*.
  *
  * The defaults of `lasting`, `strikes` and `strength.delay` make no claim about what a protocol tolerates. So these
  * keys limit the search only if the scenario states them.
@@ -62,21 +62,22 @@ export function scenarioOf(resolution: Resolution): ResolvedScenario {
   throw new SearchRefused(resolution.problems.map(problemText).join('\n'));
 }
 
-/** The bounds of a file that has `chaos`, or is given it as `assumed`. */
+/** The bounds of a scenario's `chaos`. For a scenario without `chaos`, `assumed` supplies the value. */
 export function boundsOf(file: SourceNode, registry: Registry, assumed?: SourceValue): Bounds {
   const root = assumed === undefined ? file : withSetting(file, `chaos=${lineOf(assumed)}`);
   const isWritten = (...path: string[]): boolean => nodeAt(root, ['chaos', ...path]) !== undefined;
   const cold = withoutKey(root, youngerKey('warm', registry));
-  const [asDrawn, asCold] = [root, cold].map((one) => resolverOfSeeds(one, registry));
+  const [asDrawn, asCold] = [root, cold].map((variant) => resolverOfSeeds(variant, registry));
   const asDense = memoizeByText(densitiesMax, (keys) =>
     resolverOfSeeds(keys.split(' ').reduce(withSetting, cold), registry),
   );
   let bounds: Bounds | undefined;
   const resolution = resolveScenario(root, registry, {
     onChaos(plan, context, written) {
-      // Paths keep the faults that last through the whole window, except a lying disk: it limits which nodes may crash.
+      // Paths keep the faults that last through the whole window. A lying disk is left out, because it limits which
+      // nodes may crash.
       const standing = plan.kinds.filter(({ begins, sameNodes }) => begins === 'with chaos' && sameNodes !== true);
-      const kept = new Set([...written.map(({ id }) => id), ...standing.map(({ name }) => `chaos-${name}`)]);
+      const baseFaultIds = new Set([...written.map(({ id }) => id), ...standing.map(({ name }) => `chaos-${name}`)]);
       bounds = {
         ...plan,
         topology: { ...chaosFieldOf(plan, context), version: 3 },
@@ -93,28 +94,32 @@ export function boundsOf(file: SourceNode, registry: Registry, assumed?: SourceV
           const random = new Random(seed);
           const strikes = `chaos.strikes=${isWritten('strikes') ? plan.strikes.max : random.pick(denseTuning.strikes)}`;
           const lasting = isWritten('lasting') ? '' : ` chaos.lasting=${random.pick(denseTuning.lasting)}`;
-          // Many faults together may exceed a limit, such as that on a clock's drift. The seed then keeps its usual
-          // faults.
+          // Many faults together may exceed a limit, such as the limit on a clock's drift. The seed then keeps its
+          // usual faults.
           const dense = asDense(strikes + lasting)(seed);
           return scenarioOf(dense.kind === 'resolved' ? dense : asCold!(seed));
         },
         baseOf(seed) {
           const scenario = scenarioOf(asCold!(seed));
-          return { ...scenario, faults: scenario.faults.filter(({ id }) => kept.has(id)) };
+          return { ...scenario, faults: scenario.faults.filter(({ id }) => baseFaultIds.has(id)) };
         },
       };
     },
   });
   const scenario = scenarioOf(resolution);
-  const plain = present(bounds, 'the bounds of chaos');
+  const boundsWithoutStewards = present(bounds, 'the bounds of chaos');
   const stewards = scenario.invite && registry.stewardship?.listStewards(scenario, registry);
-  if (stewards === undefined) return plain;
+  if (stewards === undefined) return boundsWithoutStewards;
 
   const byRole = Map.groupBy(stewards.keys(), (id) => parseNodeId(id)!.role);
-  return { ...plain, stewards, nodesByRole: new Map([...plain.nodesByRole, ...byRole]) };
+  return {
+    ...boundsWithoutStewards,
+    stewards,
+    nodesByRole: new Map([...boundsWithoutStewards.nodesByRole, ...byRole]),
+  };
 }
 
-/** The node that a fault must name to strike this one. */
+/** The node that a fault must name in order to strike `node`. */
 export const victimOf = ({ stewards }: Bounds, node: NodeId): NodeId => stewards?.get(node) ?? node;
 
 function withSetting(root: SourceNode, setting: string): SourceNode {

@@ -1,14 +1,14 @@
-/** Replaces two faults of one kind by one that covers both: their times, their nodes and their kinds of messages. */
+/** Replaces two faults of one kind by a single fault that covers the times, nodes and kinds of messages of both. */
 import { selectionsOf, withSelections } from '../../faults/effects.ts';
 import type { Fault, FaultEffect, Selection } from '../../faults/faults.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
 import type { Smallest } from './smallest.ts';
 import { lengthOf, spanning, startOf } from './spans.ts';
 
-/** A fault is merged with one of this many that follow it and are like it. */
+/** The most later faults with which merging one fault is tried. */
 const neighboursMax = 3;
 
-/** The pass that tries to merge each fault with another one, and keeps the first merger that still fails. */
+/** The pass that tries to merge each fault with a later fault, and keeps the first merger that still fails. */
 export async function mergeFaults(smallest: Smallest): Promise<void> {
   for (const { id } of smallest.scenario.faults) {
     for (const faults of mergersOf(smallest.scenario.faults, id)) {
@@ -17,12 +17,14 @@ export async function mergeFaults(smallest: Smallest): Promise<void> {
   }
 }
 
-/** The lists in which the fault of an id has become part of a later one. */
+/** The lists of faults in which the fault `id` has been merged into a later fault. */
 export function mergersOf(faults: readonly Fault[], id: string): Fault[][] {
   const place = faults.findIndex((fault) => fault.id === id);
   const mergers = faults.slice(place + 1).flatMap((other) => merged(other, faults[place]!) ?? []);
   const rest = faults.toSpliced(place, 1);
-  return mergers.slice(0, neighboursMax).map((both) => rest.map((fault) => (fault.id === both.id ? both : fault)));
+  return mergers
+    .slice(0, neighboursMax)
+    .map((merger) => rest.map((fault) => (fault.id === merger.id ? merger : fault)));
 }
 
 function merged(kept: Fault, other: Fault): Fault | undefined {
@@ -30,7 +32,7 @@ function merged(kept: Fault, other: Fault): Fault | undefined {
   return effect && covering({ ...kept, effect }, other);
 }
 
-/** A fault that also lasts through the time of another; undefined unless both have a start and an end. */
+/** Extends `kept` so that it also covers the time of `other`; undefined unless both have a start and an end. */
 export function covering(kept: Fault, other: Fault): Fault | undefined {
   const keptUs = startOf(kept);
   const otherUs = startOf(other);
@@ -39,16 +41,18 @@ export function covering(kept: Fault, other: Fault): Fault | undefined {
   return toUs === Infinity ? undefined : spanning(kept, Math.min(keptUs, otherUs), toUs);
 }
 
-/** Only links are joined. Other faults must have the same nodes, so that no more nodes are struck at once. */
+/**
+ * Only link faults unite their nodes. Other faults must have the same nodes, so that no more nodes are struck at once.
+ */
 function mergedEffect(kept: FaultEffect, other: FaultEffect): FaultEffect | undefined {
   if (kept.kind !== 'link' || other.kind !== 'link') {
     const hasSameNodes = JSON.stringify(selectionsOf(kept)) === JSON.stringify(selectionsOf(other));
     return kept.kind === other.kind && hasSameNodes ? kept : undefined;
   }
   if (Object.keys(kept.link).join() !== Object.keys(other.link).join()) return undefined;
-  const { messages, ...ofAllKinds } = kept;
+  const { messages, ...withoutMessages } = kept;
   const kinds = messages && other.messages && { messages: [...new Set([...messages, ...other.messages])].sort() };
-  return withSelections({ ...ofAllKinds, ...kinds }, [joined(kept.from, other.from), joined(kept.to, other.to)]);
+  return withSelections({ ...withoutMessages, ...kinds }, [joined(kept.from, other.from), joined(kept.to, other.to)]);
 }
 
 function joined(kept: Selection, other: Selection): Selection {

@@ -19,18 +19,21 @@ export async function sortFaults(smallest: Smallest): Promise<void> {
   await smallest.offerFaults(faults.toSorted((a, b) => earliestOf(a.trigger) - earliestOf(b.trigger)));
 }
 
-/** An id decides a fault's draws and its order among simultaneous events, so a new one may lose the failure. */
+/**
+ * Tries readable ids for the drawn faults. An id decides a fault's draws and its order among simultaneous events, so a
+ * new id may make the failure disappear.
+ */
 export async function renameFaults(smallest: Smallest, drawn: ReadonlySet<string>): Promise<void> {
-  const named = plainlyNamed(smallest.scenario.faults, drawn);
-  if (await smallest.offerFaults(named)) return;
-  for (const [place, fault] of named.entries()) {
+  const renamedFaults = plainlyNamed(smallest.scenario.faults, drawn);
+  if (await smallest.offerFaults(renamedFaults)) return;
+  for (const [place, fault] of renamedFaults.entries()) {
     const { faults } = smallest.scenario;
     if (fault.id === faults[place]!.id) continue;
-    const taken = new Set(faults.map(({ id }) => id));
+    const takenIds = new Set(faults.map(({ id }) => id));
     for (let tries = 0; tries < namesMax; tries += 1) {
-      const id = freeId(plainName(fault.effect), taken);
+      const id = freeId(plainName(fault.effect), takenIds);
       if (await smallest.offerFaults(faults.with(place, { ...fault, id }))) break;
-      taken.add(id);
+      takenIds.add(id);
     }
   }
 }
@@ -40,12 +43,12 @@ export async function renameFaults(smallest: Smallest, drawn: ReadonlySet<string
  * `fromStart`.
  */
 function plainlyNamed(faults: readonly Fault[], drawn: ReadonlySet<string>): Fault[] {
-  const renamed = ({ id, effect }: Fault): boolean => drawn.has(id) || faultKindOf(effect).fromStart === true;
-  const taken = new Set(faults.filter((fault) => !renamed(fault)).map(({ id }) => id));
+  const getsNewName = ({ id, effect }: Fault): boolean => drawn.has(id) || faultKindOf(effect).fromStart === true;
+  const takenIds = new Set(faults.filter((fault) => !getsNewName(fault)).map(({ id }) => id));
   return faults.map((fault) => {
-    if (!renamed(fault)) return fault;
-    const id = freeId(plainName(fault.effect), taken);
-    taken.add(id);
+    if (!getsNewName(fault)) return fault;
+    const id = freeId(plainName(fault.effect), takenIds);
+    takenIds.add(id);
     return { ...fault, id };
   });
 }

@@ -1,9 +1,9 @@
 /**
- * A scenario without some of its nodes, or with fewer adversaries.
+ * Builds a scenario without some of its nodes, or with fewer adversaries.
  *
- * Nodes are removed by id and the others keep theirs, so that every draw that is keyed by a name stays what it was.
- * References to a removed node are removed, and so are parts that were about removed nodes alone. Running the remaining
- * scenario and writing it as a file show whether it is still valid.
+ * Nodes are removed by id, and the remaining nodes keep their ids, so that every draw that is keyed by a name stays the
+ * same. References to a removed node are removed, and so are the parts that concerned only removed nodes. Running the
+ * remaining scenario and writing it as a file show whether it is still valid.
  */
 import type { OptionValues } from '../../authoring/actors/adversaries/options.ts';
 import { findMeasure } from '../../authoring/protocols/named-measures.ts';
@@ -26,15 +26,15 @@ import { namesRole } from '../../scenario/roles/role-files.ts';
 import { nodesOf } from '../time-travel/branch.ts';
 import { effectWithout, selectionWithout } from './selections.ts';
 
-/** The scenario with these nodes and no others. */
+/** The scenario with only the nodes in `kept`. */
 export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], registry: Registry): ResolvedScenario {
-  const wanted = new Set(kept);
-  const removed = new Set(nodesOf(scenario).filter((node) => !wanted.has(node)));
+  const keptNodes = new Set(kept);
+  const removed = new Set(nodesOf(scenario).filter((node) => !keptNodes.has(node)));
   const nodes = Object.fromEntries(
     Object.entries(scenario.nodes)
       .map(([role, indices]): [string, readonly number[]] => [
         role,
-        indices.filter((index) => wanted.has(makeNodeId(role, index))),
+        indices.filter((index) => keptNodes.has(makeNodeId(role, index))),
       ])
       .filter(([, indices]) => indices.length > 0),
   );
@@ -44,10 +44,10 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
     const effect = effectWithout(fault.effect, removed, roles);
     return effect === undefined ? [] : [{ ...fault, effect }];
   });
-  const pairs = adversariesOf(scenario).filter(({ node }) => wanted.has(node));
-  const wrap = withAdversaries(scenario, pairs).wrap.map((one) => ({
-    ...one,
-    options: optionsWithout(one.options, removed),
+  const pairs = adversariesOf(scenario).filter(({ node }) => keptNodes.has(node));
+  const wrap = withAdversaries(scenario, pairs).wrap.map((entry) => ({
+    ...entry,
+    options: optionsWithout(entry.options, removed),
   }));
   const stillCalling = <Caller extends { readonly who: Selection }>(callers: readonly Caller[] = []): Caller[] =>
     callers
@@ -73,11 +73,11 @@ export function withNodes(scenario: ResolvedScenario, kept: readonly NodeId[], r
       has: (name) => roles.has(readTitle(name)?.name ?? name) || !namesRole(name) || mayBeRead(name) || isSteward(name),
     }),
     sections: keysKept(scenario.sections, vocabulary.sections),
-    expect: scenario.expect.filter((expectation) => isSpoken(expectation, vocabulary) && !isIdle(expectation)),
+    expect: scenario.expect.filter((expectation) => isInVocabulary(expectation, vocabulary) && !isIdle(expectation)),
   };
 }
 
-/** The scenario without each of its carriers in turn, whose passengers then talk directly. */
+/** One scenario for each carrier, without that carrier. The nodes that it carried then talk directly. */
 export function withoutEachCarrier(scenario: ResolvedScenario, registry: Registry): ResolvedScenario[] {
   return (scenario.carry ?? []).map(({ carriers }) => {
     const kept = nodesOf(scenario).filter((node) => !carriers.includes(node));
@@ -87,16 +87,16 @@ export function withoutEachCarrier(scenario: ResolvedScenario, registry: Registr
 
 function placedWithout(scenario: ResolvedScenario, removed: ReadonlySet<NodeId>): ResolvedScenario {
   const { machines: before = [], carry: rules = [], ...rest } = scenario;
-  const left = (nodes: readonly NodeId[]): NodeId[] => nodes.filter((node) => !removed.has(node));
-  const machines = before.map(left).filter(({ length }) => length > 1);
+  const withoutRemoved = (nodes: readonly NodeId[]): NodeId[] => nodes.filter((node) => !removed.has(node));
+  const machines = before.map(withoutRemoved).filter(({ length }) => length > 1);
   const carry = rules
-    .map(({ nodes, over, carriers }) => ({ nodes: left(nodes), over, carriers: left(carriers) }))
+    .map(({ nodes, over, carriers }) => ({ nodes: withoutRemoved(nodes), over, carriers: withoutRemoved(carriers) }))
     .filter(({ nodes, carriers }) => nodes.length > 0 && carriers.length > 0);
   machines.sort((a, b) => compareNodeIds(a[0]!, b[0]!));
   return { ...rest, ...(machines.length > 0 && { machines }), ...(carry.length > 0 && { carry }) };
 }
 
-/** The scenario with these calls and workloads, and without the generators of others. */
+/** The scenario with these calls and workloads. The generators of the dropped workloads are removed. */
 export function withCalls(
   scenario: ResolvedScenario,
   written: CallPlan['written'],
@@ -125,12 +125,12 @@ function keysKept<Item>(
   return Object.fromEntries(Object.entries(table).filter(([key]) => kept.has(key)));
 }
 
-function isSpoken(expectation: Expectation, vocabulary: Registry): boolean {
+function isInVocabulary(expectation: Expectation, vocabulary: Registry): boolean {
   if ('phrase' in expectation) return kindOfPhrase(vocabulary, expectation.phrase, expectation.kind) !== undefined;
   return findMeasure(vocabulary.measures, expectation.measure) !== undefined;
 }
 
-/** The option `sides` names nodes too. */
+/** Removes nodes from an adversary's option `sides`. */
 function optionsWithout(options: OptionValues, removed: ReadonlySet<NodeId>): OptionValues {
   const { sides } = options;
   if (sides === undefined || sides === null) return options;
@@ -149,21 +149,21 @@ export function adversariesOf({ wrap }: ResolvedScenario): Adversary[] {
 }
 
 /**
- * The scenario in which these nodes and no others are adversaries; `wrap` entries are renumbered, as a file numbers
+ * The scenario in which only these nodes are adversaries. The `wrap` entries are renumbered as a file would number
  * them.
  */
 export function withAdversaries(scenario: ResolvedScenario, adversaries: readonly Adversary[]): ResolvedScenario {
-  const left = scenario.wrap
-    .map((one, wrapping) => ({
-      ...one,
+  const remaining = scenario.wrap
+    .map((entry, wrapping) => ({
+      ...entry,
       nodes: adversaries.filter((adversary) => adversary.wrapping === wrapping).map(({ node }) => node),
     }))
     .filter(({ nodes, measure }) => nodes.length > 0 || measure !== undefined);
   const counts = new Map<string, number>();
-  const wrap = left.map((one): Wrap => {
-    const count = (counts.get(one.role) ?? 0) + 1;
-    counts.set(one.role, count);
-    return { ...one, id: count === 1 ? `wrap.${one.role}` : `wrap.${one.role}.${count}` };
+  const wrap = remaining.map((entry): Wrap => {
+    const count = (counts.get(entry.role) ?? 0) + 1;
+    counts.set(entry.role, count);
+    return { ...entry, id: count === 1 ? `wrap.${entry.role}` : `wrap.${entry.role}.${count}` };
   });
   return { ...scenario, wrap };
 }

@@ -1,8 +1,9 @@
 /**
  * Calls of operations as actions of a checked system, and the properties of their history.
  *
- * The calls of a path are `c1`, `c2` and so on, and each has a client of its own. A node's state lists those that it
- * has not ended. A client that gives up needs no action: its call would stay open, as one does that is never answered.
+ * The calls of a path are `c1`, `c2` and so on, and each has a client of its own. A node's state lists the calls that
+ * the node has not ended. A client that gives up needs no action, because its call would stay open just like a call
+ * that is never answered.
  */
 import { outcomeUnknown } from '../../authoring/actors/handlers/operations.ts';
 import type { RoleDefinition } from '../../authoring/actors/role-definition.ts';
@@ -21,7 +22,7 @@ import type { CheckedNode, CheckedSystem } from './system.ts';
 export type OpenCall = { readonly call: string; readonly name: string };
 export type ListedCall = { readonly name: string; readonly input: ValueMap };
 
-/** What clients may ask of a node. Throws `CheckRefused` for an input that its schema refuses. */
+/** The calls that clients may make at a node. Throws `CheckRefused` for an input that its schema refuses. */
 export function callsAt({ calls }: CheckedSystem, { id, role: { operations = {} } }: CheckedNode): ListedCall[] {
   if (calls === undefined || calls.nodes?.includes(id) === false) return [];
   const offered = Object.entries(calls.inputs).filter(([name]) => Object.hasOwn(operations, name));
@@ -90,18 +91,25 @@ export const someAnswer: Property = {
   observe: (_, { data }) => (data['outcome'] === 'answered' ? satisfied : unmet),
 };
 
-/** A system's own properties, and those of its history. As in a scenario, the names of the former go first. */
-export function withHistory(system: CheckedSystem, own: readonly Property[]): readonly Property[] {
+/**
+ * A system's own properties, followed by the properties of its history. As in a scenario, the system's own names take
+ * precedence.
+ */
+export function withHistory(system: CheckedSystem, systemProperties: readonly Property[]): readonly Property[] {
   const choice = choiceOf(system);
-  if (choice === undefined) return own;
-  const isTaken = (name: string): boolean => own.some((property) => property.name === name);
+  if (choice === undefined) return systemProperties;
+  const isTaken = (name: string): boolean => systemProperties.some((property) => property.name === name);
   try {
     const model = chooseModel(
       choice,
       system.nodes.map(({ role }) => role),
     );
     const name = isTaken('linearizable') ? 'built-in-linearizable' : 'linearizable';
-    return [...own, historyProperty(name, model, 'after each call'), ...(isTaken(someAnswer.name) ? [] : [someAnswer])];
+    return [
+      ...systemProperties,
+      historyProperty(name, model, 'after each call'),
+      ...(isTaken(someAnswer.name) ? [] : [someAnswer]),
+    ];
   } catch (error) {
     throw error instanceof ModelRefused ? new CheckRefused(`linearizable: ${error.message}`) : error;
   }

@@ -1,9 +1,9 @@
 /**
  * Enumerates all outcomes of the random draws of one step.
  *
- * The step is repeated with different *scripts*, each a list of outcomes. If it draws once more than its script covers,
- * it gets the first outcome, and the others are queued as new scripts. So every outcome of `choose` is tried, even if
- * an earlier outcome changes which draws follow. As in a run, the draws of one input are keyed by their purpose, so the
+ * The step is repeated with different *scripts*, each a list of outcomes. A draw beyond the end of the script gets its
+ * first outcome, and its other outcomes are tried in later scripts. So every outcome of `choose` is tried, even if an
+ * earlier outcome changes which draws follow. As in a run, the draws of one input are keyed by their purpose, so the
  * same purpose gives the same outcome.
  */
 import {
@@ -19,27 +19,27 @@ import {
 } from '../../kernel/draws.ts';
 import { CheckRefused } from './refused.ts';
 
-/** One draw of a step and what it gave. */
+/** One draw of a step, and its outcome. */
 export interface Choice {
   readonly purpose: string;
   /** How many outcomes there were. */
   readonly outcomes: number;
   readonly chosen: number;
-  /** The number that stood for a part of [0, 1), if the draw was sampled. */
+  /** If the draw was sampled: the sample that represents a part of [0, 1). */
   readonly sample?: number;
 }
 
-/** Values that stand for all outcomes of `uniform`, by purpose; each in [0, 1). */
+/** Representative values of `uniform`, by purpose; each in [0, 1). */
 export type UniformValues = Readonly<Record<string, readonly number[]>>;
 
-/** Sequences of outcomes that one step may have; more are refused. */
+/** The most sequences of outcomes that one step may have. A step with more is refused. */
 const sequencesMax = 4_096;
 
 /** The progress of a script. */
 interface Progress {
   readonly script: readonly number[];
   readonly taken: Choice[];
-  /** Whether a declared value stood for a continuum, even if it is the only one. */
+  /** Whether a representative value replaced a continuous draw, even if only one value was declared. */
   stoodFor: boolean;
 }
 
@@ -47,8 +47,8 @@ interface Progress {
 class ScriptedDraws implements DrawSource {
   readonly #progress: Progress;
   readonly #uniforms: UniformValues;
-  /** What was drawn for each purpose, and among how many. */
-  readonly #known = new Map<string, { readonly as: string; readonly chosen: number }>();
+  /** For each purpose: the call that drew, as text, and its outcome. */
+  readonly #drawnByPurpose = new Map<string, { readonly as: string; readonly chosen: number }>();
 
   constructor(progress: Progress, uniforms: UniformValues) {
     this.#progress = progress;
@@ -56,21 +56,21 @@ class ScriptedDraws implements DrawSource {
   }
 
   choose(purpose: string, n: number): number {
-    return n === 1 ? 0 : this.#chosen(purpose, `choose(dice, '${purpose}', ${n})`, n);
+    return n === 1 ? 0 : this.#draw(purpose, `choose(dice, '${purpose}', ${n})`, n);
   }
 
-  #chosen(purpose: string, as: string, n: number): number {
-    const known = this.#known.get(purpose);
-    if (known !== undefined) {
-      if (known.as === as) return known.chosen;
+  #draw(purpose: string, as: string, n: number): number {
+    const earlier = this.#drawnByPurpose.get(purpose);
+    if (earlier !== undefined) {
+      if (earlier.as === as) return earlier.chosen;
       throw new CheckRefused(
-        `${known.as} and ${as} of one input are correlated in a run: give each a purpose of its own`,
+        `${earlier.as} and ${as} of one input are correlated in a run: give each a purpose of its own`,
       );
     }
     const { script, taken } = this.#progress;
     const chosen = n === 1 ? 0 : (script[taken.length] ?? 0);
     if (n > 1) taken.push({ purpose, outcomes: n, chosen });
-    this.#known.set(purpose, { as, chosen });
+    this.#drawnByPurpose.set(purpose, { as, chosen });
     return chosen;
   }
 
@@ -82,7 +82,7 @@ class ScriptedDraws implements DrawSource {
       );
     }
     this.#progress.stoodFor = true;
-    return values[this.#chosen(purpose, `uniform(dice, '${purpose}')`, values.length)]!;
+    return values[this.#draw(purpose, `uniform(dice, '${purpose}')`, values.length)]!;
   }
 
   expand(purpose: string): never {
@@ -98,16 +98,16 @@ const sampleRanges = [
   { from: 0, width: 1 },
   { from: 0.999, width: 0.001 },
 ];
-/** Later samples of a step lie in the range of the last of these. */
+/** A step's later samples use the same range as its last independent sample. */
 const independentSamplesMax = 2;
 /** A choice that would give a step more outcomes than this is sampled. */
 const enumeratedMax = 256;
 
-/** The draws of one input, with samples in place of what cannot be enumerated. */
+/** The draws of one input, with samples in place of the draws that cannot be enumerated. */
 class SampledDraws implements DrawSource {
   readonly #progress: Progress;
   readonly #key: DrawKey;
-  readonly #known = new Map<string, number>();
+  readonly #drawnByPurpose = new Map<string, number>();
 
   constructor(progress: Progress, key: DrawKey) {
     this.#progress = progress;
@@ -117,17 +117,17 @@ class SampledDraws implements DrawSource {
   choose(purpose: string, n: number): number {
     if (n === 1) return 0;
     const { script, taken } = this.#progress;
-    const ways = taken.reduce((product, { outcomes }) => product * outcomes, n);
-    if (this.#known.has(purpose) || ways > enumeratedMax) return Math.floor(this.uniform(purpose) * n);
+    const combinations = taken.reduce((product, { outcomes }) => product * outcomes, n);
+    if (this.#drawnByPurpose.has(purpose) || combinations > enumeratedMax) return Math.floor(this.uniform(purpose) * n);
     const chosen = script[taken.length] ?? 0;
     taken.push({ purpose, outcomes: n, chosen });
-    this.#known.set(purpose, (chosen + 0.5) / n);
+    this.#drawnByPurpose.set(purpose, (chosen + 0.5) / n);
     return chosen;
   }
 
   uniform(purpose: string): number {
-    const known = this.#known.get(purpose);
-    if (known !== undefined) return known;
+    const earlier = this.#drawnByPurpose.get(purpose);
+    if (earlier !== undefined) return earlier;
     const { script, taken } = this.#progress;
     const shared = taken.filter(({ sample }) => sample !== undefined)[independentSamplesMax - 1];
     const chosen = shared?.chosen ?? script[taken.length] ?? 0;
@@ -135,7 +135,7 @@ class SampledDraws implements DrawSource {
     const sample = from + width * drawUniform(childKey(this.#key, purpose), purposes.selection);
     if (shared === undefined) taken.push({ purpose, outcomes: sampleRanges.length, chosen, sample });
     this.#progress.stoodFor = true;
-    this.#known.set(purpose, sample);
+    this.#drawnByPurpose.set(purpose, sample);
     return sample;
   }
 
@@ -149,7 +149,7 @@ class SampledDraws implements DrawSource {
 export interface Drawn<Result> {
   readonly result: Result;
   readonly choices: readonly Choice[];
-  /** Whether it depends on a declared value of `uniform`. */
+  /** Whether the result depends on a representative value of `uniform`. */
   readonly stoodFor: boolean;
 }
 

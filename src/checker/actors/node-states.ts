@@ -1,9 +1,9 @@
 /**
- * One node between two inputs: its chart, armed timers, disk, and what it waits for.
+ * The state of one node between two inputs: its chart, armed timers, disk, and pending saves and tasks.
  *
- * A node state is a plain value with the number of its chart's snapshot in it; commands that
- * concern no other node (arm, cancel, save, compute) are carried out here. node-steps.ts takes what
- * the node sends and observes out of the commands.
+ * A node state is a plain value that refers to its chart's snapshot by number. The commands that concern no other node
+ * (arm, cancel, save, compute) are carried out here. node-steps.ts extracts the node's messages and observations from
+ * the commands.
  */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { persistSnapshot, reviveSnapshot } from '../../host/step.ts';
@@ -31,16 +31,16 @@ export type NodeState = {
   readonly snapshot: number;
   /** Armed timers, [id, event that the chart awaits], in the order of their ids. */
   readonly timers: readonly (readonly [string, string])[];
-  /** What a restart would find, by key. */
+  /** The durable records that a restart would find, by key. */
   readonly records: ValueMap;
   readonly saves: readonly UnderwaySave[];
   /** In the order of task and key. */
   readonly tasks: readonly UnderwayTask[];
-  /** Why the node's chart ended in an error; empty while it did not. */
+  /** Why the node's chart ended in an error; empty without an error. */
   readonly failure: string;
-  /** Absent if the role has none. */
+  /** Absent if the role has no vault. */
   readonly vault?: VaultState;
-  /** The calls that it has not ended, oldest first; absent if there are none. */
+  /** The calls that the node has not ended, oldest first; absent without such calls. */
   readonly calls?: readonly OpenCall[];
   /** Present in the model of a scenario. */
   readonly time?: NodeTime;
@@ -70,12 +70,12 @@ export class NodeStates {
   readonly #role: RoleDefinition;
   readonly #states = new PartTable();
   readonly #snapshots = new PartTable();
-  /** xstate snapshots by number; restored from the plain value when only that is known. */
-  readonly #live: (ChartSnapshot | undefined)[] = [];
-  /** Numbers for times, which do not fit into a word. */
-  readonly #moments = new Map<number, number>();
-  /** By state and moment. */
-  readonly #later = new PairMemory<number>();
+  /** xstate snapshots by number. A missing snapshot is revived from its plain value on demand. */
+  readonly #revivedSnapshots: (ChartSnapshot | undefined)[] = [];
+  /** A small number for each time, because a time does not fit into a word. */
+  readonly #timeNumbers = new Map<number, number>();
+  /** A cache for `numberAt`, by state and number of the time. */
+  readonly #statesAtTime = new PairMemory<number>();
 
   constructor(role: RoleDefinition) {
     this.#role = role;
@@ -90,8 +90,8 @@ export class NodeStates {
     const state = this.stateOf(number);
     const { time } = state;
     if (time === undefined || time.nowUs === nowUs) return number;
-    if (!this.#moments.has(nowUs)) this.#moments.set(nowUs, this.#moments.size);
-    return this.#later.of(number, this.#moments.get(nowUs)!, () =>
+    if (!this.#timeNumbers.has(nowUs)) this.#timeNumbers.set(nowUs, this.#timeNumbers.size);
+    return this.#statesAtTime.of(number, this.#timeNumbers.get(nowUs)!, () =>
       this.numberOf({ ...state, time: { ...time, nowUs } }),
     );
   }
@@ -102,7 +102,7 @@ export class NodeStates {
 
   numberOfSnapshot(snapshot: ChartSnapshot): number {
     const number = this.#snapshots.numberOf(persistSnapshot(this.#role, snapshot));
-    this.#live[number] ??= snapshot;
+    this.#revivedSnapshots[number] ??= snapshot;
     return number;
   }
 
@@ -116,11 +116,11 @@ export class NodeStates {
   }
 
   snapshotOf(number: number): ChartSnapshot {
-    return (this.#live[number] ??= reviveSnapshot(this.#role, this.#snapshots.valueOf(number)));
+    return (this.#revivedSnapshots[number] ??= reviveSnapshot(this.#role, this.#snapshots.valueOf(number)));
   }
 }
 
-/** The state after a step's own commands. */
+/** The state after the commands of a step that concern only the node itself. */
 export function afterCommands(state: NodeState, snapshot: number, commands: readonly HostedCommand[]): NodeState {
   const timers = new Map(state.timers);
   const saves = [...state.saves];

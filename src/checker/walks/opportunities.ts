@@ -1,21 +1,21 @@
 /**
  * An *opportunity* is an event that may happen in a state, such as a delivery or a timer, whose actions are computed
- * only on demand. A random walk takes one of dozens, so it avoids most of the steps of roles that listing all actions
- * would cost.
+ * only on demand. A random walk takes only one of dozens of opportunities, so it avoids most of the roles' steps that
+ * listing all actions would cost.
  */
 import type { Model } from '../model.ts';
 
-/** Something that may happen. Its actions are its random outcomes; it has none if it would change nothing. */
+/** An event that may happen. Its actions are its random outcomes, and it has no action if it would change nothing. */
 export interface Opportunity<Action> {
   /** A `step` is any ordinary event but a message. A `repair` ends a `fault`. */
   readonly kind: 'step' | 'message' | 'timer' | 'call' | 'loss' | 'duplicate' | 'fault' | 'repair';
-  /** The place of the node at which it happens, or −1. */
+  /** The index of the node at which the event happens, or −1. */
   readonly node: number;
-  /** The place of a frame's sender, or −1. */
+  /** The index of a frame's sender, or −1. */
   readonly from: number;
-  /** The kind of message, the timer's handler, the operation. */
+  /** The kind of the message, the handler of the timer, or the name of the operation. */
   readonly label: string;
-  /** What tells it from others with that label, in every instance of the model. */
+  /** Distinguishes opportunities with the same label. It is the same in every instance of the model. */
   readonly identity: string | number;
   /** The shortest and longest delay of a timer and its earliest deadline, if the model has a clock. */
   readonly timer?: { readonly delayUs: number; readonly longestUs: number; readonly dueUs: number } | undefined;

@@ -6,7 +6,7 @@ import { fromPlain, isRecord, isTypedArray } from '../../kernel/values/rich-valu
 import type { CallEnd, ExpectedEnd } from './plan.ts';
 import { expanded } from './written-values.ts';
 
-/** `end` has the private content of its result. */
+/** Whether a call ended as expected. `end` must include the private content of its result. */
 export function isAsExpected(
   end: CallEnd,
   expected: ExpectedEnd,
@@ -16,8 +16,8 @@ export function isAsExpected(
   if (typeof expected === 'string') return outcome === expected;
   if ('declined' in expected) return outcome === 'declined' && reason.includes(expected.declined);
   const written = expanded(expected.result);
-  const meant = definition?.result === undefined ? written : fromJsonForm(definition.result, written);
-  return outcome === 'answered' && isSame(fromPlain(result), meant);
+  const expectedResult = definition?.result === undefined ? written : fromJsonForm(definition.result, written);
+  return outcome === 'answered' && isSame(fromPlain(result), expectedResult);
 }
 
 function itemsOf(value: unknown): unknown[] | undefined {
@@ -25,32 +25,35 @@ function itemsOf(value: unknown): unknown[] | undefined {
   return isCollection ? [...value] : undefined;
 }
 
-/** `meant` is still in its JSON form where the result has no schema. The order of Maps and Sets does not matter. */
-function isSame(actual: unknown, meant: unknown): boolean {
+/**
+ * Deep equality. `expected` is still in its JSON form if the result has no schema. The order of Maps and Sets does not
+ * matter.
+ */
+function isSame(actual: unknown, expected: unknown): boolean {
   if (typeof actual === 'bigint') {
-    return typeof meant !== 'object' && String(actual) === String(meant).replace(/n$/u, '');
+    return typeof expected !== 'object' && String(actual) === String(expected).replace(/n$/u, '');
   }
   // A vault keeps a private text as UTF-8.
-  if (actual instanceof Uint8Array && typeof meant === 'string') {
-    return equalBytes(actual, new TextEncoder().encode(meant));
+  if (actual instanceof Uint8Array && typeof expected === 'string') {
+    return equalBytes(actual, new TextEncoder().encode(expected));
   }
-  if (actual instanceof Uint8Array && meant instanceof Uint8Array) return equalBytes(actual, meant);
+  if (actual instanceof Uint8Array && expected instanceof Uint8Array) return equalBytes(actual, expected);
   if (isRecord(actual)) {
     const keys = Object.keys(actual);
-    if (!isRecord(meant) || keys.length !== Object.keys(meant).length) return false;
-    return keys.every((key) => isSame(actual[key], meant[key]));
+    if (!isRecord(expected) || keys.length !== Object.keys(expected).length) return false;
+    return keys.every((key) => isSame(actual[key], expected[key]));
   }
   const items = itemsOf(actual);
-  if (items === undefined) return actual === meant;
-  const others = actual instanceof Map && isRecord(meant) ? Object.entries(meant) : itemsOf(meant);
-  if (others?.length !== items.length) return false;
+  if (items === undefined) return actual === expected;
+  const expectedItems = actual instanceof Map && isRecord(expected) ? Object.entries(expected) : itemsOf(expected);
+  if (expectedItems?.length !== items.length) return false;
   if (!(actual instanceof Map || actual instanceof Set)) {
-    return items.every((item, place) => isSame(item, others[place]));
+    return items.every((item, place) => isSame(item, expectedItems[place]));
   }
   for (const item of items) {
-    const place = others.findIndex((other) => isSame(item, other));
+    const place = expectedItems.findIndex((other) => isSame(item, other));
     if (place < 0) return false;
-    others.splice(place, 1);
+    expectedItems.splice(place, 1);
   }
   return true;
 }
@@ -62,7 +65,7 @@ const troublePattern =
 
 /**
  * The message of a result such as `{ success: false, message }`, if it blames the server. Any other message may be a
- * sound answer, as that of a failed comparison is.
+ * valid answer, such as a failed comparison.
  */
 function findServerTrouble({ success, ok, status, message, msg }: Record<string, unknown>): string | undefined {
   const text = message ?? msg;
@@ -89,11 +92,17 @@ const redirectPattern =
   /not (?:the |a ?)?(?:leader|primary|master|owner)|follower|redirect|\bmoved|wrong (?:node|shard)/u;
 const absencePattern =
   /not ?(?:found|exist|set)|\b(?:no |unknown|miss|absent|empty|expired|deleted|removed|gone|free\b|enoent|404)/u;
-/** What a node needs to work. If that is missing, as in `noQuorum` or `leaderUnknown`, the node has failed. */
+/**
+ * Matches the things that a node needs in order to work. If such a thing is missing, as in `noQuorum` or
+ * `leaderUnknown`, the node has failed.
+ */
 const necessityPattern =
   /\b(?:leader|primary|master|quorum|majority|replica|peer|backend|connection|route|reply|response|answer|space|memory|disk)s?\b|unknown error/u;
 
-/** What the reason of a decline says: ask another node (`notLeader`), there is no such thing (`notFound`), or neither. */
+/**
+ * Classifies the reason of a decline: ask another node (`notLeader`), the requested thing does not exist (`notFound`),
+ * or a failure.
+ */
 export function classifyDecline(reason: string): 'redirect' | 'absence' | 'failure' {
   const text = reason.replaceAll(/(?<=[a-z])(?=[A-Z])|[_-]/gu, ' ').toLowerCase();
   if (redirectPattern.test(text)) return 'redirect';

@@ -1,8 +1,8 @@
 /**
- * The model of a user's own predictor, from its delivery until it is written as model.safetensors.
+ * The blob that holds the model of a user's own predictor, from its delivery until it is written as model.safetensors.
  *
- * Its blob is five bytes of magic and a safetensors file. That file has a multiple of four bytes, as weights have, so
- * the length alone tells this blob from a model's weights.
+ * The blob is five bytes of magic followed by a safetensors file. That file has a multiple of four bytes, as plain
+ * weights have, so the length alone distinguishes this blob from a model's weights.
  */
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
 import { readSafetensors, type SafetensorsFile } from './safetensors-reader.ts';
@@ -17,10 +17,7 @@ export const predictorTensorPrefix = 'predictor/';
 /** The last character is the version of the format. */
 const magic = new TextEncoder().encode('ORPM1');
 
-/**
- * Writes a predictor's file: a mark, followed by safetensors. In `given`, `{ $tensor: NAME }` stands for one of the
- * `tensors`.
- */
+/** Packs a predictor's blob. In `given`, the placeholder `{ $tensor: NAME }` refers to one of the `tensors`. */
 export function packPredictor(
   tensors: readonly NamedTensor[],
   predictor: { readonly name: string; readonly given: unknown },
@@ -28,7 +25,7 @@ export function packPredictor(
   return concatBytes(magic, writeSafetensors(tensors, { [predictorMark]: JSON.stringify(predictor) }));
 }
 
-/** Whether the blob of a delivered model is that of a predictor, and not plain weights. */
+/** Whether the blob of a delivered model holds a predictor, and not plain weights. */
 export const isPackedPredictor = (blob: Uint8Array): boolean => blob.length % 4 === magic.length % 4;
 
 /** The tensors and the metadata that `packPredictor` has stored. */

@@ -2,8 +2,8 @@
  * What a strategy is: pure functions that run before and after a worker's training, and at the server's step.
  *
  * Every vector has one number for each parameter of the model. A function gets copies, which it may change. The
- * built-in strategies (built-in.ts) and those of a user's file have this one form; docs/learning/strategies.md is its
- * manual.
+ * built-in strategies (built-in.ts) and users' strategies have the same form, which docs/learning/strategies.md
+ * describes.
  */
 import type { optimizerNames } from '../training/optimizer.ts';
 
@@ -15,9 +15,9 @@ export interface StrategyTensor {
   readonly shape: readonly number[];
   readonly offset: number;
   readonly length: number;
-  /** Whether it belongs to a normalisation layer. */
+  /** Whether the tensor belongs to a normalisation layer. */
   readonly normalisation: boolean;
-  /** False for what has no gradient, such as running statistics. */
+  /** False for a tensor without a gradient, such as running statistics. */
   readonly trainable: boolean;
 }
 
@@ -65,9 +65,9 @@ export interface ServerStep<Option extends string = string, State extends string
 > {
   /** The result of the aggregation rule. */
   readonly update: Float64Array;
-  /** The mean of the workers' reports; zeros where the strategy has none. */
+  /** The mean of the workers' reports; zeros if the strategy has no reports. */
   readonly report: Float64Array;
-  /** The share of all training samples that the merged updates stand for, up to 1. */
+  /** The share of all training samples that the merged updates were trained on, up to 1. */
   readonly share: number;
 }
 
@@ -101,7 +101,7 @@ export interface StrategyDefinition<
   readonly workerState?: readonly Worker[];
   /** Whether `afterTraining` gives a second vector, `report`, which travels with the update. */
   readonly reports?: boolean;
-  /** The workers' optimiser, where the strategy works with only one. */
+  /** The workers' optimiser, if the strategy works with only one optimiser. */
   readonly optimizer?: (typeof optimizerNames)[number];
   /** Whether each worker keeps this tensor to itself. */
   personal?(tensor: StrategyTensor): boolean;
@@ -109,7 +109,7 @@ export interface StrategyDefinition<
   afterTraining?(
     input: AfterTraining<Option, Worker>,
   ): NewState<Worker> & { readonly update?: NumericVector; readonly report?: NumericVector };
-  /** Where it is left out, the next model is weights + rate · update. */
+  /** Computes the next model. By default it is weights + rate · update. */
   serverStep?(input: ServerStep<Option, Server>): NewState<Server> & { readonly weights: NumericVector };
 }
 

@@ -10,15 +10,19 @@ import type { StrategyDefinition, StrategyTensor } from './definition.ts';
 
 export const Strategy = Schema.Struct({
   name: Schema.String,
-  /** The user's file that defines it; absent for a built-in one. */
+  /** The user's file that defines the strategy; absent for a built-in strategy. */
   module: Schema.optionalKey(Schema.String),
-  /** Set where the trainer's process takes the step: from the aggregate, from each update, or also from their notes. */
+  /**
+   * Set if the trainer's process takes the server's step. It says what the step gets: the aggregate, each update, or
+   * each update with its note.
+   */
   process: Schema.optionalKey(Schema.Literals(['aggregate', 'updates', 'notes'])),
   options: Schema.Record(Schema.String, Schema.Finite),
   /** The number of vectors in an update: the weight change, and an optional report. */
   updateVectors: Schema.Literals([1, 2]),
   /**
-   * The number of vectors in the server's state: those of the definition and, under a robust rule, the last aggregate.
+   * The number of vectors in the server's state: the vectors of the definition and, under a robust rule, the last
+   * aggregate.
    */
   stateVectors: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: stateVectorsMax + 1 })),
   /** Names of the tensors of which each worker has its own values. */
@@ -27,7 +31,7 @@ export const Strategy = Schema.Struct({
   averagePersonal: Schema.Boolean,
   /** The total number of training samples of all workers. */
   samples: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)),
-  /** The share of them that a round is taken to merge, where aggregators cannot count it. */
+  /** The share of these samples that a round is assumed to merge, if aggregators cannot count it. */
   share: Schema.optionalKey(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 }))),
 });
 export type Strategy = typeof Strategy.Type;
@@ -35,10 +39,13 @@ export type Strategy = typeof Strategy.Type;
 /** Whether a strategy merges the updates itself. */
 export const takesEachUpdate = (strategy?: Strategy): boolean => (strategy?.process ?? 'aggregate') !== 'aggregate';
 
-/** The bytes behind the numbers of an update. */
+/** The bytes of the note that follows the numbers of an update. */
 export const noteBytesOf = (strategy?: Strategy): number => (strategy?.process === 'notes' ? noteBytes : 0);
 
-/** The functions of a built-in or a user's strategy; none if it runs in a trainer's process. Throws `TaskRefused`. */
+/**
+ * The functions of a built-in or a user's strategy. They are empty if it runs in a trainer's process. Throws
+ * `TaskRefused`.
+ */
 export function definitionOf({ name, module, process: given }: Strategy): StrategyDefinition {
   if (given !== undefined) return {};
   const definition = module === undefined ? builtInStrategies.get(name) : definitionIn(name, moduleOf(module));
@@ -62,7 +69,7 @@ export function personalTensorsOf({ personal }: Strategy, model: Model): readonl
   return strategyTensorsOf(model).filter(({ name }) => personal.includes(name));
 }
 
-/** A copy of the shared weights with a worker's personal tensors, whose `values` follow each other. */
+/** A copy of the shared weights with a worker's personal tensors. `values` holds these tensors one after another. */
 export function withPersonalValues(
   strategy: Strategy,
   model: Model,
@@ -78,7 +85,7 @@ export function withPersonalValues(
   return weights;
 }
 
-/** The tensors exempt from a strategy's changes: personal ones, and those without a gradient. */
+/** The tensors that a strategy does not change: personal tensors, and tensors without a gradient. */
 export function exemptTensorsOf({ personal }: Strategy, model: Model): readonly StrategyTensor[] {
   return strategyTensorsOf(model).filter(({ name, trainable }) => !trainable || personal.includes(name));
 }

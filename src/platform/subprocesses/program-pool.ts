@@ -1,11 +1,14 @@
 /**
- * The processes of users' programs. A call takes an idle process or starts one; a process that failed is not used
- * again.
+ * A pool of the processes of users' programs. A call takes an idle process or starts a new one. A process that failed
+ * is not used again.
  *
- * Every request says all that its answer depends on, so any process of a command serves any node and any run. Idle
- * processes are therefore shared by the runs of a hunt or study, which spares each run a start of seconds. Only a program
- * that reads sites itself has processes for each site, because it may keep what it has read. A caller with
- * `OwnProcesses` shares no variables with any other. A packed program has processes of its own.
+ * Every request contains all that its answer depends on, so any process of a command can serve any node and any run.
+ * Idle processes are therefore shared by the runs of a hunt or study, which saves each run a start of several seconds.
+ * There are three exceptions:
+ *
+ * - A program that reads sites itself has separate processes for each site, because it may keep what it has read.
+ * - A caller with `OwnProcesses` shares no variables with another caller.
+ * - A packed program has its own processes.
  */
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join, resolve as resolvePath } from 'node:path';
@@ -20,18 +23,18 @@ export interface ProgramSites {
   /** The field in which a request names its node. */
   readonly nodeField: string;
   readonly byNode: ReadonlyMap<string, string>;
-  /** For the request `initialize`, since a program may open its data as it starts. */
+  /** The site for the request `initialize`, since a program may open its data as it starts. */
   readonly first: string | undefined;
 }
 
 /** By site or by the id of a packed program, the processes that serve one caller alone. */
 export type OwnProcesses = Map<string | undefined, ProgramProcess>;
 
-/** Idle processes beyond those of `processes`. Further sites start one for each call. */
+/** How many idle processes are kept in addition to `processes`. Further sites start a process for each call. */
 const idleSitesMax = 16;
 
 export interface PoolOptions {
-  /** Whether it serves live nodes. Their requests say so, since their draws need not repeat. */
+  /** Whether the pool serves live nodes. Their requests are marked as live, since their draws need not repeat. */
   readonly isLive?: boolean;
   /** See `OpenOptions` of scenario/subprocesses/programs.ts. */
   readonly isHunt?: boolean;
@@ -47,7 +50,8 @@ export interface PoolOptions {
 }
 
 /**
- * The idle processes. Only one pool may keep any, because a study of many commands must not keep a process for each.
+ * The idle processes. Only one pool at a time has idle processes, so that a study of many commands does not keep a
+ * process for each.
  */
 let idle: { readonly pool: ProgramPool; readonly processes: ProgramProcess[] } | undefined;
 const stopping = new Set<Promise<void>>();
@@ -57,7 +61,7 @@ function retire(child: ProgramProcess): void {
   stopping.add(stopped);
 }
 
-/** Ends the processes without a call, and waits until they and their files are gone. A later call starts another. */
+/** Ends the idle processes, and waits until they and their files are gone. A later call starts a new process. */
 export async function stopIdlePrograms(): Promise<void> {
   for (const child of idle?.processes ?? []) retire(child);
   idle = undefined;
@@ -75,7 +79,10 @@ const packedIds = new WeakMap<ProgramProcess, string>();
 /** The files of a packed program could not be written. */
 class UnpackingFailed extends Error {}
 
-/** Each process gets the files anew, so that nothing which an earlier one has written or changed is run. */
+/**
+ * Starts a packed program in a fresh copy of its files, so that it runs nothing that an earlier process has written or
+ * changed.
+ */
 function startPacked({ id, files, command }: PackedProgram): ProgramProcess {
   let folder: TemporaryPlace | undefined;
   try {
@@ -107,8 +114,11 @@ export class ProgramPool {
   readonly #calling = new Set<ProgramProcess>();
   /** Processes that end after their call. */
   readonly #dismissed = new WeakSet<ProgramProcess>();
-  #busy = 0;
-  /** Where the processes of a hunted trainer share their copy of the user's files, so that a restart finds them. */
+  #busyCount = 0;
+  /**
+   * The folder in which the processes of a hunted trainer share their copy of the user's files, so that a restart finds
+   * them.
+   */
   #copies: string | undefined;
 
   constructor(options: PoolOptions) {
@@ -122,46 +132,50 @@ export class ProgramPool {
     return this.#options.isLive === true;
   }
 
-  /** The time limit counts from when a process is free for the call. */
-  async call(request: () => ProgramRequest, options: CallOptions, own?: OwnProcesses): Promise<ProgramAnswer> {
-    if (this.#busy < this.#options.processes) this.#busy += 1;
+  /** Sends a request to a process. The time limit counts from when a process is free for the call. */
+  async call(request: () => ProgramRequest, options: CallOptions, ownProcesses?: OwnProcesses): Promise<ProgramAnswer> {
+    if (this.#busyCount < this.#options.processes) this.#busyCount += 1;
     else await new Promise<void>((resolve) => this.#queue.push(resolve));
     try {
       if (options.signal?.aborted === true) return { fault: 'was interrupted' };
-      const made = request();
-      const { packed } = made;
+      const programRequest = request();
+      const { packed } = programRequest;
       if (packed === undefined && this.#options.isPacked === true) return { fault: 'is not installed' };
-      const site = this.#siteOf(made);
+      const site = this.#siteOf(programRequest);
       const purpose = { packed, site };
       const child =
-        own === undefined
-          ? (this.#take(purpose, false) ?? this.#start(purpose, false))
-          : await this.#takeOwn(own, purpose, options);
-      const head = { ...made.head, ...(site !== undefined && { site }), ...(this.#options.isLive && { live: true }) };
+        ownProcesses === undefined
+          ? (this.#takeIdle(purpose, false) ?? this.#start(purpose, false))
+          : await this.#takeOwn(ownProcesses, purpose, options);
+      const head = {
+        ...programRequest.head,
+        ...(site !== undefined && { site }),
+        ...(this.#options.isLive && { live: true }),
+      };
       this.#calling.add(child);
-      const answer = await child.call({ ...made, head }, options).finally(() => this.#calling.delete(child));
-      if (own === undefined || !child.isUsable) this.#keep(child);
+      const answer = await child.call({ ...programRequest, head }, options).finally(() => this.#calling.delete(child));
+      if (ownProcesses === undefined || !child.isUsable) this.#keepOrRetire(child);
       return answer;
     } catch (error) {
       if (error instanceof UnpackingFailed) return { fault: error.message };
       throw error;
     } finally {
       const next = this.#queue.shift();
-      if (next === undefined) this.#busy -= 1;
+      if (next === undefined) this.#busyCount -= 1;
       else next();
     }
   }
 
-  /** Takes back a caller's processes. A process that can clear its variables serves another caller. */
-  release(own: OwnProcesses): void {
-    for (const child of own.values()) {
+  /** Takes back a caller's own processes. A process that can clear its variables is kept for another caller. */
+  release(ownProcesses: OwnProcesses): void {
+    for (const child of ownProcesses.values()) {
       if (!child.canRestart) child.kill();
-      this.#keep(child);
+      this.#keepOrRetire(child);
     }
-    own.clear();
+    ownProcesses.clear();
   }
 
-  /** Ends those of its processes that have no call and no owner. */
+  /** Ends the pool's processes that have no call and no owner. */
   stopIdle(): void {
     if (idle?.pool === this) void stopIdlePrograms();
   }
@@ -175,13 +189,13 @@ export class ProgramPool {
     if (site === undefined || this.#options.isHunt === true) return;
     for (const child of this.#calling) if (child.site === site) this.#dismissed.add(child);
     const processes = idle?.pool === this ? idle.processes : [];
-    for (const child of processes.filter((one) => one.site === site)) {
+    for (const child of processes.filter((candidate) => candidate.site === site)) {
       processes.splice(processes.indexOf(child), 1);
       retire(child);
     }
   }
 
-  /** Ends all of its processes, and lets them run no further code. */
+  /** Kills the pool's busy and idle processes, so that they run no further code. */
   killAll(): void {
     for (const child of this.#calling) child.kill();
     if (idle?.pool !== this) return;
@@ -191,13 +205,14 @@ export class ProgramPool {
     }
   }
 
-  #keep(child: ProgramProcess): void {
+  #keepOrRetire(child: ProgramProcess): void {
     const isWanted = child.isUsable && !this.#dismissed.has(child);
-    if (isWanted && this.#idle().length < this.#options.processes + idleSitesMax) this.#idle().push(child);
+    if (isWanted && this.#idleProcesses().length < this.#options.processes + idleSitesMax)
+      this.#idleProcesses().push(child);
     else retire(child);
   }
 
-  #idle(): ProgramProcess[] {
+  #idleProcesses(): ProgramProcess[] {
     if (idle?.pool !== this) void stopIdlePrograms();
     idle ??= { pool: this, processes: [] };
     return idle.processes;
@@ -208,20 +223,22 @@ export class ProgramPool {
     return head['call'] === 'initialize' ? sites?.first : sites?.byNode.get(String(head[sites.nodeField]));
   }
 
-  async #takeOwn(own: OwnProcesses, purpose: Purpose, options: CallOptions): Promise<ProgramProcess> {
+  async #takeOwn(ownProcesses: OwnProcesses, purpose: Purpose, options: CallOptions): Promise<ProgramProcess> {
     const key = keyOf(purpose);
-    if (own.get(key)?.isUsable === true) return own.get(key)!;
-    const used = this.#take(purpose, true);
+    if (ownProcesses.get(key)?.isUsable === true) return ownProcesses.get(key)!;
+    const reused = this.#takeIdle(purpose, true);
     const isCleared =
-      used !== undefined && 'head' in (await used.call({ head: { call: 'restart' }, body: [] }, options));
-    if (used !== undefined && !isCleared) retire(used);
-    return own.set(key, isCleared ? used : this.#start(purpose, true)).get(key)!;
+      reused !== undefined && 'head' in (await reused.call({ head: { call: 'restart' }, body: [] }, options));
+    if (reused !== undefined && !isCleared) retire(reused);
+    return ownProcesses.set(key, isCleared ? reused : this.#start(purpose, true)).get(key)!;
   }
 
-  #take(purpose: Purpose, isOwn: boolean): ProgramProcess | undefined {
-    const processes = this.#idle();
+  #takeIdle(purpose: Purpose, isOwn: boolean): ProgramProcess | undefined {
+    const processes = this.#idleProcesses();
     const serves = (child: ProgramProcess): boolean => (packedIds.get(child) ?? child.site) === keyOf(purpose);
-    for (const child of processes.filter((one) => serves(one) && one.canRestart === isOwn).toReversed()) {
+    for (const child of processes
+      .filter((candidate) => serves(candidate) && candidate.canRestart === isOwn)
+      .toReversed()) {
       processes.splice(processes.indexOf(child), 1);
       if (child.isUsable) return child;
       retire(child);

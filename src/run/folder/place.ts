@@ -78,11 +78,11 @@ export const runFiles = Object.freeze({
   progress: 'progress',
   /** For a live run: the public keys of its nodes. */
   roster: 'roster.json',
-  /** For a re-created run: the recording of the live one. */
+  /** For a re-created run: the recording of the live run. */
   recording: 'recording',
   /** For a branch: its parent run, and what was changed. */
   branch: 'branch.json',
-  /** Marks a run that was moved aside and may be replaced by the next one that is moved aside. */
+  /** Marks a run that was moved aside, and may be replaced by the next run that is moved aside. */
   replaceable: 'replaceable',
 } as const);
 
@@ -108,7 +108,7 @@ const compressibleFiles: readonly string[] = [
 
 /** The names of the files in a run's folder that are large enough to be compressed. */
 export function listLargeFiles(folder: string): string[] {
-  const bytesOf = (name: string): number => look(join(folder, name))?.size ?? 0;
+  const bytesOf = (name: string): number => statOf(join(folder, name))?.size ?? 0;
   return compressibleFiles.filter((name) => bytesOf(name) > limits.plainRunFileBytesMax);
 }
 
@@ -130,7 +130,7 @@ const ownNames = new Set<string>([
 ]);
 
 /** A run folder contains at least one of these. `data` or `trace` is not enough, since other projects have them too. */
-const tellingNames = new Set<string>([runFiles.scenario, runFiles.verdict, lockFileName]);
+const identifyingNames = new Set<string>([runFiles.scenario, runFiles.verdict, lockFileName]);
 const remnantNames = [runFiles.journal, traceFileNames.trace.records];
 
 /**
@@ -152,7 +152,7 @@ export interface RunPaths {
   readonly folder: string;
   /** A link to the newest run of all. */
   readonly latest?: string;
-  /** A link to the newest of several that have the same scenario and seed. */
+  /** A link to the newest run of the same scenario and seed. */
   readonly newest?: string;
 }
 
@@ -163,9 +163,9 @@ interface RunName {
 }
 
 /**
- * Where a run is kept unless the user says otherwise: `runs/<scenario>/<seed>` under `root`. Live runs, which cannot be
- * reproduced, have folders of their own beside it, and the newest is found under that path too. A direct run is in
- * `<seed>-direct`, so that it can be compared with the simulated one.
+ * The default folder of a run, which is `runs/<scenario>/<seed>` under `root`. Each live run, which cannot be
+ * reproduced, has its own folder beside that path, and the path links to the newest. A direct run is in
+ * `<seed>-direct`, so that it can be compared with the simulated run.
  */
 export function defaultPlace(root: string, { name, seed, world }: RunName, ending = ''): RunPaths {
   const path = `${defaultRunPath(root, name, seed)}${world === 'direct' ? '-direct' : ''}${ending}`;
@@ -186,22 +186,22 @@ export function latestPath(root: string): string {
   return join(root, 'runs', 'latest');
 }
 
-function look(path: string): Stats | undefined {
+function statOf(path: string): Stats | undefined {
   return orRefuse('look at', path, () => lstatSync(path, { throwIfNoEntry: false }));
 }
 
 /** Whether a path is a link to a live run beside it, which may be pointed elsewhere. */
 const isLinkToLiveRun = (path: string): boolean =>
-  look(path)?.isSymbolicLink() === true &&
+  statOf(path)?.isSymbolicLink() === true &&
   leadsToLiveRun(
     path,
     orRefuse('read', path, () => readlinkSync(path)),
   );
 
-/** Whether a name is that of a run's file which a killed command was replacing. */
+/** Whether a name is the draft of a run's file, which a killed command was replacing. */
 const isOwnDraft = (name: string): boolean => isDraft(name) && ownNames.has(name.split('.').slice(0, -2).join('.'));
 
-/** Something in a folder that is not part of a run. */
+/** The name of an entry in a folder that is not part of a run; undefined without such an entry. */
 function foreignIn(path: string): string | undefined {
   const names = orRefuse('read', path, () => readdirSync(path)).filter((name) => !isOwnDraft(name));
   const isOurs = names.includes(runFiles.scenario) || names.includes(lockFileName);
@@ -209,22 +209,24 @@ function foreignIn(path: string): string | undefined {
   const isRemnant = /\.(?:old|tmp)$/u.test(path) && remnantNames.some((name) => names.includes(name));
   return (
     names.find((name) => !ownNames.has(name) || (!isOurs && folderNames.has(name))) ??
-    (isRemnant || names.some((name) => tellingNames.has(name)) ? undefined : names[0])
+    (isRemnant || names.some((name) => identifyingNames.has(name)) ? undefined : names[0])
   );
 }
 
 /** A message if something other than a run folder is at the path; otherwise undefined. */
 function foreignAt(path: string): string | undefined {
-  const found = look(path);
-  if (found === undefined || isLinkToLiveRun(path)) return undefined;
-  if (!found.isDirectory()) return `${path} exists and is not a folder`;
+  const stats = statOf(path);
+  if (stats === undefined || isLinkToLiveRun(path)) return undefined;
+  if (!stats.isDirectory()) return `${path} exists and is not a folder`;
   const foreign = foreignIn(path);
   return foreign === undefined ? undefined : `${path} holds ${foreign}, which is not part of a run`;
 }
 
-/** Whether all that is foreign in a folder are files named like those of a run, or kept copies of such files. */
+/**
+ * Whether a folder is not a run, but has only entries that are named like a run's files, or like kept copies of these.
+ */
 function hasOnlyNamesOfRun(path: string): boolean {
-  if (look(path)?.isDirectory() !== true || foreignIn(path) === undefined) return false;
+  if (statOf(path)?.isDirectory() !== true || foreignIn(path) === undefined) return false;
   const isRun = existsSync(join(path, runFiles.scenario));
   const entries = orRefuse('read', path, () => readdirSync(path, { withFileTypes: true }));
   return entries.every((entry) => ownNames.has(stripKeptSuffix(entry.name)) && (isRun || entry.isFile()));
@@ -263,7 +265,7 @@ export class RunPlace {
     this.#links = { ...(latest === undefined ? {} : { latest }), ...(newest === undefined ? {} : { newest }) };
     for (const taken of [this.path, newest ?? this.path]) if (!hasOnlyNamesOfRun(taken)) refuseForeign(taken);
     for (const taken of [this.temporaryPath, `${this.path}.old`]) refuseForeign(taken);
-    if (latest !== undefined && look(latest)?.isSymbolicLink() === false) {
+    if (latest !== undefined && statOf(latest)?.isSymbolicLink() === false) {
       throw new FolderRefused(`${latest} exists and is not a symbolic link; it stays as it is`, latest);
     }
     const parent = dirname(this.path);
@@ -278,29 +280,31 @@ export class RunPlace {
   }
 
   get #isOurs(): boolean {
-    return look(this.temporaryPath)?.ino === this.#inode;
+    return statOf(this.temporaryPath)?.ino === this.#inode;
   }
 
-  /** Where a file of the run is written. Refused once another run of the same path took the place over. */
+  /**
+   * The path at which a file of the run is written. Throws once another run of the same path has taken over the folder.
+   */
   pathOf(name: string): string {
     if (this.#isOurs) return join(this.temporaryPath, name);
     throw new FolderRefused(`${this.temporaryPath} was taken over by another run of the same path`, this.temporaryPath);
   }
 
-  /** Puts the finished folder in its place, or beside it where an earlier run stays. */
+  /** Moves the finished folder to its path, or beside that path if an earlier run has to stay there. */
   settle(): Settled {
     const settled = this.#putInPlace();
     const { latest, newest } = this.#links;
-    const named = newest === undefined ? settled : nameNewest(settled, newest);
+    const linked = newest === undefined ? settled : linkNewest(settled, newest);
     if (latest !== undefined) linkTo(settled.path, latest);
-    return named;
+    return linked;
   }
 
   #putInPlace(): Settled {
     try {
       return putInPlace(this.temporaryPath, this.path);
     } catch (error) {
-      // With its lock removed, the next command recovers it (recoverKilled).
+      // With its lock removed, the folder is recovered by the next command (`recoverKilled`).
       if (this.#isOurs) rmSync(join(this.temporaryPath, lockFileName), { force: true });
       throw error;
     }
@@ -336,20 +340,20 @@ function putInPlace(from: string, path: string): Settled {
   if (foreignAt(path) !== undefined) return putBeside(from, path, 'foreign');
   const fate = fateOfFolder(path, from);
   if (fate === 'stays') return putBeside(from, path, fate);
-  const stands = look(path);
-  // The live run that a link leads to has a folder of its own, and the link only named the newest.
-  const isKept = fate !== 'replaced' && stands?.isSymbolicLink() === false;
+  const existing = statOf(path);
+  // A link need not be kept: it only named the newest live run, which has a folder of its own.
+  const isKept = fate !== 'replaced' && existing?.isSymbolicLink() === false;
   // A run at DIR.old is a copy that the user made, and foreign files there are the user's too.
   const isFree = foreignAt(`${path}.old`) === undefined && storedVerdict(`${path}.old`) === 'none';
   const old = isFree ? `${path}.old` : `${path}.${process.pid}.old`;
   const aside = isKept ? placeOfEarlier(path, fate) : old;
   orRefuse('replace', path, () => {
     discard(old);
-    if (stands !== undefined) renameSync(path, aside);
+    if (existing !== undefined) renameSync(path, aside);
     try {
       renameSync(from, path);
     } catch (error) {
-      if (stands !== undefined) renameSync(aside, path);
+      if (existing !== undefined) renameSync(aside, path);
       throw error;
     }
     // Unlock only after the rename, or another run could have claimed the folder.
@@ -364,7 +368,9 @@ function putInPlace(from: string, path: string): Settled {
 /** Moves a run next to its target path, because what is at that path must stay. */
 function putBeside(from: string, path: string, fate: 'stays' | 'foreign'): Settled {
   const beside =
-    fate === 'stays' ? placeBeside(path, 'partial', mayGo(isRepeatablePart)) : placeBeside(path, 'kept', () => false);
+    fate === 'stays'
+      ? placeBeside(path, 'partial', mayRemove(isRepeatablePart))
+      : placeBeside(path, 'kept', () => false);
   orRefuse('make', beside, () => renameSync(from, beside));
   rmSync(join(beside, lockFileName), { force: true });
   if (fate === 'stays') markReplaceable(beside);
@@ -372,7 +378,7 @@ function putBeside(from: string, path: string, fate: 'stays' | 'foreign'): Settl
 }
 
 const placeOfEarlier = (path: string, fate: 'before' | 'kept'): string =>
-  placeBeside(path, fate, fate === 'before' ? mayGo(mayGiveWay) : () => false);
+  placeBeside(path, fate, fate === 'before' ? mayRemove(mayGiveWay) : () => false);
 
 const replaceableText = 'The next run that steps aside takes the place of this one. Remove this file to keep it.\n';
 
@@ -385,18 +391,20 @@ function markReplaceable(folder: string): void {
 /**
  * Whether a sibling folder may be deleted: it is marked replaceable, holds no foreign files, and its verdict allows it.
  */
-const mayGo =
-  (givesWay: (there: StoredVerdict) => boolean) =>
+const mayRemove =
+  (givesWay: (verdict: StoredVerdict) => boolean) =>
   (folder: string): boolean =>
     existsSync(join(folder, runFiles.replaceable)) &&
     foreignIn(folder) === undefined &&
     givesWay(storedVerdict(folder));
 
-/** Links the path of a scenario and seed to a live run, unless that run was cut short and a complete one is there. */
-function nameNewest(settled: Settled, newest: string): Settled {
+/**
+ * Links the path of a scenario and seed to a live run, unless that run was cut short and a complete run is at the path.
+ */
+function linkNewest(settled: Settled, newest: string): Settled {
   const fate = foreignAt(newest) === undefined ? fateOf(storedVerdict(newest), storedVerdict(settled.path)) : 'foreign';
   if (fate === 'stays' || fate === 'foreign') return { ...settled, fate, earlier: newest };
-  if (look(newest)?.isDirectory() !== true) {
+  if (statOf(newest)?.isDirectory() !== true) {
     linkTo(settled.path, newest);
     return settled;
   }
@@ -410,22 +418,22 @@ function nameNewest(settled: Settled, newest: string): Settled {
 }
 
 /**
- * Recovers the folder of a killed run. If it is readable up to some point, it is moved into place as a partial run; if
- * the run had already ended, as a complete one. Does nothing while a run is being written there.
+ * Recovers the folder of a killed run. If it is readable up to some point, it is moved into place as a partial run, or
+ * as a complete run if it had already ended. It does nothing while a run is being written there.
  */
 export function recoverKilled(run: string): void {
   const path = resolve(run);
-  const left = `${path}.tmp`;
+  const leftover = `${path}.tmp`;
   const old = `${path}.old`;
-  if (look(left)?.isDirectory() === true && livingOwner(left) !== undefined) return;
-  if (look(left) === undefined || foreignIn(left) !== undefined) return;
+  if (statOf(leftover)?.isDirectory() === true && livingOwner(leftover) !== undefined) return;
+  if (statOf(leftover) === undefined || foreignIn(leftover) !== undefined) return;
   // An earlier process was killed between the two renamings of `putInPlace`.
-  if (look(path) === undefined && typeof storedVerdict(old) === 'object') {
+  if (statOf(path) === undefined && typeof storedVerdict(old) === 'object') {
     orRefuse('move', old, () => renameSync(old, path));
   }
-  const verdict = finishKilled(left, path);
+  const verdict = finishKilled(leftover, path);
   if (verdict === undefined) return;
-  const settled = putInPlace(left, path);
+  const settled = putInPlace(leftover, path);
   // Update the replay command: the original target path may hold another run's scenario.
   if (settled.path !== path && verdict.partial === true) {
     replaceVerdict(settled.path, { ...verdict, replay: againFrom(settled.path) });
@@ -433,14 +441,14 @@ export function recoverKilled(run: string): void {
 }
 
 /**
- * Creates DIR.tmp with this process's lock in it, and gives its inode. It is created under another name and renamed,
- * which fails while a non-empty folder is there; so of two runs that begin at one moment, one gets the place and the
- * other is refused. Throws `FolderRefused`.
+ * Creates DIR.tmp with this process's lock in it, and returns its inode. The folder is created under another name and
+ * then renamed, which fails while a non-empty folder is there. So if two runs begin at the same moment, exactly one
+ * gets the path. Throws `FolderRefused`.
  */
 function takeTemporary(path: string): number {
   const prepared = `${path}.${process.pid}`;
   // If this path exists already, it was left by a killed process that had the same pid.
-  if (look(prepared) !== undefined) orRefuse('remove', prepared, () => rmSync(prepared, { recursive: true }));
+  if (statOf(prepared) !== undefined) orRefuse('remove', prepared, () => rmSync(prepared, { recursive: true }));
   orRefuse('make', path, () => mkdirSync(prepared));
   try {
     orRefuse('write', join(prepared, lockFileName), () => writeLock(prepared));
@@ -464,14 +472,14 @@ function refusedToSecond(path: string, pid?: number): FolderRefused {
 }
 
 /**
- * Removes the leftovers of a killed run; those of a live run are moved aside instead. Throws if the owner is still
- * running.
+ * Removes the leftovers of a killed run. The leftovers of a live run are moved aside instead. Throws if the owner is
+ * still running.
  */
 function removeAbandoned(path: string): void {
-  if (look(path) === undefined) return;
+  if (statOf(path) === undefined) return;
   const owner = livingOwner(path);
   if (owner !== undefined) throw refusedToSecond(path, owner.pid);
-  // The journals of its nodes cannot be regenerated.
+  // The journals of a live run's nodes cannot be regenerated.
   const isLive = existsSync(join(path, nodesFolder));
   const aside = isLive ? placeBeside(path.replace(/\.tmp$/u, ''), 'killed', () => false) : `${path}.${process.pid}.old`;
   orRefuse('remove', path, () => {

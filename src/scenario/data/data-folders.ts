@@ -1,8 +1,9 @@
 /**
- * Where data files are looked for: the folders of ORRERY_DATA, then the one that `orrery data fetch` fills.
+ * The folders in which data files are looked for: first the folders of ORRERY_DATA, then the folder that `orrery data
+ * fetch` fills.
  *
- * Folders travel as one text, separated as in PATH, so that a child process is told of them as it would be
- * by a shell. The earlier folder wins.
+ * A list of folders is one text, separated as in PATH, so that it can be passed to a child process as a variable. The
+ * earlier folder wins.
  */
 import { existsSync, realpathSync } from 'node:fs';
 import { delimiter, isAbsolute, join, resolve } from 'node:path';
@@ -11,12 +12,12 @@ import { fileURLToPath } from 'node:url';
 type Environment = Readonly<Record<string, string | undefined>>;
 
 /**
- * The folder that `orrery data fetch` fills where it is told no other: `orrery/data` in the user's cache
- * (XDG Base Directory Specification: a relative XDG_CACHE_HOME is to be ignored). Undefined for a user without a home.
+ * The default folder of `orrery data fetch`, which is `orrery/data` in the user's cache. A relative XDG_CACHE_HOME is
+ * ignored, as the XDG Base Directory Specification demands. It is undefined for a user without a home folder.
  */
 export function fetchedDataFolder(environment: Environment): string | undefined {
-  const named = environment['XDG_CACHE_HOME'];
-  if (named !== undefined && isAbsolute(named)) return join(named, 'orrery', 'data');
+  const cacheHome = environment['XDG_CACHE_HOME'];
+  if (cacheHome !== undefined && isAbsolute(cacheHome)) return join(cacheHome, 'orrery', 'data');
   const home = environment['HOME'] ?? environment['USERPROFILE'];
   return home === undefined || home === '' ? undefined : join(home, '.cache', 'orrery', 'data');
 }
@@ -25,11 +26,11 @@ export function fetchedDataFolder(environment: Environment): string | undefined 
 export function dataFoldersOf(environment: Environment): string | undefined {
   const fetched = fetchedDataFolder(environment);
   const folders = [environment['ORRERY_DATA'] ?? '', fetched !== undefined && existsSync(fetched) ? fetched : ''];
-  const named = folders.filter((folder) => folder !== '');
-  return named.length === 0 ? undefined : named.join(delimiter);
+  const setFolders = folders.filter((folder) => folder !== '');
+  return setFolders.length === 0 ? undefined : setFolders.join(delimiter);
 }
 
-/** The folders of such a text, in their order. */
+/** Splits a list of folders that is separated as in PATH. */
 export function splitFolders(folders: string | undefined): readonly string[] {
   return (folders ?? '').split(delimiter).filter((folder) => folder !== '');
 }
@@ -37,7 +38,10 @@ export function splitFolders(folders: string | undefined): readonly string[] {
 /** The folder of the scenarios that ship with Orrery. */
 export const shippedFolder: string = fileURLToPath(new URL('../../../scenarios', import.meta.url));
 
-/** Where a scenario in `folder` looks last. Users keep no files beside a shipped one, so it adds the working folder. */
+/**
+ * The last folders that a scenario in `folder` searches. For a shipped scenario they include the working folder,
+ * because users keep no files beside it.
+ */
 export function lastFoldersOf(folder: string): string[] {
   const isShipped = existsSync(folder) && realpathSync(folder) === shippedFolder;
   return isShipped ? [folder, resolve('.')] : [folder];

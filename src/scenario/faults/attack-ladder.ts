@@ -10,15 +10,16 @@ import { findAdversary, type Registry } from '../registry.ts';
 import type { ResolvedScenario, Wrap } from '../resolved.ts';
 import { nodeAt, plainValue, type SourceNode } from '../text/source.ts';
 /**
- * What the seed chooses for `as: any`, or for a list of attacks, under `wrap`.
+ * Chooses the attack of a seed for `as: any`, or for a list of attacks, under `wrap`.
  *
- * A system's *ladder* lists attacks on learning, those that break most rules first. Seed 1 takes its first *rung*, seed 2 the
- * second, and so on. Seeds beyond the ladder draw an attack, its strength, its attackers and its first round. The result
- * is one ordinary entry of `wrap`, so a stored run names its attack and needs no ladder.
+ * A system's *ladder* lists attacks on learning, beginning with the attacks that break most rules. Seed 1 takes the
+ * first *rung* of the ladder, seed 2 the second, and so on. Seeds beyond the ladder draw an attack, its strength, its
+ * attackers and its first round. The result is one ordinary entry of `wrap`, so a stored run names its attack and needs
+ * no ladder.
  */
 import { listFirstAttackRounds } from './attack-plans.ts';
 
-/** The value of `as` that stands for all attacks of the ladder. */
+/** The value of `as` that selects all attacks of the ladder. */
 export const anyAttack = 'any';
 
 /** Released seeds must keep their attacks, so the draws of this file do not change within an edition. */
@@ -35,7 +36,7 @@ function findLadder({ systems }: Systems): AttackLadder {
   return systems.find(({ ladder }) => ladder !== undefined)?.ladder ?? noLadder;
 }
 
-/** How the strength of an attack is set; undefined if it has none, or searches for it itself. */
+/** How the strength of an attack is set; undefined if the attack has no strength, or searches for it itself. */
 export function findStrength(registry: Systems, as: string): AttackStrength | undefined {
   return findLadder(registry).strengths.get(as);
 }
@@ -58,8 +59,9 @@ function isOnLadder(registry: Adversaries, { role, as }: Pick<Wrap, 'role' | 'as
 }
 
 /**
- * Whether `as` is an attack of the ladder, the file of a user's attack, or an attack with a measure of its own. These can
- * begin late, and get control runs. The last kind has no rung, because a bound on accuracy would not show it.
+ * Whether `as` is an attack of the ladder, the file of a user's attack, or an attack with a measure of its own. Such
+ * attacks can begin late, and get control runs. An attack with its own measure has no rung, because a bound on accuracy
+ * would not detect it.
  */
 export function isAttackOnLearning(registry: Adversaries, wrap: Pick<Wrap, 'role' | 'as'>): boolean {
   const hasMeasure = findAdversary(registry, wrap.role, wrap.as)?.measure !== undefined;
@@ -68,7 +70,7 @@ export function isAttackOnLearning(registry: Adversaries, wrap: Pick<Wrap, 'role
 
 /** The entries of a scenario's `wrap` in which some node attacks the learning. */
 export function listAttacksOnLearning({ wrap }: ResolvedScenario, registry: Adversaries): Wrap[] {
-  return wrap.filter((one) => one.nodes.length > 0 && isAttackOnLearning(registry, one));
+  return wrap.filter((entry) => entry.nodes.length > 0 && isAttackOnLearning(registry, entry));
 }
 
 /** The rungs of `any`, or of a list. A listed adversary that the ladder lacks comes last, with its defaults. */
@@ -81,20 +83,23 @@ export function listRungs(
   if (as === anyAttack) return editionRungs;
   // A user who lists attacks has not asked for a lie about rows.
   const ladder = editionRungs.filter(({ options }) => options?.rowsFactor === undefined);
-  const others = [...new Set(as)].filter((name) => ladder.every((rung) => rung.as !== name));
+  const offLadder = [...new Set(as)].filter((name) => ladder.every((rung) => rung.as !== name));
   return [
     ...ladder.filter((rung) => as.includes(rung.as)),
-    ...others.map((name): Rung => ({ as: name, placement: 'drawn' })),
+    ...offLadder.map((name): Rung => ({ as: name, placement: 'drawn' })),
   ];
 }
 
-/** A user's section may have the name of one of the two keys, and is then no number. */
+/** The edition that a file names. A user's section may be called `edition` or `draws`, so only a number counts. */
 function readNamedEdition(root: SourceNode): number | undefined {
   const values = ['edition', 'draws'].flatMap((key) => nodeAt(root, [key]) ?? []).map(plainValue);
   return values.find((value) => typeof value === 'number');
 }
 
-/** The rungs of each entry of a file's `wrap` that leaves the attack to the seed, with those that a run may leave out. */
+/**
+ * The rungs of each entry of a file's `wrap` that leaves the attack to the seed, including the rungs that a run may
+ * leave out.
+ */
 export function listLadders(root: SourceNode, registry: Systems): (readonly Rung[])[] {
   const wrap = nodeAt(root, ['wrap']);
   if (wrap?.kind !== 'map') return [];
@@ -151,8 +156,9 @@ export function chooseAttack(
   { seed, key, rounds }: AttackDraw,
   registry: Systems,
 ): ChosenAttack {
-  const own = rungs[seed - 1];
-  if (own !== undefined) return { ...own, fromRound: own.isLate === true ? Math.floor(rounds / 2) + 1 : 1 };
+  const seedRung = rungs[seed - 1];
+  if (seedRung !== undefined)
+    return { ...seedRung, fromRound: seedRung.isLate === true ? Math.floor(rounds / 2) + 1 : 1 };
 
   const { as, options } = drawItem(key, 'rung', rungs);
   const isLate = rounds > 1 && drawShare(key, 'late') < lateShare;
@@ -171,7 +177,10 @@ function drawStrength(strength: AttackStrength | undefined, key: DrawKey): Optio
   return { [option]: Number((min * pow(max / min, drawShare(key, 'strength'))).toPrecision(2)) };
 }
 
-/** As many of the `free` nodes as `drawn` has, which are those that a fixed attack would wrap. */
+/**
+ * Chooses the attackers among the `free` nodes. `drawn` are the nodes that a fixed attack would wrap, and give their
+ * number.
+ */
 export function placeAttackers(
   placement: AttackerPlacement,
   drawn: readonly NodeId[],

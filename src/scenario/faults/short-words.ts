@@ -12,10 +12,10 @@ import type { SourceValue as PlainValue } from '../text/source.ts';
 
 type PlainWords = { readonly [key: string]: PlainValue };
 
-/** Fewer nodes than this are named one by one. */
-const rowMin = 3;
+/** A range needs at least this many nodes. Fewer nodes are named one by one. */
+const rangeNodesMin = 3;
 
-/** A fault's words, shortened; `nodes` are all nodes of the scenario, in id order. */
+/** A fault's values in their short forms. `nodes` are all nodes of the scenario, in id order. */
 export function shortFault(fault: PlainWords, nodes: readonly NodeId[]): PlainWords {
   const needsNoMoment = Object.keys(fault).some((key) => faultKindNamed(key)?.fromStart === true);
   const entries = Object.entries(fault).flatMap(([key, value]): [string, PlainValue][] => {
@@ -39,19 +39,19 @@ function shortMoment(at: PlainValue): PlainValue {
 
 function idsOf(value: PlainValue): readonly NodeId[] | undefined {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return undefined;
-  const { ids, ...others } = value as PlainWords;
-  return Array.isArray(ids) && Object.keys(others).length === 0 ? (ids as readonly NodeId[]) : undefined;
+  const { ids, ...otherFields } = value as PlainWords;
+  return Array.isArray(ids) && Object.keys(otherFields).length === 0 ? (ids as readonly NodeId[]) : undefined;
 }
 
-/** A selector, or the selectors in the words of one effect, shortened. */
+/** Shortens a selector, or the selectors among the fields of one effect. */
 function shortSelectors(value: PlainValue, nodes: readonly NodeId[]): PlainValue {
   const ids = idsOf(value);
   if (ids !== undefined) return shortSelector(ids, nodes);
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;
   return Object.fromEntries(
     Object.entries(value as PlainWords).map(([key, inner]) => {
-      const inside = idsOf(inner);
-      return [key, inside === undefined ? inner : shortSelector(inside, nodes)];
+      const innerIds = idsOf(inner);
+      return [key, innerIds === undefined ? inner : shortSelector(innerIds, nodes)];
     }),
   );
 }
@@ -60,9 +60,9 @@ function shortSelectors(value: PlainValue, nodes: readonly NodeId[]): PlainValue
 function shortSides(sides: readonly PlainValue[], nodes: readonly NodeId[]): PlainValue {
   const ids = sides.map(idsOf);
   const last = ids.at(-1);
-  const others = new Set(ids.slice(0, -1).flatMap((side) => side ?? []));
-  const known = ids.every((side) => side !== undefined);
-  const isRest = known && last!.length >= rowMin && others.size + last!.length === nodes.length;
+  const otherSidesNodes = new Set(ids.slice(0, -1).flatMap((side) => side ?? []));
+  const areAllListed = ids.every((side) => side !== undefined);
+  const isRest = areAllListed && last!.length >= rangeNodesMin && otherSidesNodes.size + last!.length === nodes.length;
   const shown = isRest ? sides.slice(0, -1) : sides;
   return [...shown.map((side) => shortSelectors(side, nodes)), ...(isRest ? ['rest'] : [])];
 }
@@ -72,27 +72,27 @@ export function shortSelector(ids: readonly NodeId[], nodes: readonly NodeId[]):
   if (ids.length === 1) return { id: ids[0]! };
   if (ids.length === nodes.length) return 'all';
   const roles = [...new Set(ids.map(roleOf))].sort(compareText);
-  const rows = roles.map((role) =>
-    rowOf(
+  const ranges = roles.map((role) =>
+    rangeOf(
       role,
       ids.filter((id) => roleOf(id) === role),
       nodes,
     ),
   );
-  if (rows.includes(undefined)) return { ids };
-  return Object.fromEntries(roles.map((role, place) => [role, rows[place]!]));
+  if (ranges.includes(undefined)) return { ids };
+  return Object.fromEntries(roles.map((role, place) => [role, ranges[place]!]));
 }
 
 const roleOf = (id: NodeId): string => parseNodeId(id)?.role ?? '';
 
-/** `all` or a range that means exactly these nodes of a role; undefined where there is none. */
-function rowOf(role: string, ids: readonly NodeId[], nodes: readonly NodeId[]): string | undefined {
+/** `all`, or a range that selects exactly these nodes of a role; undefined if neither does. */
+function rangeOf(role: string, ids: readonly NodeId[], nodes: readonly NodeId[]): string | undefined {
   const roleNodes = nodes.filter((node) => roleOf(node) === role);
   if (ids.length === roleNodes.length) return 'all';
   const indices = ids.map((id) => parseNodeId(id)!.index);
   const first = indices.reduce((a, b) => Math.min(a, b));
   const last = indices.reduce((a, b) => Math.max(a, b));
   const within = roleNodes.filter((node) => parseNodeId(node)!.index >= first && parseNodeId(node)!.index <= last);
-  const isRow = ids.length >= rowMin && within.length === ids.length && ids.includes(makeNodeId(role, first));
-  return isRow ? `${first}..${last}` : undefined;
+  const isRange = ids.length >= rangeNodesMin && within.length === ids.length && ids.includes(makeNodeId(role, first));
+  return isRange ? `${first}..${last}` : undefined;
 }

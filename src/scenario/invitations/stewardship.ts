@@ -38,7 +38,7 @@ export interface Stewardship {
   listStewards(scenario: ResolvedScenario, registry: Registry): ReadonlyMap<NodeId, NodeId>;
   /** Left out where a scenario is only deployed, so that a live node does not load the simulator. */
   readonly simulation?: {
-    /** Gives the run with a steward beside each node, and their supervisor. Throws `SectionRefused`. */
+    /** Adds a steward beside each node of a run, and their supervisor. Throws `SectionRefused`. */
     addStewards(run: PreparedRun): Prepared;
     /** Undefined in a network without jobs, whose nodes run the scenario once. */
     readonly queue: SimulatedQueue | undefined;
@@ -72,15 +72,21 @@ export type OpenedSource =
 export interface SimulatedQueue {
   /** Replaces the path in each submitting call by that file's text, so that a stored run replays without the file. */
   inlineSubmissions(root: SourceNode, file: string, registry: Registry): Promise<OpenedSource>;
-  /** Gives the valid scenarios that the calls submit. `report` gets the mistakes of the others. */
+  /** Returns the valid scenarios that the calls submit. `report` gets the mistakes of the invalid scenarios. */
   resolveSubmissions(scenario: ResolvedScenario, registry: Registry, report?: ReportProblem): ResolvedScenario[];
-  /** Wraps a property of a role that starts again for each job, to keep one state per job. Others stay as they are. */
+  /**
+   * Wraps a property of a role that starts again for each job, so that it keeps one state per job. Other properties are
+   * returned unchanged.
+   */
   judgeEachJob(property: Property, scenario: ResolvedScenario, vocabulary: Registry): Property;
   /** Prepares the jobs of a run, for `addStewards`. Throws `SectionRefused`. */
   prepareJobs(run: PreparedRun): PreparedJobs;
 }
 
-/** What a queue adds to a prepared run. That may be executed many times, so each function must give a new object. */
+/**
+ * What a queue adds to a prepared run. A prepared run may be executed many times, so each function must return a new
+ * object.
+ */
 export interface PreparedJobs {
   /** The nodes that take part in jobs, each with `assign`. They replace the run's nodes of the same ids. */
   readonly specifications: readonly NodeSpecification[];
@@ -91,9 +97,9 @@ export interface PreparedJobs {
 
 /** Sorts the observations of one run by job, so that run/outcome.ts can state the result of each. */
 export interface JobWatch {
-  /** Must get every observation, in order. Gives the job that the observing node began last, if any. */
+  /** Must get every observation, in order. Returns the job that the observing node began last, if any. */
   observe(observation: Observation): RunningJob | undefined;
-  /** All jobs in the queue's order. `name` names the folder of a job's results, and `words` tell the user its state. */
+  /** All jobs in the queue's order. `name` names the folder of a job's results, and `words` describe its state. */
   list(): readonly { readonly id: string; readonly name: string; readonly words: string }[];
 }
 

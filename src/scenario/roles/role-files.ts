@@ -1,9 +1,9 @@
 /**
- * Role files: the role of a name that one exports, and the digest by which its code is told apart.
+ * Imports a scenario's role files, checks the shape of their roles, and computes the digests that identify their code.
  *
- * A role file is code that a scenario supplies, so what it imports from beside it belongs to it: a
- * run that was made with another `protocol.ts` is another run. What it imports from Orrery is named by
- * the code's own digest (see identity.ts), and packages are identified by their installation. Nothing here runs.
+ * A role file's digest covers the files that it imports by path: a run that was made with another `protocol.ts` is
+ * another run. Imports from Orrery are covered by the digest of Orrery's code (see identity.ts), and packages are
+ * identified by their installation.
  */
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { stat } from 'node:fs/promises';
@@ -37,7 +37,7 @@ import {
   unchangedOriginal,
 } from './stored-roles.ts';
 
-/** A role of a scenario by its name there, and the absolute path of its file. */
+/** A role by its name in the scenario, and the absolute path of its file. */
 export interface OwnRole {
   readonly name: string;
   readonly path: string;
@@ -56,8 +56,9 @@ export const ownRolesOf = (scenario: ResolvedScenario, scenarioFile: string): Ow
   Object.entries(scenario.roles).map(([name, file]) => ({ name, path: resolve(dirname(scenarioFile), file) }));
 
 /**
- * The values of `--set`, followed by the places of the modules that they name and that only the working folder has. So
- * `--set training.aggregate=./mine.ts` works on a scenario of another folder, such as a shipped one.
+ * The values of `--set`, followed by overrides that locate the modules which they name and which exist only in the
+ * working folder. So `--set training.aggregate=./mine.ts` works on a scenario of another folder, such as a shipped
+ * scenario.
  */
 export function locateSetModules(overrides: readonly string[], scenarioFile: string): string[] {
   const folder = dirname(scenarioFile);
@@ -71,11 +72,15 @@ export function locateSetModules(overrides: readonly string[], scenarioFile: str
 }
 
 /**
- * Digests of role files as they were when this process imported them: a module is read once, however its file changes.
+ * The digests of role files as they were when this process imported them. Node reads a module once, even if its file
+ * changes.
  */
 const importedDigests = new Map<string, string>();
 
-/** Frames of a stack that are kept while a role file is imported: xstate alone takes ten to refuse a chart. */
+/**
+ * The stack frames that errors keep while a role file is imported. xstate alone uses ten frames when it refuses a
+ * chart.
+ */
 const importFrames = 50;
 
 async function missingWords(path: string): Promise<string | undefined> {
@@ -100,7 +105,7 @@ async function importFile(path: string): Promise<ModuleExports | string> {
     Error.stackTraceLimit = importFrames;
     findMovedModules();
     checkImports();
-    const module = (await noteIgnoredReads(found.file, () => import(found.address))) as ModuleExports;
+    const module = (await noteIgnoredReads(found.file, () => import(found.url))) as ModuleExports;
     if (found.digest !== undefined) importedDigests.set(found.file, found.digest);
     return module;
   } catch (error) {
@@ -112,8 +117,8 @@ async function importFile(path: string): Promise<ModuleExports | string> {
 }
 
 /**
- * Imports the modules among a scenario's files that `known` lacks. Gives the first that is wrong, with the end of a
- * sentence.
+ * Imports the modules among a scenario's files that `known` lacks, and adds them to it. Returns the first module that
+ * fails, with the reason as the end of a sentence.
  */
 export async function importModules(
   files: readonly OwnRole[],
@@ -129,7 +134,7 @@ export async function importModules(
 }
 
 /**
- * Imports files that were imported before, when their scenario was loaded, and gives the roles. Throws for one that is
+ * Imports files that were imported before, when their scenario was loaded, and returns the roles. Throws if a file is
  * gone.
  */
 export async function importKnownFiles(
@@ -170,19 +175,23 @@ export async function importRole(
   if (typeof module === 'string') return module;
   // A file with a whole example (examples/paxos.ts) exports several roles.
   const exported = Object.values(module);
-  const named = exported.find((value) => wrongWithRole(value) === undefined && (value as RoleDefinition).name === name);
-  if (named !== undefined) return named as RoleDefinition;
+  const namedRole = exported.find(
+    (value) => wrongWithRole(value) === undefined && (value as RoleDefinition).name === name,
+  );
+  if (namedRole !== undefined) return namedRole as RoleDefinition;
   const wrong = wrongWithRole(module['default']);
   return wrong === undefined ? (module['default'] as RoleDefinition) : wrongWithExports(module, name, wrong);
 }
 
-/** Orrery's own files, Node's and those of packages. */
+/** Whether a file belongs to Orrery or to a package, and so is not the user's. */
 const isForeign = (file: string): boolean => isInside(sourceRoot, file) || /[\\/]node_modules[\\/]/u.test(file);
 
 /** What `wrongWithRole` says of a value that is no role at all, unlike a role with one invalid part. */
 const noRoleWords = 'has no role: its default export must come from defineRole';
 
-/** What is wrong with a module that has no role of the name and no default one, as the end of a sentence. */
+/**
+ * What is wrong with a module that exports neither a role of this name nor a default role, as the end of a sentence.
+ */
 function wrongWithExports(module: Readonly<Record<string, unknown>>, name: string, wrong: string): string {
   const exported = Object.entries(module).filter(([key]) => key !== 'module.exports');
   if (exported.length === 0) return 'exports nothing: write `export default defineRole({ … })`';
@@ -202,41 +211,44 @@ function wrongWithExports(module: Readonly<Record<string, unknown>>, name: strin
 
 interface FoundModule {
   readonly file: string;
-  readonly address: string;
+  readonly url: string;
   /**
-   * Of a file that this process can import once; undefined for copies in run folders, which have an address for each
-   * text.
+   * The digest of a file that this process can import only once. It is undefined for a copy in a run folder, whose URL
+   * changes with its content.
    */
   readonly digest?: string;
 }
 
-/** A module as it is now; undefined where this process has cached an older version and cannot reload it. */
+/**
+ * Where to import a module's current content from; undefined if this process has cached an older version and cannot
+ * reload it.
+ */
 function moduleAt(path: string): FoundModule | undefined {
   const stored = storedRolesAt(path);
   const file = (stored === undefined ? undefined : unchangedOriginal(path, stored)) ?? path;
   const digest = toHex(roleFileDigest(file));
   const isAsImported = (importedDigests.get(file) ?? digest) === digest;
   if (stored !== undefined && (file === path || !isAsImported)) {
-    return { file: path, address: urlOfStored(path, stored) };
+    return { file: path, url: urlOfStored(path, stored) };
   }
-  return isAsImported ? { file, address: pathToFileURL(file).href, digest } : undefined;
+  return isAsImported ? { file, url: pathToFileURL(file).href, digest } : undefined;
 }
 
-/** A role that was imported before, when its scenario was loaded. Throws for one that is not there any more. */
+/** A role that was imported before, when its scenario was loaded. Throws if the role no longer exists. */
 export async function importKnownRole(path: string, name: string, modules?: Modules): Promise<RoleDefinition> {
   const role = await importRole(path, name, modules);
   if (typeof role === 'string') throw new Error(`${fileOfRole(path)} ${role}`);
   return role;
 }
 
-/** A role file and all that it imports by path, each once. Throws where the file itself cannot be read. */
+/** A role file and all files that it imports by path, each once. Throws if the role file cannot be read. */
 export function* codeOf(
   path: string,
 ): Generator<{ readonly file: string; readonly bytes: Uint8Array; readonly text: string }> {
   if (isProgramPath(path)) return;
   const seen = new Set<string>();
   const stored = storedRolesAt(path);
-  // The originals say more than copies of them: something that they import may not have been copied.
+  // Unchanged originals are preferred to copies, because some file that they import may not have been copied.
   const waiting = [realpathSync((stored === undefined ? undefined : unchangedOriginal(path, stored)) ?? path)];
   for (let file = waiting.pop(); file !== undefined; file = waiting.pop()) {
     if (seen.has(file)) continue;
@@ -248,17 +260,20 @@ export function* codeOf(
   }
 }
 
-/** Digest of a role file and of all that it imports by path. Throws where the file itself cannot be read. */
+/** The digest of a role file and of all files that it imports by path. Throws if the role file cannot be read. */
 export function roleFileDigest(path: string): Uint8Array {
   if (isProgramPath(path)) return importedProgram(path).digest;
-  const [own, ...others] = Array.from(codeOf(path), ({ bytes }) => sha256Node(bytes));
-  return others.length === 0 ? own! : sha256Node(concatBytes(own!, ...others));
+  const [fileDigest, ...importDigests] = Array.from(codeOf(path), ({ bytes }) => sha256Node(bytes));
+  return importDigests.length === 0 ? fileDigest! : sha256Node(concatBytes(fileDigest!, ...importDigests));
 }
 
-/** What a module imports from a package that may have roles in it, too. */
+/** Matches an import from a package that may contain code of roles. */
 const packagePattern = /\b(?:from|import)\s*\(?\s*['"](?!\.{0,2}\/|file:|node:|orrery['"/]|(?:xstate|effect)\b)/u;
 
-/** The texts of role files and of what they import by path; undefined where packages may have some of their code. */
+/**
+ * The texts of role files and of the files that they import by path; undefined if packages may hold some of the roles'
+ * code.
+ */
 export function textsOfRoles(paths: readonly string[]): readonly string[] | undefined {
   if (paths.some(isProgramPath)) return undefined;
   const texts = paths.flatMap((path) => Array.from(codeOf(path), ({ text }) => text));
@@ -266,19 +281,18 @@ export function textsOfRoles(paths: readonly string[]): readonly string[] | unde
 }
 
 /**
- * Whether a value from a user's file has the shape of a role, all the way down.
+ * A user's value with unknown fields. The functions below check that it has the shape of a role, all the way down.
  *
- * The registry reads names out of protocols, tasks and properties, so a hole in one of them would
- * end as an exception of Orrery's own. Only shapes are looked at here; what the parts mean is
- * checked by `defineRole` and `defineProtocol`, and by the registry.
+ * The registry reads names out of protocols, tasks and properties, so a missing part would otherwise cause an exception
+ * inside Orrery. Only shapes are checked here. `defineRole`, `defineProtocol` and the registry check the meaning.
  */
 type Fields = Readonly<Record<string, unknown>>;
 
 const isFields = (value: unknown): value is Fields => typeof value === 'object' && value !== null;
 const isText = (value: unknown): boolean => typeof value === 'string';
 const isFunction = (value: unknown): boolean => typeof value === 'function';
-const isListOf = (value: unknown, isOne: (one: unknown) => boolean): boolean =>
-  Array.isArray(value) && value.every(isOne);
+const isListOf = (value: unknown, isItem: (item: unknown) => boolean): boolean =>
+  Array.isArray(value) && value.every(isItem);
 const isAbsentOr = (value: unknown, isRight: (value: unknown) => boolean): boolean =>
   value === undefined || isRight(value);
 
@@ -302,11 +316,14 @@ export function wrongWithRole(value: unknown): string | undefined {
 }
 
 const areAdversaries = (value: unknown): boolean =>
-  isListOf(value, (one) => isFields(one) && isText(one['name']) && isFields(one['reads']) && isFunction(one['start']));
+  isListOf(
+    value,
+    (item) => isFields(item) && isText(item['name']) && isFields(item['reads']) && isFunction(item['start']),
+  );
 
 const isRoleNames = (value: unknown): boolean => isListOf(value, isText);
 
-/** A chart as xstate makes it: its root lists the states that selectors may name. */
+/** Whether a value is a chart as xstate makes it. Its root lists the states that selectors may name. */
 function isMachine(value: unknown): boolean {
   return isFields(value) && isFields(value['root']) && isFunction(value['transition']);
 }
@@ -326,7 +343,7 @@ function isMessage(value: unknown): boolean {
   return isFields(value) && isText(value['kind']) && isFunction(value['accepts']) && isListOf(value['key'], isText);
 }
 
-/** The first of the parts that roles and protocols have alike whose form is wrong. */
+/** The name of the first malformed part, among the parts that roles and protocols have in common. */
 function wrongPart(value: Fields): string | undefined {
   const { section, records, invariants, phrases, measures } = value;
   if (!isAbsentOr(section, isSection)) return 'section';
@@ -340,7 +357,7 @@ function isSection(value: unknown): boolean {
   return isFields(value) && isText(value['key']) && isText(value['about']) && isSchema(value['schema']);
 }
 
-/** Effect makes schemas as classes, which are functions; a section's keys are decoded by it. */
+/** Whether a value is an Effect schema. Effect makes schemas as classes, so a schema may be a function. */
 function isSchema(value: unknown): boolean {
   return (isFields(value) || isFunction(value)) && 'ast' in (value as Fields);
 }

@@ -1,16 +1,15 @@
 /**
  * Parses YAML, and retries with corrections for common typing mistakes.
  *
- * A text that is right is parsed once. Else the lines at the first error are corrected as
- * typed-lines.ts guesses, as long as the parser gets further by it; lines keep their numbers. Nothing
- * here knows what a key means.
+ * A valid text is parsed once. Otherwise typed-lines.ts proposes corrections for the lines at the first error, and a
+ * correction is kept if the parser gets further with it. Lines keep their numbers. Nothing here knows what a key means.
  */
 import { isAlias, isScalar, LineCounter, parseDocument, visit, type Document, type Node } from 'yaml';
 import { mendings, withoutTabs, type LineFault, type Mending } from './typed-lines.ts';
 
 interface Fault extends LineFault {
   readonly message: string;
-  /** The line. */
+  /** The text of the line. */
   readonly text: string;
 }
 
@@ -22,20 +21,20 @@ interface Read {
   readonly fault?: Fault;
 }
 
-/** A text as the parser took it, or the first thing that is wrong with it. */
+/** A parsed text, or its first error. */
 export interface YamlRead extends Omit<Read, 'fault'> {
   readonly problem?: { readonly line: number; readonly column: number; readonly words: string };
 }
 
-/** Parses a text. An unambiguous typing mistake is corrected; any other is reported with what to write. */
+/** Parses a text. An unambiguous typing mistake is corrected. Any other mistake is reported with a suggestion. */
 export function readYaml(text: string): YamlRead {
   let read = readOnce(text);
   if (read.fault === undefined) return read;
-  // Line ends of old Macs, and what follows a document that is the only one.
+  // Accept the line ends of old Macs, and a trailing `---` after the only document.
   if (/\r(?!\n)/u.test(text)) read = readOnce(text.replaceAll(/\r\n?/gu, '\n'));
   if (read.fault?.code === 'MULTIPLE_DOCS') {
-    const alone = read.source.replace(/(?<=\n)---[ \t]*(?:#.*)?\r?\n?(?:\s|#.*|---|\.\.\.)*$/u, '');
-    if (alone !== read.source) read = readOnce(alone);
+    const singleDocument = read.source.replace(/(?<=\n)---[ \t]*(?:#.*)?\r?\n?(?:\s|#.*|---|\.\.\.)*$/u, '');
+    if (singleDocument !== read.source) read = readOnce(singleDocument);
   }
   if (read.fault === undefined) return read;
   if (read.fault.code === 'MULTIPLE_DOCS' || text.length > typedCharactersMax) return withProblem(read, read.fault);
@@ -73,18 +72,18 @@ function readOnce(source: string): Read {
   return { document, source, lines, fault: { code: found.code, message: found.message, ...place } };
 }
 
-/** A longer text is probably generated; what is wrong with it is told in the parser's words. */
+/** A longer text is probably generated, so its errors are reported in the parser's own words. */
 const typedCharactersMax = 262_144;
-/** Characters that are parsed at most while it is tried out what was meant: enough for a few hundred typos. */
+/** The most characters that are parsed while corrections are tried. This is enough for a few hundred typos. */
 const triedCharactersMax = 500_000;
 /** Lines that are parsed together at first. */
 const windowLines = 20;
-/** A key at the left margin, from where on a file can be parsed by itself. */
+/** Matches a key at the left margin. The rest of a file can be parsed by itself from such a line. */
 const topKey = /^[\p{L}_][\p{L}\p{N}_-]*:(?: |$)/u;
 
 interface Mended {
   readonly lines: readonly string[];
-  /** What could not be read, and what may have been meant. */
+  /** The error that remains, and a suggested correction. */
   readonly fault?: Fault;
   readonly mending?: Mending | undefined;
 }
@@ -117,12 +116,12 @@ class Mender {
     }
   }
 
-  /** The first fault from a line on, and the end of the lines that it was found in. */
+  /** The first error from the line `begin` on, and the end of the window of lines in which it was found. */
   #nextFault(lines: readonly string[], begin: number): { readonly fault: Fault; readonly end: number } | undefined {
     for (let size = windowLines; ; size *= 2) {
       const end = Math.min(lines.length, begin + size);
       const fault = this.#faultIn(lines.slice(begin, end));
-      // What is cut off may be the rest of what seems to be open.
+      // An error near the end of the window may only be due to the cut, so the window is then enlarged.
       const isCut = end < lines.length;
       if (fault !== undefined && (!isCut || begin + fault.line < end - 2)) {
         return { fault: { ...fault, line: begin + fault.line }, end };
@@ -139,12 +138,12 @@ class Mender {
 
   /** The first correction with which the parser gets further. */
   #betterFrom(begin: number, end: number, fault: Fault): Mending | undefined {
-    const around = this.#lines.slice(begin, end);
-    const here = { ...fault, line: fault.line - begin };
-    for (const mending of mendings(around, here)) {
+    const window = this.#lines.slice(begin, end);
+    const faultInWindow = { ...fault, line: fault.line - begin };
+    for (const mending of mendings(window, faultInWindow)) {
       if (this.#charactersLeft < 0) return undefined;
       const next = this.#faultIn(mending.lines);
-      if (next !== undefined && !isLater(next, here)) continue;
+      if (next !== undefined && !isLater(next, faultInWindow)) continue;
       const lines = [...this.#lines.slice(0, begin), ...mending.lines, ...this.#lines.slice(end)];
       return { ...mending, lines, shown: begin + mending.shown };
     }
@@ -152,7 +151,7 @@ class Mender {
   }
 }
 
-/** Whether the parser got further: to a later line, or nearer to the end of the same one. */
+/** Whether the parser got further: to a later line, or nearer to the end of the same line. */
 function isLater(next: Fault, before: Fault): boolean {
   if (next.line !== before.line) return next.line > before.line;
   return next.text.length - next.column < before.text.length - before.column;
@@ -171,23 +170,23 @@ const faultTexts: Readonly<Record<string, string>> = {
 function faultWords({ code, message, line, text }: Fault, mending: Mending | undefined): string {
   const isConflict = /^(?:<{7}|={7}|>{7})(?: |$)/u.test(text);
   if (isConflict) return `"${text.slice(0, 7)}" is a git merge conflict marker: keep one of the two sides`;
-  const known = faultTexts[code] ?? firstLine(message);
-  if (mending === undefined) return known;
+  const faultText = faultTexts[code] ?? firstLine(message);
+  if (mending === undefined) return faultText;
   const { why, lines, shown } = mending;
   const written = lines[shown]!;
   const spaces = written.length - written.trimStart().length;
   const place = shown === line - 1 ? '' : ` in line ${shown + 1}`;
   const indentation = code === 'TAG_RESOLVE_FAILED' || spaces === 0 ? '' : `, behind ${spaces} spaces`;
-  return `${code === 'TAG_RESOLVE_FAILED' ? known : why}; write${place}${indentation}: ${written.trim()}`;
+  return `${code === 'TAG_RESOLVE_FAILED' ? faultText : why}; write${place}${indentation}: ${written.trim()}`;
 }
 
 const keyWithoutSpace =
   /^\s*[\p{L}_][\p{L}\p{N}_.-]*(?::[\u00A0\u2000-\u200A\u202F\u3000].*|(?::(?=[^\s/:])|(?<=[a-z]) *： *| = )(?:["'[{].*|\S+)\s*)$/iu;
 
-/** Whether each line is a key and a value with the wrong separator. A sentence may begin so; more words follow. */
+/** Whether each line is a key and a value with the wrong separator. A sentence may begin alike, but has more words. */
 const areKeys = (text: string): boolean => text.split('\n').every((line) => keyWithoutSpace.test(line));
 
-/** Text that is valid YAML but clearly does not mean what was intended. */
+/** Finds text that is valid YAML but clearly does not mean what was intended. */
 function misreadNode(
   document: Document.Parsed,
   source: string,
@@ -206,7 +205,7 @@ function misreadNode(
     },
     Pair(_key, { key, value }) {
       if (!isScalar(key)) return undefined;
-      // Lines below a key that were to have keys of their own.
+      // Lines below a key that YAML reads as one text, although each was meant to have its own key.
       if (isScalar(value) && value.type === 'PLAIN' && value.range !== null && value.range !== undefined) {
         const [from, to] = value.range;
         const isBelow = source.slice(key.range![1], from).includes('\n');

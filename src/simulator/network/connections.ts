@@ -1,9 +1,8 @@
 /**
  * Connections between pairs of nodes, as libp2p keeps them over TCP.
  *
- * Each end has a view of its own: after a partition or a silent death one end may believe in a connection
- * that is gone. A direction counts its frames, so that a break can deliver an unknown prefix of
- * those in flight by remembering one number.
+ * Each end has its own view: after a partition or a silent death, one end may consider a connection open that is gone.
+ * Each direction numbers its frames, so a single number records which prefix of the frames in flight survives a break.
  */
 import type { Frame } from '../../host/frames.ts';
 import { assert } from '../../kernel/assert.ts';
@@ -15,26 +14,29 @@ import type { FrameEvent } from '../timeline.ts';
 
 /** One protocol's frames in one direction: they arrive in the order in which they were sent. */
 export interface ProtocolChannel {
-  /** When the message of its last frame arrives, without blobs; urgent frames follow it. */
+  /**
+   * When the message of the channel's last frame arrives, without its blobs. Later urgent frames arrive after this
+   * time.
+   */
   lastWords: Micros;
-  /** When its last frame arrives with its blobs; all that is not urgent comes behind it. */
+  /** When the channel's last frame arrives with its blobs. Later frames that are not urgent arrive after this time. */
   lastArrival: Micros;
-  /** When the receiver's ingress is through with the last frame that was not urgent. */
+  /** When the receiver's ingress has finished with the last frame that was not urgent. */
   lastAdmission: Micros;
-  /** Frames that a rule holds back, and all that were sent behind them. */
+  /** The frames that a rule holds back, and all frames that were sent after them. */
   held: { frame: Frame; fault: string }[];
 }
 
 export interface CarriedBlob {
   readonly name: string;
-  /** The first letters of its name as a number, by which most others are passed over without comparing texts. */
+  /** The first characters of the name as a number, by which a search skips most blobs without comparing texts. */
   readonly tag: number;
-  /** When its last bit leaves the sender, and when it arrives. */
+  /** When the blob's last bit leaves the sender, and when it arrives. */
   readonly left: Micros;
   readonly arrival: Micros;
 }
 
-/** Blobs that a direction remembers: a node keeps a model for a round or two, and its share. */
+/** How many blobs a direction remembers. A node keeps only its shard, and the models of a round or two. */
 export const carriedBlobsMax = 32;
 
 export interface Direction {
@@ -42,14 +44,15 @@ export interface Direction {
   delivered: number;
   /** The number (`FrameEvent.order`) of the last frame that may still be delivered; set when the connection breaks. */
   cut: number;
-  /** No frame of the pair arrives before a lost one has been retransmitted. */
+  /** The time at which a lost frame has been retransmitted. No later frame of this direction arrives before it. */
   lossUntil: Micros;
   /** When the connection broke: blobs that were still on their way then are lost. */
   severedAt: Micros;
-  /** Frames that arrived at a partition and wait for its end, and those behind them, in order. */
+  /** The frames that reached a partition and wait for its end, and the frames behind them, in order. */
   stalled: FrameEvent[];
   /**
-   * The newest blobs that it carried, the last one last: a live node asks for none that it has, or that is on its way.
+   * The latest blobs that this direction carried, oldest first. They are not sent again, because a live node requests
+   * no blob that it has or awaits.
    */
   carried: CarriedBlob[];
   /** The large messages that may still be on their way. */
@@ -61,19 +64,19 @@ export interface SimConnection {
   readonly a: NodeId;
   readonly b: NodeId;
   number: number;
-  /** Whether both ends really talk over it. */
+  /** Whether the connection really works, whatever its ends believe. */
   alive: boolean;
-  /** Whether each end believes that it is up. */
+  /** Whether each end believes that the connection is open. */
   viewA: boolean;
   viewB: boolean;
   dialing: boolean;
   dialStartedAt: Micros;
   attempt: number;
-  /** Since when the pair is cut without a break; −1 when it is not. */
+  /** Since when a partition has separated the pair without breaking the connection; −1 without a partition. */
   cutSince: Micros;
   /** Frames that wait for a dial. */
   pending: Frame[];
-  /** The end that left gracefully, whose last frames are still delivered; empty when none did. */
+  /** The end that left gracefully, whose last frames are still delivered; empty if neither end did. */
   closedBy: NodeId | '';
   forth: Direction;
   back: Direction;
@@ -132,7 +135,7 @@ export function channelOf({ channels }: Direction, protocol: string): ProtocolCh
   return channels.get(protocol) ?? channels.add(protocol, { lastWords: 0, lastArrival: 0, lastAdmission: 0, held: [] });
 }
 
-/** Every pair that ever talked, found by either end. */
+/** The connections of all pairs that have ever communicated, indexed by either end. */
 export class ConnectionTable {
   readonly #indexOf: (node: NodeId) => number;
   /** Each connection is stored under the indexes of both endpoints. */
@@ -152,8 +155,8 @@ export class ConnectionTable {
 
   /** The connection of a pair, made on first use. */
   between(left: NodeId, right: NodeId): SimConnection {
-    const known = this.#byEnds[this.#indexOf(left)]?.get(this.#indexOf(right));
-    if (known !== undefined) return known;
+    const existing = this.#byEnds[this.#indexOf(left)]?.get(this.#indexOf(right));
+    if (existing !== undefined) return existing;
     assert(left !== right, () => `${left} needs no connection to itself`);
     const [a, b] = this.#indexOf(left) < this.#indexOf(right) ? [left, right] : [right, left];
     const connection: SimConnection = {
@@ -184,7 +187,7 @@ export class ConnectionTable {
     (this.#byEnds[b] ??= new Map()).set(a, connection);
   }
 
-  /** Connections of a node, by the id of the other end. */
+  /** The connections of a node, ordered by the id of the other end. */
   of(node: NodeId): SimConnection[] {
     return this.#inOrder([...(this.#byEnds[this.#indexOf(node)]?.values() ?? [])]);
   }
@@ -196,8 +199,8 @@ export class ConnectionTable {
 
   #inOrder(connections: SimConnection[]): SimConnection[] {
     const indexOf = this.#indexOf;
-    return connections.sort((one, other) =>
-      one.a === other.a ? indexOf(one.b) - indexOf(other.b) : indexOf(one.a) - indexOf(other.a),
+    return connections.sort((first, second) =>
+      first.a === second.a ? indexOf(first.b) - indexOf(second.b) : indexOf(first.a) - indexOf(second.a),
     );
   }
 
@@ -232,8 +235,7 @@ export class ConnectionTable {
   load(saved: Value): void {
     this.#all.length = 0;
     this.#byEnds.fill(undefined);
-    // Fields are written out, so that a loaded connection has the shape of a new one, which the engine's compiled code
-    // expects.
+    // The fields are written out, so that a loaded connection has the same hidden class in V8 as a new connection.
     for (const plain of saved as unknown as (Omit<SimConnection, 'forth' | 'back'> &
       Record<'forth' | 'back', SavedDirection>)[]) {
       const {

@@ -1,4 +1,4 @@
-/** What each fault did, in words: whom it struck and after which step, and which messages it lost or delayed. */
+/** Describes what each fault did: which nodes it struck and after which step, and which messages it lost or delayed. */
 import type { Fault } from '../../../faults/faults.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
@@ -15,12 +15,12 @@ import type { FullStep } from './step-watch.ts';
 export interface FaultImpact extends FaultNeed {
   /** Undefined for an adversary. */
   readonly fault: Fault | undefined;
-  /** The first one, if it stops or pauses a node, with that node's last step that was no routine. */
+  /** The fault's strikes. If the first stops or pauses a node, it has that node's last step that was not routine. */
   readonly strikes: readonly (NodeStrike & { readonly lastStep: FullStep | undefined })[];
   readonly messages: readonly DisruptedMessage[];
-  /** The disputed values in the memory of the nodes that it stopped. */
+  /** The disputed values in the memory of the nodes that the fault stopped. */
   readonly held: readonly string[];
-  /** Whether it had more hits than were kept. */
+  /** Whether the fault had more hits than were kept. */
   readonly hasMore: boolean;
 }
 
@@ -40,22 +40,32 @@ export function fateOf({ fates, arrivals }: DisruptedMessage): string {
   return [...fates].some((fate) => fate !== 'held' && keptBack({ fate })) ? 'lost' : 'held back';
 }
 
-/** A phrase for each kind and fate: those with disputed values first, and then the rare ones. `node` is implied. */
+/**
+ * One phrase for each kind and fate of message. Messages with disputed values come first, and then the rarer kinds. The
+ * phrases do not mention `node`.
+ */
 export function messageWords(messages: readonly DisruptedMessage[], node: NodeId, disputed: Disputed): string[] {
-  const groups = Map.groupBy(messages, (one) => `${fateOf(one)} ${one.kind} ${disputed.areIn(one.fields)}`);
+  const groups = Map.groupBy(
+    messages,
+    (message) => `${fateOf(message)} ${message.kind} ${disputed.areIn(message.fields)}`,
+  );
   const weight = ([first]: readonly DisruptedMessage[]): number => Number(disputed.areIn(first!.fields));
   const sorted = [...groups.values()].sort((a, b) => weight(b) - weight(a) || a.length - b.length);
   return sorted.slice(0, groupsMax).map((group) => {
     const first = group[0]!;
-    const texts = new Set(group.map((one) => saidWords(one, disputed)));
-    const whole = saidWords(first, disputed);
+    const texts = new Set(group.map((message) => saidWords(message, disputed)));
+    const fullText = saidWords(first, disputed);
     const what =
-      texts.size === 1 && whole.length <= messageLettersMax ? whole : `${first.kind}${carriedWords(group, disputed)}`;
+      texts.size === 1 && fullText.length <= messageLettersMax
+        ? fullText
+        : `${first.kind}${carriedWords(group, disputed)}`;
     const times = group.length === 1 ? '' : `${group.length} × `;
     const lateUs = Math.max(...group.map(({ at, arrivals }) => (arrivals.at(-1)?.at ?? at) - at));
     const late = fateOf(first) === 'delayed' ? ` (took ${times && 'up to '}${durationWords(lateUs)})` : '';
     const ends = (['from', 'to'] as const).map((end) =>
-      group.every((one) => one[end] === node) ? '' : ` ${end} ${formatShortList(group.map((one) => one[end]))}`,
+      group.every((message) => message[end] === node)
+        ? ''
+        : ` ${end} ${formatShortList(group.map((message) => message[end]))}`,
     );
     return `${fateOf(first)} ${times}${what}${ends.join('')}${late}`;
   });

@@ -5,16 +5,19 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Micros } from '../../../kernel/time.ts';
 
-/** Why a moment is told, the strongest reason first. */
+/** Why a moment is shown, the strongest reason first. */
 export const reasons = [
   'fact',
   'fault',
   'call',
-  /** A restart after a needed fault, the step after which it struck, or the arrival of what it delayed. For programs also the other side of a violation. */
+  /**
+   * A restart after a needed fault, the step after which that fault struck, or the arrival of a message that it
+   * delayed. For programs, also the counterpart of a violation.
+   */
   'effect',
   /** A node gains, loses or ignores a disputed value, or sends before a save. */
   'value',
-  /** It led directly to one of the above. */
+  /** A step that led directly to a moment with one of the reasons above. */
   'cause',
   /** A rare observation, such as an election. */
   'milestone',
@@ -29,7 +32,7 @@ export type Reason = (typeof reasons)[number];
 /** A stronger reason has a lower rank. */
 export const rankOf = (reason: Reason): number => reasons.indexOf(reason);
 
-/** A likely mistake of a step, such as `IGNORES "x"`. It is a reason to tell that step. */
+/** A likely mistake of a step, such as `IGNORES "x"`. It is a reason to show that step. */
 export interface StepRemark {
   readonly sequence: number;
   readonly reason: Reason;
@@ -44,8 +47,8 @@ export interface Moment {
   readonly node: NodeId;
   readonly reason: Reason;
   readonly words: string;
-  /** What came of it, the most telling first. */
+  /** The effects of the moment, the most informative first. */
   readonly effects: readonly string[];
-  /** The id of the fault that it tells of. */
+  /** The id of the fault that the moment describes. */
   readonly fault?: string;
 }

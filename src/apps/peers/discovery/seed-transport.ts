@@ -30,11 +30,11 @@ export const ownSeedId: NodeId = seedIdAt(seedsMax);
 
 /** What one start needs. */
 export interface SeedTransportOptions extends Required<Pick<TransportOptions, 'events' | 'log'>> {
-  /** All other seeds, the named ones first. */
+  /** All other seeds, beginning with the seeds in `named`. */
   readonly seeds: readonly SeedPlaces[];
-  /** The seeds that the owner has named. The node stays connected to them, and a seed names them to its peers. */
+  /** The seeds that the owner has named. The node stays connected to them, and a seed passes them on to its peers. */
   readonly named: readonly Seed[];
-  /** For a seed: its key, where it listens, and the host that others dial. */
+  /** If this node is a seed: its key, where it listens, and the host that other nodes dial. */
   readonly own: { readonly secret: Uint8Array; readonly listen: Listen; readonly host: string } | undefined;
   readonly proxy: TransportOptions['proxy'];
 }
@@ -73,7 +73,7 @@ export function startSeedTransport(options: SeedTransportOptions): Promise<Start
   });
 }
 
-/** The seeds that a seed names; undefined if it gives no list. */
+/** Asks a seed for the seeds that its owner has named; undefined if it returns no list. */
 export async function askForSeeds(transport: StartedTransport, seed: NodeId): Promise<Seed[] | undefined> {
   const answer = await transport.ask(seed, callQuestion, ['seeds', {}]).catch(() => null);
   const texts = (answer as ValueMap | null)?.['result'];

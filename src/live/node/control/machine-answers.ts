@@ -1,4 +1,4 @@
-/** What the usual paths of a machine's control API answer, from the answers of its nodes. */
+/** Answers the paths of a machine's control API by combining the answers of the machine's nodes. */
 import { membersPath, type ControlledNode, type Health, type MachineStatus, type NodePeers } from './answers.ts';
 import type { ControlledMember } from './control-server.ts';
 import type { ServedOperations } from './operation-requests.ts';
@@ -6,9 +6,9 @@ import type { ServedOperations } from './operation-requests.ts';
 type Members = ReadonlyMap<string, ControlledMember>;
 
 export interface MachineDuties {
-  /** The node whose status stands for the machine. */
+  /** The node whose status represents the machine. */
   readonly main: string;
-  /** The nodes that can start and stop the network's work, which has this name. */
+  /** The nodes that can start and stop the network's work, and the name of that work. */
   readonly askers: readonly string[];
   readonly workName: string;
 }
@@ -16,59 +16,63 @@ export interface MachineDuties {
 /** Presents the nodes of a machine to the control server as one node. */
 export function machineOf(members: Members, { main, askers, workName }: MachineDuties): ControlledNode {
   const nodes = [...members].map(([id, { node }]) => ({ id, node }));
-  const first = members.get(main)!.node;
-  const checksOf = (asked: typeof nodes, ask: (node: ControlledNode) => Health): Health => ({
-    checks: asked.flatMap(({ id, node }) =>
+  const mainNode = members.get(main)!.node;
+  const checksOf = (askedNodes: typeof nodes, ask: (node: ControlledNode) => Health): Health => ({
+    checks: askedNodes.flatMap(({ id, node }) =>
       ask(node).checks.map((check) => ({ ...check, name: `${id} ${check.name}` })),
     ),
   });
-  // A node that has finished does not keep the others from serving.
+  // Finished nodes are left out of the readiness, so that they do not keep the running nodes from serving.
   const unfinished = (): typeof nodes => nodes.filter(({ node }) => node.status().phase !== 'ended');
-  const ambiguous =
+  const ambiguityRefusal =
     askers.length > 1 ? `${askers.join(' and ')} can do this: ask one at ${membersPath}ID/v1/${workName}` : undefined;
   return {
     health: () => checksOf(nodes, (node) => node.health()),
     readiness: () => checksOf(unfinished().length > 0 ? unfinished() : nodes, (node) => node.readiness()),
-    status: (): MachineStatus => ({ ...first.status(), members: nodes.map(({ node }) => node.status()) }),
+    status: (): MachineStatus => ({ ...mainNode.status(), members: nodes.map(({ node }) => node.status()) }),
     peers: () => joinedPeers(nodes.flatMap(({ node }) => node.peers().peers).filter(({ id }) => !members.has(id))),
     work: () =>
-      [first, ...nodes.map(({ node }) => node)].map((node) => node.work()).find(({ phase }) => phase !== 'unknown') ??
-      first.work(),
+      [mainNode, ...nodes.map(({ node }) => node)]
+        .map((node) => node.work())
+        .find(({ phase }) => phase !== 'unknown') ?? mainNode.work(),
     metrics: () => joinedMetrics(nodes.map(({ id, node }) => [id, node.metrics()])),
-    startWork: () => ambiguous ?? first.startWork(),
-    stopWork: () => ambiguous ?? first.stopWork(),
+    startWork: () => ambiguityRefusal ?? mainNode.startWork(),
+    stopWork: () => ambiguityRefusal ?? mainNode.stopWork(),
   };
 }
 
 function joinedPeers(views: NodePeers['peers']): NodePeers {
-  const peers = [...Map.groupBy(views, ({ id }) => id)].map(([id, ofPeer]) => ({
+  const peers = [...Map.groupBy(views, ({ id }) => id)].map(([id, peerViews]) => ({
     id,
-    connected: ofPeer.some(({ connected }) => connected),
-    relayed: ofPeer.some(({ relayed }) => relayed),
+    connected: peerViews.some(({ connected }) => connected),
+    relayed: peerViews.some(({ relayed }) => relayed),
   }));
   return { peers };
 }
 
-const isOfProcess = (family: string): boolean => /^(?:process|nodejs)_/u.test(family);
+const isProcessMetric = (family: string): boolean => /^(?:process|nodejs)_/u.test(family);
 
-/** One text of Prometheus. Each sample gets the label `member`, except those of the process, which appear once. */
+/**
+ * Joins the members' Prometheus texts. Each sample gets the label `member`, except for the metrics of the process,
+ * which appear once.
+ */
 function joinedMetrics(texts: readonly (readonly [member: string, text: string])[]): string {
   const families = new Map<string, Set<string>>();
   for (const [position, [member, text]] of texts.entries()) {
     let family = '';
-    for (const line of text.split('\n').filter((one) => one !== '')) {
+    for (const line of text.split('\n').filter((candidate) => candidate !== '')) {
       const isComment = line.startsWith('#');
       if (isComment) family = line.split(' ')[2]!;
-      if (isOfProcess(family) && position > 0) continue;
+      if (isProcessMetric(family) && position > 0) continue;
       const lines = families.get(family) ?? new Set();
-      families.set(family, lines.add(isComment || isOfProcess(family) ? line : withMember(line, member)));
+      families.set(family, lines.add(isComment || isProcessMetric(family) ? line : withMember(line, member)));
     }
   }
   return `${[...families.values()].flatMap((lines) => [...lines]).join('\n')}\n`;
 }
 
 const withMember = (sample: string, member: string): string =>
-  sample.replace(/[{ ]/u, (first) => (first === '{' ? `{member="${member}",` : `{member="${member}"} `));
+  sample.replace(/[{ ]/u, (delimiter) => (delimiter === '{' ? `{member="${member}",` : `{member="${member}"} `));
 
 /** The operations that exactly one node has. */
 export function soleOperationsOf(members: Members): ServedOperations | undefined {

@@ -1,4 +1,7 @@
-/** What the transport of a node in an open network is told, and its limits for strangers. */
+/**
+ * The options of a node's transport in an open network, and its limits for *strangers*, the peers that are not in the
+ * roster.
+ */
 import type { OperationDefinitions } from '../../../authoring/actors/role-definition.ts';
 import type { NetworkOpening } from '../../../authoring/protocols/define.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
@@ -16,20 +19,26 @@ export interface OpenOptions extends NetworkOpening {
   /** The node's folder, where the addresses of the roster's nodes are remembered. */
   readonly folder?: string | undefined;
   readonly operations?: PublicOperations | undefined;
-  /** Whether it dials every address that a stranger announces (announced.ts). */
+  /** Whether the node dials every address that a stranger announces (announced.ts). */
   readonly dialsAnywhere?: boolean;
-  /** The roster's nodes that a peer has named, not the owner. Each is dialed like a stranger met in these ranges. */
+  /**
+   * The roster's nodes whose addresses came from a peer, not from the owner. Each is dialed like a stranger that was
+   * seen in these ranges.
+   */
   readonly learned?: ReadonlyMap<NodeId, ReadonlySet<AddressRange>>;
 }
 
 export interface OpenLimits {
-  /** A further stranger takes the place of another. */
+  /** The most connected strangers. A further stranger displaces another stranger. */
   readonly strangersMax: number;
-  /** What all strangers together may cause, in units of `workOf`. Beyond it they wait in turn. */
+  /** The rate of work that all strangers together may cause, in units of `workOf`. Beyond it, they wait in turn. */
   readonly workOfStrangers: TokenRate;
   /** Maximum number of frames that wait for one stranger. */
   readonly strangerQueueFramesMax: number;
-  /** What all strangers together may hold in streams and queues. Beyond it, those that hold most lose their places. */
+  /**
+   * The bytes that all strangers together may hold in streams and queues. Beyond that, the strangers that hold most are
+   * dropped.
+   */
   readonly bufferBytesOfStrangersMax: number;
 }
 

@@ -14,16 +14,16 @@ import { forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
 /** The folder in which a node that has joined again keeps the keys and files of its earlier ids. */
 export const earlierMembershipsName = 'earlier-memberships';
 
-/** The token of a site's control server, unless its configuration names another. */
+/** The file with the token of a site's control server, unless its configuration names another file. */
 export const ownerTokenName = 'owner.token';
 
 /** Holds the folder of the carrier that came with a site's invitation. */
 export const carrierFolderName = 'site-carrier';
 
-/** An empty file beside a vault without which the node must not start (vault-mark.ts). */
+/** An empty file that marks a vault as required: the node must not start without that vault (vault-mark.ts). */
 export const vaultMarkName = 'needs-vault';
 
-/** What any node or peer stores in its folder, as patterns of a .gitignore. Systems add their own. */
+/** The files that any node or peer stores in its folder, as patterns of a .gitignore. Systems add their own files. */
 export const nodeFileNames: readonly string[] = [
   'identity.pem*',
   'records.sqlite*',
@@ -72,11 +72,14 @@ export interface Restored {
 /** Takes a restored blob. The store has checked it against `ref`, so it need not be hashed again. */
 export type PutBlob = (bytes: Uint8Array, ref: BlobRef) => void;
 
-/** The bytes of a blob. Undefined if the node holds none of that name: what looks like a reference is then data. */
+/**
+ * Returns the bytes of a blob, or undefined if the node has no such blob. The apparent reference is then ordinary data.
+ */
 export type ReadBlob = (ref: BlobRef) => Uint8Array | undefined;
 
 /**
- * The blobs that some changes name, by name. They are read at once, because the node may free them while a save waits.
+ * The blobs to which some changes refer, by name. They are read at once, because the node may free them while a save
+ * waits.
  */
 export function blobsNamedBy(changes: readonly RecordChange[], readBlob: ReadBlob): ReadonlyMap<string, Uint8Array> {
   const blobs = new Map<string, Uint8Array>();
@@ -88,7 +91,9 @@ export function blobsNamedBy(changes: readonly RecordChange[], readBlob: ReadBlo
 }
 
 export interface RecordStore {
-  /** Whether the store is known to have taken every save of its node: it is no restored copy and no replacement. */
+  /**
+   * Whether the store is known to hold every save of its node, because it is neither a restored copy nor a replacement.
+   */
   readonly isOriginal?: boolean;
   /** Returns all records; `putBlob` receives the blobs that they name. */
   restore(putBlob: PutBlob): Restored;
@@ -116,8 +121,8 @@ export interface JournalWriter {
 }
 
 /**
- * For a node whose journal would show who talked to whom. An empty one is still made, because the files count the
- * lives.
+ * A folder that writes no journal entries, for a node whose journal would show who talked to whom. An empty journal is
+ * still created, because the journal files count the lives.
  */
 export function withoutJournal(folder: NodeFolder): NodeFolder {
   const { path, secret, records } = folder;

@@ -23,16 +23,16 @@ import {
 import { meansNoEnd, readEarliestTimes } from './dates.ts';
 import { readQuestion } from './questions.ts';
 
-/** A column of a table of data. A column that the model uses leaves nobody out, unless its answers are declared. */
+/** A column of a data table. A column that the model uses excludes nobody, unless its answers are declared. */
 export type DataColumn = TextColumn & { readonly isUsedByModel?: boolean };
 
-/** What holds for all columns of a table. */
+/** The rules that apply to all columns of a table. */
 export interface ScreeningRules {
-  /** The time by which the ends of consents are judged. */
+  /** The time against which the expiry of consents is judged. */
   readonly at?: string | undefined;
   /** A sentence without its full stop, which says how the owner of this table declares a column. */
   readonly advice: string;
-  /** What the warnings count. It is `row` where no column tells whose a row is, and `person` by default. */
+  /** What the warnings count. It is `row` if no column identifies the persons, and `person` by default. */
   readonly unit?: 'person' | 'row';
 }
 
@@ -40,7 +40,7 @@ export interface ScreeningRules {
 export interface ScreenedRows {
   /** The persons whose rows must not be used. */
   readonly unconsenting: ReadonlySet<string>;
-  /** Sentences for the table's owner alone, because they quote cells. */
+  /** Sentences that only the table's owner may see, because they quote cells. */
   readonly warnings: readonly string[];
 }
 
@@ -93,7 +93,7 @@ function applyEnds(
   rules: ScreeningRules,
 ): ScreenedRows {
   const { at, advice, unit } = rules;
-  const named = `The column ${quoted(column.name)}`;
+  const subject = `The column ${quoted(column.name)}`;
   const ends = readEarliestTimes(distinctCellsOf(column));
   const isApplied = match === 'unambiguous' || column.declared !== undefined;
   const answers = readRows(column, (cell): Answer => {
@@ -102,7 +102,7 @@ function applyEnds(
     return readYesOrNo(cell) === 'blank' || meansNoEnd(visibleText(cell)) ? 'blank' : 'unknown';
   });
   const unknown = isApplied ? countUnknown(column, answers, persons) : [];
-  const unread = `${named} has cells that are no dates: ${listUnknown(unknown, unit)}.`;
+  const unread = `${subject} has cells that are no dates: ${listUnknown(unknown, unit)}.`;
   const effect = at === undefined ? 'Wherever the ends of consents are judged, these' : 'These';
   const unreadNotes =
     unknown.length === 0
@@ -113,10 +113,10 @@ function applyEnds(
   if (at === undefined) {
     if (ends.size === 0) return warningOnly(...unreadNotes);
     const first = `the first on ${[...ends.values()].sort()[0]!.slice(0, 10)}`;
-    if (!isApplied) return warningOnly(`${named} may end consents, ${first}, but it is not applied. ${renaming}.`);
+    if (!isApplied) return warningOnly(`${subject} may end consents, ${first}, but it is not applied. ${renaming}.`);
     const unchecked = 'A run reads no clock, so it also trains on those that have lapsed';
     const remedy = 'Write the day of the training as training.consent.date';
-    return warningOnly(`${named} ends consents, ${first}. ${unchecked}. ${remedy}.`, ...unreadNotes);
+    return warningOnly(`${subject} ends consents, ${first}. ${unchecked}. ${remedy}.`, ...unreadNotes);
   }
 
   const lapsed = findPersons(persons, (row) => answers[row] === 'no');
@@ -124,15 +124,15 @@ function applyEnds(
   if (!isApplied) {
     return lapsed.size === 0
       ? warningOnly()
-      : warningOnly(`${named} may mean that ${what}, but it is not applied. ${renaming}.`);
+      : warningOnly(`${subject} may mean that ${what}, but it is not applied. ${renaming}.`);
   }
   const lapsedNotes =
-    lapsed.size === 0 ? [] : [`${named} says that ${what}. ${unit === 'row' ? 'Such' : 'Their'} rows are left out.`];
+    lapsed.size === 0 ? [] : [`${subject} says that ${what}. ${unit === 'row' ? 'Such' : 'Their'} rows are left out.`];
   const unconsenting = findPersons(persons, (row) => answers[row] === 'no' || answers[row] === 'unknown');
   return { unconsenting, warnings: [...lapsedNotes, ...unreadNotes] };
 }
 
-/** `findings` are those of this column. */
+/** Applies the `findings` of one column, and any expiry dates in that column. */
 function screenColumn(
   column: TextColumn,
   findings: readonly Finding[],
@@ -149,7 +149,10 @@ function screenColumn(
 
 const isData = ({ isUsedByModel, declared }: DataColumn): boolean => isUsedByModel === true && declared === undefined;
 
-/** `findings` are those of this column. */
+/**
+ * A note for a column that would exclude persons, but does not because the model uses it. `findings` belong to that
+ * column.
+ */
 function describeData(
   column: DataColumn,
   findings: readonly Finding[],
@@ -158,7 +161,9 @@ function describeData(
 ): string[] {
   if (screenColumn(column, findings, persons, rules).every(({ unconsenting }) => unconsenting.size === 0)) return [];
   const effect = `The model uses the column ${quoted(column.name)}, so it is data and leaves out nobody.`;
-  const unknownNotes = findings.filter(({ unknown }) => unknown.length > 0).map((one) => describeUnknown(one, rules));
+  const unknownNotes = findings
+    .filter(({ unknown }) => unknown.length > 0)
+    .map((finding) => describeUnknown(finding, rules));
   const remedy = "If it says who consents to this training, take it out of the model's columns.";
   return [[effect, ...unknownNotes, remedy].join(' ')];
 }
@@ -176,16 +181,17 @@ function describeOpinions(findings: readonly Finding[], rules: ScreeningRules): 
   if (findings.length === 0) return [];
   const who = describeWho(new Set(findings.flatMap(({ persons }) => [...persons])).size, rules);
   const names = fewOf(findings.map(({ column }) => column.name));
-  const [columns, one] = findings.length === 1 ? ['column', 'it'] : ['columns', 'one of them'];
+  const [columns, pronoun] = findings.length === 1 ? ['column', 'it'] : ['columns', 'one of them'];
   const effect = 'That may be an opinion, so their rows are used';
   return [
-    `The ${columns} ${names} may mean that there is no consent ${who}. ${effect}. Check whether ${one} asks for consent. ${rules.advice}.`,
+    `The ${columns} ${names} may mean that there is no consent ${who}. ${effect}. Check whether ${pronoun} asks for consent. ${rules.advice}.`,
   ];
 }
 
 /**
- * Only a column that clearly asks for consent leaves persons out, since one such as `withdrawn` may be ordinary data.
- * The owner is told of the others. `persons` has the id of each row.
+ * Finds the persons to exclude. Only a column that clearly asks for consent excludes persons, since a column such as
+ * `withdrawn` may be ordinary data. The owner is warned of the doubtful columns. `persons` has the person's id for each
+ * row.
  */
 export function screenRows(
   columns: readonly DataColumn[],
@@ -193,19 +199,19 @@ export function screenRows(
   rules: ScreeningRules,
 ): ScreenedRows {
   const judged = columns.filter((column) => !isData(column));
-  const all = [
+  const allFindings = [
     ...judgeColumns(judged, persons),
     ...columns.filter(isData).flatMap((column) => judgeColumns([column], persons)),
   ];
-  const opinions = all.filter(mayBeOpinion);
-  const others = Map.groupBy(
-    all.filter((finding) => !opinions.includes(finding)),
+  const opinions = allFindings.filter(mayBeOpinion);
+  const findingsByColumn = Map.groupBy(
+    allFindings.filter((finding) => !opinions.includes(finding)),
     ({ column }) => column,
   );
-  const screened = judged.flatMap((column) => screenColumn(column, others.get(column) ?? [], persons, rules));
+  const screened = judged.flatMap((column) => screenColumn(column, findingsByColumn.get(column) ?? [], persons, rules));
   const dataNotes = columns
     .filter(isData)
-    .flatMap((column) => describeData(column, others.get(column) ?? [], persons, rules));
+    .flatMap((column) => describeData(column, findingsByColumn.get(column) ?? [], persons, rules));
   return {
     unconsenting: new Set(screened.flatMap(({ unconsenting }) => [...unconsenting])),
     warnings: [...screened.flatMap(({ warnings }) => warnings), ...dataNotes, ...describeOpinions(opinions, rules)],

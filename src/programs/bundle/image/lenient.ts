@@ -1,6 +1,6 @@
 /**
- * Lets an image run what a script or tsx runs, and Node's loaders alone would refuse. No edit moves a line.
- * bindings/modules/lenient.ts has the part that is done at run time.
+ * Rewrites an image's modules so that it accepts the imports that a bundled script or tsx accepts, and that Node's own
+ * loaders would refuse. No edit moves a line. bindings/modules/lenient.ts has the part that is done at run time.
  */
 import { dirname } from 'node:path';
 import { init } from 'es-module-lexer';
@@ -15,7 +15,7 @@ import { findAbove, isFile, isModuleName, needsCompiler } from './project-files.
 import { resolveAsNode } from './resolve.ts';
 
 interface Module extends Outline {
-  /** Its paths on the real disk, and on the simulated machine. */
+  /** The module's path on the real disk, and its `place` on the simulated machine. */
   readonly path: string;
   readonly place: string;
   readonly code: string;
@@ -41,17 +41,17 @@ class ModuleGraph {
     }
   }
 
-  /** Undefined for JSON, and for a built-in or missing module. */
+  /** The module that an import refers to; undefined for JSON, and for a built-in or missing module. */
   resolve({ path, place }: Module, specifier: string): Module | undefined {
     const key = `${dirname(path)}\0${specifier}`;
     if (!this.#resolved.has(key)) {
-      const found = resolveAsNode(path, specifier, 'import');
-      this.#resolved.set(key, found && this.#contents.locate(found));
+      const resolvedPath = resolveAsNode(path, specifier, 'import');
+      this.#resolved.set(key, resolvedPath && this.#contents.locate(resolvedPath));
     }
     return this.modules.get(this.#aliases[place]?.[specifier] ?? this.#resolved.get(key) ?? '');
   }
 
-  /** The modules that may define an export, after all re-exports. Undefined stands for one that is not known. */
+  /** The modules that may define an export, after following all re-exports. An undefined item is an unknown module. */
   findOrigins(module: Module | undefined, name: string, seen = new Set<string>()): (Module | undefined)[] {
     if (module === undefined) return [module];
     if (isCommonJs(module)) return mayExport(module, name) ? [module] : [];
@@ -59,27 +59,35 @@ class ModuleGraph {
     if (seen.has(key)) return [];
     seen.add(key);
 
-    const named = module.exports.find((one) => one.type !== 'reexport-all' && one.name === name);
-    if (named?.type === 'reexport' && named.importName !== null) {
-      return this.findOrigins(this.resolve(module, named.from), named.importName, seen).length > 0 ? [module] : [];
+    const namedExport = module.exports.find((entry) => entry.type !== 'reexport-all' && entry.name === name);
+    if (namedExport?.type === 'reexport' && namedExport.importName !== null) {
+      return this.findOrigins(this.resolve(module, namedExport.from), namedExport.importName, seen).length > 0
+        ? [module]
+        : [];
     }
-    if (named !== undefined) return [module];
-    const stars = module.exports.filter((one) => one.type === 'reexport-all');
+    if (namedExport !== undefined) return [module];
+    const stars = module.exports.filter((entry) => entry.type === 'reexport-all');
     return stars.flatMap(({ from }) => this.findOrigins(this.resolve(module, from), name, seen));
   }
 
-  /** Notes an import, if it must come from one CommonJS module. With two, V8 would find the name ambiguous. */
+  /**
+   * Records an imported name if exactly one CommonJS module can define it. With two such modules, V8 would find the
+   * name ambiguous.
+   */
   noteImport(module: Module, name: string): void {
-    const [origin, ...others] = this.findOrigins(module, name);
-    if (origin === undefined || others.length > 0 || !isCommonJs(origin) || name === 'default') return;
+    const [origin, ...furtherOrigins] = this.findOrigins(module, name);
+    if (origin === undefined || furtherOrigins.length > 0 || !isCommonJs(origin) || name === 'default') return;
     this.importedNames.set(origin.place, (this.importedNames.get(origin.place) ?? new Set<string>()).add(name));
   }
 }
 
-/** TypeScript that has only types compiles to nothing. */
+/** Whether a module is CommonJS. Empty code is not, because TypeScript with only types compiles to nothing. */
 const isCommonJs = ({ isModule, code }: Module): boolean => !isModule && code !== '';
 
-/** CommonJS that only assigns members of `exports` spells out all of its names. */
+/**
+ * Whether a CommonJS module may export a name. A module that only assigns members of `exports` spells out all of its
+ * names.
+ */
 function mayExport({ code }: Module, name: string): boolean {
   if (name === 'default' || name === compiledDefaultName) return true;
   return code.includes(name) || /\bexports\b(?!\.)/u.test(code);
@@ -87,7 +95,10 @@ function mayExport({ code }: Module, name: string): boolean {
 
 const takeCompiledDefault = '.then((all) => (all.default?.__esModule ? { ...all, ...all.default } : all))';
 
-/** TypeScript that is written for CommonJS means `exports.default` by the default of a module with `__esModule`. */
+/**
+ * Rewrites default imports for TypeScript that targets CommonJS. There, the default of a module with `__esModule` is
+ * `exports.default`.
+ */
 function rewriteDefaultImports(graph: ModuleGraph, module: Module): string {
   let { code } = module;
   for (const { type, specifier = '', importStart, importEnd } of module.imports.toReversed()) {
@@ -110,10 +121,10 @@ function rewriteDefaultImports(graph: ModuleGraph, module: Module): string {
 const clausePattern = /^((?:import|export) (?:[\w$]+, )?\{)([^{}]*)(?=\}(?: from ["'](.*?)["'])?)/gmu;
 const entryPattern = /("[^"]*"|[^\s,]+)(?: as ([^\s,]+))?,?/gu;
 
-/** Removes re-exports of types. A compiler that sees one file at a time takes them for values. */
+/** Removes re-exports of types, which a compiler that sees one file at a time mistakes for values. */
 function removeTypeExports(graph: ModuleGraph, module: Module, code: string): string {
   const types = module.exports
-    .filter((one) => one.type === 'reexport')
+    .filter((entry) => entry.type === 'reexport')
     .filter(({ name }) => graph.findOrigins(module, name).length === 0);
   if (types.length === 0) return code;
 
@@ -139,7 +150,10 @@ async function findFreeNames(code: string, names: readonly string[]): Promise<st
   return used.filter((name) => marked.code.includes(define[name]!));
 }
 
-/** A statement that gives an ES module the variables of CommonJS that it uses. An import may stand at its end. */
+/**
+ * An import statement that gives an ES module the variables of CommonJS that it uses. Imports are hoisted, so it can be
+ * appended.
+ */
 async function importCommonJsNames({ path, place, code }: Module, isMain: boolean): Promise<string> {
   // A package may try `require` to learn its own format.
   if (!/\brequire\s*[(.]|__dirname|__filename/u.test(code) || (isOfPackage(path) && /\btry\b/u.test(code))) return '';
@@ -156,7 +170,7 @@ async function importCommonJsNames({ path, place, code }: Module, isMain: boolea
   return `\n;import { ${names.join(', ')} } from "data:text/javascript,${encodeURIComponent(source)}";`;
 }
 
-/** The exports that the bundler lists at the end of CommonJS, with those of `export *`. */
+/** The exports that the bundler lists at the end of a CommonJS module, including the names from `export *`. */
 function listCompiledExports(graph: ModuleGraph, module: Module | undefined, seen = new Set<Module>()): string[] {
   if (module === undefined || seen.has(module)) return [];
   seen.add(module);
@@ -166,13 +180,13 @@ function listCompiledExports(graph: ModuleGraph, module: Module | undefined, see
   );
 }
 
-/** With its attribute, JSON has only a default export. */
+/** Matches a named import of JSON with its attribute. With that attribute, JSON has only a default export. */
 const namedJsonPattern = /(\} from "[^"\n]*") with \{ type: "json" \}(?=;$)/gmu;
 
 async function adaptModule(graph: ModuleGraph, module: Module, isMain: boolean): Promise<string> {
   for (const request of module.imports) {
     const { specifier = '' } = request;
-    // Most imports are those among the ES modules of one package, which need no help.
+    // Most imports are between the ES modules of one package, and need no rewriting.
     if (isOfPackage(module.path) && /^\..*\.m?js$/u.test(specifier)) continue;
     const target = graph.resolve(module, specifier);
     if (target === undefined) continue;

@@ -11,13 +11,18 @@ import type { FoundFile } from '../../../../scenario/services.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { readGivenTables } from './given-tables.ts';
 
-/** Such as `patient`, `visit_id`, and the row numbers that pandas leaves behind. */
+/**
+ * Whether a column is named like an id, such as `patient`, `visit_id`, or the row numbers that pandas leaves behind.
+ */
 function namesIds(column: string): boolean {
   if (/^(?:unnamed: ?\d+|index|level_\d+)$/iu.test(column)) return true;
   return isNamedForPersons(column) || /^(?:id|uuid|guid)$/u.test(wordsOf(column).at(-1) ?? '');
 }
 
-/** The training files of a site's folder, packed as a data set. Of two formats, a draft takes that of most rows. */
+/**
+ * The training files of a site's folder, packed as a data set. If it has two formats, the format with more rows is
+ * used.
+ */
 export async function packSiteFolder(path: string): Promise<FoundFile & { readonly format: 'csv' | 'parquet' }> {
   const given = await readGivenTables(path, {});
   const { files, notes } = assignFileRoles(given.entries);
@@ -25,9 +30,9 @@ export async function packSiteFolder(path: string): Promise<FoundFile & { readon
   if (unread !== undefined) throw new CommandRefused(`${unread.name} ${unread.problem}`);
 
   const isParquet = given.format === 'parquet';
-  const taken = files.filter(({ isTest, bytes }) => !isTest && isTypedTable(bytes) === isParquet);
+  const trainingFiles = files.filter(({ isTest, bytes }) => !isTest && isTypedTable(bytes) === isParquet);
   return {
-    bytes: packFolder(taken.map(({ name, bytes }) => ({ name, bytes }))),
+    bytes: packFolder(trainingFiles.map(({ name, bytes }) => ({ name, bytes }))),
     notes: [...given.notes, ...notes],
     format: isParquet ? 'parquet' : 'csv',
   };
@@ -39,8 +44,8 @@ interface Loaded {
 }
 
 /**
- * Loads a table without its ids and questions of consent, and with its gaps filled if it has any. Options that the user
- * gave stay.
+ * Loads a table without its columns of ids and of consent, and with any gaps filled. Options that the user gave are
+ * kept.
  */
 export async function loadDraft<Read extends Loaded>(
   given: ReadingWords,
@@ -51,11 +56,11 @@ export async function loadDraft<Read extends Loaded>(
   const whole = await load(filling);
 
   const features = whole.reading!.features.map(({ column }) => column);
-  const asked = new Set([...(given.categories ?? []), ...(given.verbatim ?? [])]);
-  const named = features.filter((column) => namesIds(column) && !asked.has(column));
-  const ids = named.length < features.length ? named : [];
-  // All sites see the draft, which would list the answers as categories.
-  const questions = whole.reading!.askingConsent?.filter((column) => !asked.has(column)) ?? [];
+  const requestedColumns = new Set([...(given.categories ?? []), ...(given.verbatim ?? [])]);
+  const idLikeColumns = features.filter((column) => namesIds(column) && !requestedColumns.has(column));
+  const ids = idLikeColumns.length < features.length ? idLikeColumns : [];
+  // Columns of consent are left out, because all sites see the draft, which would list their answers as categories.
+  const questions = whole.reading!.askingConsent?.filter((column) => !requestedColumns.has(column)) ?? [];
   const ignore = [...(given.ignore ?? []), ...ids, ...questions];
   const filled = ids.length + questions.length === 0 ? whole : await load({ ...filling, ignore });
 

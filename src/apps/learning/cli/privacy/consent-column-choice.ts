@@ -1,4 +1,7 @@
-/** Chooses the columns of a table of consents: those that flags name, and those that leave no doubt by themselves. */
+/**
+ * Chooses the columns that are applied in a table of consents: the columns that flags name, and the columns whose
+ * meaning is unambiguous.
+ */
 import { DatasetRefused } from '../../../../ml/data/dataset.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
 import { readYesOrNo } from '../../../../ml/data/persons/answers.ts';
@@ -39,7 +42,7 @@ export interface ConsentColumns extends DeclarationFlags {
 
 /** The columns that decide who gets a manifest, and for which time. */
 export interface ChosenColumns {
-  /** Each of them leaves its persons out. */
+  /** The findings that are applied. Each excludes its `persons`. */
   readonly applied: readonly Finding[];
   readonly starts: TextColumn | undefined;
   readonly ends: TextColumn | undefined;
@@ -50,7 +53,7 @@ export interface ChosenColumns {
 const flagOf = { answers: '--consent-column', withdrawals: '--withdrawal-column' } as const;
 const eitherFlag = '--consent-column if a yes means consent, with --withdrawal-column if a yes means the opposite';
 
-/** The remedy names the flag under which the column keeps its sense. */
+/** Describes a doubtful column. The remedy names the flag that matches the column's polarity. */
 function describeDoubt({ column, polarity, unknown }: Finding): string {
   const what = polarity === 'withdrawals' ? 'who has withdrawn or refused' : 'who does not consent';
   // Under --withdrawal-column, any other text is the reason for a withdrawal.
@@ -66,36 +69,36 @@ function refuseInversion(file: string, column: TextColumn | undefined, polarity:
   if (column === undefined || column.declared !== undefined) return;
   if (distinctCellsOf(column).every((text) => readYesOrNo(text) === 'unknown')) return;
   const meaning = meaningOf(column);
-  const named = `a yes in the column ${quoted(column.name)}`;
+  const subject = `a yes in the column ${quoted(column.name)}`;
   if (polarity === 'answers' && meaning?.holds === 'withdrawals' && meaning.match !== 'otherUse') {
-    throw new DatasetRefused(file, `${named} is no consent: name it with --withdrawal-column`);
+    throw new DatasetRefused(file, `${subject} is no consent: name it with --withdrawal-column`);
   }
   if (polarity === 'withdrawals' && meaning?.holds === 'answers' && meaning.match === 'unambiguous') {
-    throw new DatasetRefused(file, `${named} is a consent: name it with --consent-column`);
+    throw new DatasetRefused(file, `${subject} is a consent: name it with --consent-column`);
   }
 }
 
 function isApplied({ column, weight }: Finding, flags: ConsentColumns): boolean {
-  // With the flag, the user has said which of several questions is the one for these manifests.
+  // With `--consent-column`, the user has said which of several questions applies to these manifests.
   const isReplaced = flags.consentColumn !== undefined && column.declared === undefined && asksConsent(column);
   return weight === 'certain' && !isReplaced;
 }
 
-/** Tells of the answers that leave persons out because they cannot be read. Throws `DatasetRefused`. */
+/** Warnings on the answers that exclude persons because they cannot be read. Throws `DatasetRefused`. */
 function describeUnknown(file: string, { column, polarity, answers, unknown }: Finding): string[] {
-  const named = `the column ${quoted(column.name)}`;
+  const subject = `the column ${quoted(column.name)}`;
   if (polarity === 'answers' && hasUnclearCodes(column, unknown)) {
-    throw new DatasetRefused(file, `${named} has the codes 1 and 2, and either could be the yes. ${adviceOnFlags}`);
+    throw new DatasetRefused(file, `${subject} has the codes 1 and 2, and either could be the yes. ${adviceOnFlags}`);
   }
   if (unknown.length > 0) {
-    const effect = `Orrery cannot read these answers in ${named}, so their persons are left out`;
+    const effect = `Orrery cannot read these answers in ${subject}, so their persons are left out`;
     return [`${effect}: ${listUnknown(unknown)}. ${adviceOnFlags}`];
   }
   const needsYes = polarity === 'answers' && answers.includes('blank') && !answers.includes('yes');
-  return needsYes ? [`nobody has a yes in ${named}. ${adviceOnFlags}`] : [];
+  return needsYes ? [`nobody has a yes in ${subject}. ${adviceOnFlags}`] : [];
 }
 
-/** Whether a column that is not applied probably has a no to these manifests. */
+/** Whether a column that is not applied probably contains a refusal that concerns these manifests. */
 function isLikelyNo({ column, weight }: Finding, hasAnswers: boolean, { purpose = '' }: ConsentColumns): boolean {
   if (hasAnswers && asksConsent(column)) return false;
   if (meaningOf(column)?.match !== 'otherUse') return weight !== 'possible';
@@ -103,7 +106,7 @@ function isLikelyNo({ column, weight }: Finding, hasAnswers: boolean, { purpose 
   return wordsOf(purpose).some((word) => wordsOf(column.name).includes(word));
 }
 
-/** Warns of plain answers under names that do not tell what a yes means. */
+/** Warns of columns with yes and no whose names do not say what a yes means. */
 function describeUnexplained(columns: readonly TextColumn[]): string[] {
   const unnamed = columns.filter((column) => (meaningOf(column)?.holds ?? 'decisions') === 'decisions');
   const names = unnamed.filter(mayHoldRefusals).map(({ name }) => name);
@@ -111,7 +114,10 @@ function describeUnexplained(columns: readonly TextColumn[]): string[] {
   return names.length === 0 ? [] : [`${fewOf(names)} may say who does not consent, and is not used: ${remedy}`];
 }
 
-/** The column that ends the consents without a flag, and warnings of the others. `cellsOf` gives the cells that count. */
+/**
+ * Chooses the column that ends the consents if no flag names it, and warns of other such columns. `cellsOf` gives the
+ * cells that count.
+ */
 function chooseEnds(
   file: string,
   columns: readonly TextColumn[],
@@ -128,8 +134,8 @@ function chooseEnds(
   const unambiguous = dated.filter(({ match, hasEnds }) => match === 'unambiguous' && hasEnds);
   const ends = unambiguous.length === 1 ? unambiguous[0]!.column : undefined;
 
-  const others = dated.filter(({ column }) => column !== ends);
-  const doubts = others.map(({ column, match, hasEnds, times }) => {
+  const unusedColumns = dated.filter(({ column }) => column !== ends);
+  const doubts = unusedColumns.map(({ column, match, hasEnds, times }) => {
     const remedy = 'name it with --until-column, or else with --ignore-column';
     const doubt = `the column ${quoted(column.name)} may say when a consent ends, and is not used: ${remedy}`;
     const endsEarlier = times.some((time) => until === undefined || time < expandDay(until));
@@ -146,7 +152,7 @@ function describeUnusedStarts(columns: readonly TextColumn[]): string[] {
   return names.length === 0 ? [] : [`${fewOf(names)} may say when a consent begins, and is not used: ${remedy}`];
 }
 
-/** The column `label` is what a model predicts, and so it is data. */
+/** The column `label` is what a model predicts, and so holds data, not consents. */
 const isLabel = ({ name }: TextColumn): boolean => name.trim().toLowerCase() === 'label';
 
 /** The columns that the flags do not ignore, each with the answers that they declare. Throws `DatasetRefused`. */
@@ -160,8 +166,8 @@ function declareColumns(file: string, columns: readonly TextColumn[], flags: Con
 }
 
 /**
- * Decides which columns act. `all` are all columns but that of the subjects, and `subjects` has the id of each row.
- * Throws `DatasetRefused`.
+ * Decides which columns are applied. `all` has every column except the subjects' column, and `subjects` has the id of
+ * each row. Throws `DatasetRefused`.
  */
 export function chooseColumns(
   file: string,
@@ -172,19 +178,22 @@ export function chooseColumns(
   const names = all.map(({ name }) => name);
   const columns = declareColumns(file, all, flags);
   const flagged = new Set<TextColumn>();
-  const take = (name: string | undefined): TextColumn | undefined => {
+  const takeFlaggedColumn = (name: string | undefined): TextColumn | undefined => {
     if (name === undefined) return undefined;
     const written = all[columnNamed(file, names, name)];
     if (written === undefined) throw new DatasetRefused(file, `there is no column ${quoted(name)}`);
-    const column = columns.find((one) => one.name === written.name) ?? written;
+    const column = columns.find((candidate) => candidate.name === written.name) ?? written;
     flagged.add(column);
     return column;
   };
-  const named = { answers: take(flags.consentColumn), withdrawals: take(flags.withdrawalColumn) };
-  const starts = take(flags.fromColumn);
-  const namedEnds = take(flags.untilColumn);
-  const ofFlags = (['answers', 'withdrawals'] as const).flatMap((polarity) => {
-    const column = named[polarity];
+  const flaggedByPolarity = {
+    answers: takeFlaggedColumn(flags.consentColumn),
+    withdrawals: takeFlaggedColumn(flags.withdrawalColumn),
+  };
+  const starts = takeFlaggedColumn(flags.fromColumn);
+  const namedEnds = takeFlaggedColumn(flags.untilColumn);
+  const appliedByFlag = (['answers', 'withdrawals'] as const).flatMap((polarity) => {
+    const column = flaggedByPolarity[polarity];
     refuseInversion(file, column, polarity);
     return column === undefined ? [] : applyColumn(column, polarity, subjects);
   });
@@ -194,34 +203,36 @@ export function chooseColumns(
   );
   const findings = judgeColumns(unflagged, subjects);
   const appliedWithoutFlag = findings.filter((finding) => isApplied(finding, flags));
-  const applied = [...ofFlags, ...appliedWithoutFlag];
+  const applied = [...appliedByFlag, ...appliedWithoutFlag];
   const leftOut = new Set(applied.flatMap(({ persons }) => [...persons]));
   const hasAnswers = applied.some(({ polarity }) => polarity === 'answers');
 
   // A doubt about persons who get no manifest anyway cannot make the result wrong.
   const concernsManifest = ({ persons }: Finding): boolean => [...persons].some((person) => !leftOut.has(person));
   const unapplied = findings.filter((finding) => !applied.includes(finding));
-  const likely = unapplied.find((one) => concernsManifest(one) && isLikelyNo(one, hasAnswers, flags));
-  if (likely !== undefined) throw new DatasetRefused(file, describeDoubt(likely));
+  const likelyRefusal = unapplied.find(
+    (finding) => concernsManifest(finding) && isLikelyNo(finding, hasAnswers, flags),
+  );
+  if (likelyRefusal !== undefined) throw new DatasetRefused(file, describeDoubt(likelyRefusal));
 
   const listConsentingCells = ({ cells }: TextColumn): TextColumn['cells'] =>
     cells.filter((_, row) => !leftOut.has(subjects[row]!));
-  const found = chooseEnds(file, namedEnds === undefined ? unflagged : [], listConsentingCells, flags);
+  const chosenEnds = chooseEnds(file, namedEnds === undefined ? unflagged : [], listConsentingCells, flags);
   const unjudged = unflagged.filter((column) => findings.every((finding) => finding.column !== column));
   const doubts = [
     ...applied.flatMap((finding) => describeUnknown(file, finding)),
     ...unapplied.filter((finding) => concernsManifest(finding) || finding.unknown.length > 0).map(describeDoubt),
     ...(hasAnswers ? [] : describeUnexplained(unjudged)),
     ...(starts === undefined ? describeUnusedStarts(unflagged) : []),
-    ...found.doubts,
+    ...chosenEnds.doubts,
   ];
 
   const describeUse = ({ name }: TextColumn, flag: string): string =>
     `${file}: the column ${quoted(name)} counts as ${flag}, unless --ignore-column names it.`;
   const notes = [
     ...appliedWithoutFlag.map(({ column, polarity }) => describeUse(column, flagOf[polarity!])),
-    ...(found.ends === undefined ? [] : [describeUse(found.ends, '--until-column')]),
+    ...(chosenEnds.ends === undefined ? [] : [describeUse(chosenEnds.ends, '--until-column')]),
     ...doubts.map((doubt) => `warning: ${file}: ${doubt}.`),
   ];
-  return { applied, starts, ends: namedEnds ?? found.ends, notes };
+  return { applied, starts, ends: namedEnds ?? chosenEnds.ends, notes };
 }
