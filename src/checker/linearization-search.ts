@@ -96,8 +96,9 @@ export function searchOrder<State, Operation, Result>(
     const ready = readyAfter(move.index, frame.ready, followers, unplacedPredecessors);
     const memoKey = `${ready.join(',')}|${move.key}`;
     if (seen.has(memoKey)) {
-      for (const follower of followers[move.index]!)
+      for (const follower of followers[move.index]!) {
         unplacedPredecessors[follower] = unplacedPredecessors[follower]! + 1;
+      }
       continue;
     }
     seen.add(memoKey);

@@ -22,8 +22,9 @@ for (let [exponent, power] = [0, 1]; exponent < 255; exponent += 1) {
  */
 function productsOf(points: readonly number[], point: number, at: number): Uint8Array {
   let logarithm = 0;
-  for (const other of points)
+  for (const other of points) {
     if (other !== point) logarithm += 255 + logarithms[at ^ other]! - logarithms[point ^ other]!;
+  }
   const products = new Uint8Array(256);
   for (let byte = 1; byte < 256; byte += 1) products[byte] = powers[(logarithm + logarithms[byte]!) % 255]!;
   return products;

@@ -329,8 +329,9 @@ export function tolerateStrayViolations(step: () => void): void {
  */
 export function warnOfConstantViolation(owner: string, handlers: readonly unknown[]): void {
   const [strayViolation] = strayViolations?.keys() ?? [];
-  if (strayViolation === undefined || !handlers.some((handler) => /\.(?:every|forEach)\(/u.test(String(handler))))
+  if (strayViolation === undefined || !handlers.some((handler) => /\.(?:every|forEach)\(/u.test(String(handler)))) {
     return;
+  }
   warnOnce(
     `violated(${describeValue(strayViolation.because)}) was called outside of a handler, and every(…) or forEach(…) in ` +
       `${owner} would lose it unnoticed: call violated(…) where you return it`,

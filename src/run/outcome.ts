@@ -190,8 +190,9 @@ export class OutcomeWatch {
     if (!honest || !this.#kinds.has(kind)) return;
     const { files } = data;
     if (kind === this.#wroteKind && Array.isArray(files)) this.#files = files;
-    if (kind === this.#artifact?.kind)
+    if (kind === this.#artifact?.kind) {
       this.#artifactCountByNode.set(node, (this.#artifactCountByNode.get(node) ?? 0) + 1);
+    }
     for (const measure of this.#measures.get(kind) ?? []) {
       for (const [named, value] of namedValuesIn(measure, data)) this.#latestValues[named.name] = value;
       const { name, field, summary } = measure;

@@ -181,8 +181,9 @@ export class AbstractState {
     for (let other = 0; other < this.#idHashes.length; other += 1) {
       const otherReading = this.at(covering, other);
       if (otherReading.number < needed) code += 0x10;
-      if (commonLengthOf(ownReading, otherReading) < Math.min(needed, ownReading.number, otherReading.number))
+      if (commonLengthOf(ownReading, otherReading) < Math.min(needed, ownReading.number, otherReading.number)) {
         code += 0x100;
+      }
     }
     return code;
   }

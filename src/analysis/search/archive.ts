@@ -262,8 +262,9 @@ export class Archive {
     const sample: Situation[] = [];
     let energyToNextSample = spacing * this.#random.uniform();
     for (const situation of members) {
-      for (energyToNextSample -= this.#energyOf(situation); energyToNextSample < 0; energyToNextSample += spacing)
+      for (energyToNextSample -= this.#energyOf(situation); energyToNextSample < 0; energyToNextSample += spacing) {
         sample.push(situation);
+      }
     }
     return sample;
   }

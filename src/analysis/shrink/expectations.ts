@@ -39,8 +39,9 @@ async function failingLines({ scenario, registry, shape, trials }: Smallest): Pr
   const statedLines = scenario.expect.filter((_, place) => expectations[place]!.property.name === shape.property);
   const registered = vocabularyOf(registry, Object.keys(scenario.nodes)).properties.get(shape.property);
   const isInvariant = registered?.standing === 'invariant' && registered.property.kind === 'always';
-  if (!isInvariant || shape.class === 'vacuous' || statedLines.some(({ kind }) => kind === 'breaks'))
+  if (!isInvariant || shape.class === 'vacuous' || statedLines.some(({ kind }) => kind === 'breaks')) {
     return statedLines;
+  }
   const expect = [{ kind: 'always', phrase: shape.property } as const];
   const calmFindings = await trials.findingsOf(calmed({ ...scenario, expect }));
   // If the property fails without faults too, the faulty step may be the only step that exercises it.

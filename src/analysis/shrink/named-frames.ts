@@ -35,8 +35,9 @@ export async function nameStruckFrames(smallest: Smallest, faultsBefore: number)
       scenarioWithoutSource === undefined ||
       (await smallest.offer(scenarioWithoutSource)) ||
       isCertain(smallest.fault(source))
-    )
+    ) {
       continue;
+    }
     const faultsMax = source === '' ? faultsBefore || framesOfNetworkMax : smallest.scenario.faults.length;
     if (scenarioWithoutSource.faults.length >= faultsMax) continue;
     const frames = namedFrames((await smallest.observed()).notes.struckFrames, source, scenarioWithoutSource.faults);

@@ -138,8 +138,9 @@ function checkForgery(given: unknown, dimensions: number, subject: string): Sent
   }
   const { update, rowsFactor, ...unknownFields } = given as Partial<ForgeryWithRows>;
   const [unknownField] = Object.keys(unknownFields);
-  if (unknownField !== undefined)
+  if (unknownField !== undefined) {
     throw new UserMistake(`${subject} the field ${unknownField}: expected { update, rowsFactor }`);
+  }
   if (typeof rowsFactor !== 'number' || !(rowsFactor >= 0 && rowsFactor <= rowsFactorMax)) {
     const expected = `expected a number from 0 to ${rowsFactorMax}, by which the attacker's rows are multiplied`;
     throw new UserMistake(`${subject} ${describeValue(rowsFactor)} as rowsFactor: ${expected}`);

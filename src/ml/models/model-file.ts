@@ -101,8 +101,9 @@ export function parametersOfFile(model: Model, file: Uint8Array, firstWeights?: 
       throw new SafetensorsRefused(`tensor "${name}" has the shape ${shapes}`);
     }
     const nonFiniteIndex = tensor.values.findIndex((value) => !Number.isFinite(value));
-    if (nonFiniteIndex >= 0)
+    if (nonFiniteIndex >= 0) {
       throw new SafetensorsRefused(`value ${nonFiniteIndex} of tensor "${name}" is ${tensor.values[nonFiniteIndex]}`);
+    }
     parameters.set(tensor.values, offset);
   }
   return parameters;

@@ -207,9 +207,9 @@ export class ProgramPool {
 
   #keepOrRetire(child: ProgramProcess): void {
     const isWanted = child.isUsable && !this.#dismissed.has(child);
-    if (isWanted && this.#idleProcesses().length < this.#options.processes + idleSitesMax)
+    if (isWanted && this.#idleProcesses().length < this.#options.processes + idleSitesMax) {
       this.#idleProcesses().push(child);
-    else retire(child);
+    } else retire(child);
   }
 
   #idleProcesses(): ProgramProcess[] {

@@ -28,8 +28,9 @@ function filesAt(root: string, written: string): Iterable<string> | string {
   const path = resolve(root, written);
   const relativePath = relative(root, path);
   if (relativePath === '') return 'is the whole project: name its files or folders';
-  if (isAbsolute(relativePath) || relativePath.split(sep)[0] === '..')
+  if (isAbsolute(relativePath) || relativePath.split(sep)[0] === '..') {
     return `is outside of the project ${root}: copy it there`;
+  }
   const status = statSync(path, { throwIfNoEntry: false });
   if (status?.isDirectory() === true) return filesBelow(path);
   return status?.isFile() === true ? [path] : `does not exist: paths begin at the project's folder, ${root}`;

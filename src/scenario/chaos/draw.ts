@@ -368,8 +368,9 @@ class Drawing {
       !affectedRoles.every((affected) =>
         this.#occupancyByRole.get(affected.role)!.hasRoom(affected.names, kind.name, span),
       )
-    )
+    ) {
       return undefined;
+    }
     for (const affected of affectedRoles) {
       this.#occupancyByRole.get(affected.role)!.take(affected.names, kind.name, span);
       if (dies) this.#deadCountByRole.set(affected.role, deadWith(affected));
@@ -518,8 +519,9 @@ export class Occupancy {
 
   hasRoom(names: readonly string[], kind: string, span: Span): boolean {
     const overlapping = this.#reservations.filter(({ fromUs, toUs }) => fromUs < span.toUs && span.fromUs < toUs);
-    if (overlapping.some((other) => other.kind === kind && other.names.some((name) => names.includes(name))))
+    if (overlapping.some((other) => other.kind === kind && other.names.some((name) => names.includes(name)))) {
       return false;
+    }
     // The number of struck nodes is highest at a moment at which some strike begins.
     const moments = [span.fromUs, ...overlapping.map(({ fromUs }) => fromUs).filter((fromUs) => fromUs > span.fromUs)];
     const struckCountMax = Math.max(

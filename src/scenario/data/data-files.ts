@@ -229,8 +229,9 @@ async function readDataFile(
     origins.set(read.bytes, resolve(folder, shownName(name)));
     const mayHide = isOwn && dataFolders.includes(folder) && resolve(folder) !== resolve(beside);
     const hiddenFile = mayHide ? await readUnder(beside, name) : undefined;
-    if (hiddenFile === undefined || typeof hiddenFile === 'string' || equalBytes(hiddenFile.bytes, read.bytes))
+    if (hiddenFile === undefined || typeof hiddenFile === 'string' || equalBytes(hiddenFile.bytes, read.bytes)) {
       return read;
+    }
     const note = `${shownName(name)} is read from ${folder}. To use the one next to the scenario, set "dataFolder: .".`;
     return { ...read, notes: [note, ...read.notes] };
   }

@@ -157,8 +157,9 @@ export function chooseAttack(
   registry: Systems,
 ): ChosenAttack {
   const seedRung = rungs[seed - 1];
-  if (seedRung !== undefined)
+  if (seedRung !== undefined) {
     return { ...seedRung, fromRound: seedRung.isLate === true ? Math.floor(rounds / 2) + 1 : 1 };
+  }
 
   const { as, options } = drawItem(key, 'rung', rungs);
   const isLate = rounds > 1 && drawShare(key, 'late') < lateShare;

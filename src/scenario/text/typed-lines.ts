@@ -92,8 +92,9 @@ function* proposeWholeFileMendings(lines: readonly string[], shown: number): Gen
   const spaced = withSpaces(lines);
   if (spaced !== lines) yield { lines: spaced, sure: false, why: 'tabs are not allowed as indentation', shown };
   const withColonSpaces = lines.map((line) => line.replace(closeColon, '$<key>: '));
-  if (withColonSpaces.some((line, index) => line !== lines[index]))
+  if (withColonSpaces.some((line, index) => line !== lines[index])) {
     yield { lines: withColonSpaces, sure: true, why: whyColon, shown };
+  }
   if (lines.some((line) => line.startsWith('```'))) {
     yield {
       lines: lines.map((line) => (line.startsWith('```') ? '' : line)),

@@ -235,8 +235,9 @@ function tuplesOf(sides: readonly Said[], { steps }: Evidence): Leaf[][] {
     let largestTuple: Leaf[] = [];
     for (const holder of holders) {
       const common = leaves.filter(({ name }) => Object.hasOwn(holder, name));
-      if (common.length > largestTuple.length && common.every(({ name, value }) => holder[name] === value))
+      if (common.length > largestTuple.length && common.every(({ name, value }) => holder[name] === value)) {
         largestTuple = common;
+      }
     }
     return largestTuple.length > 1 && !largestTuple.some(isDistinct) ? [largestTuple] : [];
   });

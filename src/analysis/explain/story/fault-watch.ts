@@ -98,8 +98,9 @@ export class FaultWatch {
     const killer = fate === 'lost' || fate === 'undialed' ? this.#down.get(frame.to) : undefined;
     const blocker = followingFates.has(fate) ? this.#blocking.get(`${frame.from} ${frame.to}`) : undefined;
     const fault = killer ?? blocker ?? (fate === 'lost' ? this.#faultThatBrokeStream(frame) : '');
-    if (fault !== '' || keptBack({ fate }) || fate === 'duplicated')
+    if (fault !== '' || keptBack({ fate }) || fate === 'duplicated') {
       this.#recordDisruption(at, frame, fault)?.fates.add(fate);
+    }
   }
 
   /**

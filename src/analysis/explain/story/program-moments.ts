@@ -285,8 +285,9 @@ export function withProgramMoments(moments: readonly Moment[], sources: ProgramS
 
   const restarts = new Set(moments.filter(({ reason }) => reason === 'effect').map(({ event }) => event));
   const isRestart = (activity: Activity): boolean => activity.words === 'starts' && restarts.has(activity.sequence);
-  for (const activity of activities.filter(isRestart))
+  for (const activity of activities.filter(isRestart)) {
     if (chosen.get(activity) !== 'fact') chosen.set(activity, 'effect');
+  }
 
   const steps = Map.groupBy(
     activities.filter((activity) => chosen.has(activity)),
