@@ -16,13 +16,15 @@ const roleOf = (node: NodeId): string | undefined => parseNodeId(node)?.role;
 export class StruckNodes {
   #struck: readonly StruckNode[] = [];
 
-  /** Counts nodes as struck from now on, unless that would be too many of a role at one time. */
-  take(nodes: readonly NodeId[], { nodes: most, forUs }: AtOnce, now: Micros): boolean {
-    const others = this.#struck.filter(({ untilUs }) => untilUs > now);
-    const together = [...new Set([...nodes, ...others.map(({ node }) => node)])];
+  /**
+   * Counts nodes as struck from now on. Returns false instead if too many nodes of a role would be struck at one time.
+   */
+  take(nodes: readonly NodeId[], { nodes: nodesMax, forUs }: AtOnce, now: Micros): boolean {
+    const stillStruck = this.#struck.filter(({ untilUs }) => untilUs > now);
+    const together = [...new Set([...nodes, ...stillStruck.map(({ node }) => node)])];
     const countOf = (role: string | undefined): number => together.filter((node) => roleOf(node) === role).length;
-    if (nodes.some((node) => countOf(roleOf(node)) > most)) return false;
-    this.#struck = [...others, ...nodes.map((node) => ({ node, untilUs: now + forUs }))];
+    if (nodes.some((node) => countOf(roleOf(node)) > nodesMax)) return false;
+    this.#struck = [...stillStruck, ...nodes.map((node) => ({ node, untilUs: now + forUs }))];
     return true;
   }
 

@@ -17,7 +17,7 @@ import type { VaultCommand, VaultEvent } from './vault.ts';
 export interface Stamp {
   /** The node's wall clock in µs since the run's epoch: skew, drift and jumps show here. */
   readonly at: Micros;
-  /** µs since this incarnation started; drift shows, jumps do not. Timers count this. */
+  /** µs since this incarnation started. It is subject to drift, but not to jumps. Timers use this clock. */
   readonly mono: Micros;
   /** Randomness; read it only through choose, uniform and expand of kernel/draws. */
   readonly dice: Dice;
@@ -59,7 +59,10 @@ export type RosterState = {
   readonly version: number;
   readonly nodes: readonly NodeId[];
   readonly removed: readonly NodeId[];
-  /** In a network with a queue: the members that decline the running work. Set once they have changed during it. */
+  /**
+   * In a network with a queue: the members that decline the running work. It is set once this list has changed during
+   * that work.
+   */
   readonly decliners?: readonly NodeId[];
 };
 
@@ -100,7 +103,7 @@ export type Command =
   | AnswerCommand
   | DeclineCommand;
 
-/** Sends a message; the link gives no answer, and a broken one loses what was in flight. */
+/** Sends a message. There is no acknowledgement, and a link that breaks loses the messages in flight. */
 export interface SendCommand {
   readonly type: 'send';
   readonly to: NodeId;
@@ -125,13 +128,13 @@ export interface CancelCommand {
 }
 
 /**
- * Runs a named task over its inputs; answered by `computed` or `computeFailed`, same task and key. The reason
- * `deviceFailed` (see tasks.ts) says that asking again is worth it.
+ * Runs a named task on its input. It is answered by `computed` or `computeFailed` with the same task and key. The
+ * reason `deviceFailed` (see tasks.ts) means that a retry may succeed.
  */
 export interface ComputeCommand {
   readonly type: 'compute';
   readonly task: string;
-  /** Names this use of the task: round, attempt. Two uses under way may not share a key. */
+  /** Names this use of the task, such as by round and attempt. Two pending uses must not share a key. */
   readonly key: string;
   readonly input: Value;
 }
@@ -170,7 +173,7 @@ export interface AnswerCommand {
   readonly type: 'answer';
   readonly id: string;
   readonly result: Value;
-  /** If it is given, only references to these handles count, and any other is data. */
+  /** If given, only references to these handles are revealed. Any other reference is treated as data. */
   readonly reveals?: readonly string[];
   /** @internal What the HTTP client of a program tells the scenario's caller. */
   readonly report?: ValueMap;

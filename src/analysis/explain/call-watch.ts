@@ -16,15 +16,15 @@ export type CallMoment = { readonly at: Micros; readonly node: NodeId; readonly 
 
 type WatchedCall = CallMoment & {
   readonly isFinal: boolean;
-  /** The step in which its node got it. */
+  /** The step in which the called node received the call. */
   step?: number;
   readonly retries: CallMoment[];
   end?: CallMoment & { readonly isAnswer: boolean };
 };
 
-/** Later calls are not kept. */
+/** The most calls that are recorded. Later calls are not kept. */
 const callsMax = 100_000;
-/** Where no more calls precede a failure, as after shrinking, all of them are shown. */
+/** If at most this many calls precede a failure, as after shrinking, all of them are shown. */
 const fewCalls = 8;
 
 const phaseWords: ReadonlyMap<string, string> = new Map([
@@ -57,7 +57,10 @@ export class CallWatch {
     call.end = { at, node, isAnswer, words: isAnswer ? '' : observationWords(kind, data) };
   }
 
-  /** No step belongs to a time-out. So a fact about a failed call is moved to the step in which its node got it. */
+  /**
+   * Moves each fact about a failed call to the step in which the node received the call, because a time-out has no
+   * step.
+   */
   anchorFailedCalls(finding: Finding, log: StepLog): Finding {
     if (finding.timeline !== undefined) return finding;
 
@@ -70,17 +73,17 @@ export class CallWatch {
     return { ...finding, facts };
   }
 
-  /** The calls that a finding names, and all ordinary calls before it if those are few. */
+  /** The calls that a finding names, and all ordinary calls before the finding if they are few. */
   before({ at: failedAt, facts, timeline }: Finding): CallMoment[] {
-    const named = [...facts, ...(timeline?.calls ?? []).map(({ node, calledAt }) => ({ node, at: calledAt }))];
+    const namedPlaces = [...facts, ...(timeline?.calls ?? []).map(({ node, calledAt }) => ({ node, at: calledAt }))];
     const isNamed = (call: WatchedCall): boolean =>
-      named.some(({ node, at }) => node === call.node && (at === call.at || at === call.end?.at));
-    const earlier = [...this.#calls.values()].filter(({ at }) => at <= failedAt);
-    const areFew = earlier.filter(({ isFinal }) => !isFinal).length <= fewCalls;
-    const shown = areFew
-      ? earlier.filter((call) => !call.isFinal || isNamed(call))
-      : earlier.filter(isNamed).slice(-fewCalls);
-    return shown
+      namedPlaces.some(({ node, at }) => node === call.node && (at === call.at || at === call.end?.at));
+    const earlierCalls = [...this.#calls.values()].filter(({ at }) => at <= failedAt);
+    const areFew = earlierCalls.filter(({ isFinal }) => !isFinal).length <= fewCalls;
+    const shownCalls = areFew
+      ? earlierCalls.filter((call) => !call.isFinal || isNamed(call))
+      : earlierCalls.filter(isNamed).slice(-fewCalls);
+    return shownCalls
       .flatMap((call) => [call, ...call.retries.slice(-fewCalls), ...(call.end?.isAnswer === false ? [call.end] : [])])
       .filter(({ at }) => at <= failedAt)
       .map(({ at, node, words }) => ({ at, node, words }));

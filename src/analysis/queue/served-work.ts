@@ -1,9 +1,9 @@
 /**
  * Turns work from a queue into a plan that this machine can execute, or says why it cannot.
  *
- * Roles are code: only files inside the working folder are imported, and only when their digests are those of the
- * sender's files. The key that results are kept under is computed again here, so a machine whose data differ finds out
- * before it runs anything.
+ * Roles are code: only files inside the working folder are imported, and only if their digests match the sender's
+ * files. The key that results are kept under is computed again here, so a machine whose data differ finds out before it
+ * runs anything.
  */
 import { realpathSync } from 'node:fs';
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
@@ -33,7 +33,7 @@ export type ServedWork =
 
 const refused = (why: string): ServedWork => ({ kind: 'refused', why });
 
-/** The work of a scenario as it is sent. Throws `QueueRefused` for roles that no other machine could find. */
+/** The work of a scenario as it is sent. Throws `QueueRefused` for roles that other machines could not find. */
 export function queuedWork(code: string, scenario: HuntScenario, folder: string): QueuedWork {
   const { name, digest, text, overrides, data } = scenario;
   const file = relative(folder, resolve(folder, scenario.file));
@@ -56,7 +56,7 @@ export function queuedWork(code: string, scenario: HuntScenario, folder: string)
     data,
     // Without roles the path is only a name, and a local path means nothing to other machines.
     file: isInside ? file.split(sep).join('/') : `${name}.yaml`,
-    roleFiles: scenario.roleFiles.map(({ written, digest: ofFile }) => ({ written, digest: ofFile })),
+    roleFiles: scenario.roleFiles.map(({ written, digest: fileDigest }) => ({ written, digest: fileDigest })),
   };
 }
 
@@ -93,8 +93,8 @@ function wrongWithRoles(work: QueuedWork, file: string, folder: string): string 
   const opened = openScenario(work.text, file, work.overrides);
   if (opened.kind === 'refused') return `cannot be read: ${opened.problems.map(problemText)[0] ?? ''}`;
   const roles = nodeAt(opened.root, ['roles']);
-  const named = roles === undefined ? [] : Object.values((plainValue(roles) ?? {}) as Record<string, unknown>);
-  return named
+  const rolePaths = roles === undefined ? [] : Object.values((plainValue(roles) ?? {}) as Record<string, unknown>);
+  return rolePaths
     .map((written) => wrongWithFile('role file', String(written), work, file, folder))
     .find((wrong) => wrong !== undefined);
 }
@@ -106,14 +106,16 @@ function wrongWithFile(
   file: string,
   folder: string,
 ): string | undefined {
-  const digest = roleFiles.find((one) => one.written === written)?.digest;
+  const digest = roleFiles.find((roleFile) => roleFile.written === written)?.digest;
   if (digest === undefined) return `names the ${what} ${written} without its digest`;
-  const here = digestWithin(folder, resolve(dirname(file), written));
-  if (here === undefined) return `needs the ${what} ${written}, which is not inside the working folder here`;
-  return here === digest ? undefined : `needs the ${what} ${written} as its sender has it, and the file here differs`;
+  const localDigest = digestWithin(folder, resolve(dirname(file), written));
+  if (localDigest === undefined) return `needs the ${what} ${written}, which is not inside the working folder here`;
+  return localDigest === digest
+    ? undefined
+    : `needs the ${what} ${written} as its sender has it, and the file here differs`;
 }
 
-/** The digest of a file, links followed, or undefined where it is not inside of the folder. */
+/** The digest of a file after following links; undefined if the file is not inside the folder. */
 function digestWithin(folder: string, path: string): string | undefined {
   try {
     const real = realpathSync(path);

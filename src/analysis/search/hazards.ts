@@ -48,7 +48,7 @@ export interface Hazard {
     | 'minority'
     | 'dispute'
     | 'diverged';
-  /** The values that distinguish this hazard from others of its kind. */
+  /** The values that distinguish this hazard from other hazards of its kind. */
   readonly traits: readonly Trait[];
   /** Further values that distinguish the variants of this hazard. */
   readonly details?: readonly Trait[];
@@ -104,7 +104,7 @@ function addLosses(change: Change, hazards: Hazard[]): void {
   }
   if (losses.length === 0) return;
   const details = losses.map(({ field }) => field.hash);
-  // Most of what a restart loses was never saved or promised, so all such losses count as one hazard.
+  // Most data that a restart loses were never saved or promised, so all such losses count as one hazard.
   if (change.isRestart) hazards.push({ kind: 'restart', traits: [], details });
   for (const { field, holders, isCommitted, entryChange } of losses) {
     if (change.isRestart && !isCommitted) continue;
@@ -134,17 +134,17 @@ function lossOf({ role, row, before: readings }: Change, field: Field): Loss | u
     const holders = role.rows.filter((other) => holds(role.at(field, other), fallen));
     return { field, holders, isCommitted: false, entryChange: hashOfEntryChange(before, after) };
   }
-  const kept = commonLengthOf(before, after);
-  if (kept >= before.number) return undefined;
+  const keptLength = commonLengthOf(before, after);
+  if (keptLength >= before.number) return undefined;
   const committedAt = (other: number): number =>
     other === row
       ? Math.min(role.commitIndexes.committedOf(field, readings), before.number)
       : Math.min(role.committedOf(field, other), commonLengthOf(before, role.at(field, other)));
   const committed = Math.max(...role.rows.map(committedAt));
-  const isCommitted = committed > kept && !areAlike(before, after, kept, committed);
+  const isCommitted = committed > keptLength && !areAlike(before, after, keptLength, committed);
   return {
     field,
-    holders: holdersOf(role, field, before, isCommitted ? committed : kept + 1),
+    holders: holdersOf(role, field, before, isCommitted ? committed : keptLength + 1),
     isCommitted,
     entryChange: 0,
   };
@@ -153,26 +153,26 @@ function lossOf({ role, row, before: readings }: Change, field: Field): Loss | u
 /** `setback`: a node acts in an earlier epoch than it once had. */
 function addSetbacks({ role, row }: Change, hazards: Hazard[]): void {
   for (const field of role.fields.all) {
-    const own = role.at(field, row);
-    if (own.kind !== 'counter' || !isBehind(own) || !isEpoch(role, field)) continue;
+    const ownReading = role.at(field, row);
+    if (ownReading.kind !== 'counter' || !isBehind(ownReading) || !isEpoch(role, field)) continue;
     const phase = role.phaseOf(row);
-    const alike = role.rows.filter((other) => isBehind(role.at(field, other)) && role.phaseOf(other) === phase);
-    hazards.push({ kind: 'setback', traits: [field.hash, alike.length] });
+    const equallyBehind = role.rows.filter((other) => isBehind(role.at(field, other)) && role.phaseOf(other) === phase);
+    hazards.push({ kind: 'setback', traits: [field.hash, equallyBehind.length] });
   }
 }
 
 /** `unsaved`: a step has begun a save, and has sent a message without waiting for the save. */
 function addUnsaved({ role, row, fields, step }: Change, hazards: Hazard[]): void {
   const details = fields.filter(isMonotonic).flatMap((field) => {
-    const own = role.at(field, row);
-    return [field.hash, holdersOf(role, field, own, own.number).length];
+    const ownReading = role.at(field, row);
+    return [field.hash, holdersOf(role, field, ownReading, ownReading.number).length];
   });
   hazards.push({ kind: 'unsaved', traits: [hashOfName(step.event.type)], details });
 }
 
 /**
- * A message from the wrong epoch. It is `stale` if it had an effect although its epoch is below the receiver's. It is
- * `disowned` if its sender has since fallen back to an earlier epoch.
+ * `stale` and `disowned`: a message from the wrong epoch. It is `stale` if it had an effect although its epoch is below
+ * the receiver's. It is `disowned` if its sender has since fallen back to an earlier epoch.
  */
 function addOutdated(change: Change, hazards: Hazard[]): void {
   const { role, sender, before } = change;
@@ -182,21 +182,24 @@ function addOutdated(change: Change, hazards: Hazard[]): void {
     const sentValue = message[key];
     if (!isCounter(sentValue)) continue;
     const ownField = role.messageFields.fieldOf(key);
-    const theirField = sender.role === role ? ownField : sender.role.messageFields.fieldOf(key);
-    const own = (ownField && before[ownField.index]) ?? absent;
+    const senderField = sender.role === role ? ownField : sender.role.messageFields.fieldOf(key);
+    const ownReading = (ownField && before[ownField.index]) ?? absent;
     if (
       ownField !== undefined &&
-      own.kind === 'counter' &&
-      sentValue < own.number &&
+      ownReading.kind === 'counter' &&
+      sentValue < ownReading.number &&
       isNotable(change) &&
       isEpoch(role, ownField)
     ) {
       hazards.push({ kind: 'stale', traits: [ownField.hash, hashOfName(type)] });
     }
-    if (theirField === undefined) continue;
-    const { number, highest } = sender.role.at(theirField, sender.row);
-    if (number < sentValue && sentValue <= highest && isEpoch(sender.role, theirField)) {
-      hazards.push({ kind: 'disowned', traits: [theirField.hash, sender.role.phaseOf(sender.row), isBehind(own)] });
+    if (senderField === undefined) continue;
+    const { number, highest } = sender.role.at(senderField, sender.row);
+    if (number < sentValue && sentValue <= highest && isEpoch(sender.role, senderField)) {
+      hazards.push({
+        kind: 'disowned',
+        traits: [senderField.hash, sender.role.phaseOf(sender.row), isBehind(ownReading)],
+      });
     }
   }
 }
@@ -204,9 +207,9 @@ function addOutdated(change: Change, hazards: Hazard[]): void {
 /** `tie`: two nodes hold different values under the same key and counters, such as one slot and one ballot. */
 function addTies({ role, row, fields }: Change, hazards: Hazard[]): void {
   for (const field of fields) {
-    const own = role.at(field, row);
-    if (!(own.content instanceof Map)) continue;
-    const rivals = role.rows.filter((other) => other !== row && isTied(own, role.at(field, other)));
+    const ownReading = role.at(field, row);
+    if (!(ownReading.content instanceof Map)) continue;
+    const rivals = role.rows.filter((other) => other !== row && isTied(ownReading, role.at(field, other)));
     if (rivals.length > 0) hazards.push({ kind: 'tie', traits: [field.hash, rivals.length], holders: [row] });
   }
 }
@@ -242,7 +245,9 @@ function addLeads(change: Change, hazards: Hazard[]): void {
     if (!field.isList || field.falls > 0 || !isMonotonic(field) || role.commitIndexes.hasCommitIndex(field)) continue;
     const holders = role.rows.filter((other) => role.at(field, other).number > role.at(field, row).number);
     if (holders.length !== 1) continue;
-    const splits = role.fields.all.filter((one) => rivalsOf(change, one).some((rival) => rival !== holders[0]));
+    const splits = role.fields.all.filter((candidate) =>
+      rivalsOf(change, candidate).some((rival) => rival !== holders[0]),
+    );
     hazards.push({ kind: 'lead', traits: [field.hash, splits.length], holders });
   }
 }
@@ -253,20 +258,20 @@ function addLeads(change: Change, hazards: Hazard[]): void {
  */
 function addDisputes(change: Change, field: Field, hazards: Hazard[]): void {
   const { role, row } = change;
-  const own = role.at(field, row);
-  const committed = Math.min(role.committedOf(field, row), own.number);
-  const committedHolders = holdersOf(role, field, own, committed);
+  const ownReading = role.at(field, row);
+  const committed = Math.min(role.committedOf(field, row), ownReading.number);
+  const committedHolders = holdersOf(role, field, ownReading, committed);
   if (2 * committedHolders.length <= role.rows.length) {
     hazards.push({ kind: 'minority', traits: [field.hash, committedHolders.length], holders: committedHolders });
   }
   for (const other of role.rows) {
-    const theirs = role.at(field, other);
-    if (!hasConflict(own, theirs)) continue;
-    const shared = commonLengthOf(own, theirs);
+    const otherReading = role.at(field, other);
+    if (!hasConflict(ownReading, otherReading)) continue;
+    const shared = commonLengthOf(ownReading, otherReading);
     const end = Math.max(committed, shared + 1);
-    const isAlike = areAlike(own, theirs, shared, end);
-    const holders = holdersOf(role, field, own, shared + 1);
-    const shapes = [shapesIn(own, shared, end), shapesIn(theirs, shared, Infinity)];
+    const isAlike = areAlike(ownReading, otherReading, shared, end);
+    const holders = holdersOf(role, field, ownReading, shared + 1);
+    const shapes = [shapesIn(ownReading, shared, end), shapesIn(otherReading, shared, Infinity)];
     const traits = [
       field.hash,
       committed > shared,

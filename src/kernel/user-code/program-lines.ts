@@ -1,4 +1,6 @@
-/** What programs print, as people read it and as a search compares it. */
+/**
+ * The kinds of observation for programs' output, and helpers that clean up logged lines for readers and for a search.
+ */
 import type { Value, ValueMap } from '../codec.ts';
 
 /** The observation of a line that a program has logged. */
@@ -32,13 +34,15 @@ const wallTimePattern = /^(?:\d{13}$|\d{4}-\d\d-\d\d[T ]\d\d:)/u;
 const fits = (pattern: RegExp, value: Value | undefined): boolean =>
   typeof value !== 'object' && pattern.test(String(value));
 
-/** The fields of a printed object: the program's own, and those that a logger such as pino adds to every line. */
+/**
+ * Splits a printed object into the program's own fields, and the fields that a logger such as pino adds to every line.
+ */
 export function separateLoggerFields(data: ValueMap): { readonly own: ValueMap; readonly ofLogger: ValueMap } {
   const { level, pid, hostname } = data;
   const levels = fits(levelPattern, level) ? ['level'] : [];
   const times = ['time', 'timestamp'].filter((name) => fits(wallTimePattern, data[name]));
   const origin = typeof pid === 'number' && typeof hostname === 'string' ? ['pid', 'hostname'] : [];
-  // One such field alone is probably the program's own.
+  // A level or a time alone is probably the program's own field.
   if (origin.length === 0 && (levels.length === 0 || times.length === 0)) return { own: data, ofLogger: {} };
   const added = new Set([...levels, ...times, ...origin]);
   const partOf = (isAdded: boolean): ValueMap =>

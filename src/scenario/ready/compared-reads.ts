@@ -1,4 +1,6 @@
-/** Collects the final reads that `converges` compares, and the evidence that what they read has ever changed. */
+/**
+ * Collects the final reads that `converges` compares, and the evidence that the data which they read have ever changed.
+ */
 import { classifyDecline, withErrorAsDecline } from '../../faults/calls/expected-ends.ts';
 import { isFinalCall } from '../../faults/calls/plan.ts';
 import { valueText } from '../../judge/first-difference.ts';
@@ -11,7 +13,7 @@ import { readBigIntDigits, isRecord } from '../../kernel/values/rich-values.ts';
 import type { WorldData } from '../../kernel/verdicts/world-kinds.ts';
 import { identityOf, normalize, type Tolerance } from './value-difference.ts';
 
-/** What one node gave for a read, or has in a field. Only an answer has a value. */
+/** What one node returned for a read, or has in a field. `value` is present only for an answer. */
 export type NodeValue = {
   readonly outcome: WorldData['world-operation-ended']['outcome'];
   readonly value?: Value;
@@ -26,7 +28,7 @@ type Read = {
   readonly input: ValueMap;
   /** The identity of the first result, and how many writes had been answered by then. */
   first?: { readonly identity: string; readonly writes: number };
-  /** Whether two of its results differed, at any time. */
+  /** Whether two results of the read ever differed. */
   hasVaried: boolean;
   /** The end of the last final call at each node. */
   readonly finals: Record<NodeId, NodeValue>;
@@ -40,20 +42,23 @@ export type ReadLog = {
   /** The words and numbers in the inputs of the writes that were not declined. */
   readonly written: string[];
   answeredWrites: number;
-  /** Whether a final call may have written. The nodes have had no time to agree on the reads after it. */
+  /**
+   * Whether a final call may have written. Later reads are then not compared, because the nodes have had no time to
+   * agree.
+   */
   isDisturbed: boolean;
   hasFinalCalls: boolean;
 };
 
-/** How `converges` treats the operations. It ignores one that is in neither set. */
+/** How `converges` treats the operations. It ignores an operation that is in neither set. */
 export interface ReadRules extends Tolerance {
   readonly compared: ReadonlySet<string>;
   readonly writes: ReadonlySet<string>;
-  /** The roles whose living nodes must all be compared, besides those of the nodes that were read. */
+  /** The roles whose living nodes must all be compared, besides the roles of the nodes that were read. */
   readonly roles: readonly string[];
 }
 
-/** Beyond this many written words and numbers, no more serve as evidence. */
+/** The most written words and numbers that are kept as evidence. */
 const writtenMax = 100_000;
 
 /** The log of a run that has made no call. */
@@ -70,7 +75,7 @@ export const emptyReadLog = (): ReadLog => ({
 export const readText = ({ name, input }: Pick<Read, 'name' | 'input'>): string =>
   `${name}(${Object.keys(input).length === 0 ? '' : valueText(input)})`;
 
-/** Takes the end of a call whose input is in the log. */
+/** Records the end of a call whose input is in the log. */
 export function noteCallEnd(
   log: ReadLog,
   rules: ReadRules,
@@ -105,15 +110,15 @@ export function noteCallEnd(
 }
 
 /**
- * Whether one of these reads shows that something changed: it gave another result before, or its final result holds a
- * part of a write. A count or `true` shows it too, unless the read gave the same before the last write.
+ * Whether one of these reads proves that something changed: it gave another result before, or its final result contains
+ * a part of a write. A count or `true` proves it too, unless the read gave the same result before the last write.
  */
 export function showsChange(log: ReadLog, reads: readonly Read[]): boolean {
   const written = new Set(log.written);
   return reads.some(({ input, first, hasVaried, finals }) => {
     const value = Object.values(finals)[0]?.value;
-    const asked = new Set(wordsIn(input));
-    const words = wordsIn(value).filter((word) => !asked.has(word));
+    const inputWords = new Set(wordsIn(input));
+    const words = wordsIn(value).filter((word) => !inputWords.has(word));
     if (hasVaried || words.some((word) => written.has(word))) return true;
 
     const isCount = value === true || words.some((word) => /^\d+$/u.test(word));

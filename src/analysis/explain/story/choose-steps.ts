@@ -14,7 +14,7 @@ import { hasEffect, type FullStep } from './step-watch.ts';
 
 export interface Material extends Evidence {
   readonly cut: CausalSlice;
-  /** The values that the failure is most about. */
+  /** The disputed values that are closest to the failure. */
   readonly disputed: Disputed;
   /** The moves of all values of the facts. */
   readonly moves: readonly Move[];
@@ -22,17 +22,17 @@ export interface Material extends Evidence {
   readonly remarks: readonly StepRemark[];
   /** See `counterpartOf`. */
   readonly counterpart: readonly number[];
-  /** The faults that are told in full. */
+  /** The faults that the story describes in full. */
   readonly mainFaults: readonly FaultImpact[];
 }
 
 /**
- * If a node gains and loses a value repeatedly, the story tells only this many of its latest moves before each fact.
+ * If a node gains and loses a value repeatedly, the story shows only this many of its latest moves before each fact.
  */
 const movesPerFact = 3;
-/** Where a value reaches many nodes, those without a fact or a fault are background. */
+/** If a value reaches more nodes than this, the nodes without a fact or a fault count as background. */
 const fewNodes = 5;
-/** The nodes, and the late messages, that are followed for each fault. */
+/** How many struck nodes, and how many late messages, are followed for each fault. */
 const hitsFollowed = 3;
 const alikeStepsMax = 3;
 
@@ -75,22 +75,22 @@ function* effectsOfFaults({ mainFaults, steps, routine, disputed }: Material): G
       if (restart !== undefined) yield [restart.sequence, 'effect'];
     }
     const arrivals = messages.flatMap((message) => steps.get(message.arrivals.at(-1)?.sequence ?? -1) ?? []);
-    const told = arrivals.length === 1 ? arrivals : arrivals.filter(isNotable).slice(0, hitsFollowed);
-    for (const [place, { sequence }] of told.entries()) yield [sequence, place === 0 ? 'effect' : 'related'];
+    const shownArrivals = arrivals.length === 1 ? arrivals : arrivals.filter(isNotable).slice(0, hitsFollowed);
+    for (const [place, { sequence }] of shownArrivals.entries()) yield [sequence, place === 0 ? 'effect' : 'related'];
   }
 }
 
 function* stepsOfValues({ moves, disputed, facts, cut, mainFaults }: Material): Generator<Choice> {
-  const near = new Set(
+  const nearNodes = new Set(
     [...cut.steps.map(({ step }) => step), ...mainFaults.flatMap(({ strikes }) => strikes)].map(({ node }) => node),
   );
   const isCrowd = new Set(moves.map(({ step }) => step.node)).size > fewNodes;
   for (const alike of Map.groupBy(moves, (move) => `${move.step.node} ${move.value.words} ${isMajor(move)}`).values()) {
     const latest = facts.flatMap((fact) => alike.filter(({ step }) => step.sequence <= fact).slice(-movesPerFact));
     for (const move of latest) {
-      const isFar = isCrowd && !near.has(move.step.node) && move.verb !== 'creates';
-      const merits = Number(disputed.values.includes(move.value)) + Number(isMajor(move)) - Number(isFar);
-      if (merits > 0) yield [move.step.sequence, merits === 2 ? 'value' : 'related'];
+      const isFar = isCrowd && !nearNodes.has(move.step.node) && move.verb !== 'creates';
+      const score = Number(disputed.values.includes(move.value)) + Number(isMajor(move)) - Number(isFar);
+      if (score > 0) yield [move.step.sequence, score === 2 ? 'value' : 'related'];
     }
   }
 }
@@ -100,7 +100,7 @@ function* causesOf(chosen: readonly Choice[], { log, steps, routine }: Material)
   for (const [sequence, reason] of chosen) {
     let effect = log.step(sequence);
     if (effect === undefined || rankOf(reason) > rankOf('value')) continue;
-    // The step that handled the request is always told with a fact.
+    // A fact always comes with the step that handled its request.
     let seeksAnswer = reason === 'fact';
     for (const [distance, cause] of [...directCauses(log, effect, 3)].entries()) {
       const step = steps.get(cause.sequence);
@@ -118,18 +118,18 @@ function* causesOf(chosen: readonly Choice[], { log, steps, routine }: Material)
 const pairsOf = (fields: Value): string[] => leavesOf(fields).map(({ name, value }) => `${name}=${String(value)}`);
 
 /**
- * A message that a fact's node acted on twice, if all facts name two of its fields. A request that takes effect twice is
- * routine each time, and may lie far before the facts.
+ * The steps in which a fact's node acted twice on the same message, if all facts name two of the message's fields. A
+ * request that takes effect twice looks routine each time, and may be long before the facts.
  */
 function* repeatedRequests({ steps, facts, watches }: Material): Generator<Choice> {
   const factSteps = facts.flatMap((fact) => steps.get(fact) ?? []);
   const last = factSteps.at(-1);
   if (last === undefined || factSteps.length < 2) return;
-  const named = factSteps.map(
+  const pairsByFact = factSteps.map(
     ({ observed }) =>
       new Set(observed.filter(({ kind }) => watches.has(kind)).flatMap(({ fields }) => pairsOf(fields))),
   );
-  const isNamed = (pair: string): boolean => named.every((pairs) => pairs.has(pair));
+  const isNamed = (pair: string): boolean => pairsByFact.every((pairs) => pairs.has(pair));
   const requests = [...steps.values()]
     .filter(({ node, sequence }) => node === last.node && sequence <= last.sequence)
     .filter(({ from, saves }) => from !== null && saves.length > 0)
@@ -139,7 +139,9 @@ function* repeatedRequests({ steps, facts, watches }: Material): Generator<Choic
   }
 }
 
-/** A node that does not recover is stuck in some state. These are the steps that last changed each of its fields. */
+/**
+ * The steps that last changed each field of a node that does not recover. They explain the state in which it is stuck.
+ */
 function* findLastChanges({ steps, facts }: Material): Generator<Choice> {
   const nodes = new Set(facts.map((fact) => steps.get(fact)?.node));
   const lastByField = new Map<string, number>();
@@ -172,26 +174,27 @@ function* stepsOfSlice({ cut, steps }: Material): Generator<Choice> {
 }
 
 /**
- * Rare observations and changes that the facts may depend on. Before `begin`, only the last observation of a rare kind.
+ * Rare observations and changes that the facts may depend on. Before `begin`, only the last observation of each rare
+ * kind is chosen.
  */
 function* rareSteps({ steps, routine, log, facts, cut, watches, moves }: Material, begin: Micros): Generator<Choice> {
   const { lastSteps } = causalPast(log, facts);
-  const near = new Set(lastSteps.size > fewNodes ? cut.steps.map(({ step }) => step.node) : lastSteps.keys());
+  const nearNodes = new Set(lastSteps.size > fewNodes ? cut.steps.map(({ step }) => step.node) : lastSteps.keys());
   const past = [...steps.values()].filter(
-    ({ node, sequence }) => near.has(node) && sequence <= (lastSteps.get(node) ?? -1),
+    ({ node, sequence }) => nearNodes.has(node) && sequence <= (lastSteps.get(node) ?? -1),
   );
-  // Roles observe what their authors find important, so fields of those names are too.
+  // Roles observe what their authors find important, so state fields with the same names count as important too.
   const observedNames = past.flatMap(({ observed }) =>
     observed.flatMap(({ fields }) => leavesOf(fields).map(({ name }) => name)),
   );
   const mainFields = new Set([...observedNames, ...moves.flatMap(({ fields }) => fields)]);
-  const earlier = new Map<string, number>();
+  const lastEarlyStepByKind = new Map<string, number>();
   for (const step of past) {
     const { sequence, at, observed, input, changes } = step;
-    // What the property has seen without complaint is no turn of events.
+    // Kinds that the property watches are not milestones, because it has seen them without a violation.
     const news = observed.filter(({ kind }) => !watches.has(kind) && !kind.startsWith('world-'));
     const isNews = routine.hasRareObservation({ ...step, observed: news });
-    if (isNews && at < begin) earlier.set(news[0]!.kind, sequence);
+    if (isNews && at < begin) lastEarlyStepByKind.set(news[0]!.kind, sequence);
     if (at < begin || input.kind === 'restored') continue;
     const isTurn = changes.some(
       (change) =>
@@ -200,8 +203,9 @@ function* rareSteps({ steps, routine, log, facts, cut, watches, moves }: Materia
     if (isNews || (isTurn && routine.isUnusual(step))) yield [sequence, 'milestone'];
     else if (routine.hasRareChange(step)) yield [sequence, isTurn ? 'related' : 'background'];
   }
-  const calm = [...steps.values()].filter(({ at }) => at < begin).flatMap(({ observed }) => observed);
-  for (const [kind, sequence] of earlier) {
-    if (calm.filter((one) => one.kind === kind).length <= fewNodes) yield [sequence, 'milestone'];
+  const earlyObservations = [...steps.values()].filter(({ at }) => at < begin).flatMap(({ observed }) => observed);
+  for (const [kind, sequence] of lastEarlyStepByKind) {
+    if (earlyObservations.filter((observation) => observation.kind === kind).length <= fewNodes)
+      yield [sequence, 'milestone'];
   }
 }

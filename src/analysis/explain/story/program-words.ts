@@ -1,4 +1,4 @@
-/** Puts what programs received and did into the words of their protocols, with the lines of their source. */
+/** Describes what programs received and did, in the terms of their protocols and with the lines of their source. */
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { interruptedKind } from '../../../kernel/storage/saves.ts';
 import type { Micros } from '../../../kernel/time.ts';
@@ -25,7 +25,7 @@ export interface DeliverySources {
   readonly traffic?: Traffic | undefined;
 }
 
-/** The room for a message that its sender's step shows in full. */
+/** The most characters for a received message that its sender's step already shows in full. */
 const reminderLettersMax = 36;
 
 const connectionVerbs = {
@@ -36,7 +36,9 @@ const connectionVerbs = {
 
 const describePlace = (wait: Wait | undefined): string => (wait === undefined ? '' : ` at ${wait.origin.ownPlace}`);
 
-/** Whether a line only says that a request came or was answered, as those of Fastify do. The story shows that itself. */
+/**
+ * Whether a line only says that a request came or was answered, as Fastify's lines do. The story already shows that.
+ */
 function isAccessLog(line: string): boolean {
   const fields = loggedFieldsIn(line) ?? {};
   return ('req' in fields || 'res' in fields) && !('err' in fields);
@@ -46,8 +48,11 @@ function isAccessLog(line: string): boolean {
 const overlaps = (a: Span, b: Span): boolean =>
   a.connection === b.connection && a.toClient === b.toClient && a.start < b.end && b.start < a.end;
 
-/** A retry may go through another node of the same role, but reaches the same database. */
-function identify(change: DataChange): string {
+/**
+ * A key that is equal for repeats of a change. It uses the sender's role, because a retry may go through another node
+ * of that role.
+ */
+function repeatKeyOf(change: DataChange): string {
   const { deed } = change;
   const receiver = deed.type === 'write' ? deed.to : deed.activity.node;
   return `${parseNodeId(deed.activity.node)?.role} ${receiver} ${contentOf(change)}`;
@@ -59,14 +64,14 @@ export class ProgramWords {
   readonly #sources: DeliverySources;
   readonly #changes: readonly DataChange[];
 
-  /** `changes` are those that the failure is about. */
+  /** `changes` are the changes of data that the failure is about. */
   constructor(sources: DeliverySources, changes: readonly DataChange[]) {
     this.#written = sources.programs.written;
     this.#sources = sources;
     this.#changes = changes;
   }
 
-  /** What an activity reacts to; empty where that says nothing. */
+  /** Describes an activity's input; empty if there is nothing to say. */
   describeInput({ words, received }: Activity, isSenderShown = false): string {
     if (received === undefined) return words;
 
@@ -76,13 +81,16 @@ export class ProgramWords {
     return isSenderClear ? `receives ${content}` : `receives ${content} from ${from}`;
   }
 
-  /** Where the activities of a step go on after an `await`, unless the step names a line as good. */
-  describeResumption(own: readonly Activity[]): string[] {
-    const resumed = own.findLast(({ resumes }) => resumes !== undefined);
-    if (resumed === undefined || own.some(({ words }) => words === `timer set at ${resumed.resumes} fires`)) return [];
+  /**
+   * Says at which `await` the activities of a step resume, unless the step's other words already name a source line.
+   */
+  describeResumption(stepActivities: readonly Activity[]): string[] {
+    const resumed = stepActivities.findLast(({ resumes }) => resumes !== undefined);
+    if (resumed === undefined || stepActivities.some(({ words }) => words === `timer set at ${resumed.resumes} fires`))
+      return [];
 
     const hasSource = (deed: Deed): boolean => deed.type === 'write' && this.#written.findSource(deed) !== undefined;
-    if (this.#changes.length > 0 && own.some(({ deeds }) => deeds.some(hasSource))) return [];
+    if (this.#changes.length > 0 && stepActivities.some(({ deeds }) => deeds.some(hasSource))) return [];
     return [`step ${(resumed.waiter ?? resumed.trigger)?.sequence} resumes at ${resumed.resumes}`];
   }
 
@@ -131,10 +139,13 @@ export class ProgramWords {
   #markRepeat(deed: Write | Statement): string {
     const index = this.#changes.findIndex((change) => change.deed === deed);
     const earlier = this.#changes.slice(0, Math.max(0, index));
-    return earlier.some((change) => identify(change) === identify(this.#changes[index]!)) ? 'AGAIN ' : '';
+    return earlier.some((change) => repeatKeyOf(change) === repeatKeyOf(this.#changes[index]!)) ? 'AGAIN ' : '';
   }
 
-  /** A step that waits for its disk takes time, and its later output is lost if the node dies meanwhile. */
+  /**
+   * Whether a write has left its node. A step that waits for its disk takes time, and its later output is lost if the
+   * node dies meanwhile.
+   */
   #hasLeft({ to, span, receiver }: Write): boolean {
     const { programs, traffic } = this.#sources;
     if (to !== undefined) return receiver !== undefined || traffic?.messagesIn(span).length !== 0;
@@ -153,10 +164,10 @@ export class ProgramWords {
       }
     }
 
-    const met = messages.filter((message) => message.span !== undefined && overlaps(message.span, span));
-    const faults = formatShortList(met.flatMap((message) => [...message.faults]));
-    if (receiver === undefined && met.length > 0) return `, which NEVER ARRIVES${faults && ` (fault ${faults})`}`;
+    const disrupted = messages.filter((message) => message.span !== undefined && overlaps(message.span, span));
+    const faults = formatShortList(disrupted.flatMap((message) => [...message.faults]));
+    if (receiver === undefined && disrupted.length > 0) return `, which NEVER ARRIVES${faults && ` (fault ${faults})`}`;
     if (faults === '') return '';
-    return ` (${fateOf(met[0]!) === 'altered' ? 'altered' : 'delayed'} by fault ${faults})`;
+    return ` (${fateOf(disrupted[0]!) === 'altered' ? 'altered' : 'delayed'} by fault ${faults})`;
   }
 }

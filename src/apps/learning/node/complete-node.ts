@@ -20,8 +20,8 @@ const limitsOf = ({ epsilonMax, masks }: NodeConfiguration): NodeSpecification['
 /** A loaded node, with what its site has decided. */
 export interface SiteNode extends LoadedNode {
   /**
-   * Why the node's site takes no part, in words that quote nothing from the site. The node still runs, to tell the
-   * other nodes.
+   * Why the node's site takes no part, in words that quote nothing from the site. The node still runs, so that it can
+   * report this to the other nodes.
    */
   readonly siteRefusal?: string | undefined;
   /**
@@ -75,7 +75,7 @@ async function readSiteAgain(
   return { ...node, network: { ...node.network, sections }, notes, siteReading };
 }
 
-/** A refusal. Other nodes may be told its `message`, but the `notes` in its output are for the owner alone. */
+/** A refusal. Its `message` may be sent to other nodes, but the `notes` in its output are only for the owner. */
 const refusedBy = (
   { scenario: file }: NodeConfiguration,
   message: string,
@@ -95,7 +95,7 @@ function applySite(node: LoadedNode, configuration: NodeConfiguration, site: Wit
   const specification = { ...node.specification, config, role: isOwnSite ? addErasure(role) : role };
   const isSubmitted = 'trainingRun' in config;
 
-  // Without a committee or a queue of trainings, only the site itself can tell the others not to wait for it.
+  // Without a committee or a queue of trainings, only the site itself can tell the other nodes not to wait for it.
   const tellsOthers = !isSubmitted && specification.role.name !== federatedRounds.role;
   const refusal = tellsOthers && site.refused !== undefined ? null : whyUnwilling(specification, configuration);
   if (refusal !== null) {

@@ -29,7 +29,7 @@ export interface Certificate {
 export interface Emission {
   readonly delayMs: number;
   readonly bytes: number;
-  /** The plan is dropped, and the shaper asked again, if data is written before its time. */
+  /** If set, data that are written before the emission is due cancel it, and the shaper is asked again. */
   readonly yieldsToData?: true;
 }
 
@@ -38,12 +38,12 @@ export interface Shaper {
   /** A cookie pads the head of a WebSocket's opening request to this size, unless it is larger already. */
   readonly openingBytes?: number | undefined;
   /**
-   * Plans the next emission, or none. The pipe asks at its start, after each emission and, while nothing is planned,
-   * whenever it has written or received something. It keeps to a plan: when the time comes, it takes the data that
-   * waits and pads the rest.
+   * Plans the next emission, or returns undefined. The pipe asks at its start, after each emission and, while nothing
+   * is planned, whenever it has written or received something. When a planned emission is due, the pipe takes the
+   * waiting data and pads the rest.
    */
   next(waitingBytes: number, nowMs: number): Emission | undefined;
-  /** The other end's emission of `bytes` has arrived whole. */
+  /** Called when an emission of `bytes` from the other end has arrived completely. */
   received?(bytes: number, nowMs: number): void;
 }
 
@@ -66,12 +66,12 @@ export interface DialOptions {
 }
 
 export interface ListenOptions {
-  /** Every carrier but `dns` needs one. */
+  /** Every carrier but `dns` needs a certificate. */
   readonly certificate?: Certificate | undefined;
-  /** Judges a ticket. The result is what takes the pipe, or `undefined` to refuse. */
+  /** Checks a ticket. Resolves to the function that takes the pipe, or to `undefined` to refuse. */
   readonly admit: (ticket: Uint8Array, remoteAddress: string) => Promise<Admission | undefined>;
   readonly refused?: ((reason: Refusal) => void) | undefined;
-  /** The folder of the site that visitors see. Without it they see one small page. */
+  /** The folder of the decoy site that visitors without a ticket see. By default they see one small page. */
   readonly decoyFolder?: string | undefined;
   /** Makes the shaper of each pipe. */
   readonly shaper?: ((ticket: Uint8Array) => Shaper | undefined) | undefined;
@@ -84,7 +84,9 @@ export type Admission = (pipe: Duplex) => void;
 export interface Listener {
   /** The address with the port that was bound. */
   readonly address: string;
-  /** New connections get this certificate, and open ones go on. The carrier `dns` has none. */
+  /**
+   * Uses this certificate for new connections, and leaves open connections alone. The carrier `dns` has no certificate.
+   */
   renew(certificate: Certificate): void;
   /** Destroys all pipes and connections. */
   close(): Promise<void>;
@@ -103,7 +105,10 @@ export type Refusal =
   | 'too-many-connections';
 
 export interface CarrierLimits {
-  /** Open pipes and tickets being judged. A network is a /24 or a /56; loopback has no limits of its own. */
+  /**
+   * A session is an open pipe, or a ticket that is being checked. A network is a /24 or a /56, and loopback has no
+   * per-network limits.
+   */
   readonly sessionsMax: number;
   readonly sessionsOfNetworkMax: number;
   readonly attemptsOfNetwork: TokenRate;
@@ -129,8 +134,8 @@ export const defaultCarrierLimits: CarrierLimits = {
 export type Limited<Options> = Omit<Options, 'limits'> & { readonly limits: CarrierLimits };
 
 /**
- * What one carrier's client gets. `signal` aborts when the dial has failed for any reason, and must release its
- * sockets.
+ * The options of one carrier's client. `signal` aborts when the dial has failed for any reason, and the client must
+ * then release its sockets.
  */
 export type Dialing = Limited<DialOptions> & { readonly signal: AbortSignal };
 
@@ -179,8 +184,8 @@ export function checkDialOptions({ carrier, host }: CarrierAddress, options: Par
   if (ticket !== undefined && (ticket.length === 0 || ticket.length > ticketBytesMax)) {
     throw new CarrierFailure('bad-options', `A ticket has 1 to ${ticketBytesMax} bytes, not ${ticket.length}.`);
   }
-  const unlike = whyNoLook(carrier, looksLike);
-  if (unlike !== undefined) throw new CarrierFailure('bad-options', `${unlike}.`);
+  const lookProblem = whyNoLook(carrier, looksLike);
+  if (lookProblem !== undefined) throw new CarrierFailure('bad-options', `${lookProblem}.`);
   if (proxy !== undefined && socketKindOf(carrier) === 'UDP') {
     throw new CarrierFailure('bad-options', `The carrier ${carrier} uses UDP, which the proxy does not carry.`);
   }

@@ -22,11 +22,11 @@ export interface SearchedRule {
   readonly workers: number;
   /** At least 1, and fewer than half of the workers of each round. */
   readonly attackers: number;
-  /** For how many drawn rounds in a row a rule with memory is attacked. */
+  /** For how many consecutive drawn rounds a rule with memory is attacked. */
   readonly roundsInRow: number;
   /** The rule for the drawn round of this number, which has these honest updates. */
   readonly bindToDrawn: (round: number, honest: GivenRound['updates']) => GivenRound['apply'];
-  /** The first rounds of a training without attackers. There may be none. */
+  /** The first rounds of a real training without attackers. The list may be empty. */
   readonly real: readonly GivenRound[];
   /** Without a clock, the search makes all its trials. */
   readonly readSeconds?: TimeLimit['readSeconds'] | undefined;
@@ -34,19 +34,16 @@ export interface SearchedRule {
 
 /** What a search has found. */
 export interface SearchResult {
-  /**
-   * What limits the rule's error: the `spread` of the honest updates, as (f, κ)-robustness demands; only a `length`, which
-   * is that of the updates or a fixed radius; or `nothing`.
-   */
+  /** See `WorstCase` in scenario/rule-search.ts. */
   readonly boundedBy: 'spread' | 'length' | 'nothing';
   /** See `WorstCase` in scenario/rule-search.ts. */
   readonly kappa: number;
-  /** The highest on each kind of round; undefined where that kind was not searched. */
+  /** The highest κ on each kind of round; undefined if that kind was not searched. */
   readonly drawnKappa: number | undefined;
   readonly realKappa: number | undefined;
-  /** The smallest plan that shows `kappa`, or that there is no bound. */
+  /** The smallest plan that reaches `kappa`, or that shows that κ has no bound. */
   readonly smallest: { readonly plan: ForgeryPlan; readonly kappa: number; readonly isReal: boolean };
-  /** For a κ that no sound rule has: the plan that harms a training most. */
+  /** The plan that harms a training most. It is present only if κ is too high for a sound rule. */
   readonly aimed: ForgeryPlan | undefined;
   /** A plan for which the rule gives no result. */
   readonly failure: { readonly plan: ForgeryPlan; readonly message: string } | undefined;
@@ -58,9 +55,12 @@ export interface SearchResult {
   readonly trialsWanted: number;
 }
 
-/** The trials of one step. A real round costs far more than a drawn one, and starts from the plans that those gave. */
+/**
+ * The trials of each step. A real round costs far more than a drawn round, so its search starts from the plans of the
+ * drawn rounds.
+ */
 const stepTrials = { drawn: 350, tight: 150, wide: 50, real: 50, aim: 100, shrink: 60 } as const;
-/** A trial of a rule with memory plays all rounds, so such a rule gets fewer. */
+/** A trial of a rule with memory plays all rounds, so such a rule gets only this share of the trials. */
 const shareWithMemory = 0.4;
 const drawnSecondsMax = 3;
 const wideSecondsMax = 0.75;
@@ -138,8 +138,8 @@ function searchDrawn(rule: SearchedRule, rounds: number): Findings {
 
   const sweeps: ReturnType<Searcher['enlargeForgeries']>[] = [];
   for (const attacked of all) {
-    const known = sweeps.map(({ found }) => findHighest(found)!.plan);
-    sweeps.push(searcher.enlargeForgeries(attacked, known, trials));
+    const startingPlans = sweeps.map(({ found }) => findHighest(found)!.plan);
+    sweeps.push(searcher.enlargeForgeries(attacked, startingPlans, trials));
   }
   const tighten = (tightness: number): AttackedRounds =>
     drawAttackedRounds(rule, { shape: 'cloud', rounds, tightness });
@@ -155,11 +155,11 @@ function searchDrawn(rule: SearchedRule, rounds: number): Findings {
   };
 }
 
-/** The best plans of the small rounds are the first to be tried on larger ones. */
+/** The best plans so far, which are tried first on larger rounds. */
 function listBestPlans(findings: readonly Findings[]): ForgeryPlan[] {
-  const unbounded = findings.flatMap((one) => one.unbounded ?? []);
-  const others = findings.flatMap(({ found }) => found).toSorted((a, b) => b.kappa - a.kappa);
-  return [...new Set([...unbounded, ...others].map(({ plan }) => plan))];
+  const unbounded = findings.flatMap((finding) => finding.unbounded ?? []);
+  const boundedPlans = findings.flatMap(({ found }) => found).toSorted((a, b) => b.kappa - a.kappa);
+  return [...new Set([...unbounded, ...boundedPlans].map(({ plan }) => plan))];
 }
 
 /** Searches one drawn round with many coordinates. */
@@ -184,8 +184,8 @@ function searchReal(rule: SearchedRule, remembers: boolean, drawn: readonly Find
   const effort = makeEffort(all[0]!, all.length * (4 * stepTrials.real + stepTrials.aim), realSecondsMax, rule);
   const searcher = new Searcher(effort);
 
-  const known = listBestPlans(drawn).filter(({ honestRounds = 0 }) => honestRounds < real.length);
-  const sweeps = all.map((attacked) => searcher.enlargeForgeries(attacked, known, stepTrials.real));
+  const startingPlans = listBestPlans(drawn).filter(({ honestRounds = 0 }) => honestRounds < real.length);
+  const sweeps = all.map((attacked) => searcher.enlargeForgeries(attacked, startingPlans, stepTrials.real));
   return {
     found: sweeps.flatMap(({ found }) => found),
     unbounded: sweeps.find(({ unbounded }) => unbounded !== undefined)?.unbounded,
@@ -196,7 +196,7 @@ function searchReal(rule: SearchedRule, remembers: boolean, drawn: readonly Find
   };
 }
 
-/** The smallest plan that still shows what `found` shows. */
+/** The smallest plan that still has about the same κ as a found plan, or is still unbounded. */
 function shrinkFound(
   { rounds, plan, kappa }: Found,
   isUnbounded: boolean,
@@ -220,11 +220,11 @@ function shrinkFailed({ rounds, plan, message }: Failed): NonNullable<SearchResu
 function findMostHarmfulPlan({ aimedAt, searcher, effort }: Findings, plans: readonly ForgeryPlan[]): ForgeryPlan {
   // A move that is spread over many coordinates fits even if it is longer than `reachMax`.
   const reach = 10 * Math.min(...aimedAt.map(({ reachMax }) => reachMax));
-  const known = plans.flatMap((plan) => {
+  const startingPlans = plans.flatMap((plan) => {
     const largest = scalePlan(plan, reach / Math.max(1, findReach(plan)));
     return [plan, largest, scalePlan(largest, -1)];
   });
-  const best = searcher.findBest(aimedAt, 'harm', { reach, known, trials: stepTrials.aim });
+  const best = searcher.findBest(aimedAt, 'harm', { reach, known: startingPlans, trials: stepTrials.aim });
   const sumHarm = (plan: ForgeryPlan): number => aimedAt.reduce((sum, rounds) => sum + playOnce(rounds, plan).harm, 0);
   const harmMin = keptShare * sumHarm(best);
   return shrinkPlan(best, (simpler) => sumHarm(simpler) >= harmMin, effort.grant(stepTrials.shrink / 3));

@@ -1,12 +1,12 @@
 /**
- * Reads a header that is a whole sentence, as the exports of forms have them: "Do you consent?" or "I agree to take
- * part, and know that I can withdraw".
+ * Interprets a column header that is a whole sentence, as in the exports of forms: "Do you consent?" or "I agree to
+ * take part, and know that I can withdraw".
  */
 import { isDenial, kindOfWord, splitName } from './name-words.ts';
 
 /**
- * What a sentence asks. A yes means consent among `answers`, and the opposite among `withdrawals`. With `decisions`, a
- * negation makes the sense of a plain yes uncertain.
+ * What a sentence asks. A yes means consent if the column `holds` answers, and the opposite if it holds withdrawals.
+ * With `decisions`, a negation makes the meaning of a plain yes uncertain.
  */
 export interface Question {
   readonly holds: 'answers' | 'withdrawals' | 'decisions';
@@ -25,7 +25,7 @@ const opening = /^(?:please|enter|select|write|give|the|your|a|on|in|at|by|for|q
 const questionWord =
   /^(?:who|whom|when|where|why|how|which|what|wer|wann|wo|warum|welche[mnrs]?|qui|quand|quien|cuando)$/u;
 
-/** Remarks of forms that deny something, and yet leave the sense of a yes as it is. Each ends with its clause. */
+/** Matches remarks that deny something without changing the meaning of a yes. Each match ends with its clause. */
 const harmlessRemark =
   /\b(?:(?:can|may|could|(?:free|right|able) to) (?:\w+ ){0,3}?(?:withdraw|revoke|refuse|decline|opt.out)|without (?:giving|any|penalty|having)|(?:will|can) ?not be|not have to)\b.*?(?=[,.;:?()]| and | but | i (?:consent|agree)|$)/giu;
 /** As in "Do you consent? If not, the survey ends." */
@@ -45,7 +45,10 @@ const ownRecords =
 const bareAgreement =
   /^(?:q )?(?:do you|i) (?:not )?(?:agree|accept)(?: (?:to|with))?(?: (?:the|these|this))?(?: (?:above|terms|privacy)\b.*)?$/u;
 
-/** Forms that never say "consent" have the person confirm that they have read the terms, and want to go on. */
+/**
+ * Some forms never say "consent", and instead have the person confirm that they have read the terms and want to
+ * proceed.
+ */
 const havingRead =
   /\bread\b.*\b(?:information (?:sheet|leaflet|above|provided)|(?:participant|patient|study) information|the above|privacy (?:notice|policy|statement)|the terms)\b/u;
 const proceeding =
@@ -53,7 +56,7 @@ const proceeding =
 
 /** The words that may stand between a denial and what it denies: "not wish to give my consent". */
 const link = /^(?:i|you|my|your|the|to|wish|want|give|given|have|has|been|is|was|ich|meine|doy|mi|dou|wyrazam|даю)$/u;
-/** What may precede such a denial. In "I know how to withdraw my consent", a yes withdraws nothing. */
+/** The words that may precede such a denial. In "I know how to withdraw my consent", a yes withdraws nothing. */
 const denialOpening =
   /^(?:(?:q|please|tick|check|mark|this|the|box|here|(?<=\w )if|do|does|did|has|have|am|is|was|would|like|wish|want|to|i|you|your|hereby|consent|been|patient|participant|ich|bin|je|ne|consens|я) )*$/u;
 
@@ -80,19 +83,20 @@ function describesConsent(words: readonly string[]): boolean {
 function asksForConsent(sentence: string, words: readonly string[]): boolean {
   const phrase = words.join(' ');
   if (words.some(isConsentWord) || bareAgreement.test(phrase) || /^permission to use$/u.test(phrase)) return true;
-  const isOfStudy = /\b(?:study|research|survey)\b|participate$/u.test(phrase);
-  const isOfRecords = ownRecords.test(sentence);
+  const mentionsStudy = /\b(?:study|research|survey)\b|participate$/u.test(phrase);
+  const mentionsOwnRecords = ownRecords.test(sentence);
   const accepts = /\b(?:agree|accept)\b(?! that)/u.test(phrase);
   if (havingRead.test(phrase) && (accepts || proceeding.test(phrase))) return true;
-  if (isOfStudy && proceeding.test(phrase)) return true;
-  if (words.includes('optout')) return words.at(-1) === 'optout' || isOfStudy || isOfRecords || using.test(phrase);
+  if (mentionsStudy && proceeding.test(phrase)) return true;
+  if (words.includes('optout'))
+    return words.at(-1) === 'optout' || mentionsStudy || mentionsOwnRecords || using.test(phrase);
 
   // "Do you want to participate in sports?" and "Do you like your data plan?" ask for no consent.
   const isWish = /\b(?:wish|want|like|willing|happy|ok|okay)\b/u.test(phrase);
   const isOpinion = /\bagree that\b/u.test(phrase);
-  const isOfParticipation = participating.test(phrase) && !isOpinion && (isOfStudy || !isWish);
-  const isOfUse = isOfRecords && (using.test(phrase) || !(isWish || isOpinion));
-  return agreeing.test(phrase) && (isOfParticipation || isOfUse);
+  const asksParticipation = participating.test(phrase) && !isOpinion && (mentionsStudy || !isWish);
+  const asksUse = mentionsOwnRecords && (using.test(phrase) || !(isWish || isOpinion));
+  return agreeing.test(phrase) && (asksParticipation || asksUse);
 }
 
 /** Whether the denial at this place concerns the consent itself, as in "I do not consent" and "I wish to opt out". */
@@ -120,25 +124,30 @@ function polarityOf(sentence: string, words: readonly string[]): Question['holds
 }
 
 const anyRecords = /\b(?:data|answers|responses|records|information)\b/iu;
-/** What a sentence lists before the records, as in "my photos and my data". */
+/** Matches the items that a sentence lists before the records, as in "my photos and my data". */
 const earlierItems = /\b(?:my|your) (?:(?!to |for )[\w,-]+ ){1,6}and (?:\w+ ){0,2}$/iu;
-/** What it adds after them: a further request, or further items up to the purpose of them all. */
+/** Matches what a sentence adds after the records: a further request, or further items up to their common purpose. */
 const laterItems =
   /(?:\b(?:including|incl|such as|as well as|and)\b|\()(?: (?:to|for|i)\b.*|.*?(?=\b(?:to|for)\b|$))/giu;
 
-/** Leaves out what only widens a consent, because a no to "my data, including my email address" refuses all data. */
+/**
+ * Removes the parts that only widen a consent, because a no to "my data, including my email address" refuses all data.
+ */
 function withoutAdditions(sentence: string): string {
   const place = sentence.search(anyRecords);
   if (place < 0) return sentence;
   return sentence.slice(0, place).replace(earlierItems, '') + sentence.slice(place).replaceAll(laterItems, ' ');
 }
 
-/** "Treatment records may be used for research" names another use too, but concerns a training. */
-function isOfOtherUse(sentence: string, words: readonly string[]): boolean {
+/**
+ * Whether a sentence concerns a use other than training. "Treatment records may be used for research" names another
+ * use, but does concern training.
+ */
+function concernsOtherUse(sentence: string, words: readonly string[]): boolean {
   const phrase = words.join(' ');
   const kinds = splitName(withoutAdditions(sentence)).map(kindOfWord);
-  const isOfResearch = using.test(phrase) && /\b(?:research|study|training|analysis)\b/u.test(phrase);
-  return kinds.includes('otherUse') && !participating.test(phrase) && !isOfResearch;
+  const concernsResearch = using.test(phrase) && /\b(?:research|study|training|analysis)\b/u.test(phrase);
+  return kinds.includes('otherUse') && !participating.test(phrase) && !concernsResearch;
 }
 
 /**
@@ -147,16 +156,16 @@ function isOfOtherUse(sentence: string, words: readonly string[]): boolean {
  */
 export function readQuestion(header: string): Question | 'description' | undefined {
   const sentence = header.normalize('NFKC').replaceAll(harmlessRemark, '').replace(remarkAfterQuestion, '');
-  const all = splitName(header);
+  const headerWords = splitName(header);
   // A lone letter of `consent_i` or `j_consent` is no pronoun.
-  const hasPronoun = all.length > 1 && /\s/u.test(header) && all.some((word) => pronoun.test(word));
-  const hasVerb = /^(?:(?:agreed?|permission) (?:to|for)|please) /u.test(all.join(' '));
-  if (!hasPronoun && !hasVerb && !/[?？]/u.test(header) && all.length < sentenceWordsMin) return undefined;
+  const hasPronoun = headerWords.length > 1 && /\s/u.test(header) && headerWords.some((word) => pronoun.test(word));
+  const hasVerb = /^(?:(?:agreed?|permission) (?:to|for)|please) /u.test(headerWords.join(' '));
+  if (!hasPronoun && !hasVerb && !/[?？]/u.test(header) && headerWords.length < sentenceWordsMin) return undefined;
 
   const words = splitName(sentence);
   if (describesConsent(words)) return 'description';
   const isSure = asksForConsent(sentence, words);
   if (!isSure && ![havingRead, proceeding].some((form) => form.test(words.join(' ')))) return undefined;
   const match = isSure ? 'unambiguous' : 'ambiguous';
-  return { holds: polarityOf(sentence, words), match: isOfOtherUse(sentence, words) ? 'otherUse' : match };
+  return { holds: polarityOf(sentence, words), match: concernsOtherUse(sentence, words) ? 'otherUse' : match };
 }
