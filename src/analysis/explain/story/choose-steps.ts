@@ -205,7 +205,8 @@ function* rareSteps({ steps, routine, log, facts, cut, watches, moves }: Materia
   }
   const earlyObservations = [...steps.values()].filter(({ at }) => at < begin).flatMap(({ observed }) => observed);
   for (const [kind, sequence] of lastEarlyStepByKind) {
-    if (earlyObservations.filter((observation) => observation.kind === kind).length <= fewNodes)
+    if (earlyObservations.filter((observation) => observation.kind === kind).length <= fewNodes) {
       yield [sequence, 'milestone'];
+    }
   }
 }

@@ -86,8 +86,12 @@ export class ProgramWords {
    */
   describeResumption(stepActivities: readonly Activity[]): string[] {
     const resumed = stepActivities.findLast(({ resumes }) => resumes !== undefined);
-    if (resumed === undefined || stepActivities.some(({ words }) => words === `timer set at ${resumed.resumes} fires`))
+    if (
+      resumed === undefined ||
+      stepActivities.some(({ words }) => words === `timer set at ${resumed.resumes} fires`)
+    ) {
       return [];
+    }
 
     const hasSource = (deed: Deed): boolean => deed.type === 'write' && this.#written.findSource(deed) !== undefined;
     if (this.#changes.length > 0 && stepActivities.some(({ deeds }) => deeds.some(hasSource))) return [];

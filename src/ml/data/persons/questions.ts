@@ -88,8 +88,9 @@ function asksForConsent(sentence: string, words: readonly string[]): boolean {
   const accepts = /\b(?:agree|accept)\b(?! that)/u.test(phrase);
   if (havingRead.test(phrase) && (accepts || proceeding.test(phrase))) return true;
   if (mentionsStudy && proceeding.test(phrase)) return true;
-  if (words.includes('optout'))
+  if (words.includes('optout')) {
     return words.at(-1) === 'optout' || mentionsStudy || mentionsOwnRecords || using.test(phrase);
+  }
 
   // "Do you want to participate in sports?" and "Do you like your data plan?" ask for no consent.
   const isWish = /\b(?:wish|want|like|willing|happy|ok|okay)\b/u.test(phrase);
