@@ -92,7 +92,7 @@ it('a live node frees the blobs of a layer that it has given up, although no new
     {
       specification: { id, role: holder, config: {} },
       folder: join(folder, id),
-      keeping: { secret: secretOf(id) },
+      folderOptions: { secret: secretOf(id) },
       standing: unconducted,
       transportOptions: { listen: [] },
       runnerFor(blobs) {

@@ -41,16 +41,20 @@ export interface DeployedNode {
 
 type ControlPort = { readonly isOpen: boolean; readonly address: string | undefined };
 
+/** Matches `[[HOST:]PORT:]TARGET[/tcp]`, Compose's short syntax for a single port. */
+const singlePortPattern = /^(?:(?:(.+):)?(\d*):)?(\d+)(?:\/tcp)?$/u;
+
 /**
  * The ports of Compose that may lead to a node's control server. A range, or the long syntax, counts as open to other
  * machines.
  */
 export const controlPortsOf = ({ published, configuration: { control } }: DeployedNode): ControlPort[] =>
-  published.flatMap((text) => {
-    const [, host = '', port = '', target] = /^(?:(?:(.+):)?(\d*):)?(\d+)(?:\/tcp)?$/u.exec(text) ?? [];
-    if (control === undefined || text.endsWith('/udp') || (target !== undefined && Number(target) !== control.port)) {
-      return [];
-    }
+  published.flatMap((text): ControlPort[] => {
+    if (control === undefined || text.endsWith('/udp')) return [];
+    const match = singlePortPattern.exec(text);
+    if (match === null) return [{ isOpen: true, address: undefined }];
+    const [, host = '', port = '', target] = match;
+    if (Number(target) !== control.port) return [];
     const isOpen = !isLoopback(host.replaceAll(/[[\]]/gu, ''));
     const address = `http://${isOpen ? '127.0.0.1' : host}:${port}`;
     return [{ isOpen, address: port !== '' && URL.canParse(address) ? address : undefined }];
@@ -137,6 +141,8 @@ function candidatesAt(place: string): Candidate[] {
   }));
 }
 
+const isProblemList = (result: object): result is readonly Problem[] => Array.isArray(result);
+
 async function nodeOf({
   file,
   folder,
@@ -184,13 +190,15 @@ async function networkOf(
   if (loaded.kind === 'refused') return loaded.problems;
   const read = await readRoster(roster, loaded.scenario.nodes);
   if (read.kind === 'refused') return read.problems;
-  if (read.signed !== undefined && systemAskedBy(read.signed, loaded.registry) !== undefined) {
-    return { loaded, peers: read.peers, run: lastingNetworkId(read.founders!) };
-  }
+  // A network that runs one scenario after another must keep its id, so only its founders determine the id.
+  const runsManyScenarios = read.signed !== undefined && systemAskedBy(read.signed, loaded.registry) !== undefined;
+  if (runsManyScenarios) return { loaded, peers: read.peers, run: lastingNetworkId(read.founders!) };
+
+  const settingsAsWritten = wordsWithoutPaths(loaded.words, loaded.registry);
   return {
     loaded,
     peers: read.peers,
-    run: networkId(wordsWithoutPaths(loaded.words, loaded.registry), loaded.scenario.seed, read.founders ?? read.peers),
+    run: networkId(settingsAsWritten, loaded.scenario.seed, read.founders ?? read.peers),
   };
 }
 
@@ -199,7 +207,10 @@ const refused = (problems: readonly string[]): DeploymentRead => ({
   problems: [...new Set(problems)],
 });
 
-/** Throws `CommandRefused` or `FolderRefused` for a place that holds no node. */
+/**
+ * Reads the nodes in the given folders and files, and checks that they belong to one network. Throws `CommandRefused`
+ * or `FolderRefused` for a place that holds no node.
+ */
 export async function readDeployment(
   places: readonly string[],
   systems: readonly SystemDefinition[],
@@ -218,7 +229,7 @@ export async function readDeployment(
   let first: { readonly file: string; readonly network: Network } | undefined;
   for (const candidate of candidates) {
     const node = await nodeOf(candidate);
-    if (!('file' in node)) {
+    if (isProblemList(node)) {
       problems.push(...node.map(problemText));
       continue;
     }
@@ -230,7 +241,7 @@ export async function readDeployment(
     const key = JSON.stringify([scenario, set, seed, roster]);
     const network = networks.get(key) ?? (await networkOf(configuration, systems));
     networks.set(key, network);
-    if (!('run' in network)) {
+    if (isProblemList(network)) {
       problems.push(...network.map(problemText));
       continue;
     }
@@ -239,11 +250,12 @@ export async function readDeployment(
       problems.push(`${file} has another scenario, seed or roster than ${first.file}`);
     }
     if (!network.peers.some((peer) => peer.id === id)) problems.push(`${file}: ${roster} has no ${id}`);
-    const machine = sharedMachineOf(network.loaded.scenario.machines, id);
-    // The roster of a cluster has already named each node.
-    for (const member of machine === undefined || node.runsIn === 'kubernetes' ? [id] : machine) {
+    const idsOnMachine = sharedMachineOf(network.loaded.scenario.machines, id);
+    // One configuration runs all nodes of its machine. In Kubernetes, each of them is already a candidate of its own.
+    const memberIds = idsOnMachine === undefined || node.runsIn === 'kubernetes' ? [id] : idsOnMachine;
+    for (const member of memberIds) {
       if (nodes.has(member)) problems.push(`${file} and ${nodes.get(member)!.file} both configure ${member}`);
-      nodes.set(member, machine === undefined ? node : asMember(node, member));
+      nodes.set(member, idsOnMachine === undefined ? node : asMember(node, member));
     }
   }
   if (first === undefined || problems.length > 0) return refused(problems);

@@ -22,7 +22,8 @@ export type CommitteeMembership = {
 };
 
 /**
- * A kind of node, as scenarios, the checker and live nodes run it. `role`, `chart` and `defineRole` make one.
+ * A kind of node, as scenarios, the checker and live nodes run it. `role()`, `chart()` and `defineRole()` make
+ * one.
  *
  * It is one flat object. The interfaces that it extends only group its fields by subject.
  */
@@ -50,8 +51,8 @@ export interface RoleCore {
   /** Protocols that it speaks; their sections become its configuration, under their keys. */
   readonly protocols: readonly ProtocolDefinition[];
   /**
-   * The subset of `protocols` that the role speaks only in a network with nodes of `role`. Other scenarios lack the
-   * sections and properties of these protocols.
+   * The subset of `protocols` that the role speaks only in a network with nodes of the role `onlyBeside.role`. Other
+   * scenarios lack the sections and properties of these protocols.
    */
   readonly onlyBeside?: { readonly role: string; readonly protocols: readonly ProtocolDefinition[] };
   /** What its `compute` commands may run. */
@@ -63,7 +64,7 @@ export interface RoleCore {
    * clock read by any other role is an error.
    */
   readonly ticks?: boolean;
-  /** Promises that its code changes no message, record or observation in place, which saves copying them. */
+  /** Promises that its code changes no message, stored record or observation in place, which saves copying them. */
   readonly immutable?: boolean;
 }
 
@@ -93,7 +94,7 @@ export interface RoleSecrets {
   /** The ciphers of its sessions. */
   readonly ciphers?: readonly SessionCipher[];
   /**
-   * Whether a sealed message travels on its own protocol, as with `role`. Otherwise all travel on the first protocol,
+   * Whether a sealed message travels on its own protocol, as with `role()`. Otherwise all travel on the first protocol,
    * and keep one order.
    */
   readonly sealsByProtocol?: boolean;
@@ -119,7 +120,10 @@ export interface RoleOperations {
   readonly hostedOperations?: Readonly<Record<string, HostedOperation>>;
   /** The names of the `operations` that any visitor of an open network may call, without a token. */
   readonly publicOperations?: readonly string[];
-  /** Whether callers with the token may send a built-in role inputs as large as those of a user's role. */
+  /**
+   * Whether a request with the token may have a body of up to 100 MiB. Built-in roles have a smaller limit without this
+   * field; a user's role always has the larger one.
+   */
   readonly takesLarge?: boolean;
   /**
    * Whether `deploy` withholds the network's token from this role's nodes, which then make their own tokens for
@@ -175,15 +179,16 @@ export interface RoleDeployment {
    */
   readonly describeWait?: (context: unknown) => string | undefined;
   /**
-   * For `limits.stalledAfter: certain`: after how many microseconds without progress a node with this context is surely
-   * stalled, which is five minutes at least. It is undefined if time alone may end the node's wait before `endUs`.
+   * For `limits.stalledAfter: certain`: returns after how many microseconds without progress a node with this context
+   * is surely stalled. A result below five minutes counts as five minutes. Returns undefined if a timer may still
+   * unblock the node before the run ends at `endUs`.
    */
   readonly stalledAfter?: (context: unknown, endUs: number) => number | undefined;
 }
 
 /** What the judge of a run may check of a role, and when the run is over. */
 export interface RoleJudging {
-  /** The kinds of observations that the role itself declares. */
+  /** The kinds of observations that the role itself declares, each with a description. They are not stored records. */
   readonly records?: Readonly<Record<string, string>>;
   /** Properties that every run checks. */
   readonly invariants?: readonly Property[];
@@ -195,7 +200,10 @@ export interface RoleJudging {
   readonly agreements?: readonly ChartAgreement[];
   /** Whether a run is over once every living node of this role has reached a final state. */
   readonly concludes?: boolean;
-  /** Whether a node of a role that concludes stays to serve calls instead. A run with calls does not await its end. */
+  /**
+   * For a role with `concludes`: whether a node of this configuration keeps serving calls instead of finishing. A run
+   * with calls then does not wait for that node to finish.
+   */
   readonly staysForCalls?: (config: ValueMap) => boolean;
   /** The behaviour that no simulated run of this role can show, as a noun phrase. Verdicts state it. */
   readonly unexplored?: string;
@@ -205,7 +213,7 @@ export interface RoleJudging {
 
 /** The faults and adversaries that a scenario may aim at a role. */
 export interface RoleFaults {
-  /** The names of the labels that `role` gives its nodes. Faults select by them as by states. */
+  /** The names of the labels that `role()` gives its nodes. Faults select by them as by states. */
   readonly labels?: readonly string[];
   /**
    * The places where a simulation may make the role act unusually but correctly, as by shortening a time-out
@@ -214,7 +222,10 @@ export interface RoleFaults {
   readonly buggifyPoints?: Readonly<Record<string, string>>;
   /** Adversaries that a scenario with this role may name under `wrap`. */
   readonly adversaries?: readonly AdversaryDefinition[];
-  /** @internal The forms in which adversaries of other roles wrap this one, under the same names. */
+  /**
+   * @internal This role's own versions of other roles' adversaries. If `wrap` names such an adversary for a node of
+   * this role, the version of that name in this list runs.
+   */
   readonly adaptedAdversaries?: readonly AdversaryDefinition[];
   /** @internal Set on a role that a user's attack from a file can wrap. */
   readonly makeFileAdversary?: FileAdversaryMaker;
@@ -240,7 +251,10 @@ export interface RoleProgram {
 
 /** The fields that Orrery sets when it loads a scenario's roles. */
 export interface RoleOrigin {
-  /** Set on a built-in role if a scenario's own roles use some of its names (scenario/beside-own). */
+  /**
+   * Aliases for those of a built-in role's observations and tasks whose names a scenario's own roles also use
+   * (scenario/beside-own).
+   */
   readonly goesBy?: OtherNames;
   /** Set on a role that the fault `upgrade` brings: the path of its file, as the scenario writes it. */
   readonly versionFile?: string;
@@ -266,8 +280,9 @@ export interface OperationDefinition {
    */
   readonly result?: Schema.Top;
   /**
-   * Set by `role` where there is `serve` or a short form. Inputs then have finite numbers and at most 16 levels, and
-   * the ids of live calls are unique among all nodes.
+   * Whether the stricter rules for calls apply: inputs have only finite numbers and at most 16 levels, and the ids of
+   * live calls are unique among all nodes. `role()` sets it on all operations of a role that has handlers under
+   * `serve`, or that has an operation in the short form, such as `{ input: { key: Schema.String } }`.
    */
   readonly isTyped?: boolean;
   /** Fields of the input, texts or bytes, that go into the node's vault. The actor gets a `PrivateRef` for each. */

@@ -7,7 +7,7 @@ import { countRowsByPerson } from '../data/sites/site-split.ts';
 import { addDiscreteGaussian, type Entropy } from '../privacy/samplers.ts';
 import { emptyTally, personUnit, type Tally } from './tallies.ts';
 
-/** The part of its person's unit that each row has. */
+/** The weight of each row: `personUnit` divided by the number of its person's rows, rounded down. */
 export function sharesOf(persons: Uint32Array): Float64Array {
   const rowsOf = countRowsByPerson(persons);
   return Float64Array.from(persons, (person) => Math.floor(personUnit / rowsOf.get(person)!));
@@ -16,6 +16,7 @@ export function sharesOf(persons: Uint32Array): Float64Array {
 /** A tally before its noise. */
 export type BoundedTally = {
   readonly count: number;
+  /** The weight of the rows whose value is missing. */
   readonly gaps: number;
   readonly sum: number;
   readonly squares: number;
@@ -32,8 +33,10 @@ export interface Noise {
 }
 
 /**
- * The tallies with noise, and its variance. It is at least `groupMin` persons on every count, so that a large ε does
- * not undo the site's policy.
+ * Adds noise to every sum of the tallies, unless `noiseMultiplier` is 0. The standard deviation of the noise is at
+ * least `groupMin` persons, so that a large ε does not undo the site's policy.
+ *
+ * The returned `variance` is the square of that deviation in persons, times `personUnit`.
  */
 export function withNoise(
   tallies: readonly BoundedTally[],
@@ -41,14 +44,14 @@ export function withNoise(
   { noiseMultiplier, entropy }: Noise,
 ): { tallies: Tally[]; variance: bigint } {
   const sensitivity = Math.sqrt(tallies.reduce((sum, { squaredNormMax }) => sum + squaredNormMax, 0));
-  const inPersons = noiseMultiplier === 0 ? 0 : Math.max(groupMin, noiseMultiplier * sensitivity);
-  const deviation = Math.ceil(inPersons * personUnit);
+  const deviationInPersons = noiseMultiplier === 0 ? 0 : Math.max(groupMin, noiseMultiplier * sensitivity);
+  const deviationInUnits = Math.ceil(deviationInPersons * personUnit);
 
   const noised = tallies.map((tally): Tally => {
     const figures = Float64Array.from([tally.count, tally.gaps, tally.sum, tally.squares, ...tally.cells]);
-    if (deviation > 0) addDiscreteGaussian(figures, deviation, entropy);
+    if (deviationInUnits > 0) addDiscreteGaussian(figures, deviationInUnits, entropy);
     const [count = 0n, gaps = 0n, sum = 0n, squares = 0n, ...cells] = Array.from(figures, BigInt);
     return { ...emptyTally, sites: 1n, count, gaps, sum, squares, cells };
   });
-  return { tallies: noised, variance: BigInt(Math.round(inPersons * deviation)) };
+  return { tallies: noised, variance: BigInt(Math.round(deviationInPersons * deviationInUnits)) };
 }

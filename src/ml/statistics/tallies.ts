@@ -15,6 +15,7 @@ export interface Tally {
   /** How many sites have contributed. */
   readonly sites: bigint;
   readonly count: bigint;
+  /** The count of missing values. */
   readonly gaps: bigint;
   readonly sum: bigint;
   readonly squares: bigint;
@@ -25,7 +26,7 @@ export interface Tally {
 export interface Sums {
   /** How many sites are in the first sum, and in the second, which builds on the result of the first. */
   readonly sites: readonly [first: bigint, second: bigint];
-  /** The variance of the noise on each count, in 1 / `personUnit`. */
+  /** The variance of the noise on each count, in persons squared, times `personUnit`. */
   readonly variance: bigint;
   readonly tallies: readonly Tally[];
 }
@@ -44,7 +45,7 @@ export const binCounts = {
 export const binsOf = ({ isNoised }: StatisticsModel): { column: number; scores: number } =>
   binCounts[isNoised ? 'noised' : 'exact'];
 
-/** Each is compared with all others. Two classes have the same AUC, so the second stands for both. */
+/** The classes that get a one-versus-rest AUC. With two classes both AUCs are equal, so only the second gets one. */
 export const scoredClasses = (classes: number): number[] => (classes === 2 ? [1] : [...Array(classes).keys()]);
 
 const limbBits = 24n;
@@ -115,7 +116,7 @@ function limbsOf(model: StatisticsModel, figures: readonly bigint[]): Float32Arr
   return limbs;
 }
 
-/** Limbs may be sums of limbs. */
+/** Joins limbs into whole numbers. A limb may be a sum of limbs, and so exceed 24 bits. */
 function figuresOf(model: StatisticsModel, limbs: Float32Array | Float64Array): bigint[] {
   if (!limbs.every(Number.isSafeInteger)) throw new TaskRefused('the sums of statistics must be whole numbers');
 

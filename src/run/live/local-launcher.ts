@@ -66,7 +66,7 @@ export class LocalLauncher implements Launcher {
     const incarnation = await startRosterNode(network, {
       specification,
       folder: join(folder, id),
-      keeping: { secret: present(secrets.get(id), `the key of ${id}`) },
+      folderOptions: { secret: present(secrets.get(id), `the key of ${id}`) },
       runnerFor,
       standing,
       links: this.#links,

@@ -112,7 +112,7 @@ test('a life that cannot begin leaves nobody at its address', async () => {
       standing: unconducted,
       transportOptions: { listen },
       folder: join(folder, node),
-      keeping: { secret: secretOf(node) },
+      folderOptions: { secret: secretOf(node) },
     });
   await expect(
     begin(() => {

@@ -5,6 +5,9 @@
  * validators, and takes the highest head that one of them proves. Former validators can sign a fork that begins right
  * after an old checkpoint. The honest head is then an unbonding period higher, so one honest answer shows that the
  * checkpoint has expired.
+ *
+ * A *handover* is the finalized header that ends an epoch and names the next set of validators. Time is counted in
+ * *ticks*, which come once in each `statusEvery`.
  */
 import { choose } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -18,17 +21,24 @@ import { followTicks, type CheckpointGiven, type HeadGiven } from '../../../prot
 import type { ValidatorSet } from '../../../protocols/chain/simplex/votes.ts';
 import type { Claim, ChainStep, Survey, Trusted } from './step.ts';
 
-/** Saves take turns, because a crash can tear the record that is being written. */
+/** Saves alternate between these records, because a crash can tear the record that is being written. */
 export const checkpointRecords = ['checkpoint/0', 'checkpoint/1'];
 
-/** Status periods that a source may take for a new head or a proof. */
+/** Ticks that a source may take for a new head or a proof. */
 export const patienceTicks = 3;
 /** Blocks by which a source may be behind another validator. */
 const lagBlocksMax = 3;
+/** Ticks after which the client renews its subscription, which lapses after `followTicks`. */
 const renewTicks = followTicks / 2;
+/** Ticks that a survey waits for answers. The next tick may come at once, so two ensure one whole interval. */
+const surveyTicks = 2;
 
-const wantHead = (step: ChainStep, to: NodeId, follows: boolean): void =>
-  step.send(to, { kind: 'HeadWanted', epoch: step.follower.set.epoch, follows });
+const askForHead = (step: ChainStep, to: NodeId): void =>
+  step.send(to, { kind: 'HeadWanted', epoch: step.follower.set.epoch, follows: false });
+
+/** Asks for the present head, and for each new one. */
+const subscribeToHeads = (step: ChainStep, to: NodeId): void =>
+  step.send(to, { kind: 'HeadWanted', epoch: step.follower.set.epoch, follows: true });
 
 /** Up to `count` validators, in a random order. */
 function drawValidators(step: ChainStep, count: number, except: readonly (NodeId | null)[]): NodeId[] {
@@ -48,15 +58,22 @@ export function beginSurvey(step: ChainStep): void {
   step.follow({
     source: null,
     witness: null,
-    survey: { asked, answered: [], best: null, endsAt: step.context.ticks + 2 },
+    survey: { asked, answered: [], best: null, endsAt: step.context.ticks + surveyTicks },
   });
-  // Validators keep a limited number of handovers, so they may be unable to prove that the checkpoint has expired.
-  wantCheckpoint(step);
-  // Validators give no head before the first block. One that is followed sends it when it comes.
-  for (const node of asked) wantHead(step, node, node === asked[0] && step.blockHeight === 0);
+  // Ask for a checkpoint too: validators keep a limited number of handovers, so they may be unable to prove that the
+  // present one has expired.
+  askForCheckpoint(step);
+  for (const node of asked) {
+    // Validators give no head before the first block, so subscribe to one of them, which then pushes that block's head.
+    if (node === asked[0] && step.blockHeight === 0) subscribeToHeads(step, node);
+    else askForHead(step, node);
+  }
 }
 
-/** The next status period begins a survey, so that validators which all fail cost a bounded number of requests. */
+/**
+ * Drops the source. The next survey waits for a tick, so that validators which all fail cost a bounded number of
+ * requests.
+ */
 export function leaveSource(step: ChainStep, reason: string): void {
   const { source } = step.follower;
   if (source === null) return;
@@ -72,39 +89,44 @@ function takeSource(step: ChainStep, source: NodeId): void {
 
 function endSurvey(step: ChainStep): void {
   const { asked, answered, best } = step.follower.survey!;
-  // The order is random. The highest or the fastest answer would let a Byzantine validator choose itself.
+  // Take the first validator that answered in the random order of `asked`. Taking the highest or the fastest answer
+  // would let a Byzantine validator choose itself.
   const source = asked.find((node) => answered.includes(node))!;
   if (best !== null) advance(step, best);
   takeSource(step, source);
-  wantHead(step, source, true);
+  subscribeToHeads(step, source);
 }
 
 function countAnswer(step: ChainStep, from: NodeId, claim: Claim | null): void {
   const { survey, trusted } = step.follower;
   const { asked, best } = survey!;
   const answered = [...survey!.answered, from];
-  const endsAt = survey!.answered.length === 0 ? step.context.ticks + 2 : survey!.endsAt;
+  const endsAt = survey!.answered.length === 0 ? step.context.ticks + surveyTicks : survey!.endsAt;
   step.follow({
     survey: { asked, answered, endsAt, best: claim !== null && claim.height > (best?.height ?? 0) ? claim : best },
   });
   if (answered.length === asked.length) return endSurvey(step);
-  // Validators that were asked before the first block have not answered.
-  if (trusted.height === 0 && best === null && claim !== null && claim.height <= lagBlocksMax) {
-    for (const node of asked) if (!answered.includes(node)) wantHead(step, node, false);
+  const hasChainJustBegun = trusted.height === 0 && best === null && claim !== null && claim.height <= lagBlocksMax;
+  if (hasChainJustBegun) {
+    // Validators that were asked before the first block had no head to give, so ask them again.
+    for (const node of asked) if (!answered.includes(node)) askForHead(step, node);
   }
 }
 
-/** The others have a whole period after the first answer, so that the fastest validator does not decide alone. */
+/**
+ * At a survey's deadline, ends the survey, or begins another if nobody answered. Before it, asks the silent validators
+ * again. The first answer restarts the wait, so that the fastest validator does not decide alone.
+ */
 function tickSurvey(step: ChainStep, survey: Survey): void {
   const { asked, answered, endsAt } = survey;
   if (step.context.ticks >= endsAt) return answered.length > 0 ? endSurvey(step) : beginSurvey(step);
-  for (const node of asked) if (!answered.includes(node)) wantHead(step, node, false);
+  for (const node of asked) if (!answered.includes(node)) askForHead(step, node);
 }
 
 export function tickFollower(step: ChainStep): void {
   const { expired, survey, advancedAt, renewAt } = step.follower;
   const { ticks } = step.context;
-  if (expired) return wantCheckpoint(step);
+  if (expired) return askForCheckpoint(step);
   if (survey !== null) return tickSurvey(step, survey);
   if (ticks - advancedAt > patienceTicks) leaveSource(step, 'silent');
   const { source } = step.follower;
@@ -112,11 +134,14 @@ export function tickFollower(step: ChainStep): void {
   if (ticks < renewAt) return;
   const [witness = null] = drawValidators(step, 1, [source]);
   step.follow({ witness, renewAt: ticks + renewTicks });
-  wantHead(step, source, true);
-  if (witness !== null) wantHead(step, witness, false);
+  subscribeToHeads(step, source);
+  if (witness !== null) askForHead(step, witness);
 }
 
-/** Heads that the client did not ask for cost no verification. */
+/**
+ * Passes a received head to the vault for verification. It verifies no head that the client did not ask for, that is
+ * not above the trusted one, or that is already the survey's best.
+ */
 export function takeHead(step: ChainStep, from: NodeId, { handovers, head }: Omit<HeadGiven, 'kind'>): void {
   const { expired, survey, source, witness, trusted } = step.follower;
   const isAsked =
@@ -127,9 +152,10 @@ export function takeHead(step: ChainStep, from: NodeId, { handovers, head }: Omi
   if (from === witness) step.follow({ witness: null });
   const { height } = head.header;
   if (height <= trusted.height) return survey === null ? undefined : countAnswer(step, from, null);
-  // A source sends each handover once, and a survey may have passed over it.
+  // The handovers to this head's epoch are missing. A source sends each only once, and a survey may have passed over
+  // it, so subscribe again from the client's epoch.
   if (from === source && handovers.length === 0 && head.header.epoch > step.follower.set.epoch) {
-    return wantHead(step, from, true);
+    return subscribeToHeads(step, from);
   }
   const digest = sharedHeaderDigest(head.header);
   if (survey !== null && survey.best?.digest === digest) return countAnswer(step, from, null);
@@ -183,7 +209,7 @@ export function setAdopted(step: ChainStep, stored: BlobRef): void {
   saveCheckpoint(step);
 }
 
-/** One save is under way at a time, so a slow disk does not gather a queue. */
+/** Saves the trusted block, unless a save is under way: a slow disk then does not gather a queue. */
 function saveCheckpoint(step: ChainStep): void {
   const { trusted, stored, saving, turn } = step.follower;
   if (saving !== null) return;
@@ -200,10 +226,10 @@ export function checkpointSaved(step: ChainStep, isSaved: boolean): void {
 function expire(step: ChainStep, height: number): void {
   step.follow({ expired: true, source: null, witness: null, survey: null });
   step.observe('checkpoint-expired', { trusted: step.follower.trusted.height, height });
-  wantCheckpoint(step);
+  askForCheckpoint(step);
 }
 
-function wantCheckpoint(step: ChainStep): void {
+function askForCheckpoint(step: ChainStep): void {
   const { checkpointFrom } = step.profile;
   if (checkpointFrom !== null) step.send(checkpointFrom, { kind: 'CheckpointWanted' });
 }

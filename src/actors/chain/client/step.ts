@@ -37,12 +37,14 @@ export type Survey = {
   readonly asked: readonly NodeId[];
   readonly answered: readonly NodeId[];
   readonly best: Claim | null;
+  /** The tick of its deadline. */
   readonly endsAt: number;
 };
 
-/** Times count status periods. */
+/** The state of follower.ts. Its times count ticks. */
 export type Follower = {
   readonly trusted: Trusted;
+  /** The validators that vote after the trusted block. */
   readonly set: ValidatorSet;
   /** The blob of `set`; null for that of the genesis. */
   readonly stored: BlobRef | null;
@@ -63,7 +65,7 @@ export type Follower = {
   readonly renewAt: number;
 };
 
-/** A key whose proof is due. `since` is the status period in which the source was first asked for it. */
+/** A key whose proof is due. `since` is the tick at which the source was first asked for it. */
 export type Read = { readonly key: string; readonly since: number; readonly isAsked: boolean };
 
 export type Account = {
@@ -79,7 +81,7 @@ export type Account = {
   readonly isShared?: true;
   /** Whether an act on the purse is under way. */
   readonly isBusy: boolean;
-  /** The status period in which the pending transactions last made progress or were sent. */
+  /** The tick at which the pending transactions last made progress or were sent. */
   readonly sentAt: number;
   /** Validators that were sent the first pending transaction, and the reasons of those that refused it. */
   readonly tried: readonly NodeId[];
@@ -88,6 +90,7 @@ export type Account = {
 
 export type ClientContext = {
   readonly profile: Profile;
+  /** The ticks so far. One comes in each `statusEvery`. */
   readonly ticks: number;
   readonly follower: Follower;
   readonly reads: readonly Read[];
@@ -109,7 +112,7 @@ type ClientState = { -readonly [Field in keyof ClientContext]: ClientContext[Fie
 export class ChainStep extends Step<ClientState> {
   declare readonly commands: (IssuedCommand | Omit<ArmCommand, 'generation'>)[];
   readonly notices: Notice[] = [];
-  /** Whether a new head, a new source or a new period makes it worth asking for proofs. */
+  /** Whether a new head, a new source or a new tick makes it worth asking for proofs. */
   isPollDue = false;
   #draws = 0;
 
@@ -152,6 +155,7 @@ export class ChainStep extends Step<ClientState> {
     return this.context.follower.trusted.isPaused === true;
   }
 
+  /** Changes fields of `follower`. It sends nothing. */
   follow(changes: Partial<Follower>): void {
     this.context.follower = { ...this.context.follower, ...changes };
   }

@@ -60,7 +60,7 @@ async function askIn(network: LiveNetwork, contact: FirstContact): Promise<Answe
   const client = await startRosterNode(network, {
     specification: specificationOf(network, mate),
     folder: join(network.sharedFolder!, mate),
-    keeping: { secret: secretOfMate(options.secret, mate), keepsJournal: false },
+    folderOptions: { secret: secretOfMate(options.secret, mate), keepsJournal: false },
     runnerFor: () => noRunner,
     standing: unconducted,
     isDeployed: true,

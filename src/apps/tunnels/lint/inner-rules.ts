@@ -1,7 +1,7 @@
 /** The rules on tickets and keys. TLS hides both, so these rules read the configuration and state what Orrery does. */
 import { profiles } from '../../../protocols/tunnels/htx/profiles.ts';
 import { ticketPadding } from '../../../protocols/tunnels/htx/tickets.ts';
-import { eachRoute, fail, keyOf, noRemedy, pass, type Rule } from './rule.ts';
+import { eachRoute, fail, configPathOf, noRemedy, pass, type Rule } from './rule.ts';
 
 const hybridFrom = '2027-01-01';
 const { rekeyBytes, rekeyFrames, rekeyAfterUs } = profiles['1.1'].defaults;
@@ -9,11 +9,11 @@ const { rekeyBytes, rekeyFrames, rekeyAfterUs } = profiles['1.1'].defaults;
 export const innerRules: readonly Rule[] = [
   {
     id: 'ticket-place',
-    sections: { '1.1': '5.2', '1.2': '6.4' },
+    betanetSections: { '1.1': '5.2', '1.2': '6.4' },
     demands:
       'the ticket travels in a cookie, the query or a form (1.1), or in the header BN-Ticket of every request (1.2)',
     check: eachRoute((route, { configuration: { profile } }) => {
-      const key = keyOf(route, 'address');
+      const key = configPathOf(route, 'address');
       if (route.address.carrier === 'dns') {
         return fail('dns carries the ticket in a name', 'use a carrier over HTTP', key);
       }
@@ -24,7 +24,7 @@ export const innerRules: readonly Rule[] = [
   },
   {
     id: 'ticket-padding',
-    sections: { '1.1': '5.2' },
+    betanetSections: { '1.1': '5.2' },
     demands: 'tickets have 24 to 64 bytes of padding, of varying length',
     check: ({ configuration: { profile } }) => {
       const { min, max } = ticketPadding[profile];
@@ -38,7 +38,7 @@ export const innerRules: readonly Rule[] = [
   },
   {
     id: 'key-update',
-    sections: { '1.1': '5.3' },
+    betanetSections: { '1.1': '5.3' },
     demands: 'keys are updated after at most 8 GiB, 65,536 frames or 1 hour',
     check: ({ configuration: { keyUpdate } }) => {
       const limits = [
@@ -55,7 +55,7 @@ export const innerRules: readonly Rule[] = [
   },
   {
     id: 'keys-from-tls',
-    sections: { '1.1': '5.3', '1.2': '8.3' },
+    betanetSections: { '1.1': '5.3', '1.2': '8.3' },
     demands: 'the keys of frames derive from the TLS exporter',
     check: () => [
       fail(
@@ -66,7 +66,7 @@ export const innerRules: readonly Rule[] = [
   },
   {
     id: 'post-quantum',
-    sections: { '1.1': '5.3' },
+    betanetSections: { '1.1': '5.3' },
     demands: `from ${hybridFrom} the inner handshake is hybrid X25519-Kyber768`,
     check: ({ date }) => [
       date < hybridFrom

@@ -36,8 +36,8 @@ export function lintedRoutes({ routes }: TunnelConfiguration): LintedRoute[] {
 
 export function lint(subject: Subject): RuleResult[] {
   const text = textOf(subject.configuration.profile);
-  return rules.map(({ id, sections, demands, check }) => {
-    const section = sections[text];
+  return rules.map(({ id, betanetSections, demands, check }) => {
+    const section = betanetSections[text];
     const findings = section === undefined ? [inapplicable(`not a rule of ${text}`)] : check(subject);
     const outcome = strongest(findings)?.outcome ?? 'not observable';
     return { id, source: section === undefined ? null : `${text} §${section}`, demands, outcome, findings };

@@ -15,12 +15,12 @@ import {
   eachRoute,
   fail,
   inapplicable,
-  keyOf,
+  configPathOf,
   noRemedy,
   pass,
   strongest,
-  unobserved,
-  unseen,
+  notObservable,
+  missingFromCapture,
   type Finding,
   type LintedRoute,
   type Rule,
@@ -28,7 +28,7 @@ import {
 } from './rule.ts';
 import { connectionsOf } from './traffic.ts';
 
-interface Sent {
+interface SentHello {
   readonly packet: number;
   readonly hello: ClientHello;
 }
@@ -41,7 +41,7 @@ export const resumes = (hello: ClientHello): boolean => hello.extensions.include
 
 /** A check of the client hellos of each route. */
 function eachRoutesHellos(
-  check: (hellos: readonly Sent[], route: LintedRoute, subject: Subject) => Finding,
+  check: (hellos: readonly SentHello[], route: LintedRoute, subject: Subject) => Finding,
 ): Rule['check'] {
   return eachRoute((route, subject) => {
     if (isDns(route)) return inapplicable('dns has no TLS');
@@ -59,18 +59,18 @@ interface Template {
   readonly hasJa4: (hello: ClientHello) => boolean;
   readonly alpns: readonly string[];
   readonly hasGrease: boolean;
-  /** Undefined if every connection has another order. */
+  /** The permitted orders of extensions; undefined if the client shuffles them for each connection. */
   readonly orders: readonly string[] | undefined;
 }
 
 const alpnText = ({ alpn }: ClientHello): string => alpn.map(escapedName).join(',') || 'none';
 const hasGrease = ({ extensions }: ClientHello): boolean => extensions.some(isGrease);
 
-/** Without the extensions that come and go with the host's name and with the size of the hello. */
+/** The order of a hello's extensions, without GREASE and those that depend on the host's name or the hello's size. */
 const orderOf = ({ extensions }: ClientHello): number[] =>
   withoutGrease(extensions).filter((type) => type !== extensionTypes.serverName && type !== extensionTypes.padding);
 
-/** Over TCP. Chrome shuffles its extensions for each connection, and so do both browsers over QUIC. */
+/** Firefox's fixed order of extensions over TCP. Chrome shuffles them, and so do both browsers over QUIC. */
 const firefoxOrder = '0017,ff01,000a,000b,0023,0010,0005,0022,0012,0033,002b,000d,002d,001c,001b,fe0d';
 
 const claimOf = ({ looksLike }: LintedRoute, hello: ClientHello) => looksLike ?? knownClientOf(hello)?.browser;
@@ -82,14 +82,15 @@ function templateOf(route: LintedRoute, { references }: Subject, first: ClientHe
     const ja4s = new Set(samples.map(ja4WithName));
     const orders = new Set(samples.map((hello) => hexList(orderOf(hello))));
     const known = knownClientOf(sample);
-    const shuffles =
-      orders.size > ja4s.size || (known !== undefined && (known.browser === 'chrome' || sample.over === 'quic'));
+    // JA4 sorts the extensions, so more orders than JA4s show that the client shuffles them.
+    const isSeenToShuffle = orders.size > ja4s.size;
+    const isKnownToShuffle = known !== undefined && (known.browser === 'chrome' || sample.over === 'quic');
     return {
       name: 'the reference',
       hasJa4: (hello) => ja4s.has(ja4WithName(hello)),
       alpns: [...new Set(samples.map(alpnText))],
       hasGrease: hasGrease(sample),
-      orders: shuffles ? undefined : [...orders],
+      orders: isSeenToShuffle || isKnownToShuffle ? undefined : [...orders],
     };
   }
   const browser = claimOf(route, first);
@@ -104,45 +105,54 @@ function templateOf(route: LintedRoute, { references }: Subject, first: ClientHe
   };
 }
 
-/** Resumed sessions are left out: their hellos have other extensions. */
+/**
+ * Makes a check that compares each route's hellos with their template. It leaves out resumed sessions, whose hellos
+ * have other extensions. Hellos without a template are not observable, but with `failsNonBrowsers` they fail, unless
+ * the route claims Node.js and some reference is given.
+ */
 function againstTemplate(
-  check: (hellos: readonly Sent[], template: Template) => Finding,
-  isJa4 = false,
+  check: (hellos: readonly SentHello[], template: Template) => Finding,
+  { failsNonBrowsers = false } = {},
 ): Rule['check'] {
   return eachRoutesHellos((all, route, subject) => {
-    if (isJa4 && route.looksLike === 'node' && subject.references.length === 0) {
+    if (failsNonBrowsers && route.looksLike === 'node' && subject.references.length === 0) {
       const advice =
         'set looksLike to chrome or firefox on an h2, http1 or sse route; if the origin serves Node.js, give --reference';
-      return fail('its hello imitates no browser', advice, keyOf(route, 'looksLike'));
+      return fail('its hello imitates no browser', advice, configPathOf(route, 'looksLike'));
     }
     // The clients of a server may claim different browsers.
     const byClaim = Map.groupBy(
       all.filter(({ hello }) => !resumes(hello)),
       ({ hello }) => claimOf(route, hello),
     );
-    return (
-      strongest(
-        Array.from(byClaim.values(), (hellos) => {
-          const { hello, packet } = hellos[0]!;
-          const template = templateOf(route, subject, hello);
-          if (template !== undefined) return check(hellos, template);
-          if (!isJa4 || route.looksLike === 'node') {
-            return unobserved(`needs --reference with a hello over ${hello.over.toUpperCase()}`);
-          }
-          return fail(
-            `${ja4WithName(hello)} is of no known browser`,
-            'set looksLike on the client, or give --reference',
-            packet,
-          );
-        }),
-      ) ?? unseen(subject, 'hello of a new session')
-    );
+    const findings = Array.from(byClaim.values(), (hellos) => {
+      const { hello, packet } = hellos[0]!;
+      const template = templateOf(route, subject, hello);
+      if (template !== undefined) return check(hellos, template);
+      if (!failsNonBrowsers || route.looksLike === 'node') {
+        return notObservable(`needs --reference with a hello over ${hello.over.toUpperCase()}`);
+      }
+      return fail(
+        `${ja4WithName(hello)} is of no known browser`,
+        'set looksLike on the client, or give --reference',
+        packet,
+      );
+    });
+    return strongest(findings) ?? missingFromCapture(subject, 'hello of a new session');
   });
 }
 
-const hellosText = (hellos: readonly Sent[]): string => counted(hellos.length, 'hello');
+const hellosText = (hellos: readonly SentHello[]): string => counted(hellos.length, 'hello');
 
-function checkOrder(hellos: readonly Sent[], { name, orders, hasGrease: isGreased }: Template): Finding {
+function checkJa4(hellos: readonly SentHello[], { name, hasJa4 }: Template): Finding {
+  const wrong = hellos.find(({ hello }) => !hasJa4(hello));
+  const names = new Set(hellos.map(({ hello }) => knownClientOf(hello)?.name ?? name));
+  if (wrong === undefined) return pass(`${hellosText(hellos)} with the JA4 of ${[...names].join(' or ')}`);
+  const advice = 'set looksLike to match; "orrery fingerprint --raw" shows what differs';
+  return fail(`${ja4WithName(wrong.hello)} is not a JA4 of ${name}`, advice, wrong.packet);
+}
+
+function checkOrder(hellos: readonly SentHello[], { name, orders, hasGrease: isGreased }: Template): Finding {
   const advice = `the TLS library decides this; ${noRemedy}`;
   const odd = hellos.find(({ hello }) => hasGrease(hello) !== isGreased);
   if (odd !== undefined) {
@@ -159,7 +169,7 @@ function checkOrder(hellos: readonly Sent[], { name, orders, hasGrease: isGrease
   }
   const [first = [], ...others] = hellos.map(({ hello }) => orderOf(hello));
   if (others.length === 0) {
-    return unobserved(`${name} shuffles its extensions, and one hello cannot show whether this client does`);
+    return notObservable(`${name} shuffles its extensions, and one hello cannot show whether this client does`);
   }
   // Two shuffles of 15 extensions agree in 8 places about once in 100,000 times.
   const fixed = first.filter((type, place) => others.every((order) => order[place] === type)).length;
@@ -171,10 +181,10 @@ function checkOrder(hellos: readonly Sent[], { name, orders, hasGrease: isGrease
 export const outerRules: readonly Rule[] = [
   {
     id: 'tls-1.3',
-    sections: { '1.1': '5.1', '1.2': '8.1' },
+    betanetSections: { '1.1': '5.1', '1.2': '8.1' },
     demands: 'the outer connection is TLS 1.3 or QUIC',
     check: eachRoute((route, subject) => {
-      if (isDns(route)) return fail('dns has no TLS', lastResort, keyOf(route, 'address'));
+      if (isDns(route)) return fail('dns has no TLS', lastResort, configPathOf(route, 'address'));
       const connections = connectionsOf(subject.traffic, route);
       const client = connections.find(
         (seen) => seen.client !== undefined && offeredVersion(seen.client.hello) < tls13,
@@ -188,17 +198,17 @@ export const outerRules: readonly Rule[] = [
         return fail('the server chose an older version', 'enable TLS 1.3 where TLS ends', older.packet);
       }
       return servers.length === 0
-        ? unseen(subject, 'ServerHello')
+        ? missingFromCapture(subject, 'ServerHello')
         : pass(`${counted(servers.length, 'handshake')} chose TLS 1.3`);
     }),
   },
   {
     id: 'port-443',
-    sections: { '1.1': '6.2' },
+    betanetSections: { '1.1': '6.2' },
     demands: 'every route uses port 443',
     check: eachRoute((route) => {
       const { port } = route.address;
-      const key = keyOf(route, 'address');
+      const key = configPathOf(route, 'address');
       return port === 443
         ? pass('port 443', key)
         : fail(`port ${port}`, isDns(route) ? lastResort : 'use port 443', key);
@@ -206,11 +216,11 @@ export const outerRules: readonly Rule[] = [
   },
   {
     id: 'http-2-or-3',
-    sections: { '1.2': '4' },
+    betanetSections: { '1.2': '4' },
     demands: 'the cover is HTTP/2 or HTTP/3',
     check: eachRoute((route) => {
       const { carrier } = route.address;
-      const key = keyOf(route, 'address');
+      const key = configPathOf(route, 'address');
       return carrier === 'h2' || carrier === 'h3'
         ? pass(`carrier ${carrier}`, key)
         : fail(`carrier ${carrier}`, 'use h2 or h3', key);
@@ -218,29 +228,25 @@ export const outerRules: readonly Rule[] = [
   },
   {
     id: 'no-0-rtt',
-    sections: { '1.1': '5.1', '1.2': '8.1.6' },
+    betanetSections: { '1.1': '5.1', '1.2': '8.1.6' },
     demands: 'no client sends early data',
     check: eachRoutesHellos((hellos, _route, subject) => {
       const early = hellos.find(({ hello }) => hello.extensions.includes(extensionTypes.earlyData));
       if (early !== undefined) return fail('the hello has early_data', 'turn off 0-RTT where TLS ends', early.packet);
-      return hellos.length === 0 ? unseen(subject, 'ClientHello') : pass(`${hellosText(hellos)} without early_data`);
+      return hellos.length === 0
+        ? missingFromCapture(subject, 'ClientHello')
+        : pass(`${hellosText(hellos)} without early_data`);
     }),
   },
   {
     id: 'ja4',
-    sections: { '1.1': '5.1', '1.2': '8.1.6' },
+    betanetSections: { '1.1': '5.1', '1.2': '8.1.6' },
     demands: 'the hello has the JA4 of the claimed browser, or of the reference',
-    check: againstTemplate((hellos, { name, hasJa4 }) => {
-      const wrong = hellos.find(({ hello }) => !hasJa4(hello));
-      const names = new Set(hellos.map(({ hello }) => knownClientOf(hello)?.name ?? name));
-      if (wrong === undefined) return pass(`${hellosText(hellos)} with the JA4 of ${[...names].join(' or ')}`);
-      const advice = 'set looksLike to match; "orrery fingerprint --raw" shows what differs';
-      return fail(`${ja4WithName(wrong.hello)} is not a JA4 of ${name}`, advice, wrong.packet);
-    }, true),
+    check: againstTemplate(checkJa4, { failsNonBrowsers: true }),
   },
   {
     id: 'alpn',
-    sections: { '1.1': '5.1', '1.2': '8.5' },
+    betanetSections: { '1.1': '5.1', '1.2': '8.5' },
     demands: 'the ALPN list is that of the browser or reference, in its order',
     check: againstTemplate((hellos, { name, alpns }) => {
       const wrong = hellos.find(({ hello }) => !alpns.includes(alpnText(hello)));
@@ -254,17 +260,21 @@ export const outerRules: readonly Rule[] = [
   },
   {
     id: 'extension-order',
-    sections: { '1.1': '5.1', '1.2': '8.5' },
+    betanetSections: { '1.1': '5.1', '1.2': '8.5' },
     demands: 'extension order and GREASE are those of the browser or reference',
     check: againstTemplate(checkOrder),
   },
   {
     id: 'no-plaintext',
-    sections: { '1.1': '5.3', '1.2': '4' },
+    betanetSections: { '1.1': '5.3', '1.2': '4' },
     demands: 'neither HTX nor a ticket travels outside TLS',
     check: eachRoute((route, subject) => {
       if (isDns(route)) {
-        return fail('DNS queries show the ticket and the headers of HTX frames', lastResort, keyOf(route, 'address'));
+        return fail(
+          'DNS queries show the ticket and the headers of HTX frames',
+          lastResort,
+          configPathOf(route, 'address'),
+        );
       }
       const connections = connectionsOf(subject.traffic, route);
       const advice = 'end TLS at the tunnel, or capture in front of the proxy that ends it';
@@ -273,19 +283,19 @@ export const outerRules: readonly Rule[] = [
       const openings = connections.flatMap(({ opening }) => opening ?? []);
       const plain = openings.find(({ isEncrypted }) => !isEncrypted);
       if (plain !== undefined) return fail('a connection does not begin with TLS', advice, plain.packet);
-      if (openings.length === 0) return unseen(subject, 'beginning of a connection');
+      if (openings.length === 0) return missingFromCapture(subject, 'beginning of a connection');
       return pass(`${counted(openings.length, 'connection')} began with a handshake, and no packet shows a ticket`);
     }),
   },
   {
     id: 'origin-settings',
-    sections: { '1.1': '5.5', '1.2': '8.5' },
+    betanetSections: { '1.1': '5.5', '1.2': '8.5' },
     demands: 'HTTP/2 SETTINGS and other parameters are near those of the origin',
-    check: () => [unobserved('they are encrypted, and the values of the origin are not known')],
+    check: () => [notObservable('they are encrypted, and the values of the origin are not known')],
   },
   {
     id: 'calibration',
-    sections: { '1.1': '5.1', '1.2': '8.1.1' },
+    betanetSections: { '1.1': '5.1', '1.2': '8.1.1' },
     demands: 'the client measures the origin before it connects',
     check: ({ configuration }) => [
       configuration.end === 'server'

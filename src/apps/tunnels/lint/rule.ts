@@ -40,15 +40,15 @@ export interface Finding {
   readonly advice?: string;
 }
 
-/** The published texts. The profile with eight frame types is an implementation of 1.1, and is held to that text. */
+/** The published versions of Betanet's specification. The profile with eight frame types implements 1.1. */
 export type Text = '1.1' | '1.2';
 /** The version of the specification that a profile is checked against. */
 export const textOf = (profile: ProfileName): Text => (profile === '1.2' ? '1.2' : '1.1');
 
 export interface Rule {
   readonly id: string;
-  /** The section of each text that has the rule. */
-  readonly sections: Readonly<Partial<Record<Text, string>>>;
+  /** The number of the section that states the rule, in each version that has the rule. */
+  readonly betanetSections: Readonly<Partial<Record<Text, string>>>;
   readonly demands: string;
   readonly check: (subject: Subject) => readonly Finding[];
 }
@@ -60,7 +60,7 @@ export const fail = (evidence: string, advice: string, place?: Place): Finding =
   advice,
   place,
 });
-export const unobserved = (evidence: string): Finding => ({ outcome: 'not observable', evidence });
+export const notObservable = (evidence: string): Finding => ({ outcome: 'not observable', evidence });
 export const inapplicable = (evidence: string): Finding => ({ outcome: 'not applicable', evidence });
 
 /** The finding whose outcome comes first in `outcomes`. */
@@ -71,7 +71,7 @@ export const strongest = (findings: readonly Finding[]): Finding | undefined =>
 export const noRemedy = 'no setting changes this; accept it with --except';
 
 /** The path of one of a route's keys in the configuration file. */
-export const keyOf = ({ index }: LintedRoute, key: string): KeyPath => ['routes', index, key];
+export const configPathOf = ({ index }: LintedRoute, key: string): KeyPath => ['routes', index, key];
 
 /** A check that judges each route. */
 export function eachRoute(check: (route: LintedRoute, subject: Subject) => Finding): Rule['check'] {
@@ -83,5 +83,5 @@ export function eachRoute(check: (route: LintedRoute, subject: Subject) => Findi
 }
 
 /** The finding for a route of which the capture, if there is one, lacks `what`. */
-export const unseen = ({ traffic }: Subject, what: string): Finding =>
-  unobserved(traffic === undefined ? 'needs a capture' : `the capture has no ${what}`);
+export const missingFromCapture = ({ traffic }: Subject, what: string): Finding =>
+  notObservable(traffic === undefined ? 'needs a capture' : `the capture has no ${what}`);

@@ -7,11 +7,11 @@ import {
   eachRoute,
   fail,
   inapplicable,
-  keyOf,
+  configPathOf,
   noRemedy,
   pass,
   strongest,
-  unseen,
+  missingFromCapture,
   type Finding,
   type LintedRoute,
   type Rule,
@@ -141,7 +141,7 @@ function checkRetryRate({ configuration: { retryAfter } }: Subject, connections:
 export const timingRules: readonly Rule[] = [
   {
     id: 'ping-cadence',
-    sections: { '1.1': '5.5' },
+    betanetSections: { '1.1': '5.5' },
     demands: 'pings come at random, every 10 to 60 s',
     check: (subject) => {
       const { configuration } = subject;
@@ -155,10 +155,10 @@ export const timingRules: readonly Rule[] = [
   },
   {
     id: 'idle-padding',
-    sections: { '1.1': '5.5' },
+    betanetSections: { '1.1': '5.5' },
     demands: 'after 200 to 1,200 ms without data an end sends 0 to 3 KiB of dummy data',
     check: eachRoute((route, subject) => {
-      const key = keyOf(route, 'shaping');
+      const key = configPathOf(route, 'shaping');
       if (route.shaping !== 'cover') {
         return fail(`shaping is ${route.shaping}`, 'write "shaping: cover" at both ends', key);
       }
@@ -172,13 +172,13 @@ export const timingRules: readonly Rule[] = [
   },
   {
     id: 'sizes-and-times',
-    sections: { '1.1': '5.5', '1.2': '8.1' },
+    betanetSections: { '1.1': '5.5', '1.2': '8.1' },
     demands: "Orrery's classifier cannot tell the carrier from ordinary traffic",
     check: () => [fail(`every carrier is ${carrierLabel}`, noRemedy)],
   },
   {
     id: 'switch-time',
-    sections: { '1.1': '4.3' },
+    betanetSections: { '1.1': '4.3' },
     demands: 'a client leaves a dead path within 300 ms',
     check: ({ configuration: { end, probeEvery, silenceFloor }, routes }) => {
       if (end === 'server' || routes.length < 2) {
@@ -195,18 +195,18 @@ export const timingRules: readonly Rule[] = [
   },
   {
     id: 'fallback-back-off',
-    sections: { '1.1': '5.6' },
+    betanetSections: { '1.1': '5.6' },
     demands: 'when QUIC fails, a new session over TCP follows after 200 to 1,200 ms',
     check: makeFallbackCheck((subject, connections) => {
       const findings = fallbacksIn(connections).map((fallback) =>
         judgeBackOff(fallback, millis(subject.configuration.giveUpAfter)),
       );
-      return strongest(findings) ?? unseen(subject, 'failure of QUIC');
+      return strongest(findings) ?? missingFromCapture(subject, 'failure of QUIC');
     }),
   },
   {
     id: 'cover-connections',
-    sections: { '1.1': '5.6' },
+    betanetSections: { '1.1': '5.6' },
     demands: 'connections to two unrelated origins accompany that retry',
     check: makeFallbackCheck((_subject, connections) => {
       const others = connections.filter(({ route, client }) => route === undefined && client !== undefined);
@@ -217,7 +217,7 @@ export const timingRules: readonly Rule[] = [
   },
   {
     id: 'retry-rate',
-    sections: { '1.1': '5.6' },
+    betanetSections: { '1.1': '5.6' },
     demands: 'there are at most two such retries in a minute',
     check: makeFallbackCheck(checkRetryRate),
   },

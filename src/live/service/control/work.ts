@@ -37,5 +37,5 @@ export function systemAskedBy(
   return own.has(role) ? undefined : systems.find(({ work }) => work?.asker.role === role);
 }
 
-/** The id of such a network is the same in every scenario. */
+/** The id of a network that runs one scenario after another. It depends only on the founders. */
 export const lastingNetworkId = (founders: readonly KeyedNode[]): string => networkId({}, 0, founders);

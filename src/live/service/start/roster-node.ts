@@ -28,8 +28,9 @@ import type { MemberLinks } from '../network/member-links.ts';
 export interface RosterNodeOptions extends Pick<LiveNodeOptions, 'isEmbedded' | 'thrown'> {
   readonly specification: NodeSpecification;
   readonly folder: string;
-  readonly keeping?: NodeFolderOptions;
+  readonly folderOptions?: NodeFolderOptions;
   readonly runnerFor: (blobs: BlobStore) => TaskRunner;
+  /** The faults that are in force when the node starts. */
   readonly standing: Standing;
   readonly isDeployed?: boolean;
   /** Overrides the scenario's `devices` for this node. */
@@ -51,18 +52,21 @@ export interface RosterNode {
   readonly blobs: BlobStore;
 }
 
-/** Rejects with the errors of folder and transport, and then leaves nothing open. */
+/**
+ * Opens the node's folder and starts one incarnation. Rejects with the errors of folder and transport, and then leaves
+ * nothing open.
+ */
 export async function startRosterNode(network: LiveNetwork, options: RosterNodeOptions): Promise<RosterNode> {
-  const { folder: path, keeping, runnerFor, deviceLimits, transportOptions, links, ...incarnation } = options;
+  const { folder: path, folderOptions, runnerFor, deviceLimits, transportOptions, links, ...incarnation } = options;
   const { specification, isDeployed = false } = incarnation;
   const { scenario, registry, peers, medium, now, code, sections, membership, fence } = network;
-  const ways = membership ? membership.ways : (scenario.machines ?? scenario.carry) && new MachineRoutes(scenario);
-  const folder = openNodeFolder(path, keeping);
-  let stopTelling: (() => void) | undefined;
+  const routes = machineRoutesOf(network);
+  const folder = openNodeFolder(path, folderOptions);
+  let unsubscribeRoster: (() => void) | undefined;
   try {
     const attached = startingBlobsOf(network, specification.id);
     const blobs = blobsAtStart(network, specification, attached);
-    const group = scenario.weather.devices?.find(({ nodes }) => nodes.includes(specification.id));
+    const deviceGroup = scenario.weather.devices?.find(({ nodes }) => nodes.includes(specification.id));
     const watchers = [options.watcher];
     for (const { watchRecords } of liveServices) {
       watchers.push(await watchRecords?.(specification.role, folder.records, blobs));
@@ -72,7 +76,7 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
       ...incarnation,
       watcher: joinWatchers(watchers.filter((watcher) => watcher !== undefined)),
       report: (report) => {
-        if (report.kind === 'ended') stopTelling?.();
+        if (report.kind === 'ended') unsubscribeRoster?.();
         incarnation.report(report);
       },
       folder,
@@ -88,10 +92,10 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
       runner: runnerFor(blobs),
       root: seedKey(scenario.seed, scenario.salt),
       environment: scenario.weather,
-      device: { ...group?.model, ...deviceLimits, read: readMachine },
-      isDirect: ways && ((peer) => ways.between(specification.id, peer).kind === 'direct'),
+      device: { ...deviceGroup?.model, ...deviceLimits, read: readMachine },
+      isDirect: routes && ((peer) => routes.between(specification.id, peer).kind === 'direct'),
       startTransport: async (events, mayTalk, host) => {
-        const all: TransportOptions = {
+        const allOptions: TransportOptions = {
           id: specification.id,
           secret: folder.secret,
           peers,
@@ -108,14 +112,24 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
           ...transportOptions,
           ...(fence && { settings: fence.settings(transportOptions.settings) }),
         };
-        const startDirect = (direct: TransportOptions): Promise<Transport> =>
-          startOwnTransport({ network, specification, folder: path, isDeployed, host, options: direct, startLibp2p });
-        if (ways === undefined) return startDirect(all);
+        // Starts the node's own links to peers, as opposed to routes within a machine or over a carrier.
+        const startDirect = (linkOptions: TransportOptions): Promise<Transport> =>
+          startSystemTransportOrLibp2p({
+            network,
+            specification,
+            folder: path,
+            isDeployed,
+            host,
+            options: linkOptions,
+            startLibp2p,
+          });
+        if (routes === undefined) return startDirect(allOptions);
         const { startMember } = await import('./start-member.ts');
-        return startMember({ ...network, ...membership?.layout }, all, { links, host, isDeployed, startDirect });
+        return startMember({ ...network, ...membership?.layout }, allOptions, { links, host, isDeployed, startDirect });
       },
     });
-    if (membership !== undefined && !node.hasEnded) stopTelling = tellOfRoster(node, membership, network.decliners);
+    if (membership !== undefined && !node.hasEnded)
+      unsubscribeRoster = subscribeToRoster(node, membership, network.decliners);
     return { node, folder, blobs };
   } catch (error) {
     folder.close();
@@ -123,8 +137,14 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
   }
 }
 
-/** A system may have a transport for its roles. */
-function startOwnTransport(request: TransportRequest): Promise<Transport> {
+/** The routes between nodes on machines; undefined in a network without machines. */
+function machineRoutesOf({ scenario, membership }: LiveNetwork): MachineRoutes | undefined {
+  if (membership !== undefined) return membership.ways;
+  return (scenario.machines ?? scenario.carry) === undefined ? undefined : new MachineRoutes(scenario);
+}
+
+/** Starts the transport that a system provides for this node, or libp2p if no system provides one. */
+function startSystemTransportOrLibp2p(request: TransportRequest): Promise<Transport> {
   for (const { transport } of liveServices) {
     const started = transport?.(request);
     if (started !== undefined) return started;
@@ -132,14 +152,14 @@ function startOwnTransport(request: TransportRequest): Promise<Transport> {
   return startLibp2p(request.options);
 }
 
-/** A process whose nodes need no links never loads libp2p. */
+/** Imports libp2p on demand, so that a process whose nodes need no links never loads it. */
 async function startLibp2p(options: TransportOptions): Promise<Transport> {
   const { startTransport } = await import('../../node/transport/start-transport.ts');
   return startTransport(options);
 }
 
 /** Gives the roster to the actor, now and at each change. Returns the function that ends this. */
-function tellOfRoster(node: LiveNode, membership: Membership, decliners: ChangingDecliners = {}): () => void {
+function subscribeToRoster(node: LiveNode, membership: Membership, decliners: ChangingDecliners = {}): () => void {
   const tell = (): void => {
     const roster = { ...rosterStateOf(membership.roster), ...(decliners.nodes && { decliners: decliners.nodes }) };
     node.obey({ kind: 'roster', roster });
@@ -157,7 +177,7 @@ function tellOfRoster(node: LiveNode, membership: Membership, decliners: Changin
 function blobsAtStart(network: LiveNetwork, specification: NodeSpecification, attached: readonly BlobRef[]): BlobStore {
   const blobs = newLiveBlobStore();
   if (usesVault(specification)) blobs.keepPrivate();
-  // A node that starts from a summary lacks the blobs that its role never reads.
+  // Skip absent blobs: a node that starts from summary.cbor (data/data-summary) lacks those that its role never reads.
   forEachBlobRef(Object.values(specification.config), (ref) => {
     if (network.shared.has(ref)) blobs.putHashed(ref, network.shared.get(ref));
   });
@@ -168,14 +188,14 @@ function blobsAtStart(network: LiveNetwork, specification: NodeSpecification, at
 }
 
 /**
- * The fault injector alters frames at their sender. As in the simulator, that node is neither slowed down nor
- * greylisted for them.
+ * Lifts the limit on a peer's refused frames if a fault corrupts or tampers with frames. The fault injector alters them
+ * at their sender, which must be neither slowed down nor greylisted for them, as in the simulator.
  */
 export function limitsUnder(faults: LiveNetwork['scenario']['faults']): Partial<TransportLimits> {
-  const alters = faults.some(
+  const altersFrames = faults.some(
     ({ effect }) => effect.kind === 'link' && (effect.link.tamper ?? 0) + (effect.link.corrupt ?? 0) > 0,
   );
-  return alters ? { refusalsOfPeer: { perSecond: 1e9, burst: 1e9 } } : {};
+  return altersFrames ? { refusalsOfPeer: { perSecond: 1e9, burst: 1e9 } } : {};
 }
 
 /** A busy worker checks and hashes an update at this rate at least, and answers no peer meanwhile. */

@@ -17,6 +17,7 @@ export interface MemberParts {
   readonly links: MemberLinks | undefined;
   readonly host: TransportHost;
   readonly isDeployed: boolean;
+  /** Starts the node's own links to peers, as opposed to routes within a machine or over a carrier. */
   readonly startDirect: (options: TransportOptions) => Promise<Transport>;
 }
 
@@ -28,25 +29,25 @@ export function startMember(network: LiveNetwork, options: TransportOptions, par
   const { scenario, membership } = network;
   const placing = (): Placing => (membership === undefined ? scenario : placingUnder(membership.roster, scenario));
   const machine = machineOf(network, new MachineRoutes(placing()), options.id, links);
-  const { ways } = machine;
+  const routes = machine.ways;
   const hasLinks =
-    ways.carrierOver(options.id) === undefined && (membership !== undefined || usesLinks(network, options.id));
+    routes.carrierOver(options.id) === undefined && (membership !== undefined || usesLinks(network, options.id));
   const startLinks = async (events: TransportOptions['events']): Promise<Transport> => {
     // That module loads a part of libp2p, which a passenger does not need.
     const { directOptionsOf } = await import('../machine/direct-peers.ts');
     return startDirect({ ...directOptionsOf(network, options), events });
   };
   const observeSockets = (): void => {
-    const hosted = [...(links?.machines.keys() ?? [])].flatMap((first) => ways.machineOf(first));
+    const hosted = [...(links?.machines.keys() ?? [])].flatMap((first) => routes.machineOf(first));
     for (const use of straySockets(network, hosted, openSocketsOf(process.pid))) host.observed('world-link-used', use);
   };
-  const isWatched = !isDeployed && network.medium === 'tcp' && ways.carrierOver(options.id) !== undefined;
+  const isWatched = !isDeployed && network.medium === 'tcp' && routes.carrierOver(options.id) !== undefined;
   return startMemberTransport({
     ...options,
-    ways,
+    ways: routes,
     host,
     machine,
-    followRoster: () => ways.extend(placing()),
+    followRoster: () => routes.extend(placing()),
     drainMsMax: isDeployed ? drainMsMax.deployed : drainMsMax.inRun,
     observesLinks: network.scenario.carry !== undefined,
     closing: isWatched ? observeSockets : undefined,
@@ -54,18 +55,23 @@ export function startMember(network: LiveNetwork, options: TransportOptions, par
   });
 }
 
-function machineOf(network: LiveNetwork, ways: MachineRoutes, id: NodeId, links: MemberLinks | undefined): LiveMachine {
+function machineOf(
+  network: LiveNetwork,
+  routes: MachineRoutes,
+  id: NodeId,
+  links: MemberLinks | undefined,
+): LiveMachine {
   const { scenario, registry } = network;
-  const members = ways.machineOf(id);
+  const members = routes.machineOf(id);
   if (links === undefined && members.length > 1) {
     const others = members.filter((member) => member !== id).join(', ');
     throw new NodeRefused(`${id} shares a machine with ${others}: start them together, in one \`orrery node\``);
   }
   const carriers = (scenario.carry ?? []).flatMap((rule) => {
-    const carrier = ways.carrierBeside(id, rule.over);
+    const carrier = routes.carrierBeside(id, rule.over);
     return carrier === undefined ? [] : [[carrier, figuresOf(rule, scenario, registry)] as const];
   });
-  const machine = links?.machines.get(members[0]!) ?? new LiveMachine(ways, new Map(carriers));
+  const machine = links?.machines.get(members[0]!) ?? new LiveMachine(routes, new Map(carriers));
   links?.machines.set(members[0]!, machine);
   return machine;
 }

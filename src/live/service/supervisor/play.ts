@@ -199,7 +199,7 @@ export class Play {
         embedding?.thrown?.(error);
       },
       deviceLimits: configuration.link,
-      keeping: {
+      folderOptions: {
         publicKey: self.publicKey,
         ...(secret && { secret }),
         fileNames: allFileNames,

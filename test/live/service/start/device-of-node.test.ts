@@ -46,7 +46,7 @@ it.each([
     {
       specification: { id: node, role: { ...reader, sensesDevice: () => true }, config: {} },
       folder: join(folder, node),
-      keeping: { secret: secretOf(node) },
+      folderOptions: { secret: secretOf(node) },
       deviceLimits,
       runnerFor: (blobs) => new InlineRunner(blobs),
       standing: unconducted,

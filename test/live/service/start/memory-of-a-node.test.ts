@@ -77,7 +77,7 @@ test('models that nobody needs any more are freed early, and none that the actor
     {
       specification: { id: node, role: trainer, config: {} },
       folder: join(folder, node),
-      keeping: { secret: secretOf(node) },
+      folderOptions: { secret: secretOf(node) },
       runnerFor: (blobs) => new InlineRunner((kept = blobs)),
       standing: unconducted,
       report: (report) => void (report.kind === 'ended' && ended.resolve(report)),

@@ -36,8 +36,11 @@ export type MaterialFlags = Partial<
   readonly batches?: readonly string[];
 };
 
-/** The reader of tables names the keys of a scenario. */
-const withFlags = (text: string): string =>
+/**
+ * Rewrites a message of the data loader so that it names flags instead of scenario keys, and drops the advice that no
+ * flag can follow: on editions, on partitions, and on `training.targets`.
+ */
+const scenarioKeysToFlags = (text: string): string =>
   text
     .replaceAll(/training\.(label|predict|ignore|categories|decimal|missing|colour)\b:?/gu, '--$1')
     .replaceAll(/training\.imageSize: \[(\d+), (\d+)\]/gu, '--image-size $1x$2')
@@ -48,7 +51,7 @@ const withFlags = (text: string): string =>
     .replaceAll('training.testData', '--test-data')
     .replace(/; training\.targets: raw.*/u, '.');
 
-function tableWords({ train, test, encoding }: LoadedParts): string {
+function describeTable({ train, test, encoding }: LoadedParts): string {
   const outputs = counted(train.classes, train.targets === undefined ? 'label' : 'number');
   const names = encoding === undefined ? '' : `: ${fewOf(encoding.outputs)}`;
   const { channels, height, width } = train;
@@ -60,7 +63,7 @@ function tableWords({ train, test, encoding }: LoadedParts): string {
 
 const numberedClassesMax = 20;
 
-/** A job that took prices for classes would be paid for nothing. */
+/** Refuses many distinct numeric labels: they suggest a regression, and the user would pay for a useless classifier. */
 function refuseLikelyNumbers({ encoding }: LoadedParts): void {
   const labels = encoding?.outputs ?? [];
   if (labels.length <= numberedClassesMax || !labels.every((label) => /^[-+\d.,e]+$/iu.test(label))) return;
@@ -68,6 +71,9 @@ function refuseLikelyNumbers({ encoding }: LoadedParts): void {
     `the label has ${labels.length} different numbers: add --predict numbers, or --predict classes`,
   );
 }
+
+/** The loader's options require these, but `post` neither partitions the data nor names a model through them. */
+const placeholderOptions = { partition: 'iid', alpha: 1, gamma: 1, model: null } as const;
 
 /** Reads a table or a folder of images. Throws `CommandRefused`. */
 export async function readTable(
@@ -81,24 +87,32 @@ export async function readTable(
   if ((flags.label?.length ?? 0) > 1 && flags.predict !== 'numbers') {
     throw new CommandRefused('a row has one class: give one --label, or add --predict numbers');
   }
-  const { words: reading, folder } = dataWordsOf(file, { ignore: [], categories: [], ...flags, partition: 'iid' });
-  const words = { ...reading, partition: 'iid', alpha: 1, gamma: 1, model: null, seed } as const;
+  const { words: readingOptions, folder } = dataWordsOf(file, {
+    ignore: [],
+    categories: [],
+    ...flags,
+    partition: 'iid',
+  });
+  const options = { ...readingOptions, ...placeholderOptions, seed };
+  // The data set's folder stands for both a scenario's `dataFolder` (`named`) and its own folder (`beside`).
   const places = { named: folder, beside: folder, folders: dataFoldersOf(terminal.environment) };
-  const { files, problems, notes } = await readNamedFiles(dataFiles(words), places);
-  if (problems.length > 0) throw new CommandRefused(`${words.dataset} needs the data file ${withFlags(problems[0]!)}`);
+  const { files, problems, notes } = await readNamedFiles(dataFiles(options), places);
+  if (problems.length > 0)
+    throw new CommandRefused(`${options.dataset} needs the data file ${scenarioKeysToFlags(problems[0]!)}`);
   const input = { files, gunzip: gunzipData };
   try {
-    const parts = loadTrainAndTest(words, input);
-    if (flags.predict === undefined && !words.dataset.startsWith('images:')) refuseLikelyNumbers(parts);
-    for (const note of [...notes, ...notesOnData(words, input), ...tableAdvice(words)]) terminal.words(withFlags(note));
-    terminal.words(printable(tableWords(parts)));
+    const parts = loadTrainAndTest(options, input);
+    if (flags.predict === undefined && !options.dataset.startsWith('images:')) refuseLikelyNumbers(parts);
+    for (const note of [...notes, ...notesOnData(options, input), ...tableAdvice(options)])
+      terminal.words(scenarioKeysToFlags(note));
+    terminal.words(printable(describeTable(parts)));
     return parts;
   } catch (error) {
-    throw error instanceof SectionRefused ? new CommandRefused(withFlags(error.message)) : error;
+    throw error instanceof SectionRefused ? new CommandRefused(scenarioKeysToFlags(error.message)) : error;
   }
 }
 
-function listed(tensors: readonly Tensor[], place: string): Uint8Array {
+function encodeWithinStackLimit(tensors: readonly Tensor[], place: string): Uint8Array {
   if (tensors.length < stackMax) return encodeTensors(tensors);
   throw new CommandRefused(
     `${place} has ${tensors.length} tensors, and the machine's stack takes ${stackMax}: join some`,
@@ -110,14 +124,14 @@ function listed(tensors: readonly Tensor[], place: string): Uint8Array {
  */
 function batchesIn(file: string): Uint8Array[] {
   const bytes = readBytes(file);
-  if (isTensorFile(bytes)) return [listed(inputsIn(`@${file}`), file)];
+  if (isTensorFile(bytes)) return [encodeWithinStackLimit(inputsIn(`@${file}`), file)];
   const batches = textOf(file, bytes)
     .split(/\r\n?|\n/u)
     .flatMap((line, index) => {
       const place = `${file}:${index + 1}`;
       const texts = line.split(';').filter((text) => text.trim() !== '');
       const tensors = texts.map((text) => tensorIn(text.trim(), place));
-      return tensors.length === 0 ? [] : [listed(tensors, place)];
+      return tensors.length === 0 ? [] : [encodeWithinStackLimit(tensors, place)];
     });
   if (batches.length === 0) {
     throw new CommandRefused(`${file} has no batch: write one in each line, such as [[3,1]]; [[0]]`);
@@ -134,10 +148,12 @@ export async function readMaterial(call: Call<MaterialFlags>, file: string, seed
   if (state === undefined || batches === undefined) {
     throw new CommandRefused('a contract needs both --state and --batches');
   }
-  const tensors = state.flatMap((word) => (word.startsWith('@') ? inputsIn(word) : tensorIn(word, '--state')));
+  const tensors = state.flatMap((argument) =>
+    argument.startsWith('@') ? inputsIn(argument) : tensorIn(argument, '--state'),
+  );
   return packContract({
     code: loadProgram(file).code,
-    state: listed(tensors, '--state'),
+    state: encodeWithinStackLimit(tensors, '--state'),
     batches: batches.flatMap(batchesIn),
   });
 }
