@@ -128,8 +128,9 @@ export async function startRosterNode(network: LiveNetwork, options: RosterNodeO
         return startMember({ ...network, ...membership?.layout }, allOptions, { links, host, isDeployed, startDirect });
       },
     });
-    if (membership !== undefined && !node.hasEnded)
+    if (membership !== undefined && !node.hasEnded) {
       unsubscribeRoster = subscribeToRoster(node, membership, network.decliners);
+    }
     return { node, folder, blobs };
   } catch (error) {
     folder.close();

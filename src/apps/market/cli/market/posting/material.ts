@@ -97,14 +97,16 @@ export async function readTable(
   // The data set's folder stands for both a scenario's `dataFolder` (`named`) and its own folder (`beside`).
   const places = { named: folder, beside: folder, folders: dataFoldersOf(terminal.environment) };
   const { files, problems, notes } = await readNamedFiles(dataFiles(options), places);
-  if (problems.length > 0)
+  if (problems.length > 0) {
     throw new CommandRefused(`${options.dataset} needs the data file ${scenarioKeysToFlags(problems[0]!)}`);
+  }
   const input = { files, gunzip: gunzipData };
   try {
     const parts = loadTrainAndTest(options, input);
     if (flags.predict === undefined && !options.dataset.startsWith('images:')) refuseLikelyNumbers(parts);
-    for (const note of [...notes, ...notesOnData(options, input), ...tableAdvice(options)])
+    for (const note of [...notes, ...notesOnData(options, input), ...tableAdvice(options)]) {
       terminal.words(scenarioKeysToFlags(note));
+    }
     terminal.words(printable(describeTable(parts)));
     return parts;
   } catch (error) {
