@@ -54,11 +54,18 @@ test('the keys with a warning change nothing that a Flower client learns', async
   expect(evaluations.map(({ data }) => data['loss'])).toEqual([1, 2]);
 });
 
+const ofText = idleCase(
+  'a table of text',
+  { bootstrap: 1, aggregator: 1, worker: 1, client: 1 },
+  { training: { dataset: 'csv:notes.csv', text: 'note', trainer: 'python3 train.py' } },
+  { training: { ignore: ['age'] } },
+);
+
 test('each rule applies in some case', async () => {
   const rules = [...new Set([...createRegistry(systems).sections.values()].flatMap(({ idleKeys = [] }) => idleKeys))];
   const spies = rules.map((rule) => vi.spyOn(rule, 'why'));
   onTestFinished(() => spies.forEach((spy) => spy.mockRestore()));
-  for (const { scenario, idle: set } of [...idleCases, ofFlower]) await scenarioOf(scenario, { set });
+  for (const { scenario, idle: set } of [...idleCases, ofFlower, ofText]) await scenarioOf(scenario, { set });
   const unused = rules.filter((_, at) => spies[at]!.mock.results.every(({ value }) => value === undefined));
   expect(unused.map(({ keys }) => keys)).toEqual([]);
   const { scenario, registry } = await scenarioOf(idleCases[0]!.scenario);

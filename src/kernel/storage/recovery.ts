@@ -57,13 +57,13 @@ export const selectPrefixes = (map: ValueMap, prefixes: readonly string[]): Valu
   Object.fromEntries(Object.entries(map).filter(([key]) => prefixes.some((prefix) => key.startsWith(prefix))));
 
 /** The part of a node's storage that goes into a backup. */
-export const selectForBackup = (
-  { omits = [], keptHandles = [] }: RecoveryRule,
-  { records, vault }: NodeStorage,
-): NodeStorage => ({
-  records: withoutPrefixes(records, omits),
-  vault: { ...withoutPrefixes(vault, omits), ...selectPrefixes(vault, keptHandles) },
-});
+export function selectForBackup(rule: RecoveryRule, { records, vault }: NodeStorage): NodeStorage {
+  const { omits = [], keptHandles = [] } = rule;
+  return {
+    records: withoutPrefixes(records, omits),
+    vault: { ...withoutPrefixes(vault, omits), ...selectPrefixes(vault, keptHandles) },
+  };
+}
 
 /** The storage from which a restored node starts. */
 export function restoreStorage(rule: RecoveryRule, backup: NodeStorage, restoring: Restoring): NodeStorage {

@@ -20,7 +20,7 @@ type MemoryValue = number | string | boolean | Float32Array | Float64Array | rea
  * ```ts
  * import type { RuleMemory } from 'orrery/ml';
  *
- * const memory: RuleMemory = { 'worker-0': { rounds: 2, sum: new Float64Array(10) } };
+ * export const memory: RuleMemory = { 'worker-0': { rounds: 2, sum: new Float64Array(10) } };
  * ```
  */
 export type RuleMemory = { [key: string]: MemoryValue | undefined };

@@ -8,7 +8,7 @@ export const cases: SystemCases = {
   tour: { scenario: 'half-of-them-slow', surrogate: 'asynchronous.model=bowl' },
   appliedKeys: {
     asynchronous: `dataset label ignore categories verbatim consentColumns
-      decimal missing predict targets features testData testLabel
+      decimal missing predict targets features text testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
       trainerConfig trainerTimeout trainerProcesses
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty

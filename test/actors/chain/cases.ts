@@ -9,10 +9,10 @@ export const cases: SystemCases = {
   appliedKeys: {
     chain: 'statusEvery snapshotEvery keepBlocks mempool checkpointFrom',
     chainTraining: `dataset label ignore categories verbatim consentColumns
-      decimal missing predict targets features testData testLabel
+      decimal missing predict targets features text testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate seed
       rounds localEpochs batch momentum roundTimeout reward deadlineBlocks watchers`,
-    ledger: `open signatures validators stake stakes leaders turns balance balances supply council minimumFee
+    ledger: `rules open signatures validators stake stakes leaders turns balance balances supply council minimumFee
       feeBurnBps feeTreasuryBps blockReward epochBlocks unbondingBlocks stakePerPower minimumStake setSizeMax
       setSizeMin doubleVoteSlashBps downtimeSlashBps downtimeWindowTurns downtimeMissesMax jailBlocks
       proposalThreshold proposalDeposit votingBlocks quorumBps lateQuorumBlocks timelockBlocks

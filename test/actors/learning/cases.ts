@@ -50,7 +50,7 @@ export const cases: SystemCases = {
     committee: 'electionTimeout heartbeatEvery checkpointEvery quorum trustDisk',
     membership: 'announceEvery presenceTimeout exchangeEvery retryAfter',
     training: `dataset label ignore categories verbatim consentColumns
-      decimal missing predict targets features testData testLabel inputs
+      decimal missing predict targets features text testData testLabel inputs
       channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
       trainerConfig trainerTimeout trainerProcesses
       seed rounds quorum roundTimeout joinTimeout selection resting earlyStopping resume
@@ -199,6 +199,7 @@ export const cases: SystemCases = {
           targets: 'raw',
           categories: [1],
           decimal: 'comma',
+          text: 'note',
           imageSize: 2,
           colour: 'grey',
           trainerTimeout: '1ms',

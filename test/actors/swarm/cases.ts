@@ -24,7 +24,7 @@ export const cases: SystemCases = {
   tour: { scenario: 'liar-in-the-ring', surrogate: 'swarm.model=bowl' },
   appliedKeys: {
     'gossip-averaging': `dataset label ignore categories verbatim consentColumns
-      decimal missing predict targets features testData testLabel
+      decimal missing predict targets features text testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
       trainerConfig trainerTimeout trainerProcesses
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty
@@ -34,7 +34,7 @@ export const cases: SystemCases = {
       sites siteMetrics privacy consent secureAggregation awaitSites result figures trainAlone`,
     'shared-checkpoints': 'every vouchers keep retryAfter shareTimeout attempts',
     swarm: `method dataset label ignore categories verbatim consentColumns
-      decimal missing predict targets features testData testLabel
+      decimal missing predict targets features text testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
       trainerConfig trainerTimeout trainerProcesses result figures trainAlone joinTimeout
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty

@@ -195,8 +195,8 @@ export interface AdversaryWrapping {
 }
 
 /** The names of all options that an adversary reads. */
-export const listOptionsRead = ({ reads, alsoReads = [] }: AdversaryDefinition): string[] => [
-  ...new Set([...Object.keys(reads), ...alsoReads]),
+export const listOptionsRead = (adversary: AdversaryDefinition): string[] => [
+  ...new Set([...Object.keys(adversary.reads), ...(adversary.alsoReads ?? [])]),
 ];
 
 const namePattern = /^[a-z][a-z0-9]*(?:-[a-z][a-z0-9]*)*$/u;

@@ -40,11 +40,6 @@ export const idleReadingKeys: readonly IdleKeys[] = [
     ),
   ),
   onlyWith('predict', ['numbers'], ['targets']),
-  idleIf(
-    ['ignore', 'features'],
-    ({ at }) => at('text') !== undefined && at('dataset') !== 'sites',
-    'the columns of text are the only features, and stay as they are',
-  ),
 ];
 
 /** Rules for data, model, local optimiser and compression. */
@@ -70,6 +65,11 @@ export const idleLearningKeys: readonly IdleKeys[] = [
     'change model',
   ),
   ...idleReadingKeys,
+  idleIf(
+    ['ignore', 'features'],
+    ({ at }) => at('text') !== undefined && at('dataset') !== 'sites',
+    'the columns of text are the only features, and stay as they are',
+  ),
   onlyWith('partition', ['dirichlet'], ['alpha']),
   onlyWith('partition', ['similarity'], ['gamma']),
   idleIf(

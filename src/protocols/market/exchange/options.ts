@@ -46,6 +46,8 @@ const {
   ...readingWords
 } = dataWords;
 
+const idleJobDataKeys = idleReadingKeys.filter(({ keys }) => keys.some((key) => key in readingWords));
+
 const Words = Schema.Struct({
   ...readingWords,
   dataset: described(readingWords.dataset, 'The data set from which each job draws its rows. A surrogate needs none.'),
@@ -262,7 +264,7 @@ export const requestersSection: SectionDefinition = {
       ({ sections }) => valueAtPath(sections, 'market.jobs') === 0 && valueAtPath(sections, 'market.surge.jobs') === 0,
       'market.jobs is 0, and market.post takes its data from requesters.tables',
     ),
-    ...idleReadingKeys.map((rule) => ({ ...rule, each: 'tables' })),
+    ...idleJobDataKeys.map((rule) => ({ ...rule, each: 'tables' })),
     idleIf(
       [...Object.keys(readingWords), 'batch', 'rate'],
       ({ sections }) => valueAtPath(sections, 'market.kind') === 'surrogate',
@@ -275,7 +277,7 @@ export const requestersSection: SectionDefinition = {
       'market.kind is not mlp',
       'set market.kind to mlp',
     ),
-    ...idleReadingKeys,
+    ...idleJobDataKeys,
   ],
 };
 
