@@ -121,7 +121,7 @@ export function log(x: number): number {
  *
  * @example
  * ```ts
- * import { pow } from 'orrery';
+ * import { pow } from 'orrery/ml';
  *
  * pow(2, 0.5).toFixed(3); // => '1.414'
  * ```
@@ -181,7 +181,7 @@ function quadrant(x: number): [number, number] {
  *
  * @example
  * ```ts
- * import { sin } from 'orrery';
+ * import { sin } from 'orrery/ml';
  *
  * sin(1).toFixed(3); // => '0.841'
  * ```
@@ -197,7 +197,7 @@ export function sin(x: number): number {
  *
  * @example
  * ```ts
- * import { cos } from 'orrery';
+ * import { cos } from 'orrery/ml';
  *
  * cos(1).toFixed(3); // => '0.540'
  * ```

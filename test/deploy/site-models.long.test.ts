@@ -47,9 +47,8 @@ it('all have the same files, and a restarted site gets its model again without l
   const metrics = JSON.parse(readFileSync(path('worker-00', 'metrics.json'), 'utf8')) as {
     evaluation: { loss: number };
   };
-  expect(metrics).toEqual(
-    JSON.parse(readFileSync(join(import.meta.dirname, '../compatibility/stored/site-metrics.json'), 'utf8')),
-  );
+  const stored = readFileSync(join(import.meta.dirname, '../compatibility/stored/site-metrics.json'), 'utf8');
+  expect(metrics).toEqual({ ...JSON.parse(stored), note: expect.stringContaining('Early stopping chose round 1') });
   const status: unknown = await (await fetch(`http://${control}/v1/training`)).json();
   expect(status).toMatchObject({ phase: 'finished', metrics: { loss: metrics.evaluation.loss } });
   await site.end();

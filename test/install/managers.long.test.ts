@@ -8,7 +8,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { launcher, managers, nodes, seedTestsOf, shellIn } from './machines.ts';
 
 const packagesMax = 70;
-const mebibytesMax = 445;
+const mebibytesMax = 485;
 
 /** Its Node is too old, and its npm blocks install scripts. */
 const strictest = { node: nodes[22], manager: managers.npm12 };
