@@ -72,8 +72,8 @@ test('peers: a deployed trainer runs once it is installed, and a scenario gives 
   const train = 'peer training start --model trainer --rounds 6 --rate 0.3 --fresh --data peer';
   expect((await alice.start(train).ended).stderr).toContain('"orrery peer bundle install --tar FILE"');
   expect(hasMarker(alice)).toBe(false);
-  const mistyped = (command: string) =>
-    alice.start([...'peer bundle install --tar code.tar --data peer --trainer'.split(' '), command]).ended;
+  const mistyped = (line: string) =>
+    alice.start([...'peer bundle install --tar code.tar --data peer --trainer'.split(' '), line]).ended;
   expect(await mistyped('python3 trian.py')).toMatchObject({
     exitCode: 3,
     stderr: expect.stringContaining('trian.py'),

@@ -28,7 +28,7 @@ test('a list that worked, and gives 404 for good, is found although nothing expe
 
 test('a kill within a sign-up that locks its user out is found', async () => {
   expect(await hunt(blogScenario('half-user'), '3..3')).toMatch(
-    /first with seed 3:.*a caller cannot log in.*hunt=found/su,
+    /first with seed 3\).*a caller cannot log in.*hunt=found/su,
   );
 });
 

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { describe, expect, test } from 'vitest';
 import { failureShape, isFoundAgain, shapeText } from '../../../src/judge/failure-shape.ts';
+import { weakenedKind } from '../../../src/kernel/verdicts/notes.ts';
 import { stopIdlePrograms } from '../../../src/platform/subprocesses/program-pool.ts';
 import { runPlanted, useFlower, type Words } from '../../actors/flower/planted-runs.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -170,7 +171,6 @@ describe('Byzantine nodes', () => {
     [{ as: 'sign-flip', factor: 2 }, [9, 8]],
     [{ as: 'zero' }, [11, 12]],
     [{ as: 'ipm', factor: 6 }, [8, 6]],
-    [{ as: 'zero', rowsFactor: 4 }, [10.5, 11]],
     [{ as: 'mimic', victim: 1 }, [11.67, 13.33]],
     [{ as: 'stale-replay' }, [12, 13.33]],
     [{ as: 'silence' }, [11.5, 13]],
@@ -178,6 +178,16 @@ describe('Byzantine nodes', () => {
     const { broken, of } = await runPlanted({ ...wrapping(adversary), flower: { config: { rounds: 3 } } });
     const sent = of('flower-pushed').map(({ data }) => Number(data.summary.split('=').at(-1)));
     expect([broken, sent]).toEqual([[], [10, ...weights]]);
+  });
+
+  test.each([
+    ['trusts rows', [10, 10.5, 11], []],
+    ['', [10, 11, 12], ['no rows']],
+  ])('a lie about rows counts only where replies state them: %j', async (bug, weights, causes) => {
+    const flower = { config: { rounds: 3, bug } };
+    const { of } = await runPlanted({ ...wrapping({ as: 'zero', rowsFactor: 4 }), flower });
+    expect(of('flower-pushed').map(({ data }) => Number(data.summary.split('=').at(-1)))).toEqual(weights);
+    expect([...new Set(of(weakenedKind).map(({ data }) => data['cause']))]).toEqual(causes);
   });
 
   test('an attack from a file sees the weights and the honest updates', async () => {

@@ -27,7 +27,10 @@ def train(message, context):
             context.state["count"]["logged"] = log.tell()
 
     weights = message.content["arrays"].to_numpy_ndarrays()[0] + context.node_config["partition-id"] + 1
-    return Message(RecordDict({"arrays": ArrayRecord([weights]), "count": context.state["count"]}), reply_to=message)
+    content = RecordDict({"arrays": ArrayRecord([weights]), "count": context.state["count"]})
+    if bug == "trusts rows":
+        content["metrics"] = MetricRecord({"num-examples": 10})
+    return Message(content, reply_to=message)
 
 
 def exchange(grid, messages, pull_after):
@@ -63,3 +66,5 @@ def main(grid, context):
         arrays = [reply.content["arrays"].to_numpy_ndarrays()[0] for reply in replies if not reply.has_error()]
         if arrays or bug == "divides by zero":
             weights = sum(arrays, np.zeros(2)) / len(arrays)
+        if bug == "trusts rows":
+            weights = np.average(arrays, axis=0, weights=[reply.content["metrics"]["num-examples"] for reply in replies])

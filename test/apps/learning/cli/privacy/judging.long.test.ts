@@ -197,7 +197,7 @@ test('a simulated site judges the ends of consents by consent.date, and warns wi
 
   expect([judged.exitCode, judged.weight]).toEqual([0, (await train(dated.slice(10))).weight]);
   expect(judged.weight).not.toBe(undated.weight);
-  expect(judged.told).toContain('the consent of 10 persons has lapsed by 2030-01-01');
+  expect(judged.told).toContain('the consent in 10 rows has lapsed by 2030-01-01');
   expect(undated.told).toContain('training.consent.date');
   expect((await train(dated, { date: '2030-01-01', rows: 'enrolled' })).told).toContain('keep only its date');
 });
