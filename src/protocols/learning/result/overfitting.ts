@@ -98,7 +98,9 @@ export function warnOfOverfitting(
   key: string,
 ): string[] {
   const { evaluation, round } = result;
-  if (evaluation === undefined || isWorseThanChance(evaluation) || isWarnedOfDrift(result, section, key)) return [];
+  if (evaluation === undefined || isWarnedOfDrift(result, section, key)) return [];
+  // Without a training loss, the warning itself names an attack as a possible cause.
+  if (history.trainingLoss !== undefined && isWorseThanChance(evaluation)) return [];
 
   const mayDrift = section['sites'] !== undefined && !hasDriftEnded(section, round);
   const gapFinding = mayDrift ? undefined : describeGap(evaluation, history);
