@@ -36,6 +36,7 @@ const needed = {
   fish: '',
   tinyproxy: '',
   dig: '',
+  ps: '',
   'systemd-analyze': '',
   promtool: '',
   buildah: '',
