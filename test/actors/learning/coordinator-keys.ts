@@ -112,8 +112,8 @@ export const refused: Extremes = {
 /** Why each other key cannot choose among a site's rows. */
 export const others: Readonly<Record<string, string>> = {
   'they have no effect with sites': `ignore categories verbatim
-    predict targets features testData partitionBy partition alpha gamma
-    dimensions`,
+    predict targets features text testData partitionBy partition alpha gamma
+    dimensions consentColumns`,
   'they apply to arrays and images, whose split and refusals test/ml/data/site-data.test.ts covers': `inputs testLabel
     channels imageSize colour sites.shape sites.scaling sites.vocabulary`,
   'a deployed site ignores or declines them': 'dataset sites.folder saveEvery trainerAnswers',

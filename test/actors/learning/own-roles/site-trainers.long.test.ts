@@ -33,7 +33,7 @@ test('a PyTorch trainer trains with Opacus until the budget is spent (needs opac
 });
 
 test("a trainer's function can read the site's files, so it needs the policy even without rows", async (context) => {
-  needs(context, 'torch');
+  for (const name of ['torch', 'opacus']) needs(context, name);
   const look = job('looked', { gives: { word: Schema.String }, run: 'look' });
   const probe = (policy: string, more = {}) =>
     probeSite([(node) => look(node, { round: 1 })], {
