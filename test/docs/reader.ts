@@ -1,16 +1,17 @@
 /** A reader of the manual, who saves a page's files, and types its commands into a shell with the packed package. */
 import { spawn } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
-import { afterAll, assert, beforeAll, beforeEach, expect } from 'vitest';
-import { installPackage } from '../end-to-end/deployed/packed-package.ts';
+import { assert, beforeEach, expect } from 'vitest';
+import { sharedInstallation } from '../end-to-end/deployed/packed-package.ts';
 import { User } from '../end-to-end/journeys/user.ts';
 import { ended } from '../end-to-end/orrery-process.ts';
 import { patiently } from '../support/patience.ts';
 import { skipWithout } from '../support/platform.ts';
 import { python } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
+import { makeOnce } from '../tiers/made-once.ts';
 import { findMissingLines, mustSucceed, readFiles, readHead, type ShownCommand } from './examples.ts';
 import { readPages } from './pages.ts';
 
@@ -40,9 +41,10 @@ export class Reader extends User {
   /** The earlier `cd` and `export`, since each command gets a new shell. */
   #settings = '';
 
-  constructor(installation: string, texts: readonly string[]) {
+  constructor(texts: readonly string[]) {
+    const { installation, programs } = prepareInstallation();
     super(installation);
-    this.#programs = join(installation, 'bin');
+    this.#programs = programs;
     for (const [name, text] of texts.flatMap(readFiles)) this.write(name, text);
   }
 
@@ -76,19 +78,21 @@ export class Reader extends User {
   }
 }
 
-/** Installs the package for a file's tests. Returns the function that creates a reader of some pages. */
-export function installForReaders(): (...texts: string[]) => Reader {
-  let installation: string;
-  beforeAll(() => {
-    installation = mkdtempSync(join(tmpdir(), 'orrery-heads-'));
-    const [installed, programs] = [installPackage(installation, ['fast-check', 'webgpu']), join(installation, 'bin')];
+/** The installation of all readers, and a folder for their PATH with the package's commands. */
+function prepareInstallation(): { readonly installation: string; readonly programs: string } {
+  const installation = sharedInstallation(['fast-check', 'webgpu']);
+  const programs = makeOnce('programs of readers', (folder) => {
+    const installed = join(installation, 'node_modules', 'orrery');
     const { bin } = JSON.parse(readFileSync(join(installed, 'package.json'), 'utf8'));
-    mkdirSync(programs);
-    for (const [name, path] of Object.entries<string>(bin)) symlinkSync(join(installed, path), join(programs, name));
+    for (const [name, path] of Object.entries<string>(bin)) symlinkSync(join(installed, path), join(folder, name));
     // The real npx would ask a registry for a missing command.
-    writeFileSync(join(programs, 'npx'), '#!/bin/sh\nexec "$@"\n', { mode: 0o755 });
+    writeFileSync(join(folder, 'npx'), '#!/bin/sh\nexec "$@"\n', { mode: 0o755 });
   });
+  return { installation, programs };
+}
+
+/** Returns the function that creates a reader of some pages, who has the package installed. */
+export function installForReaders(): (...texts: string[]) => Reader {
   beforeEach(() => skipWithout('shell'));
-  afterAll(() => rmSync(installation, { recursive: true, force: true }));
-  return (...texts) => new Reader(installation, texts);
+  return (...texts) => new Reader(texts);
 }

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { seatFind, writeSeatProject } from '../support/bugs/seat-project.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
-import { installPackage } from './deployed/packed-package.ts';
+import { linkPackage } from './deployed/packed-package.ts';
 
 const userTest = `
 import { searchScenario } from 'orrery/testing';
@@ -14,7 +14,7 @@ console.log((await searchScenario('seats.yaml', { runs: 100_000 })).hunt);
 
 test('a guided hunt leads from a bug to its fix', () => {
   const folder = temporaryFolder();
-  const launcher = join(installPackage(folder), 'bin', 'orrery.mjs');
+  const launcher = join(linkPackage(folder), 'bin', 'orrery.mjs');
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   const { NODE_OPTIONS: _, ...env } = process.env;
   const node = (parameters: readonly string[], exitCode: number): string => {

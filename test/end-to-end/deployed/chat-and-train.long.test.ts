@@ -10,7 +10,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { NodeProcess } from '../node-process.ts';
 import { orrery } from '../orrery-process.ts';
 import { command, type Project } from './compare.ts';
-import { installPackage } from './packed-package.ts';
+import { linkPackage } from './packed-package.ts';
 
 const scenario = `name: chat-and-train
 draws: 3
@@ -72,7 +72,7 @@ class Machine {
 
 test('a peer and a worker share a process, its end and its return', async () => {
   const folder = temporaryFolder();
-  const project = { folder, release: installPackage(folder) };
+  const project = { folder, release: linkPackage(folder) };
   writeFileSync(join(folder, 'both.yaml'), scenario);
 
   const chatting = sets(

@@ -1,10 +1,9 @@
 /**
  * With the packed package in an empty folder: every example and template runs and deploys, and drawn trainings agree.
  */
-import { cpSync, globSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { parseNodeId } from '../../../src/kernel/ids.ts';
 import { needs, python } from '../../support/python.ts';
 import { sampled } from '../../support/sampled.ts';
@@ -13,28 +12,17 @@ import { repositoryRoot } from '../../tidy/sources.ts';
 import { orrery } from '../orrery-process.ts';
 import { command, deployApart, startNode, trainBothWays, type Project } from './compare.ts';
 import { drawTrainings } from './drawn-trainings.ts';
-import { installPackage } from './packed-package.ts';
-
-let installation: string;
-let release: string;
-
-beforeAll(() => {
-  installation = mkdtempSync(join(tmpdir(), 'orrery-installed-'));
-  release = installPackage(installation);
-});
-
-afterAll(() => rmSync(installation, { recursive: true, force: true }));
+import { linkPackage } from './packed-package.ts';
 
 function emptyProject(): Project {
   const folder = temporaryFolder();
-  symlinkSync(dirname(release), join(folder, 'node_modules'));
-  return { folder, release };
+  return { folder, release: linkPackage(folder) };
 }
 
 function projectWithExamples(): Project {
   const project = emptyProject();
   writeFileSync(join(project.folder, 'package.json'), '{ "type": "module" }');
-  cpSync(join(release, 'dist', 'examples'), join(project.folder, 'examples'), { recursive: true });
+  cpSync(join(project.release!, 'dist', 'examples'), join(project.folder, 'examples'), { recursive: true });
   return project;
 }
 

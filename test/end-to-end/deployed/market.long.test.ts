@@ -9,7 +9,7 @@ import { freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
-import { installPackage } from './packed-package.ts';
+import { linkPackage } from './packed-package.ts';
 
 const guide = readFileSync(join(repositoryRoot, 'docs/systems/market/first-job.md'), 'utf8');
 const commands = Array.from(guide.matchAll(/^npx orrery (.*)$/gmu), ([, words]) => words!);
@@ -28,7 +28,7 @@ print(*model.decode(x))`;
 
 function project() {
   const cwd = temporaryFolder();
-  const installed = installPackage(cwd);
+  const installed = linkPackage(cwd);
   const write = (name: string, ...lines: string[]) => writeFileSync(join(cwd, name), lines.join('\n'));
   function start(line: string) {
     const child = spawn(process.execPath, [join(installed, 'bin/orrery.mjs'), ...line.split(' ')], { cwd });

@@ -1,8 +1,7 @@
 /** With the packed package: `orrery deploy` and `orrery node` carry a training over real routes, and nothing around them. */
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect, onTestFailed, test } from 'vitest';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFailed, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { knownClientOf } from '../../../src/apps/tunnels/capture/known-clients.ts';
 import { makeCertificate } from '../../../src/apps/tunnels/carriers/certificate.ts';
@@ -15,25 +14,15 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { SocksServer } from '../../support/tunnels/socks-server.ts';
 import { NodeProcess } from '../node-process.ts';
 import { command, deployApart, type Project } from './compare.ts';
-import { installPackage } from './packed-package.ts';
-
-let installation: string;
-let release: string;
-
-beforeAll(() => {
-  installation = mkdtempSync(join(tmpdir(), 'orrery-installed-'));
-  release = installPackage(installation);
-});
-
-afterAll(() => rmSync(installation, { recursive: true, force: true }));
+import { linkPackage } from './packed-package.ts';
 
 const tensorsIn = (...folder: string[]) => readSafetensors(readFileSync(join(...folder, 'model.safetensors'))).tensors;
 const [server, first, second] = ['aggregator-00', 'tunnel-client-00', 'tunnel-client-01'];
 
 async function deployed(scenario: object) {
-  const project: Project = { folder: temporaryFolder(), release };
-  symlinkSync(dirname(release), join(project.folder, 'node_modules'));
-  writeFileSync(join(project.folder, 'package.json'), '{}');
+  const folder = temporaryFolder();
+  const release = linkPackage(folder);
+  const project: Project = { folder, release };
   writeFileSync(join(project.folder, 'hidden.yaml'), JSON.stringify(scenario));
   const machines = await deployApart(project, 'hidden.yaml');
   const start = (id: string): NodeProcess => {

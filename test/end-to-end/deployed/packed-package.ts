@@ -1,4 +1,4 @@
-/** The packed package, which a run of the tests builds once, and its installation without a registry. */
+/** The packed package, which a run of the tests builds and installs once, without a registry. */
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -46,4 +46,21 @@ export function installPackage(folder: string, others: readonly string[] = []): 
     fs.symlinkSync(target, link);
   }
   return installed;
+}
+
+/**
+ * A folder in which the package and `others` are installed for all tests of the run, so no test may change it. Commands
+ * from this folder share one code cache, which each separate installation would have to fill first.
+ */
+export function sharedInstallation(others: readonly string[] = []): string {
+  packedTarball(); // Packing first keeps its time from being subtracted twice from the cost of the test file.
+  return makeOnce(['installation', ...others].join('+'), (folder) => installPackage(folder, others));
+}
+
+/** Lets a project import and start the package of the shared installation, and gives the package's own folder. */
+export function linkPackage(project: string): string {
+  const packages = join(sharedInstallation(), 'node_modules');
+  fs.symlinkSync(packages, join(project, 'node_modules'));
+  fs.writeFileSync(join(project, 'package.json'), '{}');
+  return join(packages, 'orrery');
 }

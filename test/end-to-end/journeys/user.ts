@@ -1,13 +1,13 @@
 /** A user of the installed package, who runs its command line in an empty folder. */
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Writable } from 'node:stream';
-import { afterAll, assert, beforeAll, expect, onTestFinished, vi } from 'vitest';
+import { assert, expect, onTestFinished, vi } from 'vitest';
 import { patiently } from '../../support/patience.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { installPackage } from '../deployed/packed-package.ts';
+import { sharedInstallation } from '../deployed/packed-package.ts';
 import { ended, type Ended } from '../orrery-process.ts';
 
 interface RunningCommand {
@@ -75,16 +75,7 @@ export class User {
   }
 }
 
-/**
- * Installs the package and `others` once for the tests of a file. Returns the function with which each test creates
- * its user.
- */
+/** Returns the function with which each test creates its user, who has the package and `others` installed. */
 export function installForFile(others: readonly string[] = []): () => User {
-  let installation: string;
-  beforeAll(() => {
-    installation = mkdtempSync(join(tmpdir(), 'orrery-installed-'));
-    installPackage(installation, others);
-  });
-  afterAll(() => rmSync(installation, { recursive: true, force: true }));
-  return () => new User(installation);
+  return () => new User(sharedInstallation(others));
 }

@@ -2,13 +2,13 @@
 import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { installPackage } from '../../end-to-end/deployed/packed-package.ts';
+import { linkPackage } from '../../end-to-end/deployed/packed-package.ts';
 import { orrery } from '../../end-to-end/orrery-process.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 test('WAL with synchronous = NORMAL loses an acknowledged write, and with FULL it does not', async () => {
   const folder = temporaryFolder();
-  const release = installPackage(folder);
+  const release = linkPackage(folder);
   const type = async (command: string): Promise<string> => {
     const { stdout, stderr } = await orrery(command.split(' '), { folder, release });
     return stdout + stderr;
