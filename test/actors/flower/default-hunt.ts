@@ -13,7 +13,9 @@ import { systemsOnDemand } from '../../../src/scenario/systems-on-demand.ts';
 export type Config = Readonly<Record<string, string | number | boolean>>;
 
 interface Hunt {
+  /** The last seed. */
   readonly seeds: number;
+  readonly firstSeed?: number;
   readonly overrides?: readonly string[];
   readonly isSought?: (signature: string) => boolean;
 }
@@ -46,7 +48,7 @@ function planProject(project: string, overrides: readonly string[], tell: (note:
 
 /** Stops at a failure that is sought. */
 export async function huntProject(project: string, config: Config, hunt: Hunt): Promise<Hunted> {
-  const { seeds, overrides = [], isSought = () => false } = hunt;
+  const { seeds, firstSeed = 1, overrides = [], isSought = () => false } = hunt;
   const notes: string[] = [];
   const given = [`flower.config=${JSON.stringify(config)}`, ...overrides];
   const { subject, scenario, baselineFinding } = await planProject(project, given, (note) => notes.push(note));
@@ -59,7 +61,7 @@ export async function huntProject(project: string, config: Config, hunt: Hunt): 
   }
 
   const [resolve, trials] = [resolverOfSeeds(subject.root, subject.registry), new TrialRunner()];
-  for (let seed = 1; seed <= seeds && ![...failures.keys()].some(isSought); seed++) {
+  for (let seed = firstSeed; seed <= seeds && ![...failures.keys()].some(isSought); seed++) {
     const resolved = resolve(seed);
     assert(resolved.kind === 'resolved');
     const { findings } = trialEnd(await trials.execute(resolved.scenario, { ...subject, quick: true }));

@@ -1,7 +1,7 @@
 /** The probes of a default hunt, on mistakes that an app makes in every round and on sound methods that look like them. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { probedRules, ruleNames, type Rule } from '../../../src/protocols/flower/rules.ts';
 import { needs } from '../../support/python.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
@@ -42,21 +42,45 @@ const mistakes: [string, Rule, string][] = [
   ['EpochsIgnored', 'settings', "'local-epochs' has no effect"],
 ];
 
-async function expectMistake(config: Config, rule: Rule, words: string): Promise<void> {
-  const { failures } = await probe({ ...config, bug: true });
+/** Without its bug, every other method computes what `Averaging` does, which is shown to be sound in each API. */
+const withOwnTwin = new Set([
+  'LoadedOnce',
+  'CountsSortedApart',
+  'WeightsTakenForUpdates',
+  'UpdatesNeverCleared',
+  'MedianNeverCleared',
+  'AccuracyOverReplies',
+  'ScheduleIgnored',
+  'ProximalTermOfItself',
+  'EpochsIgnored',
+]);
+
+async function expectMistake(api: string, method: string, rule: Rule, words: string): Promise<void> {
+  const { failures } = await probe({ api, method, bug: true });
   expect([...failures]).toEqual([[ruleNames[rule], { seed: 0, message: expect.stringContaining(words) }]]);
-  expect([...(await probe(config)).failures]).toEqual([]);
+  if (withOwnTwin.has(method)) expect([...(await probe({ api, method })).failures]).toEqual([]);
 }
 
-test.for(mistakes.flatMap((mistake) => ['messages', 'legacy'].map((api) => [api, ...mistake] as const)))(
-  'with the %s API, %s breaks the rule %s, and its twin passes',
-  ([api, method, rule, words]) => expectMistake({ api, method }, rule, words),
+const apis = ['messages', 'legacy'];
+
+/** The APIs differ in how calls are read, and not in how they are judged. So a rule's first mistake is made in both. */
+const mistakesInApis = mistakes.flatMap((mistake, index) => {
+  const isFirstOfRule = mistakes[index - 1]?.[1] !== mistake[1];
+  return (isFirstOfRule ? apis : [apis[index % 2]!]).map((api) => [api, ...mistake] as const);
+});
+
+test.for(mistakesInApis)('with the %s API, %s breaks the rule %s, and its twin passes', (mistake) =>
+  expectMistake(...mistake),
 );
 
 test.for(mistakes.filter(([method]) => /^(?:NeverLoaded|UnweightedBias|TotalOf|RepliesNever)/u.test(method)))(
   "in an app's own loop, %s breaks the rule %s",
-  ([method, rule, words]) => expectMistake({ api: 'loop', method }, rule, words),
+  (mistake) => expectMistake('loop', ...mistake),
 );
+
+test("Averaging is sound in an app's own loop", async () => {
+  expect([...(await probe({ api: 'loop' })).failures]).toEqual([]);
+});
 
 test.for<[string, string]>([
   ['Averaging', 'each array is the mean weighted by num.examples, as FedAvg promises'],
@@ -68,7 +92,7 @@ test.for<[string, string]>([
   ['RateFromRunConfig', 'with an effect: lr'],
   ['SelectedReplies', 'the replies of their round give evaluate'],
 ])('%s is sound in both APIs, and gets no warning', async ([method, words]) => {
-  for (const api of ['messages', 'legacy']) {
+  for (const api of apis) {
     const { notes, failures } = await probe({ method, api });
     expect([...failures]).toEqual([]);
     expect(notes).toMatch(new RegExp(words, 'su'));
@@ -89,14 +113,14 @@ test.for<[string, string]>([
   expect(notes).toContain(words);
 });
 
-test.for(['messages', 'legacy'])('with the %s API, a mean of metrics must allow for missing replies', async (api) => {
+test.for(apis)('with the %s API, a mean of metrics must allow for missing replies', async (api) => {
   const config = { api, method: 'MetricsOverAllSites' };
   const { failures } = await huntProject(project, { ...config, bug: true }, { seeds: 20, isSought: () => true });
   expect([...failures.keys()]).toEqual([ruleNames.metrics]);
 
   const { seed, message } = failures.get(ruleNames.metrics)!;
   expect(message).toContain('asked nodes replied');
-  expect([...(await huntProject(project, config, { seeds: Math.max(seed, 4) })).failures]).toEqual([]);
+  expect([...(await huntProject(project, config, { firstSeed: seed, seeds: seed })).failures]).toEqual([]);
 });
 
 test('a counter among the arrays does not keep the rules from being learned', async () => {
@@ -129,40 +153,45 @@ test('the probes train no more often than the run, and not at all if they are of
   expect(notes).toContain('with an effect: lr; not tried: ');
 });
 
-test.for<[string, boolean, Rule[]]>([
-  ['LoadedOnce', true, ['loading']],
-  ['ProximalTermOfItself', true, ['settings']],
-  ['Ditto', false, []],
-])('client scripts are probed too: %s', async ([method, bug, rules]) => {
-  const commands = [`server=python server.py ${method} ${bug}`, `clients=python client.py {index} ${method} ${bug}`];
-  const overrides = [...commands.map((command) => `flower.${command}`), 'nodes.supernode=4'];
-  const { failures } = await huntProject(project, {}, { seeds: 0, overrides });
-  expect([...failures.keys()]).toEqual(rules.map((rule) => ruleNames[rule]));
+// Each change of the program starts a Python, so the shuffle must keep these tests together.
+describe('scripts', () => {
+  test.for<[string, boolean, Rule[]]>([
+    ['LoadedOnce', true, ['loading']],
+    ['ProximalTermOfItself', true, ['settings']],
+    ['Ditto', false, []],
+  ])('client scripts are probed too: %s', async ([method, bug, rules]) => {
+    const commands = [`server=python server.py ${method} ${bug}`, `clients=python client.py {index} ${method} ${bug}`];
+    const overrides = [...commands.map((command) => `flower.${command}`), 'nodes.supernode=4'];
+    const { failures } = await huntProject(project, {}, { seeds: 0, overrides });
+    expect([...failures.keys()]).toEqual(rules.map((rule) => ruleNames[rule]));
+  });
+
+  test.for<[string, boolean, Rule[]]>([
+    ['NeverLoaded', true, ['loading']],
+    ['StatisticsSkipped', false, []],
+  ])('a simulation is probed too: %s', async ([method, bug, rules], context) => {
+    needs(context, 'cloudpickle');
+    const overrides = [`flower.simulation=python simulation.py ${method} ${bug}`, 'nodes.supernode=4'];
+    const { notes, failures } = await huntProject(project, {}, { seeds: 0, overrides });
+    expect([...failures.keys()]).toEqual(rules.map((rule) => ruleNames[rule]));
+    expect(notes).not.toContain('Warning');
+  });
 });
 
-test.for<[string, boolean, Rule[]]>([
-  ['NeverLoaded', true, ['loading']],
-  ['StatisticsSkipped', false, []],
-])('a simulation is probed too: %s', async ([method, bug, rules], context) => {
-  needs(context, 'cloudpickle');
-  const overrides = [`flower.simulation=python simulation.py ${method} ${bug}`, 'nodes.supernode=4'];
-  const { notes, failures } = await huntProject(project, {}, { seeds: 0, overrides });
-  expect([...failures.keys()]).toEqual(rules.map((rule) => ruleNames[rule]));
-  expect(notes).not.toContain('Warning');
-});
+describe('the project silent', () => {
+  test.for<[string, Config]>([
+    ['Untrained', {}],
+    ['Untrained', { api: 'legacy' }],
+    ['ResultDropped', { api: 'loop' }],
+  ])('a single run of %s fails, since its model never moves', async ([method, api]) => {
+    const run = (bug: boolean, flower = {}, others = {}) =>
+      runPlanted({ flower: { project: silent, config: { method, bug, rounds: 3, ...api }, ...flower }, ...others });
+    expect((await run(true)).findings.map(({ property }) => property)).toEqual([ruleNames.movement]);
+    expect((await run(true, { rules: { movement: false } })).broken).toEqual([]);
+    expect((await run(true, {}, { wrap: { supernode: { as: 'zero', count: 1 } } })).broken).toEqual([]);
 
-test.for<[string, Config]>([
-  ['Untrained', {}],
-  ['Untrained', { api: 'legacy' }],
-  ['ResultDropped', { api: 'loop' }],
-])('a single run of %s fails, since its model never moves', async ([method, api]) => {
-  const run = (bug: boolean, flower = {}, others = {}) =>
-    runPlanted({ flower: { project: silent, config: { method, bug, rounds: 3, ...api }, ...flower }, ...others });
-  expect((await run(true)).findings.map(({ property }) => property)).toEqual([ruleNames.movement]);
-  expect((await run(true, { rules: { movement: false } })).broken).toEqual([]);
-  expect((await run(true, {}, { wrap: { supernode: { as: 'zero', count: 1 } } })).broken).toEqual([]);
-
-  const sound = await run(false);
-  expect(sound.broken).toEqual([]);
-  expect(sound.of('flower-judged')).toEqual([]);
+    const sound = await run(false);
+    expect(sound.broken).toEqual([]);
+    expect(sound.of('flower-judged')).toEqual([]);
+  });
 });

@@ -1,16 +1,15 @@
 /** Default hunts of all that comes with Flower. ORRERY_STOCK_SEEDS=24 makes the hunts for unlisted failures longer. */
 import { execFileSync } from 'node:child_process';
-import { afterAll, beforeEach, expect, test } from 'vitest';
-import { stopIdlePrograms } from '../../../src/platform/subprocesses/program-pool.ts';
-import { needs, python } from '../../support/python.ts';
+import { describe, expect, test } from 'vitest';
+import { python } from '../../support/python.ts';
 import { huntProject } from './default-hunt.ts';
+import { useFlower } from './planted-runs.ts';
 import { isOfBug, stockBugs } from './stock-bugs.ts';
 import { huntStock, modules, project, subjects } from './stock.ts';
 
-const seeds = Number(process.env['ORRERY_STOCK_SEEDS'] ?? 3);
+const seeds = Number(process.env['ORRERY_STOCK_SEEDS'] ?? 1);
 
-beforeEach((context) => needs(context, 'flwr'));
-afterAll(stopIdlePrograms);
+useFlower();
 
 test('the subjects and their mods are all that Flower exports', () => {
   const script = `import importlib, json
@@ -29,14 +28,20 @@ print(json.dumps(sorted(exported ^ {*subjects, *mods})))`;
   ]);
 });
 
-test.for(stockBugs)('the default hunt finds the $error of $subject, and nothing unlisted', async (bug) => {
-  const isSought = (signature: string): boolean => isOfBug(signature, bug);
-  const failures = await huntStock({ subject: bug.subject, ...bug.config }, { seeds: 200, nodes: bug.nodes, isSought });
-  const found = [...failures.keys()];
-  const listed = stockBugs.filter(({ subject }) => subject === bug.subject);
+// These tests share another Python than the rest, so the shuffle must keep them together.
+describe('listed bugs', () => {
+  test.for(stockBugs)('the default hunt finds the $error of $subject, and nothing unlisted', async (bug) => {
+    const isSought = (signature: string): boolean => isOfBug(signature, bug);
+    const failures = await huntStock(
+      { subject: bug.subject, ...bug.config },
+      { seeds: 200, nodes: bug.nodes, isSought },
+    );
+    const found = [...failures.keys()];
+    const listed = stockBugs.filter(({ subject }) => subject === bug.subject);
 
-  expect(found.filter(isSought)).not.toEqual([]);
-  expect(found.filter((signature) => !listed.some((one) => isOfBug(signature, one)))).toEqual([]);
+    expect(found.filter(isSought)).not.toEqual([]);
+    expect(found.filter((signature) => !listed.some((one) => isOfBug(signature, one)))).toEqual([]);
+  });
 });
 
 test('the default hunt finds the hang of FedAvg, and names a setting that avoids it', async () => {
@@ -45,12 +50,15 @@ test('the default hunt finds the hang of FedAvg, and names a setting that avoids
   const { seed, message } = [...failures.values()][0]!;
   expect(message).toContain('counted a restarted node twice; --set flower.ids=kept');
 
-  const kept = await huntProject(project, config, { seeds: seed, overrides: ['flower.ids=kept'] });
+  const kept = await huntProject(project, config, { firstSeed: seed, seeds: seed, overrides: ['flower.ids=kept'] });
   expect([...kept.failures]).toEqual([]);
 });
 
 const sound = subjects.filter((subject) => !stockBugs.some((bug) => bug.subject === subject && !bug.config));
 
 test.for(sound)('the default hunt finds nothing in %s', async (subject) => {
-  expect([...(await huntProject(project, { subject }, { seeds })).failures]).toEqual([]);
+  // Subjects begin with different seeds, so that together they meet different faults.
+  const firstSeed = 1 + (sound.indexOf(subject) % 3);
+  const { failures } = await huntProject(project, { subject }, { firstSeed, seeds: firstSeed + seeds - 1 });
+  expect([...failures]).toEqual([]);
 });

@@ -33,11 +33,15 @@ interface Hunt {
   readonly isSought?: (signature: string) => boolean;
 }
 
+/** Opening the project starts a Python, and every call carries its own configuration. */
+let opened: ReturnType<typeof prepareRuns> | undefined;
+
 /** Gives the distinct failures of the default hunt, each with its seeds. It stops at one that is sought. */
 export async function huntStock(config: Config, { seeds, nodes, isSought }: Hunt): Promise<Map<string, number[]>> {
   const size = nodes === undefined ? {} : { nodes: { superlink: 1, supernode: nodes } };
   const scenario = { name: 'stock', flower: { project: '.', config }, chaos: true, ...size };
-  const files = await prepareRuns(await scenarioOf(scenario, { folder: project }));
+  opened ??= scenarioOf({ name: 'stock', flower: { project: '.' } }, { folder: project }).then(prepareRuns);
+  const files = await opened;
   const failures = new Map<string, number[]>();
 
   for (let seed = 1; seed <= seeds; seed++) {
