@@ -3,9 +3,11 @@ import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { onTestFinished } from 'vitest';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { countLives } from '../../../../src/live/node/storage/journals.ts';
 import { entriesOf } from '../../../../src/live/node/storage/merged-journals.ts';
+import { runNode } from '../../../../src/live/service/run-node.ts';
 import { ended, startOrrery } from '../../../end-to-end/orrery-process.ts';
 import { freeRange } from '../../../support/ports.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -17,6 +19,7 @@ const patienceMs = 300_000;
 export class DeployedChain {
   readonly folder = temporaryFolder();
   readonly #processes = new Map<string, ChildProcess>();
+  readonly #stops = new Map<string, () => Promise<void>>();
   #port: number | undefined;
   /** The log of a node that ended by itself. */
   #failure: string | undefined;
@@ -41,6 +44,28 @@ export class DeployedChain {
       this.#processes.set(node, child);
       void ended(child).then(({ stderr }) => (this.#failure ??= child.killed ? undefined : stderr));
     }
+  }
+
+  /** Runs nodes in the test's process, which spares the start of one for each. They can be stopped, but not killed. */
+  startHere(...nodes: readonly string[]): void {
+    for (const node of nodes) {
+      const stopping = new AbortController();
+      const { signal } = stopping;
+      const lines: string[] = [];
+      const config = this.file('127.0.0.1', node, 'node.yaml');
+      const write = (line: string): void => void lines.push(line);
+      const end = runNode({ config, flags: { logLevel: 'warn' }, environment: {}, signal, write })
+        .then(({ how, words }) => `${node} has ${how}: ${words}`, String)
+        .then((words) => void (this.#failure ??= signal.aborted ? undefined : [...lines, words].join('\n')));
+      const stop = (): Promise<void> => (stopping.abort(), end);
+      this.#stops.set(node, stop);
+      onTestFinished(stop);
+    }
+  }
+
+  /** Shuts down nodes of `startHere`. */
+  async stop(...nodes: readonly string[]): Promise<void> {
+    await Promise.all(nodes.map((node) => this.#stops.get(node)!()));
   }
 
   /** Runs `orrery chain start` during some work. SIGKILL would leave its nodes behind. */

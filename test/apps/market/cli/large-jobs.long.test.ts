@@ -12,7 +12,7 @@ import { command } from '../../chain/cli/served-ledger.ts';
 const patient = Object.fromEntries(
   ['draft', 'offer', 'lease', 'beacon', 'move', 'review'].map((name) => [`${name}Blocks`, 10_000]),
 );
-const commonNodes = ['validator-00', 'requester-00', 'auditor-00', 'auditor-01'];
+const commonNodes = ['validator-00', 'auditor-00', 'auditor-01'];
 
 async function foundMarket(providers: number, sections: object) {
   const network = new DeployedChain();
@@ -47,37 +47,34 @@ test('a post that is repeated after an upgrade to matched pays once, and a new o
     requesters: { tuning: 'scaled' },
   });
   const job = [join(writeWideTable(), 'wide.csv'), '--label', 'y', '--layers', '4', '--providers', '2'];
-  network.start(...commonNodes, 'provider-00');
-  try {
-    await untilStarts(1);
-    const earlier = await market('post', ...job, '--queue');
-    expect(earlier.json, earlier.words).toMatchObject({ isNew: true, steps: 500, sharding: { rounds: 2 } });
-    expect(earlier.words).toContain('may learn less than on one. Write requesters.tuning: matched');
+  network.start('requester-00');
+  network.startHere(...commonNodes, 'provider-00');
+  await untilStarts(1);
+  const earlier = await market('post', ...job, '--queue');
+  expect(earlier.json, earlier.words).toMatchObject({ isNew: true, steps: 500, sharding: { rounds: 2 } });
+  expect(earlier.words).toContain('may learn less than on one. Write requesters.tuning: matched');
 
-    await network.kill('requester-00');
-    const scenario = network.file('chain.yaml');
-    writeFileSync(scenario, readFileSync(scenario, 'utf8').replace('tuning: scaled', 'tuning: matched'));
-    await network.deploy();
-    network.start('requester-00');
-    await untilStarts(2);
-    const repeated = await market('post', ...job, '--queue');
-    expect(repeated.json, repeated.words).toMatchObject({ isNew: false, job: earlier.json['job'], steps: 500 });
-    const model = await market('model', String(earlier.json['job']), '--out', network.file('earlier.safetensors'));
-    expect(model.json, model.words).toMatchObject({ status: 'settled' });
-    expect(observed('validator-00', 'job-drafted')).toHaveLength(4);
+  await network.kill('requester-00');
+  const scenario = network.file('chain.yaml');
+  writeFileSync(scenario, readFileSync(scenario, 'utf8').replace('tuning: scaled', 'tuning: matched'));
+  await network.deploy();
+  network.startHere('requester-00');
+  await untilStarts(2);
+  const repeated = await market('post', ...job, '--queue');
+  expect(repeated.json, repeated.words).toMatchObject({ isNew: false, job: earlier.json['job'], steps: 500 });
+  const model = await market('model', String(earlier.json['job']), '--out', network.file('earlier.safetensors'));
+  expect(model.json, model.words).toMatchObject({ status: 'settled' });
+  expect(observed('validator-00', 'job-drafted')).toHaveLength(4);
 
-    const { json: price } = await estimate('--data', ...job);
-    const matched = await market('post', ...job, '--name', 'matched', '--queue');
-    expect(matched.words).not.toContain('may learn less');
-    expect(matched.json).toMatchObject({
-      steps: 1_000,
-      stepGas: price['stepGas'],
-      escrow: String(price['escrow']),
-      burned: String(price['now']['burned']),
-    });
-  } finally {
-    await network.kill(...commonNodes, 'provider-00');
-  }
+  const { json: price } = await estimate('--data', ...job);
+  const matched = await market('post', ...job, '--name', 'matched', '--queue');
+  expect(matched.words).not.toContain('may learn less');
+  expect(matched.json).toMatchObject({
+    steps: 1_000,
+    stepGas: price['stepGas'],
+    escrow: String(price['escrow']),
+    burned: String(price['now']['burned']),
+  });
 });
 
 test('a cheater loses a dispute about half a million weights, and an honest provider delivers the model', async () => {
@@ -86,23 +83,17 @@ test('a cheater loses a dispute about half a million weights, and an honest prov
     market: { jobs: 0, workerStake: 500_000, ...cheating },
   });
   const job = [join(writeWideTable(), 'wide.csv'), '--label', 'y', '--layers', largeLayers.join(), '--steps', '16'];
-  const started = [...commonNodes, 'provider-01'];
-  network.start(...started);
-  try {
-    await untilStarts(1);
-    const posted = await market('post', ...job, '--name', 'large', '--queue');
-    expect(posted.exitCode, posted.words).toBe(0);
-    await network.until(['status'], () => observed('validator-00', 'lease-begun').length > 0);
-    started.push('provider-00');
-    network.start('provider-00');
+  network.startHere(...commonNodes, 'requester-00', 'provider-01');
+  await untilStarts(1);
+  const posted = await market('post', ...job, '--name', 'large', '--queue');
+  expect(posted.exitCode, posted.words).toBe(0);
+  await network.until(['status'], () => observed('validator-00', 'lease-begun').length > 0);
+  network.startHere('provider-00');
 
-    const file = network.file('large.safetensors');
-    const { json, words } = await market('model', 'large', '--out', file);
-    expect(json, words).toMatchObject({ status: 'settled', accuracy: 1, verified: { against: 'node' } });
-    expect(readFileSync(file).length).toBeGreaterThan(4 * 500_000);
-    expect(observed('validator-00', 'step-refereed')).toMatchObject([{ found: expect.any(String) }]);
-    expect(observed('validator-00', 'lease-ended').map(({ outcome }) => outcome)).toEqual(['refuted', 'paid']);
-  } finally {
-    await network.kill(...started);
-  }
+  const file = network.file('large.safetensors');
+  const { json, words } = await market('model', 'large', '--out', file);
+  expect(json, words).toMatchObject({ status: 'settled', accuracy: 1, verified: { against: 'node' } });
+  expect(readFileSync(file).length).toBeGreaterThan(4 * 500_000);
+  expect(observed('validator-00', 'step-refereed')).toMatchObject([{ found: expect.any(String) }]);
+  expect(observed('validator-00', 'lease-ended').map(({ outcome }) => outcome)).toEqual(['refuted', 'paid']);
 });
