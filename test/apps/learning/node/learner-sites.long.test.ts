@@ -1,6 +1,7 @@
-/** Deployed learners without federated rounds, each a process with its own data, on loopback. */
+/** Deployed learners without federated rounds, each with its own data, on loopback. */
 import { mkdirSync, rmSync } from 'node:fs';
-import { expect, onTestFailed, test } from 'vitest';
+import { expect, onTestFailed, onTestFinished, test } from 'vitest';
+import { runNode } from '../../../../src/live/service/run-node.ts';
 import { NodeProcess } from '../../../end-to-end/node-process.ts';
 import { privacy, PrivateProject } from '../../../support/learning/private-project.ts';
 import { patients, tableSites, visits } from '../../../support/learning/site-project.ts';
@@ -8,6 +9,47 @@ import { freeRange } from '../../../support/ports.ts';
 
 const folderOf = (id: string): string => `net/127.0.0.1/${id}`;
 const dataOf = (id: string): string => `${folderOf(id)}/data`;
+
+/** A node in the test's process. */
+class NodeHere {
+  readonly lines: string[] = [];
+  readonly #stopping = new AbortController();
+  readonly #ended: Promise<void>;
+  #hasEnded = false;
+  #wake = (): void => {};
+
+  constructor(config: string, site: string | undefined) {
+    const write = (line: string): void => {
+      this.lines.push(line);
+      this.#wake();
+    };
+    this.#ended = runNode({
+      config,
+      flags: { log: 'json', site },
+      environment: {},
+      signal: this.#stopping.signal,
+      write,
+    })
+      .then(({ how, words }) => `${how}: ${words}`, String)
+      .then((words) => {
+        this.#hasEnded = true;
+        write(words);
+      });
+    onTestFinished(() => this.stop());
+  }
+
+  async says(pattern: RegExp): Promise<void> {
+    while (!this.lines.some((line) => pattern.test(line))) {
+      if (this.#hasEnded) throw new Error(`the node ended before it said ${pattern}:\n${this.lines.join('\n')}`);
+      await new Promise<void>((resolve) => (this.#wake = resolve));
+    }
+  }
+
+  stop(): Promise<void> {
+    this.#stopping.abort();
+    return this.#ended;
+  }
+}
 
 class Deployment extends PrivateProject {
   async deploy(words: object): Promise<void> {
@@ -17,10 +59,18 @@ class Deployment extends PrivateProject {
     await this.output(`deploy study.yaml --target systemd --out net --port ${await freeRange(16)}`);
   }
 
-  start(id: string, ...flags: string[]): NodeProcess {
-    const node = new NodeProcess(this.path(folderOf(id)), 'node', ['--log', 'json', ...flags]);
-    onTestFailed(() => console.error(id, node.lines.slice(-8), node.rest));
+  start(id: string, site?: string): NodeHere {
+    const node = new NodeHere(this.path(`${folderOf(id)}/node.yaml`), site && this.path(site));
+    onTestFailed(() => console.error(id, node.lines.slice(-8)));
     return node;
+  }
+
+  /** Runs a node as a process on the folder `site`, and kills it once it has paid for a round. */
+  async killInRound(id: string, round: number): Promise<void> {
+    const node = new NodeProcess(this.path(folderOf(id)), 'node', ['--log', 'json', '--site', this.path('site')]);
+    onTestFailed(() => console.error(id, node.lines.slice(-8), node.rest));
+    await node.says(({ message, data }) => message === 'budget-charged' && Number(data?.['round']) >= round);
+    await node.signal('SIGKILL');
   }
 
   verify(id: string): Promise<string> {
@@ -28,9 +78,8 @@ class Deployment extends PrivateProject {
   }
 }
 
-const waitFor = (nodes: readonly NodeProcess[], pattern: RegExp) =>
-  Promise.all(nodes.map((node) => node.says((line) => pattern.test(JSON.stringify(line)))));
-const stop = (nodes: readonly NodeProcess[]) => Promise.all(nodes.map((node) => node.signal('SIGTERM')));
+const waitFor = (nodes: readonly NodeHere[], pattern: RegExp) => Promise.all(nodes.map((node) => node.says(pattern)));
+const stop = (nodes: readonly NodeHere[]) => Promise.all(nodes.map((node) => node.stop()));
 const finished = /the finished model is in/u;
 
 test.for([
@@ -45,7 +94,7 @@ test.for([
   await project.deploy({ nodes: { [role]: 3, ...(servers.length > 0 && { 'parameter-server': 1 }) }, [key]: section });
   expect(await project.output('privacy plan study.yaml')).toContain('the nodes that see its updates included');
 
-  const startSite = (id: string) => project.start(id, '--site', project.path(id));
+  const startSite = (id: string) => project.start(id, id);
   async function train(refusal: RegExp): Promise<void> {
     const nodes = [...servers.map((id) => project.start(id)), startSite(first), startSite(second)];
     const leftOut = startSite(odd);
@@ -130,13 +179,11 @@ test.for([
   project.write('site/policy.yaml', policy);
 
   const nodes = others.map((name) => project.start(`${name}-00`));
-  const before = project.start(id, '--site', project.path('site'));
-  await before.says(({ message, data }) => message === 'budget-charged' && Number(data?.['round']) >= 3);
-  await before.signal('SIGKILL');
+  await project.killInRound(id, 3);
   await project.output(`privacy reset ${dataOf(id)}`);
   // What it released for single rows stays in the model.
   project.write('site/policy.yaml', 'person: patient');
-  nodes.push(project.start(id, '--site', project.path('site')));
+  nodes.push(project.start(id, 'site'));
   await waitFor(nodes.slice(-2), finished);
 
   const { site } = JSON.parse(await project.output(`privacy spent ${dataOf(id)} --json`));
@@ -196,14 +243,11 @@ test('over tunnels, a site that pays two budgets around a kill and a reset has b
   project.write('site/rows.csv', visits(80));
   project.write('site/policy.yaml', 'person: patient\nepsilonMax: 50');
   const folders = [`${dataOf('tunnel-client-00')}/worker-00`, `${dataOf('aggregator-00')}/client-00`];
-  const startSite = () => project.start('tunnel-client-00', '--site', project.path('site'));
 
   const nodes = ['gateway-00', 'aggregator-00'].map((id) => project.start(id));
-  const before = startSite();
-  await before.says(({ message, data }) => message === 'budget-charged' && Number(data?.['round']) >= 2);
-  await before.signal('SIGKILL');
+  await project.killInRound('tunnel-client-00', 2);
   await project.output(`privacy reset ${folders[0]}`);
-  nodes.push(startSite());
+  nodes.push(project.start('tunnel-client-00', 'site'));
   await waitFor(nodes.slice(1), finished);
   await stop(nodes);
 
