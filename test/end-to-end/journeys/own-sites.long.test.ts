@@ -1,5 +1,5 @@
 /** Owners in separate folders approve and run a user's own roles, live from the package, as the guide tells them. */
-import { appendFileSync, copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -9,6 +9,7 @@ import { outputOf } from '../../support/outside-programs.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
+import { epsilonsOfOpacus } from './opacus.ts';
 import { installForFile, type User } from './user.ts';
 
 const createUser = installForFile();
@@ -27,10 +28,8 @@ const startSite = (owner: User) => owner.start('node --config node.yaml');
 /** Each owner exports its table. The coordinator deploys the guide's scenario with its own roles, and sends the files. */
 async function prepare(count: number, options: object): Promise<{ coordinator: User; owners: User[] }> {
   const [coordinator, owners] = [createUser(), Array.from({ length: count }, createUser)];
-  const [sites] = owners.map(({ folder }, index) => {
-    for (const name of ['site', 'data']) mkdirSync(join(folder, name));
-    return inPython('export', index % 3, join(folder, 'site'));
-  });
+  for (const { folder } of owners) for (const name of ['site', 'data']) mkdirSync(join(folder, name));
+  const sites = inPython('export', ...owners.map(({ folder }) => join(folder, 'site')));
 
   const study = parse(guideFiles['study.yaml']!);
   coordinator.write('roles.ts', roles);
@@ -74,26 +73,34 @@ async function stop(...nodes: ReturnType<typeof startSite>[]): Promise<void> {
   for (const { ended } of nodes) await ended;
 }
 
-test('own roles at sites: three owners approve and train, and survive two kills (needs opacus)', async (context) => {
+test('own roles at sites: owners train through two kills, and changed code, a spent budget and other columns each stop a site (needs opacus)', async (context) => {
   for (const name of ['pandas', 'sklearn', 'opacus']) needs(context, name);
-  const { coordinator, owners } = await prepare(3, { stallAt: 4 });
-  const [north] = owners as [User];
+  const { coordinator, owners } = await prepare(4, { stallAt: 4 });
+  const [north, east, frugal, untidy] = owners as [User, User, User, User];
 
   // Neither a missing policy nor an earlier one approves anything, and the review runs nothing.
   await expectRefusal(north, 'its policy approves none');
   north.write('site/policy.yaml', 'person: patient_id');
   await expectRefusal(north, 'orrery privacy review study.yaml');
   for (const owner of owners) {
-    expect(await approve(owner)).toMatch(/marking\.ts.*roles\.ts.*imports node:fs.*train, .*evaluate, /su);
+    const review = await approve(owner, owner === frugal ? { epsilonMax: 1.5 } : {});
+    expect(review).toMatch(/marking\.ts.*roles\.ts.*imports node:fs.*train, .*evaluate, /su);
   }
-  expect(owners.map(hasLoaded)).toEqual([false, false, false]);
 
-  // All sites have paid for round 4 when one of them and the server are killed.
+  // The change is in a file that the role file only imports.
+  east.write('marking.ts', `${marking}\n`);
+  await expectRefusal(east, 'that code has changed since its owner approved it');
+  east.write('marking.ts', marking);
+  expect(owners.filter(hasLoaded)).toEqual([]);
+
+  for (const file of ['site/train.csv', 'site/test.csv']) untidy.write(file, untidy.read(file).replace('radius', 'r'));
+
+  // The first two sites have paid for round 4 when one of them and the server are killed.
   const sites = owners.map(startSite);
   const startServer = () => coordinator.start(`node --config ${serverFolder}/node.yaml --log text`);
   const server = startServer();
   await server.waitFor(/stalled round=4/u);
-  expect(owners.map(hasLoaded)).toEqual([true, true, true]);
+  expect(owners.map(hasLoaded)).toEqual([true, true, true, true]);
   for (const { pid, ended } of [sites[0]!, server]) {
     process.kill(pid, 'SIGKILL');
     await ended;
@@ -102,7 +109,10 @@ test('own roles at sites: three owners approve and train, and survive two kills 
   const { exitCode, stderr } = await startServer().ended;
   expect(exitCode, stderr).toBe(0);
   expect(stderr.match(/(?<=round-finished round=)\d/gu)).toEqual(expect.arrayContaining(['4', '5', '6']));
-  for (const site of sites) await site.waitFor(/wrote the model of round 6/u);
+  for (const site of sites.slice(0, 3)) await site.waitFor(/wrote the model of round 6/u);
+  await sites[2]!.waitFor(/privacy budget for all trainings is spent/u);
+  await sites[3]!.waitFor(/site-refused.*radius/u);
+  expect(untidy.read('data/releases.jsonl')).not.toContain('"what":"update"');
   await stop(...sites);
 
   const model = join(coordinator.folder, serverFolder, 'data/model.safetensors');
@@ -110,7 +120,8 @@ test('own roles at sites: three owners approve and train, and survive two kills 
   expect(pooled).toBeGreaterThan(0.9);
   // The noise is fresh in each run. Always guessing "benign" gives 0.65.
   expect(accuracy).toBeGreaterThan(0.8);
-  for (const [index, owner] of owners.entries()) {
+  const withRows = [north, east, frugal];
+  for (const [index, owner] of withRows.entries()) {
     expect(readFileSync(join(owner.folder, 'data/model.safetensors'))).toEqual(readFileSync(model));
     await expect.poll(() => existsSync(join(owner.folder, 'data/comparison.json')), patiently).toBe(true);
     expect(JSON.parse(owner.read('data/comparison.json')).figures.federated.accuracy).toBeCloseTo(atSites[index], 9);
@@ -118,12 +129,15 @@ test('own roles at sites: three owners approve and train, and survive two kills 
   expect(JSON.parse(coordinator.read(`${serverFolder}/data/metrics.json`)).evaluation).toMatchObject({ sites: 3 });
 
   // The killed site has paid twice for round 4, and the artifact states all eight trainings that the budget allows.
-  const spendings = await Promise.all(owners.map(readSpending));
+  const spendings = await Promise.all(withRows.map(readSpending));
   expect(spendings.map(({ unit, charges }) => [unit, charges[0].steps])).toEqual(
-    [70, 60, 60].map((n) => ['person', n]),
+    [70, 60, 20].map((n) => ['person', n]),
   );
+  expect(spendings[2].spent).toBeLessThan(1.5);
   const artifact = JSON.parse(coordinator.read(`${serverFolder}/data/artifact.json`));
-  const ofOpacus: number[] = inPython('epsilon', artifact.noiseMultiplier, artifact.samplingRate, 70, 60, 60, 80);
+  const ofOpacus = epsilonsOfOpacus(
+    [70, 60, 20, 80].map((steps) => [artifact.noiseMultiplier, artifact.samplingRate, steps]),
+  );
   const stated = [...spendings.map(({ spent }) => spent), artifact.epsilon];
   expect(stated).toEqual(ofOpacus.map((epsilon) => expect.closeTo(epsilon - 0.01, 2)));
   expect(artifact).toMatchObject({ private: true, budget: 3 });
@@ -131,30 +145,4 @@ test('own roles at sites: three owners approve and train, and survive two kills 
 
   const released = north.read('data/releases.jsonl').match(/(?<="what":"update","round":)\d/gu);
   expect(released).toEqual(['1', '2', '3', '4', '4', '5', '6']);
-});
-
-test('own roles at sites: changed code, a spent budget and other columns each stop one site', async (context) => {
-  for (const name of ['pandas', 'sklearn']) needs(context, name);
-  const { coordinator, owners } = await prepare(4, { absent: 1 });
-  const [sound, frugal, changed, untidy] = owners as [User, User, User, User];
-  for (const owner of owners) await approve(owner, owner === frugal ? { epsilonMax: 1.5 } : {});
-
-  // The change is in a file that the role file only imports.
-  appendFileSync(join(changed.folder, 'marking.ts'), '\n');
-  await expectRefusal(changed, 'that code has changed since its owner approved it');
-  expect(hasLoaded(changed)).toBe(false);
-
-  for (const file of ['site/train.csv', 'site/test.csv']) untidy.write(file, untidy.read(file).replace('radius', 'r'));
-
-  const sites = [sound, frugal, untidy].map(startSite);
-  const { exitCode, stderr } = await coordinator.start(`node --config ${serverFolder}/node.yaml --log text`).ended;
-  expect(exitCode, stderr).toBe(0);
-  expect(stderr).toContain('round-finished round=6');
-  await sites[1]!.waitFor(/privacy budget for all trainings is spent/u);
-  await sites[2]!.waitFor(/site-refused.*radius/u);
-  expect(untidy.read('data/releases.jsonl')).not.toContain('"what":"update"');
-  await stop(...sites);
-  const spendings = await Promise.all([sound, frugal].map(readSpending));
-  expect(spendings.map(({ charges }) => charges[0].steps)).toEqual([60, 20]);
-  expect(spendings[1].spent).toBeLessThan(1.5);
 });

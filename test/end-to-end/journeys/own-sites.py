@@ -1,4 +1,4 @@
-"""The outside view of own-sites.long.test.ts: real tables, and what scikit-learn and Opacus say of the result."""
+"""The outside view of own-sites.long.test.ts: real tables, and what scikit-learn says of the result."""
 import json
 import sys
 from pathlib import Path
@@ -22,10 +22,12 @@ def read_tumours():
     return rows, rows.index % 3, rows.index % 5 == 0
 
 
-def export(site, folder):
+def export(*folders):
+    """A fourth folder gets the rows of the first."""
     rows, sites, is_test = read_tumours()
-    rows[(sites == int(site)) & ~is_test].to_csv(Path(folder) / "train.csv", index=False)
-    rows[(sites == int(site)) & is_test].to_csv(Path(folder) / "test.csv", index=False)
+    for site, folder in enumerate(folders):
+        rows[(sites == site % 3) & ~is_test].to_csv(Path(folder) / "train.csv", index=False)
+        rows[(sites == site % 3) & is_test].to_csv(Path(folder) / "test.csv", index=False)
     return {"classes": CLASSES, "columns": {name: {"mean": m, "deviation": d} for name, (m, d) in COLUMNS.items()}}
 
 
@@ -48,18 +50,6 @@ def score(file):
     model.coef_, model.intercept_ = weight[1:] - weight[:1], bias[1:] - bias[:1]
     at_sites = [model.score(x[is_test & (sites == site)], y[is_test & (sites == site)]) for site in range(3)]
     return {"pooled": pooled, "accuracy": model.score(x[is_test], y[is_test]), "atSites": at_sites}
-
-
-def epsilon(noise, rate, *counts):
-    """The ε of each count of steps."""
-    from opacus.accountants import PRVAccountant
-
-    def account(steps):
-        accountant = PRVAccountant()
-        accountant.history = [(float(noise), float(rate), int(steps))]
-        return accountant.get_epsilon(1e-5)
-
-    return [account(steps) for steps in counts]
 
 
 print(json.dumps(globals()[sys.argv[1]](*sys.argv[2:])))
