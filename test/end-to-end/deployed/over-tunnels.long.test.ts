@@ -1,5 +1,5 @@
 /** With the packed package: `orrery deploy` and `orrery node` carry a training over real routes, and nothing around them. */
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFailed, test } from 'vitest';
 import { parse, stringify } from 'yaml';
