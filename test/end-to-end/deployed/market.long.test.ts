@@ -76,7 +76,8 @@ async function foundMarket() {
 }
 type Market = Awaited<ReturnType<typeof foundMarket>>;
 
-async function expectPaidModel({ write, run, predict, admit }: Market): Promise<void> {
+/** Ada is killed in her lease, and Bo waits for its end. */
+async function postJob({ write, run, admit }: Market): Promise<void> {
   const rows = Array.from({ length: 400 }, (_, row) => {
     const [grams, skin] = [50 + ((row * 37) % 200), row % 3 === 0 ? 'rough' : 'smooth'];
     return [grams, skin, skin === 'rough' ? 'kiwi' : grams > 150 ? 'apple' : 'plum'].join();
@@ -86,6 +87,9 @@ async function expectPaidModel({ write, run, predict, admit }: Market): Promise<
   const killed = ada.says(/Lease begun/u).then(() => ada.child.kill('SIGKILL'));
   await Promise.all([run(`${command('market post')} --timeout 400`), killed]);
   await admit('bo');
+}
+
+async function expectPaidModel({ run, predict }: Market): Promise<void> {
   await run(command('model fruit'));
   expect(predict('model.safetensors', 'skin,grams', 'rough,90', 'smooth,230', 'smooth,70')).toBe('kiwi apple plum');
   // Beside its stake Bo was given only 1,000 tokens, so the transfer needs the pay.
@@ -102,7 +106,7 @@ async function expectLeasedModel({ write, run, predict, admit }: Market): Promis
   write('shape.yaml', 'label: outcome', 'classes: [well, ill]', 'columns: { pulse: { mean: 80, deviation: 12 } }');
   const use = '--purpose triage --data-product vitals --until 2090-01-01';
   await run(`privacy consent ${persons.join(' ')} ${use} --out consents.jsonl`);
-  await admit('clinic');
+  const clinic = await admit('clinic');
   await run(`${command('market offer')} --timeout 400`);
   const lease = async (words: string) => JSON.parse(await run(`${command(words)} --json --timeout 400`)).lease;
   await run(command('model LEASE').replace('LEASE', await lease('--rounds 5 ')));
@@ -112,11 +116,14 @@ async function expectLeasedModel({ write, run, predict, admit }: Market): Promis
   await run(command('privacy revoke'));
   const { reason, done, refund } = JSON.parse(await run(`market model ${long} --json`, 20));
   expect([reason, Number(refund)]).toEqual(['consentRevoked', 100 * (500 - done)]);
+  clinic.child.kill('SIGINT');
 }
 
 test('a table becomes a paid model through a kill, and leased data a verified one', async (context) => {
   needs(context, 'numpy');
   const market = await foundMarket();
+  await postJob(market);
+  // Ada's lease takes a minute to run out, which is time for the other half of the guide.
   await expectLeasedModel(market);
   await expectPaidModel(market);
 });
