@@ -51,19 +51,25 @@ function changesFolder(folder: string, name: string, target: unknown, flags: unk
   return name !== 'rm' || fs.existsSync(path);
 }
 
-/** `onChange` prevents a change by throwing. Returns the function that ends the watching. */
-export function watchChanges(folder: string, onChange: (change: Change) => void): () => void {
+interface Watch {
+  readonly folder: string;
+  readonly onChange: (change: Change) => void;
+  count: number;
+}
+
+/** Returns the function that undoes it. */
+function wrapFunctions(findWatch: () => Watch | undefined): () => void {
   const undo: (() => void)[] = [];
-  let count = 0;
   let isNested = false;
   const wrap = (module: object, key: string, name: string, position: number): void => {
     const original = Reflect.get(module, key) as Call | undefined;
     if (original === undefined) return;
     const watched: Call = (...given) => {
-      if (isNested || !changesFolder(folder, name, given[position], given[1])) return original(...given);
+      const watch = isNested ? undefined : findWatch();
+      if (!watch || !changesFolder(watch.folder, name, given[position], given[1])) return original(...given);
       isNested = true;
       try {
-        onChange({ index: count++, needsSpace: needingSpace.has(name), tear: () => tear(name, given) });
+        watch.onChange({ index: watch.count++, needsSpace: needingSpace.has(name), tear: () => tear(name, given) });
         return original(...given);
       } finally {
         isNested = false;
@@ -81,4 +87,24 @@ export function watchChanges(folder: string, onChange: (change: Change) => void)
     for (const restore of undo) restore();
     syncBuiltinESMExports();
   };
+}
+
+let isWrappedForGood = false;
+let currentWatch: Watch | undefined;
+
+/**
+ * A module from the code cache copies the functions of node:fs when it is loaded. Its renames, links and new folders
+ * are therefore seen only if this has been called before.
+ */
+export function wrapForGood(): void {
+  isWrappedForGood = true;
+  wrapFunctions(() => currentWatch);
+}
+
+/** `onChange` prevents a change by throwing. Returns the function that ends the watching. */
+export function watchChanges(folder: string, onChange: (change: Change) => void): () => void {
+  const watch = { folder, onChange, count: 0 };
+  if (!isWrappedForGood) return wrapFunctions(() => watch);
+  currentWatch = watch;
+  return () => void (currentWatch = undefined);
 }

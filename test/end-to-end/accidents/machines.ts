@@ -1,6 +1,5 @@
 /** Two ways to run a command into an accident: simulated in this process, which is quick, and for real. */
 import { spawn, spawnSync } from 'node:child_process';
-import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { main } from '../../../src/cli/main.ts';
 import { lockFileName } from '../../../src/live/node/storage/lock.ts';
@@ -22,7 +21,6 @@ export interface Outcome {
   /** Null after a kill. */
   readonly exitCode: number | null;
   readonly output: string;
-  readonly changes: number;
 }
 
 export type Machine = (invocation: Invocation) => Promise<Outcome>;
@@ -40,7 +38,8 @@ function withDeadLocks(image: Image): Image {
 }
 
 /** A kill is simulated by restoring, after the command, what was on the disk at that moment. */
-export const simulatedMachine: Machine = async ({ folder, line, until, accident }) => {
+export async function simulatedMachine(invocation: Invocation): Promise<Outcome & { readonly changes: number }> {
+  const { folder, line, until, accident } = invocation;
   const interruption = new AbortController();
   let output = '';
   let changes = 0;
@@ -74,7 +73,7 @@ export const simulatedMachine: Machine = async ({ folder, line, until, accident 
   if (imageAtKill === undefined) return { exitCode, output, changes };
   restoreImage(folder, withDeadLocks(imageAtKill));
   return { exitCode: null, output: '', changes };
-};
+}
 
 /** Runs in a mount namespace. A small tmpfs takes the place of the working folder, and is then copied to RESULT. */
 const onSmallDisk = `
@@ -89,9 +88,15 @@ const onSmallDisk = `
 export const canMount = (): boolean =>
   spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).status === 0;
 
+/** Without the compile cache, each process would strip the types of the second module again. */
+const killingFlags = [
+  "--import=data:text/javascript,process.getBuiltinModule('module').enableCompileCache()",
+  `--import=${new URL('kill-at-change.ts', import.meta.url).href}`,
+];
+
 export const realMachine: Machine = async ({ folder, line, until, accident }) => {
   const isFull = accident?.kind === 'full disk';
-  const node = [process.execPath, '--import', join(import.meta.dirname, 'kill-at-change.ts')];
+  const node = isFull ? [process.execPath] : [process.execPath, ...killingFlags];
   const wrapper = isFull ? ['unshare', '-rm', 'sh', '-c', onSmallDisk, 'sh'] : [];
   const [program, ...words] = [...wrapper, ...node, launcher, ...line.split(' ')];
   const env = {
@@ -115,5 +120,5 @@ export const realMachine: Machine = async ({ folder, line, until, accident }) =>
   for (const stream of [child.stdout, child.stderr]) stream.on('data', read);
   const { exitCode } = await ended(child);
   if (isFull) restoreImage(folder, imageOf(env.RESULT));
-  return { exitCode, output, changes: Number(/^changes=(\d+)/mu.exec(output)?.[1]) };
+  return { exitCode, output };
 };

@@ -1,4 +1,6 @@
 /** Accidents of real processes: SIGKILL, and a small file system that SQLite and child processes fill too. */
+// oxlint-disable-next-line import/no-unassigned-import -- It must run before the imports below.
+import './watch-from-start.ts';
 import { test } from 'vitest';
 import { canMount, realMachine } from './machines.ts';
 import { expectSurvival } from './suite.ts';
@@ -11,7 +13,14 @@ const withDatabase = writers.filter(({ line }) =>
   /^(?:backup|restore|peer start|privacy (?:enrol|delete|reset))/u.test(line),
 );
 
-for (const writer of [...withDatabase, ...writersWithWorkers, ...writersWithProcesses]) {
+// simulated.test.ts tries these with the user's files, and after an edit.
+for (const writer of [...withDatabase, ...writersWithWorkers]) {
+  test.skipIf(lacksMounts)(`orrery ${writer.line} (needs mount namespaces)`, () =>
+    expectSurvival(writer, realMachine, drawsMax, { onlyAccidents: true }),
+  );
+}
+
+for (const writer of writersWithProcesses) {
   test.skipIf(lacksMounts)(`orrery ${writer.line} (needs mount namespaces)`, () =>
     expectSurvival(writer, realMachine, drawsMax),
   );

@@ -13,6 +13,9 @@ import { filesOf, imageOf, restoreImage, type Image } from './images.ts';
 import { simulatedMachine, type Invocation, type Machine, type Outcome } from './machines.ts';
 import { projectFiles, type Writer } from './project.ts';
 
+type Accident = NonNullable<Invocation['accident']>;
+type Counted = Awaited<ReturnType<typeof simulatedMachine>>;
+
 const usersText = 'A year of my work, with no other copy.\n';
 
 /**
@@ -72,19 +75,22 @@ class Trial {
     if (this.#inputs.has(name)) this.#inputs.set(name, text);
   }
 
-  /** Runs the command, and checks what holds in every situation. */
-  async run(
-    situation: string,
-    otherCodes: readonly (number | null)[],
-    accident?: Invocation['accident'],
-  ): Promise<Outcome> {
-    const { until, exitCode = 0 } = this.#writer;
-    const outcome = await this.#machine({
-      folder: this.folder,
-      line: this.#line,
-      until,
-      ...(accident && { accident }),
-    });
+  /** Runs the command in this process, with no accident. */
+  async run(situation: string, otherCodes: readonly number[]): Promise<Counted> {
+    const outcome = await simulatedMachine({ folder: this.folder, line: this.#line, until: this.#writer.until });
+    this.#expectNoHarm(outcome, situation, otherCodes);
+    return outcome;
+  }
+
+  async runInto(accident: Accident, situation: string): Promise<Outcome> {
+    const outcome = await this.#machine({ folder: this.folder, line: this.#line, until: this.#writer.until, accident });
+    this.#expectNoHarm(outcome, situation, exitCodesAfter[accident.kind]);
+    return outcome;
+  }
+
+  /** Checks what holds in every situation. */
+  #expectNoHarm(outcome: Outcome, situation: string, otherCodes: readonly (number | null)[]): void {
+    const { exitCode = 0 } = this.#writer;
     const told = `${situation}: ${outcome.output}`;
     assert.isFalse(/internal error|(?:^|\\n)\s+at .+:\d+:\d+/mu.test(outcome.output), `a stack trace, ${told}`);
     assert.oneOf(outcome.exitCode, [exitCode, ...otherCodes], told);
@@ -95,11 +101,10 @@ class Trial {
       [],
       `lost files, ${told}`,
     );
-    return outcome;
   }
 
   /** Runs the command where it may have done its work already. */
-  repeat(situation: string): Promise<Outcome> {
+  repeat(situation: string): Promise<Counted> {
     return this.run(situation, this.#writer.isOnce === true ? [2] : []);
   }
 
@@ -133,11 +138,11 @@ class Trial {
   }
 
   /** The command meets a file of the user, and then an accident. */
-  async failOntoUsersFile(image: Image, name: string, accident: NonNullable<Invocation['accident']>): Promise<void> {
+  async failOntoUsersFile(image: Image, name: string, accident: Accident): Promise<void> {
     restoreImage(this.folder, image);
     this.write(name, usersText);
     const situation = `a ${accident.kind} at change ${accident.change} with the user's ${name}`;
-    await this.run(situation, exitCodesAfter[accident.kind], accident);
+    await this.runInto(accident, situation);
     this.#findUsersText(name, situation);
     await this.run(`after ${situation}`, []);
     assert.notEqual(this.#findUsersText(name, `after ${situation}`), name, `it is replaced after ${situation}`);
@@ -152,8 +157,16 @@ class Trial {
   }
 }
 
-/** Tries up to `drawsMax` places for each accident. */
-export async function expectSurvival(writer: Writer, machine: Machine, drawsMax: number): Promise<void> {
+/**
+ * Tries up to `drawsMax` places for each accident. Kills and full disks happen on `machine`, and all other runs in this
+ * process. `onlyAccidents` leaves out the user's files and the edit, where they come without a kill or a full disk.
+ */
+export async function expectSurvival(
+  writer: Writer,
+  machine: Machine,
+  drawsMax: number,
+  { onlyAccidents = false } = {},
+): Promise<void> {
   const trial = new Trial(writer, machine);
   const { folder } = trial;
   await trial.prepare();
@@ -168,9 +181,11 @@ export async function expectSurvival(writer: Writer, machine: Machine, drawsMax:
   await trial.expectResults(results, 'the second time');
 
   const created = [...results.keys()].filter((name) => !fresh.has(name) && writer.varying?.test(name) !== true);
-  for (const name of drawn(created, drawsMax)) await trial.runOntoUsersFile(fresh, name, true);
-  const folders = [...new Set(created.map((name) => dirname(name)))];
-  for (const name of drawn(folders, drawsMax)) await trial.runOntoUsersFile(done, join(name, 'logo.svg'), false);
+  if (!onlyAccidents) {
+    for (const name of drawn(created, drawsMax)) await trial.runOntoUsersFile(fresh, name, true);
+    const folders = [...new Set(created.map((name) => dirname(name)))];
+    for (const name of drawn(folders, drawsMax)) await trial.runOntoUsersFile(done, join(name, 'logo.svg'), false);
+  }
 
   const bytes = [...results.values()].reduce((sum, text) => sum + text.length + 4_096, 0);
   const moments = [
@@ -182,7 +197,7 @@ export async function expectSurvival(writer: Writer, machine: Machine, drawsMax:
       const situation = `a ${kind} at change ${change} of the ${time} time`;
       restoreImage(folder, image);
       const accident = { kind, change, freeBytes: Math.floor((bytes * change) / changes) };
-      const cut = await trial.run(situation, exitCodesAfter[kind], accident);
+      const cut = await trial.runInto(accident, situation);
       expect(cut.output, `a misleading message, ${situation}`).not.toMatch(/is damaged|\[object /u);
       const { output } = await trial.repeat(`after ${situation}`);
       await trial.expectResults(results, `after ${situation}: ${output}`);
@@ -200,7 +215,7 @@ export async function expectSurvival(writer: Writer, machine: Machine, drawsMax:
     });
   }
 
-  if (writer.edit === undefined) return;
+  if (onlyAccidents || writer.edit === undefined) return;
   const [file, before, after] = writer.edit;
   restoreImage(folder, done);
   const text = readFileSync(join(folder, file), 'utf8');

@@ -118,7 +118,7 @@ export const writersWithProcesses: readonly Writer[] = [
   },
   {
     line: 'privacy model small.yaml live/nodes/aggregator-00',
-    after: ['run small.yaml --world tcp --no-report --out live'],
+    after: ['run small.yaml --world tcp --pack 5 --no-report --out live'],
     isOnce: true,
   },
   { line: 'peer model get --out model.safetensors', replaces: /./u, prepare: withPeer },
