@@ -7,9 +7,9 @@ import { runScenario } from '../../../../src/testing/run-scenario.ts';
 import { eventually, introduce, livePeer } from '../../../apps/peers/live-peers.ts';
 import { orderJob, orderLease, withoutNoise } from '../../../support/learning/ordered-work.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
-import { needs } from '../../../support/python.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
-import { writePooledData } from './pooled-study.ts';
+import { dataForFile } from './file-data.ts';
+import { PooledStudy } from './pooled-study.ts';
 
 const gapMax = 0.03;
 const manual = new URL('../../../../docs/reference/topics/market-jobs.md', import.meta.url);
@@ -55,18 +55,18 @@ async function trainPeers(folder: string, ...flags: string[]): Promise<{ accurac
   await alice.ask('dataset distribute --label y --csv', join(folder, 'train.csv'));
   await alice.ask('training start', ...flags);
   await eventually(() => alice.ask('training status')).toMatchObject({ phase: 'finished' });
-  await alice.ask('model get --out', join(folder, 'model.safetensors'));
+  const model = join(temporaryFolder(), 'model.safetensors');
+  await alice.ask('model get --out', model);
 
-  const { stdout, stderr, exitCode } = await orreryHere(
-    ['data', 'predict', 'model.safetensors', 'test.csv', '--keep', 'y'],
-    { folder },
-  );
+  const { stdout, stderr, exitCode } = await orreryHere(['data', 'predict', model, 'test.csv', '--keep', 'y'], {
+    folder,
+  });
   expect(exitCode, stderr).toBe(0);
   const rows = stdout.trim().split('\n').slice(1);
   return { accuracy: rows.filter((row) => row.split(',')[1] === row.split(',')[2]).length / rows.length };
 }
 
-test.for([
+const cases = [
   ['both skews', 'late', 4],
   ['a class of 5%', 'rare', 2],
   ['regression', 'regression', 1],
@@ -74,31 +74,43 @@ test.for([
   ['wine', 'wine', 3],
   ['breast cancer', 'breast_cancer', 2],
   ['diabetes (R²)', 'diabetes', 1],
-] as const)('%s: every way is near pooled training (needs scikit-learn)', async ([title, kind, outputs], context) => {
-  needs(context, 'sklearn');
-  const { folder, score } = writePooledData(temporaryFolder(), kind, 101);
-  const gaps = [
-    await postJob(folder, outputs, 1),
-    await postJob(folder, outputs, 3),
-    await leaseSites(folder, outputs),
-    ...(outputs === 1 ? [] : [await trainPeers(folder)]),
-  ].map(({ accuracy }) => Math.max(0, score - accuracy));
+] as const;
+const studyFor = dataForFile(
+  (folder) =>
+    new PooledStudy(
+      folder,
+      cases.map(([, kind]) => kind),
+      [101],
+      '--pooled',
+    ),
+);
 
-  expect(Math.max(...gaps)).toBeLessThanOrEqual(gapMax);
-  const stated = readFileSync(manual, 'utf8')
-    .split('\n')
-    .find((line) => line.startsWith(`| ${title} |`));
-  expect(
-    stated
-      ?.split('|')
-      .slice(2, 2 + gaps.length)
-      .map(Number),
-  ).toEqual(gaps.map((gap) => expect.closeTo(gap, 2)));
-});
+test.for(cases)(
+  '%s: every way is near pooled training (needs scikit-learn)',
+  async ([title, kind, outputs], context) => {
+    const { folder, score } = studyFor(context).dataOf(kind, 101);
+    const gaps = [
+      await postJob(folder, outputs, 1),
+      await postJob(folder, outputs, 3),
+      await leaseSites(folder, outputs),
+      ...(outputs === 1 ? [] : [await trainPeers(folder)]),
+    ].map(({ accuracy }) => Math.max(0, score - accuracy));
+
+    expect(Math.max(...gaps)).toBeLessThanOrEqual(gapMax);
+    const stated = readFileSync(manual, 'utf8')
+      .split('\n')
+      .find((line) => line.startsWith(`| ${title} |`));
+    expect(
+      stated
+        ?.split('|')
+        .slice(2, 2 + gaps.length)
+        .map(Number),
+    ).toEqual(gaps.map((gap) => expect.closeTo(gap, 2)));
+  },
+);
 
 test('earlier defaults miss the bound at the same price, and a job is told (needs scikit-learn)', async (context) => {
-  needs(context, 'sklearn');
-  const { folder, score } = writePooledData(temporaryFolder(), 'iris', 101);
+  const { folder, score } = studyFor(context).dataOf('iris', 101);
   const [earlier, scaled] = [await postJob(folder, 3, 3, 4), await postJob(folder, 3, 3)];
   expect(score - earlier.accuracy).toBeGreaterThan(gapMax);
   expect(earlier.warnings).toEqual([expect.stringContaining('give the rate 1.5')]);

@@ -1,9 +1,8 @@
 /** The defaults of every way at sites, against scikit-learn on the pooled rows. */
 import { readFileSync } from 'node:fs';
-import { expect, test, type TestContext } from 'vitest';
-import { SiteProject } from '../../../support/learning/site-project.ts';
+import { expect, test } from 'vitest';
 import { ways } from '../../../support/learning/unequal-sites.ts';
-import { needs } from '../../../support/python.ts';
+import { dataForFile } from './file-data.ts';
 import { PooledStudy, type Kind } from './pooled-study.ts';
 
 /** The defaults were chosen on seeds below 100. Do not tune on these. */
@@ -21,13 +20,10 @@ const titles: readonly (readonly [string, Kind])[] = [
   ['both skews, largest site 20 s late', 'late'],
 ];
 
-function prepare(context: TestContext, kinds: readonly Kind[]): PooledStudy {
-  needs(context, 'sklearn');
-  return new PooledStudy(new SiteProject({}, []).folder, kinds, seeds);
-}
+const studyFor = dataForFile((folder) => new PooledStudy(folder, [...titles.map(([, kind]) => kind), 'twelve'], seeds));
 
 test.for(titles)('%s: every way is near pooled training (needs scikit-learn)', async ([title, kind], context) => {
-  const study = prepare(context, [kind]);
+  const study = studyFor(context);
   const worstGaps: number[] = [];
   for (const way of ways) {
     const gaps = [0];
@@ -46,7 +42,7 @@ test.for(titles)('%s: every way is near pooled training (needs scikit-learn)', a
 });
 
 test('earlier defaults miss the bound (needs scikit-learn)', async (context) => {
-  const study = prepare(context, ['regression', 'late']);
+  const study = studyFor(context);
   expect((await study.train(swarm, 'late', 101, { section: { joinTimeout: '0s' } })).gap).toBeGreaterThan(gapMax);
   for (const way of [swarm, fedBuff]) {
     const { gap } = await study.train(way, 'regression', 101, { draws: 4, section: { rounds: 10 } });
@@ -55,7 +51,7 @@ test('earlier defaults miss the bound (needs scikit-learn)', async (context) => 
 });
 
 test('a sparse ring under label skew names a setting that helps (needs scikit-learn)', async (context) => {
-  const study = prepare(context, ['twelve']);
+  const study = studyFor(context);
   const ring = await study.train(gossip, 'twelve', 101, { section: { topology: 'ring' } });
   expect(ring.gap).toBeGreaterThan(gapMax);
   expect(ring.warnings.join()).toContain('Set gossip-averaging.topology to all');

@@ -35,24 +35,24 @@ function describeTask(kind: Kind, folder: string): object {
     : { model: 'softmax', label: 'y', sites: { folder, columns, classes } };
 }
 
-/** Writes a kind of data, or a data set of scikit-learn, by site and as train.csv and test.csv sorted by label. */
-export function writePooledData(root: string, name: string, seed: number): { folder: string; score: number } {
-  const wanted = JSON.stringify([root, { [name]: name in kinds ? kinds[name as Kind] : name }, [seed]]);
-  const given = [join(import.meta.dirname, 'pooled-study.py'), wanted, '--pooled'];
-  const scores = JSON.parse(execFileSync(python, given, { encoding: 'utf8' })) as Record<string, number>;
-  return { folder: join(root, `${name}-${seed}`), score: scores[`${name}-${seed}`]! };
-}
-
 export class PooledStudy {
   readonly #folder: string;
   readonly #scores: Readonly<Record<string, number>>;
 
-  /** Writes these kinds of data for each seed. */
-  constructor(folder: string, chosen: readonly Kind[], seeds: readonly number[]) {
-    const sites = Object.fromEntries(chosen.map((kind) => [kind, kinds[kind]]));
-    const given = [join(import.meta.dirname, 'pooled-study.py'), JSON.stringify([folder, sites, seeds])];
+  /**
+   * Writes the tables of sites for each seed. A name is a kind of data, or a data set of scikit-learn. `--pooled` adds
+   * train.csv and test.csv, sorted by label.
+   */
+  constructor(folder: string, names: readonly string[], seeds: readonly number[], ...flags: '--pooled'[]) {
+    const sites = Object.fromEntries(names.map((name) => [name, name in kinds ? kinds[name as Kind] : name]));
+    const given = [join(import.meta.dirname, 'pooled-study.py'), JSON.stringify([folder, sites, seeds]), ...flags];
     this.#folder = folder;
     this.#scores = JSON.parse(execFileSync(python, given, { encoding: 'utf8' })) as Record<string, number>;
+  }
+
+  /** Where the data lie, and the score of scikit-learn on them. */
+  dataOf(name: string, seed: number): { folder: string; score: number } {
+    return { folder: join(this.#folder, `${name}-${seed}`), score: this.#scores[`${name}-${seed}`]! };
   }
 
   /** Trains with the defaults of `draws`, but for the keys of `section`. */

@@ -4,32 +4,34 @@ import { join } from 'node:path';
 import { expect, test, type TestContext } from 'vitest';
 import type { TrainingResult } from '../../../../src/protocols/learning/result/training-result.ts';
 import { runScenario } from '../../../../src/testing/run-scenario.ts';
-import { SiteProject } from '../../../support/learning/site-project.ts';
 import { ways, type Way } from '../../../support/learning/unequal-sites.ts';
-import { needs, python } from '../../../support/python.ts';
+import { orreryHere } from '../../../support/orrery-here.ts';
+import { python } from '../../../support/python.ts';
+import { dataForFile } from './file-data.ts';
 
 const gapMax = 0.03;
 const [rounds, swarm] = ways;
 const methods = [...ways.map((way) => [way, {}] as const), [swarm, { method: 'synchronous' }] as const];
 
+const bundled = [
+  ['breast_cancer', 4, 'classes'],
+  ['wine', 4, 'classes'],
+  ['diabetes', 4, 'numbers'],
+  ['digits', 12, 'classes'],
+] as const;
+const correlated = ['correlated', 4, 'numbers'] as const;
+
+const tablesFor = dataForFile((root) => {
+  const given = [join(import.meta.dirname, 'real-tables.py'), JSON.stringify([root, [...bundled, correlated]])];
+  return { root, scores: JSON.parse(execFileSync(python, given, { encoding: 'utf8' })) as Record<string, number> };
+});
+
 async function prepare(context: TestContext, table: string, siteCount: number, predict: string) {
-  needs(context, 'sklearn');
-  const project = new SiteProject({}, []);
-  const { folder } = project;
-  const given = [join(import.meta.dirname, 'real-tables.py'), folder, table, String(siteCount), predict];
-  const pooled = Number(execFileSync(python, given, { encoding: 'utf8' }));
+  const { root, scores } = tablesFor(context);
+  const [folder, pooled] = [join(root, table), scores[table]!];
   const largest = join(folder, 'sites', `s${String(siteCount - 1).padStart(2, '0')}`, 'train.csv');
-  const draft = await project.orrery(
-    'data',
-    'show',
-    largest,
-    '--label',
-    'y',
-    '--predict',
-    predict,
-    '--sites',
-    '--json',
-  );
+  const show = ['data', 'show', largest, '--label', 'y', '--predict', predict, '--sites', '--json'];
+  const draft = await orreryHere(show, { folder });
   const model = predict === 'numbers' ? { layers: ['dense 1'] } : 'softmax';
 
   return async ({ key, role, servers }: Way, section: object) => {
@@ -47,20 +49,18 @@ async function prepare(context: TestContext, table: string, siteCount: number, p
   };
 }
 
-test.for([
-  ['breast_cancer', 4, 'classes'],
-  ['wine', 4, 'classes'],
-  ['diabetes', 4, 'numbers'],
-  ['digits', 12, 'classes'],
-] as const)('%s at %i sites is near pooled training (needs scikit-learn)', async ([table, sites, predict], context) => {
-  const train = await prepare(context, table, sites, predict);
-  for (const [way, section] of methods) {
-    expect.soft((await train(way, section)).gap, way.key + JSON.stringify(section)).toBeLessThanOrEqual(gapMax);
-  }
-});
+test.for(bundled)(
+  '%s at %i sites is near pooled training (needs scikit-learn)',
+  async ([table, sites, predict], context) => {
+    const train = await prepare(context, table, sites, predict);
+    for (const [way, section] of methods) {
+      expect.soft((await train(way, section)).gap, way.key + JSON.stringify(section)).toBeLessThanOrEqual(gapMax);
+    }
+  },
+);
 
 test('on strongly correlated columns, a run names a setting that helps (needs scikit-learn)', async (context) => {
-  const train = await prepare(context, 'correlated', 4, 'numbers');
+  const train = await prepare(context, ...correlated);
   for (const [way, section] of methods) {
     const { gap, warnings } = await train(way, section);
     expect.soft(gap <= gapMax || warnings.includes(`raise ${way.key}.rounds`), way.key).toBe(true);
