@@ -44,7 +44,7 @@ const settings = {
 function aggregatorOf(name: AggregationRuleName) {
   return (updates: readonly Float32Array[], last: Float32Array | undefined): Float32Array => {
     const rule = aggregationRuleOf(name, settings);
-    return rule.name === 'mean' ? Float32Array.from(meanOf(updates)) : aggregateUpdates(rule, updates, last);
+    return rule.name === 'mean' ? new Float32Array(meanOf(updates)) : aggregateUpdates(rule, updates, last);
   };
 }
 
@@ -70,9 +70,11 @@ const cells: readonly (readonly [AggregationRuleName, Deed, number, number])[] =
 ];
 
 describe.skipIf(!present)('40 honest workers and 10 liars on MNIST (needs files of ORRERY_DATA)', () => {
+  let data: ReturnType<typeof loadMnist> | undefined;
+
   test.each(cells)('%s against %o ends near %f, here at %f', (name, deed, reference, ours) => {
     const accuracy = descend({
-      ...loadMnist(),
+      ...(data ??= loadMnist()),
       seed: 1,
       honest: 40,
       liars: deed === 'no liars' ? 0 : liars,

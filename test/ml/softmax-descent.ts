@@ -5,6 +5,7 @@
  * published comparisons do (Karimireddy et al. 2021; ByzFL). Nothing here is fast code of the product; the
  * rules and the attacks are the product's own.
  */
+import assert from 'node:assert/strict';
 import { exp } from '../../src/kernel/arithmetic.ts';
 import { childKey, numberedKey, seedKey } from '../../src/kernel/draws.ts';
 import { makeNodeId } from '../../src/kernel/ids.ts';
@@ -31,12 +32,16 @@ class SparseSamples {
     this.classes = dataset.classes;
     this.labels = dataset.labels;
     this.background = -dataset.mean / dataset.deviation;
-    const count = dataset.pixels.reduce((sum, pixel) => sum + (pixel > 0 ? 1 : 0), 0);
+    assert(this.classes % 5 === 0, 'the loops take five classes at a time');
+    const { pixels } = dataset;
+    let count = 0;
+    for (let index = 0; index < pixels.length; index += 1) if (pixels[index]! > 0) count += 1;
     this.#firsts = new Uint32Array(dataset.labels.length + 1);
     this.#places = new Uint16Array(count);
     this.#values = new Float64Array(count);
     let next = 0;
-    for (const [index, pixel] of dataset.pixels.entries()) {
+    for (let index = 0; index < pixels.length; index += 1) {
+      const pixel = pixels[index]!;
       if (index % this.features === 0) this.#firsts[index / this.features] = next;
       if (pixel === 0) continue;
       this.#places[next] = index % this.features;
@@ -53,10 +58,27 @@ class SparseSamples {
     const values = this.#values;
     const end = this.#firsts[sample + 1]!;
     for (let c = 0; c < classes; c += 1) probabilities[c] = weights[features * classes + c]! + background * sums[c]!;
-    for (let entry = this.#firsts[sample]!; entry < end; entry += 1) {
-      const row = places[entry]! * classes;
-      const value = values[entry]!;
-      for (let c = 0; c < classes; c += 1) probabilities[c] = probabilities[c]! + value * weights[row + c]!;
+    // Five sums at a time stay in registers.
+    for (let c = 0; c < classes; c += 5) {
+      let p0 = probabilities[c]!;
+      let p1 = probabilities[c + 1]!;
+      let p2 = probabilities[c + 2]!;
+      let p3 = probabilities[c + 3]!;
+      let p4 = probabilities[c + 4]!;
+      for (let entry = this.#firsts[sample]!; entry < end; entry += 1) {
+        const at = places[entry]! * classes + c;
+        const value = values[entry]!;
+        p0 += value * weights[at]!;
+        p1 += value * weights[at + 1]!;
+        p2 += value * weights[at + 2]!;
+        p3 += value * weights[at + 3]!;
+        p4 += value * weights[at + 4]!;
+      }
+      probabilities[c] = p0;
+      probabilities[c + 1] = p1;
+      probabilities[c + 2] = p2;
+      probabilities[c + 3] = p3;
+      probabilities[c + 4] = p4;
     }
     const largest = probabilities[placeOfLargest(probabilities)]!;
     let sum = 0;
@@ -70,10 +92,21 @@ class SparseSamples {
     const places = this.#places;
     const values = this.#values;
     const end = this.#firsts[sample + 1]!;
-    for (let entry = this.#firsts[sample]!; entry < end; entry += 1) {
-      const row = places[entry]! * classes;
-      const value = values[entry]! * scale;
-      for (let c = 0; c < classes; c += 1) gradient[row + c] = gradient[row + c]! + value * errors[c]!;
+    for (let c = 0; c < classes; c += 5) {
+      const e0 = errors[c]!;
+      const e1 = errors[c + 1]!;
+      const e2 = errors[c + 2]!;
+      const e3 = errors[c + 3]!;
+      const e4 = errors[c + 4]!;
+      for (let entry = this.#firsts[sample]!; entry < end; entry += 1) {
+        const at = places[entry]! * classes + c;
+        const value = values[entry]! * scale;
+        gradient[at]! += value * e0;
+        gradient[at + 1]! += value * e1;
+        gradient[at + 2]! += value * e2;
+        gradient[at + 3]! += value * e3;
+        gradient[at + 4]! += value * e4;
+      }
     }
   }
 }
@@ -93,15 +126,16 @@ function classSums(weights: Float32Array, { features, classes }: SparseSamples):
   return sums;
 }
 
-/** The gradient of the mean cross-entropy of a batch. */
-function gradientOf(
+/** Writes the gradient of the mean cross-entropy of a batch. */
+function writeGradient(
   samples: SparseSamples,
   batch: Uint32Array,
   weights: Float32Array,
   sums: Float64Array,
-): Float64Array {
+  gradient: Float64Array,
+): void {
   const { features, classes, background, labels } = samples;
-  const gradient = new Float64Array(weights.length);
+  gradient.fill(0);
   const errors = new Float64Array(classes);
   const errorSums = new Float64Array(classes);
   for (const sample of batch) {
@@ -110,13 +144,11 @@ function gradientOf(
     samples.addOuterProduct(sample, errors, 1 / batch.length, gradient);
     for (let c = 0; c < classes; c += 1) errorSums[c] = errorSums[c]! + errors[c]! / batch.length;
   }
-  for (let row = 0; row < features; row += 1) {
-    for (let c = 0; c < classes; c += 1) {
-      gradient[row * classes + c] = gradient[row * classes + c]! + background * errorSums[c]!;
-    }
+  for (let c = 0; c < classes; c += 1) {
+    const ofBackground = background * errorSums[c]!;
+    for (let at = c; at < features * classes; at += classes) gradient[at]! += ofBackground;
   }
   gradient.set(errorSums, features * classes);
-  return gradient;
 }
 
 function accuracyOf(samples: SparseSamples, weights: Float32Array): number {
@@ -134,23 +166,28 @@ class DescendingWorker {
   readonly id: string;
   readonly #samples: SparseSamples;
   readonly #momentum: Float64Array;
+  readonly #gradient: Float64Array;
+  readonly #update: Float32Array;
 
-  constructor(id: string, samples: SparseSamples) {
+  /** Workers take turns, so all may share one `gradient`. */
+  constructor(id: string, samples: SparseSamples, gradient: Float64Array) {
     this.id = id;
     this.#samples = samples;
-    this.#momentum = new Float64Array((samples.features + 1) * samples.classes);
+    this.#gradient = gradient;
+    this.#momentum = new Float64Array(gradient.length);
+    this.#update = new Float32Array(gradient.length);
   }
 
-  /** Its update of one round: −(0.9 · momentum + 0.1 · gradient). */
+  /** Its update of one round: −(0.9 · momentum + 0.1 · gradient). It is valid until the next one. */
   step(weights: Float32Array, sums: Float64Array, { batch, seed }: DescentOptions, round: number): Float32Array {
     const stream = streamOf(numberedKey(childKey(seedKey(seed, 0), `batch ${this.id}`), round));
     const chosen = permutation(this.#samples.labels.length, stream).subarray(0, batch);
-    const gradient = gradientOf(this.#samples, chosen, weights, sums);
-    const momentum = this.#momentum;
-    const update = new Float32Array(momentum.length);
+    const [gradient, momentum, update] = [this.#gradient, this.#momentum, this.#update];
+    writeGradient(this.#samples, chosen, weights, sums, gradient);
     for (let index = 0; index < momentum.length; index += 1) {
-      momentum[index] = 0.9 * momentum[index]! + 0.1 * gradient[index]!;
-      update[index] = -momentum[index]!;
+      const moved = 0.9 * momentum[index]! + 0.1 * gradient[index]!;
+      momentum[index] = moved;
+      update[index] = -moved;
     }
     return update;
   }
@@ -177,15 +214,17 @@ export function descend(options: DescentOptions): number {
   const workers = honest + liars;
   const order = permutation(train.labels.length, streamOf(childKey(seedKey(seed, 0), 'shards')));
   const share = Math.floor(train.labels.length / workers);
+  const tested = new SparseSamples(test);
+  const weights = new Float32Array((tested.features + 1) * tested.classes);
+  const gradient = new Float64Array(weights.length);
   const team = Array.from({ length: workers }, (_, index) => {
     const shard = selectSamples(train, order.subarray(index * share, (index + 1) * share)) as PixelDataset;
     return new DescendingWorker(
       makeNodeId('worker', index),
       new SparseSamples(index < honest ? shard : flipped(shard)),
+      gradient,
     );
   });
-  const tested = new SparseSamples(test);
-  const weights = new Float32Array((tested.features + 1) * tested.classes);
   let last: Float32Array | undefined;
   for (let round = 1; round <= rounds; round += 1) {
     const sums = classSums(weights, tested);
@@ -194,7 +233,7 @@ export function descend(options: DescentOptions): number {
     const truths = team.slice(0, honest).map((worker) => worker.step(weights, sums, options, round));
     const updates = [...truths, ...lies, ...forgeries(options, truths, team.slice(honest), round)];
     last = aggregate(updates, last);
-    for (const [index, change] of last.entries()) weights[index] = weights[index]! + rate * change;
+    for (let index = 0; index < weights.length; index += 1) weights[index]! += rate * last[index]!;
   }
   return accuracyOf(tested, weights);
 }
@@ -210,7 +249,7 @@ function forgeries(
   const { attack, seed, honest } = options;
   if (attack === null) return [];
   const dimensions = truths[0]!.length;
-  const mean = Float32Array.from(meanOf(truths));
+  const mean = new Float32Array(meanOf(truths));
   const forgeryOf = ({ id }: DescendingWorker): Float32Array =>
     forgeUpdate(attack, {
       dimensions,
