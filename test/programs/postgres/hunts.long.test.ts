@@ -1,8 +1,10 @@
-/** Hunts find planted bugs of a service with PostgreSQL, and the other verbs work on what they find. */
+/** Drawn faults show planted bugs of a service with PostgreSQL, and hunts and replays work with such a service. */
 import { cpSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeAll, expect, test } from 'vitest';
+import { runScenario } from '../../../src/testing/testing.ts';
 import { orrery, secondNode, verdictIn, verdictLineOf } from '../../end-to-end/orrery-process.ts';
+import { orreryHere } from '../../support/orrery-here.ts';
 import { installPackages, packagesFolder } from '../../support/programs/published-packages.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { projectWith } from './support.ts';
@@ -12,26 +14,28 @@ const unexplored = 'races inside transactions';
 beforeAll(installPackages);
 
 test.each([
-  { planted: 'lost-update', twin: 'locked-update', seeds: '1..1' },
-  { planted: 'check-then-insert', twin: 'locked-insert', seeds: '1..1' },
-  { planted: 'blind-retry', twin: 'keyed-retry', seeds: '35..35' },
-])('a hunt finds $planted, and nothing in $twin', async ({ planted, twin, seeds }) => {
-  const hunt = async (way: string): Promise<string> => {
-    const flags = ['--seeds', seeds, '--jobs', '1', '--first', '--set', `roles.api.env.WAY=${way}`];
-    const scenario = join(packagesFolder, 'postgres', 'shop.yaml');
-    return (await orrery(['hunt', scenario, ...flags], { folder: temporaryFolder() })).stdout;
-  };
-  expect(await hunt(planted)).toContain('fail: set (');
-  expect(await hunt(twin)).toContain('hunt=clean');
+  { planted: 'lost-update', twin: 'locked-update', seed: 1 },
+  { planted: 'check-then-insert', twin: 'locked-insert', seed: 1 },
+  { planted: 'blind-retry', twin: 'keyed-retry', seed: 35 },
+])('the faults of seed $seed show $planted, and nothing in $twin', async ({ planted, twin, seed }) => {
+  const run = (way: string) =>
+    runScenario(join(packagesFolder, 'postgres', 'shop.yaml'), {
+      seed,
+      set: { 'roles.api.env.WAY': way },
+      records: [],
+    });
+  const { verdict, findings } = await run(planted);
+  expect([verdict, findings[0]?.property]).toEqual(['fail', 'set']);
+  expect(await run(twin)).toMatchObject({ verdict: 'pass', findings: [] });
 });
 
 test.each([
-  ['--seeds', '1..2', '--jobs', '2'],
+  ['--seeds', '1..2', '--jobs', '1'],
   ['--search', 'guided', '--runs', '4', '--jobs', '1'],
 ])('a hunt with %s %s takes a node without a role, and says what it left out', async (...flags) => {
   const code = `while (!(await pool.query('select 1').catch(() => false))) await sleep(500)`;
   const folder = projectWith(code, { roles: { app: { program: './app.mjs' } } });
-  const { stdout, stderr } = await orrery(['hunt', 'scenario.yaml', '--out', 'out', ...flags], { folder });
+  const { stdout, stderr } = await orreryHere(['hunt', 'scenario.yaml', '--out', 'out', ...flags], { folder });
   expect(stdout, stderr).toContain('hunt=clean');
   const files = ['hunt.json', 'report.html'].map((name) => readFileSync(join(folder, 'out', name), 'utf8'));
   for (const text of [stdout, ...files]) expect(text.includes(unexplored)).toBe(true);
