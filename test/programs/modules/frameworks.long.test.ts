@@ -47,7 +47,7 @@ const validating = `import { Body, Controller, Module, Post, ValidationPipe } fr
     @Post() pay(@Body() payment: Payment) { return this.service.getHello() + payment.amount; }
   }
   @Module({ controllers: [Payments], providers: [AppService] }) class Shop {}
-  void NestFactory.create(Shop, { logger: false }).then(async (app) => {
+  const served = NestFactory.create(Shop, { logger: false }).then(async (app) => {
     await app.useGlobalPipes(new ValidationPipe()).listen(0, '127.0.0.1');
     for (const body of ['{"amount":"much"}', '{"amount":3}']) {
       const answer = await fetch(await app.getUrl(), { method: 'POST', body, headers: { 'content-type': 'application/json' } });
@@ -68,24 +68,27 @@ async function compareWithNode(folder: string): Promise<string> {
   return real.join('\n');
 }
 
-test.each(['nest', 'nest-11'] as const)('%s injects and validates by types', async (starter) => {
-  const printed = await compareWithNode(starterWith(starter, { 'src/check.ts': validating }));
+test('nest injects and validates by types', async () => {
+  const printed = await compareWithNode(starterWith('nest', { 'src/check.ts': validating }));
   expect(printed).toMatch(/^400 .*amount must be an integer.*\n201 Hello World!3$/u);
 });
 
-test('TypeORM finds entities by a pattern, and their columns by types', async () => {
+test('nest-11 injects and validates by types, and TypeORM finds entities by a pattern and columns by types', async () => {
   const folder = starterWith('nest-11', {
     'src/shop/item.entity.ts': `import { Column, Entity, PrimaryGeneratedColumn } from 'typeorm';
       @Entity() export class Item { @PrimaryGeneratedColumn() id!: number; @Column() sold!: boolean; }`,
     'src/check.ts': `import { DataSource } from 'typeorm';
+      ${validating}
       const entities = [__dirname + '/**/*.entity{.ts,.js}'];
       const source = new DataSource({ type: 'better-sqlite3', database: ':memory:', entities, synchronize: true });
-      void source.initialize().then(async ({ manager }) => {
+      void served.then(() => source.initialize()).then(async ({ manager }) => {
         await manager.insert('Item', { sold: true });
         console.log(await manager.find('Item'));
       });`,
   });
-  expect(await compareWithNode(folder)).toBe('[ Item { id: 1, sold: true } ]');
+  expect(await compareWithNode(folder)).toMatch(
+    /^400 .*amount must be an integer.*\n201 Hello World!3\n\[ Item \{ id: 1, sold: true \} \]$/u,
+  );
 });
 
 test('SWC gives decorator metadata where typescript is not installed', async () => {
