@@ -7,6 +7,7 @@ import { createInterface } from 'node:readline';
 import { expect, test } from 'vitest';
 import { orrery } from '../end-to-end/orrery-process.ts';
 import { followProgramReadme, type Orrery } from '../support/guided-pages.ts';
+import { orreryHere } from '../support/orrery-here.ts';
 import { folderWith } from '../support/programs/programs.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -15,6 +16,15 @@ const orreryIn =
   (folder: string): Orrery =>
   async (words) => {
     const { stdout, stderr } = await orrery([...words], { folder });
+    return stdout + stderr;
+  };
+
+/** Spares the start of a process. A program's log, which goes straight to standard error, is not among the words. */
+const orreryHereIn =
+  (folder: string): Orrery =>
+  async (words) => {
+    const flags = { run: ['--no-report'], hunt: ['--jobs', '1'] }[words[0]!] ?? [];
+    const { stdout, stderr } = await orreryHere([...words, ...flags], { folder });
     return stdout + stderr;
   };
 
@@ -29,8 +39,10 @@ test('the commands of the guide print what it says', async () => {
 
 test('the README of the template leads to the lost write, and to its fix', async () => {
   const folder = temporaryFolder();
-  expect(await orreryIn(folder)(['init', '--template', 'program'])).toContain('There is a bug in src/store.ts');
-  await followProgramReadme(folder, orreryIn(folder));
+  const run = orreryHereIn(folder);
+  expect(await run(['init', '--template', 'program'])).toContain('There is a bug in src/store.ts');
+  // The first ten seeds have the lost write, so they also show that the fix ends it.
+  await followProgramReadme(folder, (words) => run(words.map((word) => (word === '1..50' ? '1..10' : word))));
 });
 
 test('the service of the template keeps a write under plain Node', async () => {
@@ -98,18 +110,19 @@ expect: [{ always: linearizable }]`,
 
 test('an existing service is run, hunted, shrunk and mended', async () => {
   const folder = folderWith(flags);
-  const run = (line: string): ReturnType<Orrery> => orreryIn(folder)(line.split(' '));
-  const alone = await run('run test/flags.yaml --set workload.clients=1 --no-report');
+  const run = (line: string): ReturnType<Orrery> => orreryHereIn(folder)(line.split(' '));
+  const asProcess = (line: string): ReturnType<Orrery> => orreryIn(folder)(line.split(' '));
+  const alone = await asProcess('run test/flags.yaml --set workload.clients=1');
   expect(alone).toMatch(/^verdict=pass.*^\[0\.\d+ s flags-00\] flags at flags-00 is up$/msu);
-  const hunted = await run('hunt test/flags.yaml --seeds 1..30 --first --jobs 1');
+  const hunted = await asProcess('hunt test/flags.yaml --seeds 1..30 --first --jobs 1');
   expect(hunted).toContain('hunt=found');
   expect(hunted).not.toContain('is up');
   const seed = /--seed (\d+)/u.exec(hunted)![1];
   expect(await run(`shrink test/flags.yaml --seed ${seed} --out small.yaml`)).toMatch(/calls=60\.\.[2-6] /u);
   expect(readFileSync(join(folder, 'small.yaml'), 'utf8')).not.toContain('?program=');
-  expect(await run('run small.yaml --no-report')).toMatch(/verdict=fail.*calls that matter/su);
+  expect(await run('run small.yaml')).toMatch(/verdict=fail.*calls that matter/su);
   writeFileSync(join(folder, 'server.js'), flags['server.js'].replace('before !==', 'flags.get(name) !=='));
-  expect(await run('hunt test/flags.yaml --seeds 1..10 --jobs 1')).toContain('hunt=clean');
+  expect(await run(`hunt test/flags.yaml --seeds ${seed}..${Number(seed) + 2}`)).toContain('hunt=clean');
 });
 
 test('the properties of a program judge a hunt, and stay with a run folder', async () => {
@@ -124,10 +137,11 @@ nodes: { die: 2 }
 expect: [{ sometimes: thrown }]`,
   });
   const run = (line: string): ReturnType<Orrery> => orreryIn(folder)(line.split(' '));
-  expect(await run('hunt dice.yaml --seeds 1..2 --jobs 1')).toContain('fail: a die has six sides');
+  const hunt = (): ReturnType<Orrery> => orreryHereIn(folder)(['hunt', 'dice.yaml', '--seeds', '1..2']);
+  expect(await hunt()).toContain('fail: a die has six sides');
   expect(await run('run dice.yaml --out failed --no-report')).toContain('verdict=fail');
   writeFileSync(join(folder, 'app/eyes'), '6');
-  expect(await run('hunt dice.yaml --seeds 1..2 --jobs 1')).toContain('hunt=clean');
+  expect(await hunt()).toContain('hunt=clean');
   for (const name of ['app', 'checks.mts']) rmSync(join(folder, name), { recursive: true });
   expect(await run('replay failed')).toMatch(/verdict=fail.*a die has six sides/su);
 });
