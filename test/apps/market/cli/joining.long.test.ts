@@ -1,15 +1,14 @@
 /** Strangers in a live market: they work, lose their folders, are restored, spend, and leave. */
-import { once } from 'node:events';
 import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
-import { startOrrery } from '../../../end-to-end/orrery-process.ts';
 import { patiently } from '../../../support/patience.ts';
 import { freeRange } from '../../../support/ports.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { DeployedChain } from '../../chain/cli/deployed-chain.ts';
 import { command, type Json } from '../../chain/cli/served-ledger.ts';
+import { startHere, startProcess } from './running-verb.ts';
 
 const slowly = ['--timeout', '400'];
 
@@ -26,24 +25,22 @@ async function foundMarket() {
   const rules = [...patient, 'leaveBlocks=2'].flatMap((one) => ['--set', `ledger.market.${one}`]);
   await succeeds('chain', 'init', '--market', '--validators', '1', '--net', network.folder, ...rules);
   await network.deploy('--port', `${await freeRange(12)}`);
-  network.start('validator-00');
+  network.startHere('validator-00');
   const [address] = parse(readFileSync(network.file('127.0.0.1', 'validator-00', 'node.yaml'), 'utf8')).announce;
   return { network, entrance: [network.file('genesis.json'), String(address)] as const };
 }
 
-function joins(folder: string, ...words: readonly string[]) {
-  const child = startOrrery(['market', 'join', ...words, '--net', folder, ...slowly], { folder: temporaryFolder() });
-  let said = '';
-  for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (text) => (said += text));
-  return {
-    async says(pattern: RegExp): Promise<string[]> {
-      await vi.waitUntil(() => pattern.test(said) || child.exitCode !== null, patiently);
-      expect(said).toMatch(pattern);
-      return pattern.exec(said)!.slice(1);
-    },
-    kill: () => (child.kill('SIGKILL'), once(child, 'exit')),
-  };
-}
+const joinWords = (folder: string, words: string[]): string[] => [
+  'market',
+  'join',
+  ...words,
+  '--net',
+  folder,
+  ...slowly,
+];
+const joins = (folder: string, ...words: string[]) =>
+  startProcess(joinWords(folder, words), { folder: temporaryFolder() });
+const joinsHere = (folder: string, ...words: string[]) => startHere(joinWords(folder, words));
 
 const transfer = (folder: string, from: string, to: string, amount: number | string): Promise<Json> =>
   succeeds('chain', 'transfer', to, `${amount}`, '--from', from, '--net', folder, ...slowly);
@@ -79,13 +76,20 @@ test('a provider and a requester lose their folders, are restored, work on, and 
     return readFileSync(out);
   }
 
-  let provider = joins(mine, ...entrance, '--stake', '50000');
-  let requester = joins(yours, ...entrance, '--as', 'requester', '--wallet', network.file('wallets', 'founder.wallet'));
+  const provider = joins(mine, ...entrance, '--stake', '50000');
+  const requester = joins(
+    yours,
+    ...entrance,
+    '--as',
+    'requester',
+    '--wallet',
+    network.file('wallets', 'founder.wallet'),
+  );
   const [account] = await provider.says(/Waiting for 51000 tokens at (\w{64})/u);
   await transfer(network.folder, 'founder', account!, 50_000);
   await provider.says(/Waiting for 1000 tokens/u);
   await transfer(network.folder, 'founder', account!, 1_000);
-  network.start('auditor-00', 'auditor-01', 'auditor-02');
+  network.startHere('auditor-00', 'auditor-01', 'auditor-02');
   await Promise.all([provider.says(/Joined, with a stake of 50000/u), requester.says(/Following/u)]);
   await post('first');
   for (let count = 0; count < 3; count += 1) await transfer(mine, 'provider', shop, 1);
@@ -102,11 +106,11 @@ test('a provider and a requester lose their folders, are restored, work on, and 
     rmSync(folder, { recursive: true });
     await succeeds('restore', `${folder}-backup`, folder);
   }
-  [provider, requester] = [joins(mine), joins(yours)];
-  await requester.says(/Following/u);
+  const [restoredProvider, restoredRequester] = [joinsHere(mine), joinsHere(yours)];
+  await restoredRequester.says(/Following/u);
   expect((await modelOf('first')).equals(model)).toBe(true);
   await modelOf('second');
-  await provider.says(/Paid for 2 leases/u);
+  await restoredProvider.says(/Paid for 2 leases/u);
   expect(await succeeds('market', 'leave', '--net', mine)).toMatchObject({ returned: '50000' });
   await transfer(mine, 'provider', shop, 51_050);
   expect(await balanceOf(mine, shop)).toBe(51_054);
@@ -127,9 +131,9 @@ test("an auditor raises its stake, and leaves without its node; the founder's wh
   await first.kill();
   expect((await tryJoin('--stake', '15000')).words).toContain('cannot be lowered');
   expect((await tryJoin('--wallet', network.file('wallets', 'council-a.wallet'))).words).toContain('keeps its account');
-  const second = joins(mine, '--stake', '30000');
+  const second = joinsHere(mine, '--stake', '30000');
   await second.says(/Joined, with a stake of 30000/u);
-  await second.kill();
+  await second.stop();
   expect(await succeeds('market', 'leave', '--net', mine)).toMatchObject({ returned: '30000' });
   expect(await balanceOf(mine, 'auditor')).toBe(1_000_000_000 - 4);
 
@@ -137,11 +141,11 @@ test("an auditor raises its stake, and leaves without its node; the founder's wh
   await network.until(['status'], () => network.observed('provider-00').some(({ kind }) => kind === 'order-confirmed'));
   await transfer(network.folder, 'provider-00', '6'.repeat(64), 1);
   await succeeds('backup', network.folder, '--out', backup);
-  await network.kill('validator-00', 'provider-00');
+  await Promise.all([network.stop('validator-00'), network.kill('provider-00')]);
   rmSync(network.folder, { recursive: true });
   await succeeds('restore', backup, network.folder, '--rewind');
   expect(statSync(wallet).mode & 0o777).toBe(0o600);
-  network.start('validator-00', 'provider-00');
+  network.startHere('validator-00', 'provider-00');
   await transfer(network.folder, 'provider-00', shop, 9);
   await vi.waitFor(() => succeeds('status', network.file('127.0.0.1', 'provider-00')), { ...patiently, interval: 500 });
   expect(await succeeds('market', 'leave', '--net', network.folder, '--party', 'provider-00')).toMatchObject({
