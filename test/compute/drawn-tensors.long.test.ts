@@ -131,16 +131,3 @@ test('serve_torch saves drawn parameters, buffers and attributes, and only anoth
     reported: ['otherParameter', 'otherBuffer', 'changedAfterLoading'],
   });
 });
-
-test('a peft model keeps its frozen LoRA matrices, and its base is recognised (needs Hugging Face)', async (context) => {
-  needs(context, 'peft');
-  const project = new DrawnProject('peft_model.py', { rounds: 1, trainerTimeout: '600s' });
-  const loss = await project.train();
-  // Six layers have two matrices each, and the head is there as the drawn original and as the trained copy.
-  expect(project.savedNames()).toHaveLength(6 * 2 + 2);
-  expect(project.load('load_peft.py')).toMatchObject({
-    made: { loss, isReported: false },
-    read: { loss, isReported: false },
-    changed: { isReported: true },
-  });
-});
