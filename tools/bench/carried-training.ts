@@ -22,11 +22,13 @@ const rounds = bySize(20, 1);
 const coordinators = { bootstrap: 0, aggregator: 0, client: 0 };
 
 /** The 784–100–10 network, of 318 kB. */
+const learning = bySize<object>({ dataset: 'digits', model: 'mlp' }, { model: 'bowl' });
+
 const direct = {
   name: 'carried-training',
   draws: 3,
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: workers },
-  training: { dataset: 'digits', model: 'mlp', rounds, quorum: '100%', roundTimeout: 'off', joinTimeout: 'off' },
+  training: { ...learning, rounds, quorum: '100%', roundTimeout: 'off', joinTimeout: 'off' },
   machines: [coordinators],
   expect: [{ eventually: 'training finished' }],
 };

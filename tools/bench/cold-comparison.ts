@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { installPackage, runCold, type ColdCommand, type ColdRun } from './cold-commands.ts';
 import { inTemporaryFolder } from './commands.ts';
-import { takeTurns } from './comparison.ts';
+import { sidesOf, takeTurns } from './comparison.ts';
 import { isTiny } from './size.ts';
 import { spreadOf, spreadText, type Spread } from './spread.ts';
 
@@ -61,12 +61,12 @@ export function compareCold(
   checkouts: Readonly<Record<'own' | 'other', string>>,
 ): Promise<ColdComparison> {
   return inTemporaryFolder((projects) => {
-    const runner = (side: 'own' | 'other'): (() => Promise<ColdRun>) => {
-      const root = command.isInstalled ? installPackage(checkouts[side], join(projects, side)) : checkouts[side];
+    const [runOwn, runOther] = sidesOf(checkouts.own, checkouts.other, (checkout, side) => {
+      const root = command.isInstalled ? installPackage(checkout, join(projects, side)) : checkout;
       return () => runCold(command, root);
-    };
+    });
     const measure = command.isFirstStart ? 'wallSeconds' : 'processorSeconds';
-    return compareRuns(command.name, repeat, runner('own'), runner('other'), measure);
+    return compareRuns(command.name, repeat, runOwn, runOther, measure);
   });
 }
 

@@ -11,6 +11,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Measuring, WorkloadFigures } from './measure.ts';
 import type { Repetition } from './repetition.ts';
+import { isTiny } from './size.ts';
 import { spreadOf, spreadText, type Spread } from './spread.ts';
 import { WorkloadProcess, benchFolderOf } from './workload-process.ts';
 
@@ -78,6 +79,19 @@ export async function takeTurns<T>(repeat: number, own: () => Promise<T>, other:
     pairs.push(count % 2 === 0 ? [first, second] : [second, first]);
   }
   return pairs;
+}
+
+/** What measures the own and the other checkout. If a tiny run has the same on both sides, it measures only once. */
+export function sidesOf<T>(
+  own: string,
+  other: string,
+  measurerOf: (checkout: string, side: 'own' | 'other') => () => Promise<T>,
+): [own: () => Promise<T>, other: () => Promise<T>] {
+  const measureOwn = measurerOf(own, 'own');
+  if (!isTiny || own !== other) return [measureOwn, measurerOf(other, 'other')];
+  let measured: Promise<T> | undefined;
+  const measureOnce = (): Promise<T> => (measured ??= measureOwn());
+  return [measureOnce, measureOnce];
 }
 
 /** Lets both versions take turns at a workload. */

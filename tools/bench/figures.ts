@@ -1,29 +1,22 @@
-/** Figures that are not events a second: whole commands, a process that runs many times, and rules of aggregation. */
-import { checkerFigures } from './checker.ts';
-import { helpCommand, mainJob } from './commands.ts';
+/**
+ * Figures that are not events a second: whole commands, a process that runs many times, and rules of aggregation.
+ *
+ * Each is loaded on demand, because many only start commands and need nothing of the simulator.
+ */
 import type { FigureSource } from './figure.ts';
-import { huntMemory, huntSpeed } from './hunt.ts';
-import { longLog } from './long-log.ts';
-import { longRun } from './long-run.ts';
-import { besidePyTorch, jobBesidePyTorch } from './pytorch.ts';
-import { reportCommand } from './report.ts';
-import { ruleFigures } from './rules.ts';
-import { besideSimPy } from './simpy.ts';
-import { studySpeed } from './study.ts';
-import { tableFigures } from './table.ts';
 
 export const figures: readonly FigureSource[] = [
-  { name: 'main-job', take: mainJob },
-  { name: 'help', take: helpCommand },
-  { name: 'report', take: reportCommand },
-  { name: 'rules', take: ruleFigures },
-  { name: 'pytorch', take: besidePyTorch },
-  { name: 'tfjs-job', take: jobBesidePyTorch },
-  { name: 'table', take: tableFigures },
-  { name: 'study', take: studySpeed },
-  { name: 'hunt', take: huntSpeed },
-  { name: 'hunt-memory', take: huntMemory },
-  { name: 'checker', take: checkerFigures },
+  { name: 'main-job', take: async (repeat) => (await import('./commands.ts')).mainJob(repeat) },
+  { name: 'help', take: async (repeat) => (await import('./commands.ts')).helpCommand(repeat) },
+  { name: 'report', take: async (repeat) => (await import('./report.ts')).reportCommand(repeat) },
+  { name: 'rules', take: async (repeat) => (await import('./rules.ts')).ruleFigures(repeat) },
+  { name: 'pytorch', take: async (repeat) => (await import('./pytorch.ts')).besidePyTorch(repeat) },
+  { name: 'tfjs-job', take: async (repeat) => (await import('./pytorch.ts')).jobBesidePyTorch(repeat) },
+  { name: 'table', take: async (repeat) => (await import('./table.ts')).tableFigures(repeat) },
+  { name: 'study', take: async (repeat) => (await import('./study.ts')).studySpeed(repeat) },
+  { name: 'hunt', take: async (repeat) => (await import('./hunt.ts')).huntSpeed(repeat) },
+  { name: 'hunt-memory', take: async () => (await import('./hunt.ts')).huntMemory() },
+  { name: 'checker', take: async (repeat) => (await import('./checker.ts')).checkerFigures(repeat) },
   { name: 'sphinx', take: async (repeat) => (await import('./sphinx.ts')).sphinxFigures(repeat) },
   { name: 'mix', byNameOnly: true, take: async (repeat) => (await import('./mix.ts')).measureMix(repeat) },
   { name: 'webgpu', take: async (repeat) => (await import('./webgpu.ts')).webGpuFigures(repeat) },
@@ -64,7 +57,7 @@ export const figures: readonly FigureSource[] = [
     take: async (repeat) => (await import('./llama-cpp.ts')).besideLlamaCpp(repeat),
   },
   { name: 'own-roles', take: async (repeat) => (await import('./own-roles.ts')).measureOwnRoles(repeat) },
-  { name: 'simpy', byNameOnly: true, take: besideSimPy },
+  { name: 'simpy', byNameOnly: true, take: async (repeat) => (await import('./simpy.ts')).besideSimPy(repeat) },
   { name: 'trainer', byNameOnly: true, take: async (repeat) => (await import('./trainer.ts')).trainerFigures(repeat) },
   {
     name: 'secure-sum',
@@ -108,8 +101,8 @@ export const figures: readonly FigureSource[] = [
   },
   { name: 'pfl', byNameOnly: true, take: async (repeat) => (await import('./pfl.ts')).besidePfl(repeat) },
   { name: 'byzfl', byNameOnly: true, take: async (repeat) => (await import('./byzfl.ts')).besideByzfl(repeat) },
-  { name: 'long-log', byNameOnly: true, take: longLog },
-  { name: 'long-run', byNameOnly: true, take: longRun },
+  { name: 'long-log', byNameOnly: true, take: async (repeat) => (await import('./long-log.ts')).longLog(repeat) },
+  { name: 'long-run', byNameOnly: true, take: async (repeat) => (await import('./long-run.ts')).longRun(repeat) },
   {
     name: 'fifty-processes',
     byNameOnly: true,

@@ -7,7 +7,7 @@
 import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inTemporaryFolder } from './commands.ts';
-import { takeTurns, type Version } from './comparison.ts';
+import { sidesOf, takeTurns, type Version } from './comparison.ts';
 import type { Figure } from './figure.ts';
 import { measureTree } from './process-tree.ts';
 import { bySize } from './size.ts';
@@ -59,11 +59,7 @@ export function measureGuidedEvents(
     writeFileSync(join(project, 'package.json'), '{ "type": "module" }\n');
     for (const side of bySize([checkout, root], [])) await hunt(side, project, warmUpRuns);
 
-    const pairs = await takeTurns(
-      repeat,
-      () => hunt(root, project, runs),
-      () => hunt(checkout, project, runs),
-    );
+    const pairs = await takeTurns(repeat, ...sidesOf(root, checkout, (side) => () => hunt(side, project, runs)));
     const ratios = pairs.map(([own, other]) => own.eventsPerSecond / other.eventsPerSecond);
     const [ownHunts, otherHunts] = [pairs.map(([own]) => own), pairs.map(([, other]) => other)];
     return [

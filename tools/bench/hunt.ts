@@ -29,8 +29,14 @@ const file = fileURLToPath(new URL('../../scenarios/fifty-nodes-chaos.yaml', imp
 const warmRuns = bySize(6, 1);
 const runsOfProcess = bySize(30, 2);
 
+/**
+ * Fewer nodes and rounds make a run short, so that many fit: what a run leaves behind does not depend on its length.
+ */
+const shortRun = ['training.rounds=1', 'nodes.client=1', 'nodes.worker=6', 'chaos.until=3s', 'warm.until=1s'];
+
+const usualRun = bySize([], shortRun);
 /** The same nodes for ten times as long. */
-const longRun = [bySize('training.rounds=50', 'training.rounds=5'), 'limits.virtualTime=1h'];
+const longRun = [...bySize(['training.rounds=50'], shortRun), 'limits.virtualTime=1h'];
 
 interface Pace {
   readonly runsPerSecond: number;
@@ -44,7 +50,7 @@ interface Pace {
 async function paceOf(seeds: number, jobs: number, warm: number, folder: string): Promise<Pace> {
   const entries: LedgerEntry[] = [];
   const moments: number[] = [];
-  await hunted({ seeds, jobs, folder, overrides: [], entries, onEnd: () => moments.push(performance.now()) });
+  await hunted({ seeds, jobs, folder, overrides: usualRun, entries, onEnd: () => moments.push(performance.now()) });
   const seconds = (moments.at(-1)! - moments[warm - 1]!) / 1_000;
   const mean = (of: (entry: LedgerEntry) => number): number =>
     entries.reduce((sum, entry) => sum + of(entry), 0) / entries.length;
@@ -129,7 +135,7 @@ async function processOf(overrides: readonly string[]): Promise<(seed: number) =
 
 /** Processor time of a run in a warm process, in milliseconds: what a busy machine does not change much. */
 async function processorMsOfRun(): Promise<number> {
-  const makeRun = await processOf([]);
+  const makeRun = await processOf(usualRun);
   for (let seed = 1; seed <= runsOfProcess; seed += 1) await makeRun(seed);
   const from = process.cpuUsage();
   for (let seed = runsOfProcess + 1; seed <= 2 * runsOfProcess; seed += 1) await makeRun(seed);
@@ -169,11 +175,6 @@ export async function huntSpeed(repeat: number): Promise<readonly Figure[]> {
 const memoryRuns = bySize(10_000, 4);
 const memoryEvery = bySize(500, 2);
 const mebibyte = 1_048_576;
-
-/**
- * Fewer nodes and rounds make a run short, so that many fit: what a run leaves behind does not depend on its length.
- */
-const shortRun = ['training.rounds=1', 'nodes.client=1', 'nodes.worker=6', 'chaos.until=3s', 'warm.until=1s'];
 
 /**
  * Makes runs as a process of a hunt does, and says how its memory went. Done once, however many repetitions are asked

@@ -10,7 +10,7 @@ import { layerCount, layerFlops, type Precision } from '../../src/ml/transformer
 import { LayerCluster, outputOf, serverAt, type ClusterPlan } from '../../test/support/inference/layer-cluster.ts';
 import { inTemporaryFolder } from './commands.ts';
 import type { Figure } from './figure.ts';
-import { bySize, firstIfTiny } from './size.ts';
+import { bySize, firstIfTiny, isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const named = bySize(process.env['ORRERY_BENCH_MODEL'] ?? 'openai-community/gpt2', 'tiny');
@@ -115,16 +115,20 @@ export async function layerServerFigures(repeat: number): Promise<readonly Figur
   for (const precision of firstIfTiny(['float32', 'int8'] as const)) {
     const inference = { precision, verifyEvery: 'off' };
     const runs: { readonly three: number; readonly one: number; readonly alone: number }[] = [];
+    const takeTurns = async (ofThree: OpenAI, ofOne: OpenAI): Promise<void> => {
+      for (let run = 0; run < warmUps + repeat; run += 1) {
+        const [three, one] = [await streamed(ofThree, promptOf(run)), await streamed(ofOne, promptOf(run))];
+        if (run < warmUps) continue;
+        const alone = await inferred(promptOf(run), precision);
+        requireSame(alone, three, one);
+        runs.push({ three: three.tokensPerSecond, one: one.tokensPerSecond, alone: alone.tokensPerSecond });
+      }
+    };
+    // A tiny run asks the three servers twice, and leaves a server with all layers to `layerFailOverFigures`.
     await withCluster({ spans: thirds, inference }, (ofThree) =>
-      withCluster({ spans: [[0, thirds[2][1]]], inference }, async (ofOne) => {
-        for (let run = 0; run < warmUps + repeat; run += 1) {
-          const [three, one] = [await streamed(ofThree, promptOf(run)), await streamed(ofOne, promptOf(run))];
-          if (run < warmUps) continue;
-          const alone = await inferred(promptOf(run), precision);
-          requireSame(alone, three, one);
-          runs.push({ three: three.tokensPerSecond, one: one.tokensPerSecond, alone: alone.tokensPerSecond });
-        }
-      }),
+      isTiny
+        ? takeTurns(ofThree, ofThree)
+        : withCluster({ spans: [[0, thirds[2][1]]], inference }, (ofOne) => takeTurns(ofThree, ofOne)),
     );
     const add = (what: string, unit: string, digits: number, valueOf: (run: (typeof runs)[number]) => number): void =>
       void figures.push({
@@ -145,14 +149,16 @@ export async function layerServerFigures(repeat: number): Promise<readonly Figur
 
 /**
  * The server of the middle third dies halfway through a stream. Without verification, its replacement computes the
- * whole prefix again.
+ * whole prefix again. A tiny run has only that server and its replacement, each with all layers.
  */
 export async function layerFailOverFigures(repeat: number): Promise<readonly Figure[]> {
   const thirds = await thirdsOf();
+  const doomed = bySize<Span>(thirds[1], [0, thirds[2][1]]);
+  const chain = bySize<readonly Span[]>(thirds, [doomed]);
   const figures: Figure[] = [];
   for (const verifyEvery of firstIfTiny(['off', 4] as const)) {
-    const spans = [...thirds, ...(verifyEvery === 'off' ? [] : thirds), thirds[1]];
-    const middle = spans.flatMap((span, index) => (span === thirds[1] ? [serverAt(index)] : []));
+    const spans = [...chain, ...(verifyEvery === 'off' ? [] : chain), doomed];
+    const middle = spans.flatMap((span, index) => (span === doomed ? [serverAt(index)] : []));
     await withCluster({ spans, inference: { verifyEvery } }, async (api, cluster) => {
       for (const sentences of firstIfTiny([1, 56])) {
         const pauses: number[] = [];
@@ -174,7 +180,8 @@ export async function layerFailOverFigures(repeat: number): Promise<readonly Fig
             ),
           );
           tokens = expected.promptTokens + tokensMax / 2;
-          await cluster.startServer(await killed);
+          const dead = await killed;
+          if (!isTiny || run + 1 < repeat) await cluster.startServer(dead);
         }
         const what = `verifyEvery ${verifyEvery}, longest pause after a kill at ${tokens} tokens`;
         figures.push({ name: 'layer-fail-over', what, unit: 'ms', digits: 0, spread: spreadOf(pauses) });

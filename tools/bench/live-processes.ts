@@ -23,6 +23,8 @@ import { spreadOf } from './spread.ts';
 const scenarioNamed = (name: string): string => fileURLToPath(new URL(`../../${name}`, import.meta.url));
 const mebibyte = 1_024; // as /proc counts, in KiB
 const sampleEveryMs = bySize(2_000, 250);
+/** In a tiny run, only the nodes that a fault may hit have processes of their own. */
+const packing = bySize([], ['--pack', '6']);
 
 interface LiveRunOfProcesses {
   readonly verdict: string;
@@ -37,7 +39,7 @@ async function runProcesses(file: string, set: readonly string[]): Promise<LiveR
     const out = join(folder, 'run');
     const sets = set.flatMap((one) => ['--set', one]);
     const words = ['run', scenarioNamed(file), '--world', 'tcp', '--quiet', '--no-report', '--out', out, ...sets];
-    const child = spawn(process.execPath, [launcher, ...words], { stdio: 'ignore' });
+    const child = spawn(process.execPath, [launcher, ...words, ...packing], { stdio: 'ignore' });
     const ended = once(child, 'exit').then(() => true);
     const memory: number[] = [];
     while (!(await Promise.race([ended, sleep(sampleEveryMs).then(() => false)]))) {

@@ -47,9 +47,10 @@ const tinyShape = { blocks: 1, vocabulary: 512, hiddenWidth: 256 };
 
 /** Q8_0 has 8.5 bits a weight, as int8 has. TQ2_0 has 2.06, and needs widths that are multiples of 256. */
 const theirTypes: Readonly<Record<Precision, string>> = { float32: 'F32', int8: 'Q8_0', ternary: 'TQ2_0' };
+const [promptTokens, generatedTokens] = [bySize(128, 16), bySize(64, 8)];
 const works = {
-  prompt: { tokens: 128, flags: ['-p', '128', '-n', '0'] },
-  generated: { tokens: 64, flags: ['-p', '0', '-n', '64'] },
+  prompt: { tokens: promptTokens, flags: ['-p', String(promptTokens), '-n', '0'] },
+  generated: { tokens: generatedTokens, flags: ['-p', '0', '-n', String(generatedTokens)] },
 };
 type Work = keyof typeof works;
 const rounds = 2;

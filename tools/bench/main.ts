@@ -11,7 +11,8 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { coldCommands } from './cold-commands.ts';
 import { coldHeading, coldRow, compareCold, type ColdComparison } from './cold-comparison.ts';
-import { committeeName, measureCommittee, type CommitteeFigures } from './committee/measure.ts';
+import type { CommitteeFigures } from './committee/measure.ts';
+import { committeeName } from './committee/name.ts';
 import {
   compareWithKept,
   describeComparison,
@@ -235,7 +236,8 @@ async function main(): Promise<void> {
     print(rates.map(describeFigure).join('\n'));
     taken.push(...rates);
   }
-  const committee = others && isWanted({ name: committeeName }) ? await measureCommittee() : undefined;
+  const wantsCommittee = others && isWanted({ name: committeeName });
+  const committee = wantsCommittee ? await (await import('./committee/measure.ts')).measureCommittee() : undefined;
   if (committee !== undefined) print(describeCommittee(committee));
   if (flags.json !== undefined) {
     const all = { machine, tiny: flags.tiny, commands, ...measured, figures: taken, committee };

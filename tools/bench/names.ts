@@ -1,6 +1,6 @@
 /** The registry of benchmarks. `--only` accepts these names, and test/tools/bench gives each a tiny run. */
 import { coldCommands } from './cold-commands.ts';
-import { committeeName } from './committee/measure.ts';
+import { committeeName } from './committee/name.ts';
 import { figures } from './figures.ts';
 import { firstFailureNames } from './first-failure.ts';
 import { guidedEventsName } from './guided-events.ts';

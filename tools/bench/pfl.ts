@@ -16,7 +16,10 @@ const training = { hidden: 100, localEpochs: 2, batch: 32, rate: 0.1, momentum: 
 const workers = bySize(1_000, 6);
 const selected = bySize(50, 3);
 /** The time of a round is the difference between a long and a short run, so that it leaves out the start. */
-const rounds = { long: bySize(200, 3), short: bySize(20, 1) };
+const rounds = { long: bySize(200, 2), short: bySize(20, 0) };
+const noUsage = { seconds: 0, bytes: 0, accuracy: 0 };
+/** A tiny run has no short run, so its rounds include the start. */
+const noRun: Usages = { direct: noUsage, sim: noUsage, peer: noUsage };
 /** The two sides select different clients. A tiny run ends before they converge, so it allows any difference. */
 const accuracyTolerance = bySize(0.02, 1);
 
@@ -68,7 +71,7 @@ export async function besidePfl(repeat: number): Promise<readonly Figure[]> {
   if (!hasPackages(name, ['pfl', 'torch'])) return [];
   if (!isTiny) measureJob(1); // Fills the caches of compiled code on both sides.
   const measured = Array.from({ length: repeat }, () => ({
-    short: measureJob(rounds.short),
+    short: isTiny ? noRun : measureJob(rounds.short),
     long: measureJob(rounds.long),
   }));
   const ofLongRuns = measured.map(({ long }) => long);

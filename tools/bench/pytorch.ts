@@ -23,9 +23,9 @@ import { spreadOf } from './spread.ts';
 
 const cnn: NetworkModel = { name: 'cnn', channels: 1, height: 28, width: 28, classes: 10 };
 const mlpOf = (hidden: number): NetworkModel => ({ name: 'mlp', inputs: 784, hidden, classes: 10 });
-const samples = bySize(4_096, 2_048);
+const samples = bySize(4_096, 256);
 /** Rounding differs between the two, and the difference grows from step to step. */
-const lossTolerance = 0.02;
+const lossTolerance = bySize(0.02, 1e-4);
 
 interface Epoch {
   readonly seconds: number;
@@ -51,7 +51,7 @@ interface Benchmark {
   readonly prepare: PrepareEpoch;
 }
 
-/** The first repetition only warms up. */
+/** Repetition 0 only warms up. */
 async function compare(
   { name, prepare }: Benchmark,
   model: NetworkModel,
@@ -71,7 +71,7 @@ async function compare(
   const trainEpoch = await prepare(model, weights, data, options);
   const what = `${model.name} at batch ${batch}`;
   const [ours, theirs]: [number[], number[]] = [[], []];
-  for (let repetition = 0; repetition <= repeat; repetition += 1) {
+  for (let repetition = bySize(0, 1); repetition <= repeat; repetition += 1) {
     const before = process.threadCpuUsage();
     const loss = trainEpoch();
     const { user, system } = process.threadCpuUsage(before);
@@ -103,10 +103,11 @@ async function measure(benchmark: Benchmark, repeat: number): Promise<readonly F
   const { name, models, batches } = benchmark;
   enableWideVectors(); // As simulations and live nodes do.
   const python = process.env['ORRERY_PYTHON'] ?? 'python3';
-  const version = spawnSync(python, ['-c', 'import torch; print(torch.__version__)'], { encoding: 'utf8' });
+  const script = 'from importlib.metadata import version; print(version("torch"))';
+  const version = spawnSync(python, ['-c', script], { encoding: 'utf8' });
   if (version.status !== 0) {
     process.stdout.write(
-      `${name}: skipped, because ${python} cannot import torch; set ORRERY_PYTHON to a Python that can\n`,
+      `${name}: skipped, because ${python} has no torch; set ORRERY_PYTHON to a Python that has it\n`,
     );
     return [];
   }

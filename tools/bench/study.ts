@@ -18,11 +18,17 @@ import { spreadOf } from './spread.ts';
 
 const file = fileURLToPath(new URL('../../sims/rounds-to-90-against-loss.yaml', import.meta.url));
 
+const tinyTraining = [
+  'set.nodes={ bootstrap: 1, aggregator: 1, worker: 2, client: 1 }',
+  'set.training={ model: bowl, rounds: 1 }',
+  'set.expect=[{ eventually: training finished }]',
+];
+
 /**
  * Real training of the larger model, each run from a first model of its own, so that no run remembers another's work.
  */
 const overrides = [
-  bySize('set.training.rounds=4', 'set.training.rounds=1'),
+  ...bySize(['set.training.rounds=4'], tinyTraining),
   'axes.roundTimeout.values=[4s]',
   'axes.loss.values=[{ label: 5, set: { network.loss: 5% } }]',
 ];

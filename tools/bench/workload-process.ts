@@ -21,7 +21,7 @@ export interface LaneOptions {
   readonly long: boolean;
 }
 
-const warmUpEvents = bySize(200_000, 1);
+const warmUpEvents = bySize(200_000, 0);
 
 export class WorkloadProcess {
   readonly #child: ChildProcess;

@@ -12,9 +12,8 @@ import { bySize, firstIfTiny } from '../size.ts';
 import { spreadOf } from '../spread.ts';
 import { commitDelays } from './commit-delays.ts';
 import { failOver } from './fail-over.ts';
+import { committeeName } from './name.ts';
 import { trafficOf, type Traffic } from './traffic.ts';
-
-export const committeeName = 'committee';
 
 export interface CommitteeFigures {
   readonly figures: readonly Figure[];

@@ -6,7 +6,6 @@ import { promisify } from 'node:util';
 import { expect, onTestFinished, vi, type TestContext } from 'vitest';
 import { isolated } from '../../../../tools/bench/flower.ts';
 import { packedTarball } from '../../../end-to-end/deployed/packed-package.ts';
-import { chromiumPath } from '../../../report/chromium.ts';
 import { hasSwiftShader, useSwiftShader } from '../../../support/learning/swiftshader.ts';
 import { programOrSkip } from '../../../support/outside-programs.ts';
 import { skipWithout } from '../../../support/platform.ts';
@@ -27,7 +26,7 @@ function needsIsolated(context: TestContext, ...modules: string[]): void {
 }
 
 /** By benchmark: provides what it needs from outside, or skips its test. */
-const preparations: Readonly<Record<string, (context: TestContext) => void>> = {
+const preparations: Readonly<Record<string, (context: TestContext) => void | Promise<void>>> = {
   flower: (context) => needsFlower(context, 'ray', 'torch'),
   'flower-hunt': (context) => needsFlower(context),
   'flower-run': (context) => needsFlower(context, 'ray'),
@@ -42,7 +41,10 @@ const preparations: Readonly<Record<string, (context: TestContext) => void>> = {
   trainer: (context) => needs(context, 'numpy'),
   'llama-cpp': (context) => programOrSkip(context, 'llama-bench'),
   'language-accuracy': ({ skip }) => skip(!process.env['ORRERY_TEST_MODELS'], 'needs ORRERY_TEST_MODELS'),
-  explorer: ({ skip }) => skip(chromiumPath === undefined, 'needs Chromium'),
+  explorer: async ({ skip }) => {
+    const { chromiumPath } = await import('../../../report/chromium.ts'); // It loads Playwright.
+    skip(chromiumPath === undefined, 'needs Chromium');
+  },
   webgpu: ({ skip }) => {
     skip(!hasSwiftShader, 'needs SwiftShader');
     useSwiftShader();
@@ -72,7 +74,7 @@ export async function expectTinyRun(
   flags: readonly string[] = [],
 ): Promise<string> {
   skipWithout('linux');
-  preparations[name]?.(context);
+  await preparations[name]?.(context);
 
   const cwd = temporaryFolder();
   const main = join(repositoryRoot, 'tools/bench/main.ts');
