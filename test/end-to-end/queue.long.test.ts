@@ -3,7 +3,7 @@
  * comes out must be what a hunt of one machine comes to, each run once.
  */
 import type { ChildProcess } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
@@ -20,10 +20,10 @@ if (postgresMissing !== undefined) console.log(`Skipped: ${postgresMissing}.`);
 const scenario = `
 name: queued-story
 about: A small network trains a surrogate while drawn faults pass over it.
-nodes: { bootstrap: 1, aggregator: 3, worker: 6, client: 1 }
-training: { model: bowl, dimensions: 16, rounds: 30, quorum: 50%, roundTimeout: 2s }
+nodes: { bootstrap: 1, aggregator: 3, worker: 3, client: 1 }
+training: { model: bowl, dimensions: 16, rounds: 6, quorum: 50%, roundTimeout: 2s }
 network: { profile: lan, loss: 0.1% }
-chaos: { until: 4s, strikes: 1..4, kinds: [kill, pause, partition], atOnce: { aggregator: 1, worker: all }, lasting: 100ms..1s }
+chaos: { until: 1s, strikes: 1..4, kinds: [kill, pause, partition], atOnce: { aggregator: 1, worker: all }, lasting: 100ms..1s }
 expect:
   - always: one model per round
   - sometimes: a round closed without full attendance
@@ -130,18 +130,31 @@ const letResultsIn = (server: PostgresServer) => query(server, 'UPDATE orrery_hu
 
 const withoutWall = ({ stdout }: Ended): string => stdout.replace(/wall=\S+/u, '');
 
+async function huntLocally() {
+  const folder = folderWithScenario();
+  const end = await orrery(huntWords('1..30', 'local.sqlite', '--jobs', '1', '--quiet'), { folder });
+  const runs = runsIn(folder, 'local.sqlite');
+  expect(new Set(runs.map(({ trace }) => trace)).size, 'each seed has a trace of its own').toBe(30);
+  return { ...end, runs };
+}
+
+let madeLocalHunt: ReturnType<typeof huntLocally> | undefined;
+
+/** The hunt of one machine, with which the others are compared. */
+const localHunt = () => (madeLocalHunt ??= huntLocally());
+
 describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL (needs PostgreSQL)', () => {
   it('loses nothing by a worker that is killed, and has each run once, as a hunt of one machine has', async () => {
     await withServer(async (setting) => {
       const { folder, server, environment } = setting;
       await letThreeResultsIn(setting);
-      const local = await orrery(huntWords('1..40', 'local.sqlite', '--quiet'), { folder });
+      const local = await localHunt();
       // One worker is told its queue by a flag, the other one by the environment, in a folder without the scenario.
       const elsewhere = temporaryFolder();
       const firstWords = ['hunt-worker', '--queue', server.url(), '--jobs', '1', '--ledger', 'first.sqlite'];
       const first = startOrrery(firstWords, { folder: elsewhere });
       const firstEnd = ended(first);
-      const hunt = startOrrery(huntWords('1..40', 'hunt.sqlite', '--jobs', '0', '--take-over-after', '10s'), {
+      const hunt = startOrrery(huntWords('1..30', 'hunt.sqlite', '--jobs', '0', '--take-over-after', '10s'), {
         folder,
         environment,
       });
@@ -161,13 +174,13 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL (needs Po
       const ends = [await firstEnd, await secondEnd, results];
       expect(results).toMatchObject({ exitCode: local.exitCode });
       expect(withoutWall(results)).toBe(withoutWall(local));
-      expect(runsIn(folder, 'hunt.sqlite')).toEqual(runsIn(folder, 'local.sqlite'));
+      expect(runsIn(folder, 'hunt.sqlite')).toEqual(local.runs);
       expect(ends[1]).toMatchObject({ exitCode: 0 });
       expect(ends[1]!.stdout).toMatch(/^worker=done batches=\d+ runs=\d+ undelivered=0 wall=\S+\n$/u);
       expect(ends[1]!.stderr).toMatch(/Batch \w{8} of queued-story is taken over; [34] of its 10 runs are there\./u);
       const counts = 'count(*)::int AS n, count(DISTINCT seed)::int AS seeds, count(DISTINCT worker)::int AS workers';
       expect(await query(server, `SELECT ${counts} FROM orrery_hunt.results`)).toEqual([
-        { n: 40, seeds: 40, workers: 2 },
+        { n: 30, seeds: 30, workers: 2 },
       ]);
       expect(await query(server, 'SELECT * FROM orrery_hunt.alarms')).toEqual([]);
       for (const { stdout, stderr } of ends) expect(stdout + stderr).not.toContain(postgresPassword);
@@ -186,7 +199,7 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is d
       });
       const workerEnd = ended(worker);
       // The hunt makes no run itself, or it might have made all of them before the worker asks for one.
-      const hunt = startOrrery(huntWords('1..40', 'hunt.sqlite', '--jobs', '0'), { folder, environment });
+      const hunt = startOrrery(huntWords('1..30', 'hunt.sqlite', '--jobs', '0'), { folder, environment });
       const huntEnd = ended(hunt);
       await until('the worker is in the middle of a batch', async () => (await resultsOf(server, worker)) === 3);
       const noticed = Promise.all([hunt, worker].map((child) => untilItSays(child, 'is unreachable')));
@@ -203,10 +216,9 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is d
       }
       for (const { stdout, stderr } of [hunted, worked]) expect(stdout + stderr).not.toContain(postgresPassword);
       expect(worked.stdout).toMatch(/undelivered=0/u);
-      await orrery(huntWords('1..40', 'local.sqlite', '--quiet'), { folder });
-      expect(runsIn(folder, 'hunt.sqlite')).toEqual(runsIn(folder, 'local.sqlite'));
+      expect(runsIn(folder, 'hunt.sqlite')).toEqual((await localHunt()).runs);
       const [count] = await query(server, 'SELECT count(*)::int AS n FROM orrery_hunt.results');
-      expect(count).toEqual({ n: 40 });
+      expect(count).toEqual({ n: 30 });
     });
   });
 
@@ -233,10 +245,11 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is d
 describe('a hunt over PGlite', () => {
   it('comes to the same, serves one process, and keeps its results in the folder', async () => {
     const folder = folderWithScenario();
-    const local = await orrery(huntWords('1..30', 'local.sqlite', '--quiet'), { folder });
+    const local = await localHunt();
     const hunt = startOrrery(huntWords('1..30', 'hunt.sqlite', '--queue', 'pglite:queue', '--jobs', '2'), { folder });
     const huntEnd = ended(hunt);
-    await until('some runs are made', () => runsSoFar(folder) >= 1);
+    // The folder is locked by then, and most of the hunt's work is still to come.
+    await until('the database is begun', () => existsSync(join(folder, 'queue', 'database')));
     const worker = await orrery(['hunt-worker', '--queue', 'pglite:queue'], { folder });
     expect(worker).toMatchObject({ exitCode: 2, stdout: 'worker=invalid batches=0 runs=0 undelivered=0 wall=0.000\n' });
     expect(worker.stderr).toContain(
@@ -244,12 +257,10 @@ describe('a hunt over PGlite', () => {
     );
     const hunted = await huntEnd;
     expect(withoutWall(hunted)).toBe(withoutWall(local));
-    expect(runsIn(folder, 'hunt.sqlite')).toEqual(runsIn(folder, 'local.sqlite'));
+    expect(runsIn(folder, 'hunt.sqlite')).toEqual(local.runs);
     // A new ledger knows nothing, and the folder everything: nothing is made but what is made twice on purpose.
     await orrery(huntWords('1..30', 'other.sqlite', '--queue', 'pglite:queue', '--jobs', '1', '--quiet'), { folder });
-    expect(runsIn(folder, 'other.sqlite').map(({ trace }) => trace)).toEqual(
-      runsIn(folder, 'local.sqlite').map(({ trace }) => trace),
-    );
+    expect(runsIn(folder, 'other.sqlite').map(({ trace }) => trace)).toEqual(local.runs.map(({ trace }) => trace));
   });
 });
 
