@@ -4,7 +4,7 @@
  * Each case is a scenario that a person can run as well: `orrery run test/contract/cases/break.yaml --world tcp`.
  * A fault that needs a connection waits for the first parcel, because a dial takes any time on a busy machine.
  * What it demands are the promises of its story (parcels.ts), so that one judge speaks for all worlds. Over TCP only
- * a few run here, in one process; the long tests run all of them there, and give each node a process of its own.
+ * a few run here, in one process; the long tests run all of them there, with senders and receivers in different processes.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
