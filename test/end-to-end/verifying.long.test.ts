@@ -4,7 +4,14 @@ import { parse } from 'yaml';
 import { readGuideWithCases } from '../docs/pages.ts';
 import { installForFile } from './journeys/user.ts';
 
-const createUser = installForFile();
+const createPlainUser = installForFile();
+
+/** No test here reads the story of a failure. */
+function createUser() {
+  const user = createPlainUser();
+  user.variables['ORRERY_STORY_SECONDS'] = '0';
+  return user;
+}
 
 test('the commands of the guide print what it says', async () => {
   const user = createUser();
@@ -14,7 +21,7 @@ test('the commands of the guide print what it says', async () => {
   const commands = [...page.matchAll(/^npx orrery (.+?) {2}# (.+)$/gmu)];
   expect(commands).not.toEqual([]);
   for (const [, command, says] of commands) {
-    const { stdout, stderr } = await user.start(command!).ended;
+    const { stdout, stderr } = await user.start(`${command} --no-report`).ended;
     expect(stdout + stderr).toContain(says);
   }
 });
@@ -54,9 +61,9 @@ test('a kill inside a write that ruins a service is found, shrunk and fixed', as
   await user.run('hunt cart.yaml --search guided --first --jobs 1 --runs 200', 20);
   await user.run('shrink hunts/cart/found/recovers-1.yaml --out small.yaml');
   expect(parse(user.read('small.yaml')).faults).toHaveLength(1);
-  await user.run('run small.yaml', 20);
+  await user.run('run small.yaml --no-report', 20);
 
   user.write('cart.mjs', service(`writeFileSync('next', content); renameSync('next', 'cart');`));
-  expect(await user.run('run small.yaml')).toContain('verdict=pass');
+  expect(await user.run('run small.yaml --no-report')).toContain('verdict=pass');
   expect(await user.run('hunt cart.yaml --seeds 1..10 --jobs 1')).toContain('hunt=clean');
 });
