@@ -15,7 +15,7 @@ import { linkPackage } from './packed-package.ts';
 const scenario = `name: chat-and-train
 draws: 3
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2, peer: 2 }
-training: { dataset: digits, model: mlp, rounds: 3, quorum: 100%, roundTimeout: 10m }
+training: { dataset: digits, model: mlp, hidden: 8, rounds: 3, localSteps: 4, quorum: 100%, roundTimeout: 10m }
 machines:
   - { peer: all, worker: all }
   - { aggregator: 0, bootstrap: 0, client: 0 }
