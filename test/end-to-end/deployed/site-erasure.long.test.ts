@@ -85,21 +85,28 @@ async function releasesOn(table: string): Promise<unknown[]> {
   return project.finish(await project.startSite());
 }
 
-test('the updates and metrics of a running site are those of a file without the erased patient', async () => {
-  const project = await Hospital.deploy({});
+let madeReference: Promise<unknown[]> | undefined;
+const releasesWithoutBoth = (): Promise<unknown[]> => (madeReference ??= releasesOn(without('p7', 'P07', 'p8')));
+
+test("a running site's updates and metrics are those of a file without the erased and the lapsed patient", async () => {
+  // The consent of p8 has lapsed by the site's own clock, though not on the scenario's day.
+  const endOf = (line: string): string => (line.endsWith(',p8') ? '2001-01-01' : '2999-01-01');
+  const lines = ward.split('\n').map((line, row) => `${line},${row === 0 ? 'consent_until' : endOf(line)}`);
+  const dated = lines.join('\n');
+  const project = await Hospital.deploy({ consent: { date: '2000-01-01' } }, dated);
   const site = await project.startSite();
 
   const answer = await project.output(`privacy delete p7 ${data}`);
 
   expect(answer).toContain(`The rows are still in ${project.path('site/ward.csv')}.`);
   expect(answer).toContain('differ only in spelling: "P07"');
-  expect(project.read('site/ward.csv')).toBe(ward);
+  expect(project.read('site/ward.csv')).toBe(dated);
   const released = await project.finish(site);
-  expect(released).toEqual(await releasesOn(without('p7', 'P07')));
-  expect(released).not.toEqual(await releasesOn(ward));
+  expect(released).toEqual(await releasesWithoutBoth());
+  expect(released).not.toEqual(await releasesOn(without('p8')));
 });
 
-test('so are the statistics', async () => {
+test('the statistics of a running site are those of a file without the erased patient', async () => {
   async function pool(table: string, erased?: string) {
     const project = await Hospital.deploy({ statistics: 'columns', model: undefined, rounds: undefined }, table, 2);
     project.write('other/ward.csv', visits(80));
@@ -131,7 +138,7 @@ test('erasures at the running and at the stopped node outlast a kill, a backup a
   rmSync(project.path(data), { recursive: true });
   await project.output(`restore monday ${host}/worker-00/node.yaml`);
 
-  expect(await project.finish(await project.startSite())).toEqual(await releasesOn(without('p7', 'P07', 'p8')));
+  expect(await project.finish(await project.startSite())).toEqual(await releasesWithoutBoth());
 });
 
 test('a trainer that has the rows ends in mid-round, and no later one gets them', async () => {
@@ -225,12 +232,4 @@ test('a site that waits for a training erases too', async () => {
   project.write('site/policy.yaml', 'person: patient\n');
   expect(await project.output('privacy delete josé-9 held')).toContain('"José 9"');
   expect(JSON.parse(readFileSync(at('held/erased-persons.json'), 'utf8')).ids).toEqual(['josé-9']);
-});
-
-test("a live site leaves out a lapsed consent by its own clock, whatever the scenario's day", async () => {
-  const endOf = (line: string): string => (line.endsWith(',p8') ? '2001-01-01' : '2999-01-01');
-  const dated = ward.split('\n').map((line, row) => `${line},${row === 0 ? 'consent_until' : endOf(line)}`);
-  const project = await Hospital.deploy({ consent: { date: '2000-01-01' } }, dated.join('\n'));
-
-  expect(await project.finish(await project.startSite())).toEqual(await releasesOn(without('p8')));
 });
