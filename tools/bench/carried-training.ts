@@ -21,7 +21,7 @@ const all = `0..${workers - 1}`;
 const rounds = bySize(20, 1);
 const coordinators = { bootstrap: 0, aggregator: 0, client: 0 };
 
-/** The 784–100–10 network, of 318 kB. */
+/** The 784–100–10 network, of 318 kB. A tiny run trains the bowl, which needs no data. */
 const learning = bySize<object>({ dataset: 'digits', model: 'mlp' }, { model: 'bowl' });
 
 const direct = {
