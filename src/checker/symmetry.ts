@@ -30,6 +30,8 @@ export class CanonicalWords<State> {
   readonly #looks: Float64Array;
   /** The look that a node must have to come to a place, by place. */
   readonly #lookAt: Float64Array;
+  /** A node with that look, by place. */
+  readonly #nodeAt: Int32Array;
   #best = new WordWriter();
   #tried = new WordWriter();
   #found = false;
@@ -43,6 +45,7 @@ export class CanonicalWords<State> {
     this.#placed = new Uint8Array(this.#symmetry.nodes);
     this.#looks = new Float64Array(this.#symmetry.nodes);
     this.#lookAt = new Float64Array(this.#places.length);
+    this.#nodeAt = new Int32Array(this.#places.length);
     const members = this.#places.map((place) => place.number);
     assert(new Set(members).size === members.length, 'a node must be in at most one group of a symmetry');
     assert(
@@ -53,27 +56,43 @@ export class CanonicalWords<State> {
 
   /** The words of the canonical form of `state`; valid until the next call. */
   of(state: State): WordWriter {
-    this.#look(state);
     this.#found = false;
-    this.#place(state, 0);
+    if (this.#look(state)) {
+      const places = this.#places;
+      for (let at = 0; at < places.length; at += 1) this.#newNumberOf[this.#nodeAt[at]!] = places[at]!.number;
+      this.#try(state);
+    } else {
+      this.#place(state, 0);
+    }
     return this.#best;
   }
 
-  #look(state: State): void {
-    const { groups, look } = this.#symmetry;
-    if (look === undefined) return;
+  /** Sorts the looks of each group. Returns whether they all differ, so that they allow only one renaming. */
+  #look(state: State): boolean {
+    const symmetry = this.#symmetry;
+    if (symmetry.look === undefined) return false;
+    const lookAt = this.#lookAt;
+    const nodeAt = this.#nodeAt;
+    let allDiffer = true;
     let place = 0;
-    for (const group of groups) {
-      for (const node of group) this.#looks[node] = this.#symmetry.look!(state, node);
+    for (const group of symmetry.groups) {
       // Groups are small, so insertion sort is enough.
       for (let sorted = 0; sorted < group.length; sorted += 1) {
-        const value = this.#looks[group[sorted]!]!;
+        const node = group[sorted]!;
+        this.#looks[node] = symmetry.look(state, node);
+        const value = this.#looks[node];
         let at = place + sorted;
-        for (; at > place && this.#lookAt[at - 1]! > value; at -= 1) this.#lookAt[at] = this.#lookAt[at - 1]!;
-        this.#lookAt[at] = value;
+        for (; at > place && lookAt[at - 1]! > value; at -= 1) {
+          lookAt[at] = lookAt[at - 1]!;
+          nodeAt[at] = nodeAt[at - 1]!;
+        }
+        if (at > place && lookAt[at - 1] === value) allDiffer = false;
+        lookAt[at] = value;
+        nodeAt[at] = node;
       }
       place += group.length;
     }
+    return allDiffer;
   }
 
   /** Fills the places from `from` on in every way that the looks allow. Returns whether to go on trying. */
@@ -100,7 +119,9 @@ export class CanonicalWords<State> {
       this.#symmetry.fingerprintRenamed(state, renaming, this.#tried);
     }
     if (!this.#found || compareWords(this.#tried, this.#best) < 0) {
-      [this.#best, this.#tried] = [this.#tried, this.#best];
+      const beaten = this.#best;
+      this.#best = this.#tried;
+      this.#tried = beaten;
       this.#found = true;
     }
     return this.#symmetry.lookIsAll !== true;

@@ -4,8 +4,9 @@
  * A state is kept as its fingerprint, the number of the state that it was first reached from and the
  * position of the action that led there; from these links a path is rebuilt by taking the actions
  * again (path.ts), as TLC does (Yu, Manolios, Lamport, "Model checking TLA+ specifications", 1999).
- * Numbers are given in the order of meeting, from 0. The table holds numbers alone, open addressing
- * with linear probes, at most 70 % full.
+ * Numbers are given in the order of meeting, from 0. The table has open addressing with linear probes,
+ * and is at most 70 % full. A slot holds a number plus one. The bits that no number needs repeat those
+ * of the fingerprint's high half, so that most probes need not read the entry of another state.
  */
 import { assert } from '../kernel/assert.ts';
 
@@ -44,7 +45,7 @@ export class VisitedStates {
 
   /** The number of a state, or −1 when it was not met. */
   find(low: number, high: number): number {
-    return this.#table[this.#slotOf(low, high)]! - 1;
+    return (this.#table[this.#slotOf(low, high)]! & (this.#table.length - 1)) - 1;
   }
 
   /**
@@ -62,7 +63,7 @@ export class VisitedStates {
     block.high[at] = high;
     block.parent[at] = parent;
     block.action[at] = action;
-    this.#table[slot] = number + 1;
+    this.#table[slot] = (high & -this.#table.length) | (number + 1);
     this.#count = number + 1;
     if (this.#count > this.#table.length * 0.7) this.#growTable();
     return number;
@@ -92,9 +93,7 @@ export class VisitedStates {
     for (;;) {
       const entry = table[slot]!;
       if (entry === 0) return slot;
-      const block = this.#blocks[(entry - 1) >>> blockBits]!;
-      const at = (entry - 1) & blockMask;
-      if (block.low[at] === low && block.high[at] === high) return slot;
+      if (((entry ^ high) & ~mask) === 0 && this.matches((entry & mask) - 1, low, high)) return slot;
       slot = (slot + 1) & mask;
     }
   }
@@ -104,9 +103,10 @@ export class VisitedStates {
     assert(length <= 0x4000_0000, 'more states than a table of 2^30 slots can hold');
     const table = new Int32Array(length);
     for (let number = 0; number < this.#count; number += 1) {
-      let slot = this.#blocks[number >>> blockBits]!.low[number & blockMask]! & (length - 1);
+      const { low, high } = this.#blocks[number >>> blockBits]!;
+      let slot = low[number & blockMask]! & (length - 1);
       while (table[slot] !== 0) slot = (slot + 1) & (length - 1);
-      table[slot] = number + 1;
+      table[slot] = (high[number & blockMask]! & -length) | (number + 1);
     }
     this.#table = table;
   }

@@ -157,7 +157,8 @@ export class ActorSystem {
   }
 
   next(state: CheckedState, action: CheckedAction): CheckedState {
-    const after = state.slice();
+    const after = this.layout.blank();
+    after.set(state);
     if ('side' in action) {
       this.layout.setCut(after, action.side);
       if (action.kind === 'cut') this.layout.spend(after, 'partitions');
@@ -257,7 +258,7 @@ export function modelOfSystem(system: ActorSystem): ActorModel {
       for (let index = 0; index < layout.width; index += 1) words.word(state[index]!);
     },
     restore: (words) => {
-      const state = new Int32Array(layout.width);
+      const state = layout.blank();
       for (let index = 0; index < layout.width; index += 1) state[index] = words.word();
       return state;
     },

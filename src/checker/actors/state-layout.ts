@@ -11,6 +11,9 @@ export type CheckedState = Int32Array;
 
 const budgetNames: readonly BudgetName[] = ['losses', 'duplications', 'crashes', 'partitions', 'firings', 'calls'];
 
+/** States share buffers, because a buffer for each costs more than a step. A state that is kept keeps its neighbours. */
+const statesInBuffer = 16;
+
 export class StateLayout {
   readonly nodes: number;
   readonly properties: number;
@@ -21,6 +24,8 @@ export class StateLayout {
   readonly #budgetAt: ReadonlyMap<BudgetName, number>;
   /** Index of the partition word; 0 if partitions are disabled. */
   readonly #cutAt: number;
+  #buffer = new ArrayBuffer(0);
+  #bytesTaken = 0;
 
   constructor({ nodes, budgets = {} }: CheckedSystem, properties: number) {
     this.nodes = nodes.length;
@@ -39,6 +44,17 @@ export class StateLayout {
     state.set(properties, 2 * this.nodes);
     for (const [name, count] of this.budgets) state[this.#budgetAt.get(name)!] = count;
     return state;
+  }
+
+  /** A state of zeros, to be filled. */
+  blank(): CheckedState {
+    const bytes = this.width * Int32Array.BYTES_PER_ELEMENT;
+    if (this.#bytesTaken + bytes > this.#buffer.byteLength) {
+      this.#buffer = new ArrayBuffer(statesInBuffer * bytes);
+      this.#bytesTaken = 0;
+    }
+    this.#bytesTaken += bytes;
+    return new Int32Array(this.#buffer, this.#bytesTaken - bytes, this.width);
   }
 
   inboxAt(node: number): number {
