@@ -79,7 +79,7 @@ export function committeeChange(
     fingerprint: (state, words) => {
       for (const word of state) words.word(word);
     },
-    restore: (words) => Array.from({ length: committee.width }, () => words.word()),
+    restore: (words) => committee.restore(words),
     symmetry: new MemberSymmetry(committee, values.members).symmetry(),
     actionText: (action) => textOf(committee, action),
     describe: (state) => describe(committee, state),

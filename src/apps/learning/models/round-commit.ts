@@ -149,7 +149,7 @@ export function roundCommit(
     fingerprint: (state, words) => {
       for (let index = 0; index < committee.width; index += 1) words.word(state[index]!);
     },
-    restore: (words) => Array.from({ length: committee.width }, () => words.word()),
+    restore: (words) => committee.restore(words),
     symmetry: new MemberSymmetry(committee).symmetry(),
     actionText: (action) => actionText(committee, action),
     describe: (state) => describe(committee, state),

@@ -254,6 +254,8 @@ function market(
         ];
 
   return {
+    // The test for changes would walk through all states that the kept actions lead to, and compare only a number.
+    immutable: true,
     init: () => firsts.map((entries) => stateOf(entries, null)),
     actions: (state) => (state.actions ??= actionsIn(state)),
     fingerprint: ({ number }, words) => words.word(number),

@@ -6,6 +6,7 @@
  * disks are prompt, its disk answers all saves of that input before anything else happens to it, unless
  * it crashes in between.
  */
+import type { WordReader } from '../../../../checker/words.ts';
 import { assert } from '../../../../kernel/assert.ts';
 import type { NodeId } from '../../../../kernel/ids.ts';
 import type { Observation } from '../../../../kernel/properties.ts';
@@ -18,7 +19,6 @@ import {
   type CommitteeBounds,
   type Cut,
   type Delivery,
-  type DiskTrouble,
   type Interruption,
   type Save,
 } from './actions.ts';
@@ -45,6 +45,7 @@ const shiftOf: Readonly<Record<Spent, number>> = {
   checkpoints: 28,
 };
 const spentBy = { stand: 'candidacies', beat: 'heartbeats', propose: 'proposals' } as const;
+const uninterrupted = [null];
 
 export class Committee {
   readonly members: readonly NodeId[];
@@ -106,17 +107,28 @@ export class Committee {
     const after = state.slice();
     if (spent !== undefined) this.#spend(after, spent);
     this.#take(after, member, input, null);
-    this.#dropSpent(after);
+    this.#dropSpent(after, state);
     return after;
   }
 
   /** What a committee does without faults. */
   #firstStep(state: State): Exclude<Action, Cut> | undefined {
-    const possible = this.#places.flatMap((place) => [
-      ...this.#savesOf(state, place),
-      ...this.#deliveriesTo(state, place),
-    ]);
-    return possible.find((action) => action.what === 'save' || action.crash === null);
+    const possible: Action[] = [];
+    for (const place of this.#places) {
+      this.#addSave(possible, state, place);
+      this.#addDeliveries(possible, state, place);
+    }
+    return possible.find(
+      (action): action is Save | Delivery =>
+        action.what === 'save' || (action.what === 'deliver' && action.crash === null),
+    );
+  }
+
+  /** Reads a state whose numbers were written in their order. */
+  restore(words: WordReader): State {
+    const state: number[] = [];
+    while (state.length < this.width) state.push(words.word());
+    return state;
   }
 
   seatAt(state: State, place: number): Seat {
@@ -141,20 +153,24 @@ export class Committee {
     return (state[this.width - 1]! >>> shiftOf[name]) & 15;
   }
 
-  /** Everything that may happen in a state, in one order. */
+  /**
+   * Everything that may happen in a state, in one order. All parts add to one list, because joining lists of their own
+   * would take most of the time of a check.
+   */
   actions(state: State): readonly Action[] {
-    return this.#places.flatMap((place) => [
-      ...this.#deliveriesTo(state, place),
-      ...this.#newsTo(state, place),
-      ...this.#savesOf(state, place),
-      ...this.#diskTroubleOf(state, place),
-      ...this.#initiativesOf(state, place),
-      ...this.#misfortunesOf(state, place),
-    ]);
+    const possible: Action[] = [];
+    for (const place of this.#places) {
+      this.#addDeliveries(possible, state, place);
+      this.#addNews(possible, state, place);
+      this.#addSave(possible, state, place);
+      this.#addDiskTrouble(possible, state, place);
+      this.#addInitiatives(possible, state, place);
+      this.#addMisfortunes(possible, state, place);
+    }
+    return possible;
   }
 
-  #deliveriesTo(state: State, to: number): readonly Delivery[] {
-    const possible: Delivery[] = [];
+  #addDeliveries(possible: Action[], state: State, to: number): void {
     for (const from of this.#places) {
       if (from === to) continue;
       const messages = this.parts.channel(state[this.channelAt(from, to)]!);
@@ -170,60 +186,50 @@ export class Committee {
         }
       }
     }
-    return possible;
   }
 
   /** What a member may hear of at any time, on a network of echoes. */
-  #newsTo(state: State, to: number): readonly Delivery[] {
-    const news = this.parts.echoes?.newsTo(to, state, this) ?? [];
-    return news.flatMap(({ from, message }) =>
-      this.#interruptions(state, to, this.parts.hearing(from, message)).map((crash): Delivery => ({
-        what: 'deliver',
-        from,
-        to,
-        position: -1,
-        message,
-        crash,
-      })),
-    );
+  #addNews(possible: Action[], state: State, to: number): void {
+    if (this.parts.echoes === null) return;
+    for (const { from, message } of this.parts.echoes.newsTo(to, state, this)) {
+      for (const crash of this.#interruptions(state, to, this.parts.hearing(from, message))) {
+        possible.push({ what: 'deliver', from, to, position: -1, message, crash });
+      }
+    }
   }
 
-  #savesOf(state: State, member: number): readonly Save[] {
-    const waits = !this.#isPrompt && this.seatAt(state, member).pending.length > 0;
-    return waits ? [{ what: 'save', member }] : [];
+  #addSave(possible: Action[], state: State, member: number): void {
+    if (!this.#isPrompt && this.seatAt(state, member).pending.length > 0) possible.push({ what: 'save', member });
   }
 
   /** What a late disk may cause, other than an answer. That it never answers needs no step. */
-  #diskTroubleOf(state: State, member: number): readonly DiskTrouble[] {
-    if (this.#isPrompt) return [];
+  #addDiskTrouble(possible: Action[], state: State, member: number): void {
+    if (this.#isPrompt) return;
     const { state: seat, pending } = this.seatAt(state, member);
-    const whats: DiskTrouble['what'][] = [];
-    if (pending.length > 0 && this.left(state, 'refusals') > 0) whats.push('refuse');
-    if (seat.owedSaves.some(({ failed }) => failed)) whats.push('saveAgain');
-    if (seat.standing === 'leader' && awaitsDisk(seat)) whats.push('resign');
-    return whats.map((what) => ({ what, member }));
+    if (pending.length > 0 && this.left(state, 'refusals') > 0) possible.push({ what: 'refuse', member });
+    if (seat.owedSaves.some(({ failed }) => failed)) possible.push({ what: 'saveAgain', member });
+    if (seat.standing === 'leader' && awaitsDisk(seat)) possible.push({ what: 'resign', member });
   }
 
   /** What a member may do by itself. */
-  #initiativesOf(state: State, member: number): readonly Action[] {
+  #addInitiatives(possible: Action[], state: State, member: number): void {
     const seat = this.seatAt(state, member).state;
     const { standing, term, log } = seat;
-    const whats: (keyof typeof spentBy)[] = [];
+    const add = (what: keyof typeof spentBy): void => {
+      for (const crash of this.#interruptions(state, member, inputs[what])) possible.push({ what, member, crash });
+    };
     if (standing === 'leader') {
-      if (this.left(state, 'heartbeats') > 0) whats.push('beat');
+      if (this.left(state, 'heartbeats') > 0) add('beat');
       const isProposed = log.some(({ decree }) => decree.kind === 'roundClosed');
-      if (!isProposed && this.left(state, 'proposals') > 0) whats.push('propose');
-    } else if (mayStand(seat) && term < this.#bounds.terms && this.left(state, 'candidacies') > 0) {
-      whats.push('stand');
+      if (!isProposed && this.left(state, 'proposals') > 0) add('propose');
+    } else if (term < this.#bounds.terms && this.left(state, 'candidacies') > 0 && mayStand(seat)) {
+      add('stand');
     }
-    return whats.flatMap((what) =>
-      this.#interruptions(state, member, inputs[what]).map((crash) => ({ what, member, crash })),
-    );
   }
 
   /** Taking an input whole, and each way to crash while the disk answers its saves. */
   #interruptions(state: State, member: number, input: number): readonly (Interruption | null)[] {
-    if (!this.#isPrompt || this.left(state, 'crashes') === 0) return [null];
+    if (!this.#isPrompt || this.left(state, 'crashes') === 0) return uninterrupted;
     const ways: (Interruption | null)[] = [null];
     let seat = this.parts.react(state[member]!, input).seat;
     for (
@@ -237,8 +243,7 @@ export class Committee {
     return ways;
   }
 
-  #misfortunesOf(state: State, member: number): readonly Action[] {
-    const possible: Action[] = [];
+  #addMisfortunes(possible: Action[], state: State, member: number): void {
     if (this.left(state, 'crashes') > 0) {
       const { pending } = this.seatAt(state, member);
       for (let kept = this.#keepsDisk ? 0 : -1; kept <= pending.length; kept += 1) {
@@ -247,7 +252,6 @@ export class Committee {
     }
     // A partition adds no behaviour for datagrams: any of them may be lost anyway.
     if (this.#isStream && this.left(state, 'cuts') > 0) possible.push({ what: 'cut', member });
-    return possible;
   }
 
   /** The state after an action; null for a cut where nothing is on its way. */
@@ -275,7 +279,7 @@ export class Committee {
       this.#spend(after, spentBy[action.what]);
       this.#take(after, action.member, inputs[action.what], action.crash);
     }
-    this.#dropSpent(after);
+    this.#dropSpent(after, state);
     this.parts.echoes?.complete(after, state, this);
     return after;
   }
@@ -325,25 +329,26 @@ export class Committee {
   /** Loses what is on its way to and from a member; false when that is nothing. */
   #breakConnections(after: number[], member: number): boolean {
     let lost = false;
-    for (const other of this.#places) {
-      if (other === member) continue;
-      for (const at of [this.channelAt(member, other), this.channelAt(other, member)]) {
-        lost ||= after[at] !== emptyChannel;
-        after[at] = emptyChannel;
-      }
+    for (const { from, to, at } of this.channels) {
+      if (from !== member && to !== member) continue;
+      lost ||= after[at] !== emptyChannel;
+      after[at] = emptyChannel;
     }
     return lost;
   }
 
-  /** Drops messages that can never change anything. */
-  #dropSpent(after: number[]): void {
-    const outlives = !this.#isStream && this.left(after, 'crashes') > 0;
-    for (const from of this.#places) {
-      for (const to of this.#places) {
-        if (from === to) continue;
-        const at = this.channelAt(from, to);
-        after[at] = this.parts.withoutSpent(after[at]!, from, after[to]!, outlives);
-      }
+  /** Drops messages that can never change anything. `before` has none, so only what differs from it is looked at. */
+  #dropSpent(after: number[], before: State): void {
+    const outlives = this.#outlivesCrash(after);
+    const isRuleKept = outlives === this.#outlivesCrash(before);
+    for (const { from, to, at } of this.channels) {
+      if (isRuleKept && after[at] === before[at] && after[to] === before[to]) continue;
+      after[at] = this.parts.withoutSpent(after[at]!, from, after[to]!, outlives);
     }
+  }
+
+  /** Whether a message may arrive after a crash of its receiver. */
+  #outlivesCrash(state: State): boolean {
+    return !this.#isStream && this.left(state, 'crashes') > 0;
   }
 }

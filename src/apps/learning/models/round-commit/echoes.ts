@@ -45,7 +45,7 @@ export class Echoes {
     state: State,
     committee: Committee,
   ): readonly { readonly from: number; readonly message: number }[] {
-    const states = Array.from(committee.members.keys(), (place) => committee.seatAt(state, place).state);
+    const states = committee.members.map((_, place) => committee.seatAt(state, place).state);
     const { term, crashVector } = states[to]!;
     const terms = range(term, Math.max(...states.map((member) => member.term)));
     const vectors = crashVector.reduce<readonly CrashVector[]>(
@@ -129,5 +129,5 @@ const range = (first: number, last: number): readonly number[] =>
   Array.from({ length: last - first + 1 }, (_, offset) => first + offset);
 
 function termsOf(state: State, committee: Committee): readonly number[] {
-  return Array.from(committee.members.keys(), (place) => committee.seatAt(state, place).state.term);
+  return committee.members.map((_, place) => committee.seatAt(state, place).state.term);
 }

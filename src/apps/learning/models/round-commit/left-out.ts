@@ -42,6 +42,9 @@ export class LeftOut {
    */
   readonly #seats: readonly Set<number>[];
   readonly #inputs: readonly Set<number>[];
+  /** Caches of `refusalIn` and `requestsTo`, because a message must be encoded to get its number. */
+  readonly #refusals = new Map<string, number>();
+  readonly #requests = new Map<number, readonly number[]>();
 
   constructor(parts: Parts) {
     this.#parts = parts;
@@ -74,7 +77,13 @@ export class LeftOut {
 
   /** The number of a refusal that reports a term, and the incarnations that have lost their memory. */
   refusalIn(term: number, crashVector: CrashVector): number {
-    return this.#parts.numberMessage({ kind: 'VoteAnswered', term, granted: false, crashVector });
+    const key = `${term} ${crashVector.join(' ')}`;
+    let refusal = this.#refusals.get(key);
+    if (refusal === undefined) {
+      refusal = this.#parts.numberMessage({ kind: 'VoteAnswered', term, granted: false, crashVector });
+      this.#refusals.set(key, refusal);
+    }
+    return refusal;
   }
 
   /**
@@ -82,6 +91,12 @@ export class LeftOut {
    * may lack.
    */
   requestsTo(seat: number): readonly number[] {
+    let requests = this.#requests.get(seat);
+    if (requests === undefined) this.#requests.set(seat, (requests = this.#numberRequestsTo(seat)));
+    return requests;
+  }
+
+  #numberRequestsTo(seat: number): readonly number[] {
     const { state } = this.#parts.seat(seat);
     if (state.standing !== 'leader') return [];
     const { term, crashVector } = state;

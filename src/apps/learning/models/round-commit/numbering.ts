@@ -25,12 +25,40 @@ export class Numbering<T> {
   }
 }
 
+/** A function between numbers from 0, which computes each result once. */
+export class NumberTable {
+  readonly #compute: (number: number) => number;
+  /** Each result one higher, so that 0 means unknown. */
+  #results = new Int32Array(1 << 10);
+
+  constructor(compute: (number: number) => number) {
+    this.#compute = compute;
+  }
+
+  get(number: number): number {
+    const known = number < this.#results.length ? this.#results[number]! : 0;
+    return known === 0 ? this.#add(number) : known - 1;
+  }
+
+  #add(number: number): number {
+    const result = this.#compute(number);
+    if (number >= this.#results.length) {
+      const larger = new Int32Array(number * 2);
+      larger.set(this.#results);
+      this.#results = larger;
+    }
+    this.#results[number] = result + 1;
+    return result;
+  }
+}
+
 /** Three words to a slot: the pair, its first number one higher so that 0 means free, and the result. */
 const wordsInSlot = 3;
 
 /** Results for pairs of numbers from 0, each computed once. Open addressing, linear probes, at most 60 % full. */
 export class PairTable {
   #slots = new Int32Array(wordsInSlot << 10);
+  #mask = (1 << 10) - 1;
   #count = 0;
 
   /** The result for a pair, a 32-bit integer. `compute` may ask for other pairs of the same table. */
@@ -54,7 +82,7 @@ export class PairTable {
   /** Where a pair stands, or the free slot where it belongs. */
   #find(first: number, second: number): number {
     const slots = this.#slots;
-    const mask = slots.length / wordsInSlot - 1;
+    const mask = this.#mask;
     let mixed = Math.imul(first + 1, 0x9e3779b1) ^ Math.imul(second, 0x85ebca6b);
     mixed = Math.imul(mixed ^ (mixed >>> 15), 0xc2b2ae35);
     for (let slot = (mixed ^ (mixed >>> 13)) & mask; ; slot = (slot + 1) & mask) {
@@ -66,6 +94,7 @@ export class PairTable {
   #grow(): void {
     const before = this.#slots;
     this.#slots = new Int32Array(before.length * 2);
+    this.#mask = this.#mask * 2 + 1;
     for (let at = 0; at < before.length; at += wordsInSlot) {
       if (before[at] === 0) continue;
       const to = this.#find(before[at]! - 1, before[at + 1]!);

@@ -11,15 +11,19 @@ import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import { compareNodeIds, type NodeId } from '../../../../kernel/ids.ts';
 import type { RoundCommitMessage } from '../../../../protocols/learning/round-commit/messages.ts';
 import type { Committee, State } from './committee.ts';
-import { PairTable } from './numbering.ts';
+import { NumberTable, PairTable } from './numbering.ts';
 import type { Seat } from './seat.ts';
+
+/** Where a number of a renamed state stands in the original, and what the renaming makes of it. */
+type Source = { readonly from: number; readonly table: NumberTable };
 
 export class MemberSymmetry {
   readonly #committee: Committee;
-  readonly #seats = new PairTable();
-  readonly #channels = new PairTable();
-  readonly #memories = new PairTable();
-  readonly #looks: number[] = [];
+  readonly #plans: (readonly Source[])[] = [];
+  readonly #messages = new PairTable();
+  readonly #looks = new NumberTable((seat) => this.#lookOf(seat));
+  /** Spares the renamings of a seat that is itself the renaming of a known one. */
+  readonly #lookOfRenamed = new Map<number, number>();
   readonly #values: ValueRenaming[] = [];
   readonly #oldNumbersOf: (readonly number[])[] = [];
   readonly #all: readonly Renaming[];
@@ -42,28 +46,38 @@ export class MemberSymmetry {
     return {
       nodes,
       groups: [this.#founders],
-      renamed: (state, renaming) => this.#renamedNumbers(state, renaming),
+      renamed: (state, renaming) =>
+        this.#planOf(renaming)
+          .map(({ from, table }) => table.get(state[from]!))
+          .concat(state.at(-1)!),
       fingerprintRenamed: (state, renaming, words) => {
-        for (const number of renaming.index === 0 ? state : this.#renamedNumbers(state, renaming)) words.word(number);
+        for (const { from, table } of this.#planOf(renaming)) words.word(table.get(state[from]!));
+        words.word(state[state.length - 1]!);
       },
-      look: (state, node) => this.#lookOf(state[node]!),
+      look: (state, node) => this.#looks.get(state[node]!),
     };
   }
 
-  #renamedNumbers(state: State, renaming: Renaming): State {
+  /** The sources of all numbers of a renamed state, but for the last one, which names no member. */
+  #planOf(renaming: Renaming): readonly Source[] {
+    return (this.#plans[renaming.index] ??= this.#makePlan(renaming));
+  }
+
+  #makePlan(renaming: Renaming): readonly Source[] {
     const committee = this.#committee;
     const oldNumberOf = this.#oldNumbers(renaming);
-    const { length } = oldNumberOf;
-    const renamed: number[] = [];
-    for (let place = 0; place < length; place += 1) renamed.push(this.#seat(state[oldNumberOf[place]!]!, renaming));
-    for (let from = 0; from < length; from += 1) {
-      for (let to = 0; to < length; to += 1) {
-        if (from === to) continue;
-        renamed.push(this.#channel(state[committee.channelAt(oldNumberOf[from]!, oldNumberOf[to]!)]!, renaming));
-      }
-    }
-    renamed.push(this.#memory(state[committee.width - 2]!, renaming), state[committee.width - 1]!);
-    return renamed;
+    const tableOf = (rename: (number: number) => number): NumberTable =>
+      new NumberTable(renaming.index === 0 ? (number) => number : rename);
+    const seats = tableOf((number) => this.#seat(number, renaming));
+    const channels = tableOf((number) => this.#channel(number, renaming));
+    return [
+      ...oldNumberOf.map((from) => ({ from, table: seats })),
+      ...committee.channels.map(({ from, to }) => ({
+        from: committee.channelAt(oldNumberOf[from]!, oldNumberOf[to]!),
+        table: channels,
+      })),
+      { from: committee.width - 2, table: tableOf((number) => this.#memory(number, renaming)) },
+    ];
   }
 
   #oldNumbers({ index, newNumberOf }: Renaming): readonly number[] {
@@ -72,53 +86,47 @@ export class MemberSymmetry {
 
   /** The smallest number that a seat can get by renaming: what it looks like without names. */
   #lookOf(seat: number): number {
-    const known = this.#looks[seat];
+    const known = this.#lookOfRenamed.get(seat);
     if (known !== undefined) return known;
-    const numbers = this.#all.map((renaming) => this.#seat(seat, renaming));
+    // A plan begins with a seat.
+    const numbers = this.#all.map((renaming) => this.#planOf(renaming)[0]!.table.get(seat));
     const look = Math.min(...numbers);
-    for (const number of numbers) this.#looks[number] = look;
+    for (const number of numbers) this.#lookOfRenamed.set(number, look);
     return look;
   }
 
   #seat(number: number, renaming: Renaming): number {
-    if (renaming.index === 0) return number;
     const { parts } = this.#committee;
-    return this.#seats.get(number, renaming.index, () =>
-      parts.numberSeat(this.#inOrder(parts.seat(number) as unknown as Value, renaming) as unknown as Seat),
-    );
+    return parts.numberSeat(this.#inOrder(parts.seat(number) as unknown as Value, renaming) as unknown as Seat);
   }
 
   #channel(number: number, renaming: Renaming): number {
     const { parts } = this.#committee;
-    return this.#channels.get(number, renaming.index, () =>
-      parts.numberChannel(
-        parts
-          .channel(number)
-          .map((message) =>
-            parts.numberMessage(
-              this.#inOrder(parts.message(message) as unknown as Value, renaming) as unknown as RoundCommitMessage,
-            ),
-          ),
-      ),
-    );
+    const renamed = (message: number): number =>
+      this.#messages.get(message, renaming.index, () =>
+        parts.numberMessage(
+          this.#inOrder(parts.message(message) as unknown as Value, renaming) as unknown as RoundCommitMessage,
+        ),
+      );
+    return parts.numberChannel(parts.channel(number).map(renamed));
   }
 
   #memory(number: number, renaming: Renaming): number {
     const { memories } = this.#committee.parts;
-    return this.#memories.get(number, renaming.index, () => {
-      const { remembered, broken } = memories.memory(number);
-      const because = broken === null ? '' : String(this.#value(renaming).of(broken.because));
-      return memories.numberMemory({
-        remembered: remembered.map((one) => this.#value(renaming).of(one)),
-        broken: broken === null ? null : { ...broken, because },
-      });
+    const { remembered, broken } = memories.memory(number);
+    const because = broken === null ? '' : String(this.#value(renaming).of(broken.because));
+    return memories.numberMemory({
+      remembered: remembered.map((one) => this.#value(renaming).of(one)),
+      broken: broken === null ? null : { ...broken, because },
     });
   }
 
   #value({ index, newNumberOf }: Renaming): ValueRenaming {
     const { members } = this.#committee;
-    const newNames = new Map(members.map((node, place): [NodeId, NodeId] => [node, members[newNumberOf[place]!]!]));
-    return (this.#values[index] ??= new ValueRenaming(newNames, ['members', 'founders', 'grantedBy', 'votes']));
+    return (this.#values[index] ??= new ValueRenaming(
+      new Map(members.map((node, place): [NodeId, NodeId] => [node, members[newNumberOf[place]!]!])),
+      ['members', 'founders', 'grantedBy', 'votes'],
+    ));
   }
 
   /** A value with new names, and with what is in the order of members in their new order. */
