@@ -2,10 +2,11 @@
  * Hunts the mutants of one role, to see which of them the scenarios and their properties detect.
  *
  * The unmutated role runs first, on all seeds. It must fail none, and its runs show which `sometimes` hold and which
- * kinds of records the role saves. Then each mutant runs seed by seed until its first failure. A mutant that never
- * fails is still killed if a `sometimes` that often holds for the unmutated role never holds for it, since a hunt of it
- * would end as vacuous. The remaining mutants survive; each indicates a gap in the properties. The outcome does not
- * depend on the number of processes, because a mutant has only one run in progress at a time.
+ * kinds of records the role saves. Then each mutant runs seed by seed until its first failure. It skips the runs in
+ * which the unmutated role never came to the mutation, because they would be the same again. A mutant that never fails
+ * is still killed if a `sometimes` that often holds for the unmutated role never holds for it, since a hunt of it would
+ * end as vacuous. The remaining mutants survive; each indicates a gap in the properties. The outcome does not depend on
+ * the number of processes, because a mutant has only one run in progress at a time.
  */
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { IntentTally, type RoleTally } from '../../host/intent.ts';
@@ -79,7 +80,8 @@ export class RoleFailsAlready extends Error {
 /** The progress of one mutant. */
 interface Course {
   readonly mutant: Mutant;
-  readonly reached: boolean;
+  /** The runs that reach the mutation. */
+  readonly steps: readonly Step[];
   next: number;
   underWay: boolean;
   killing: Killing | null;
@@ -91,6 +93,13 @@ interface Step {
   readonly seed: number;
 }
 
+/** What one run of the unmutated role showed. */
+interface Original {
+  readonly coverage: readonly RoleTally[];
+  /** As `scenario sometimes`. */
+  readonly held: readonly string[];
+}
+
 export class MutantHunt {
   readonly #plan: HuntPlan;
   readonly #options: MutantHuntOptions;
@@ -98,6 +107,7 @@ export class MutantHunt {
   readonly #steps: readonly Step[];
   /** By `scenario sometimes`: the number of runs of the unmutated role in which it held. */
   readonly #held = new Map<string, number>();
+  readonly #originals = new Map<Step, Original>();
   #runs = 0;
 
   constructor(plan: HuntPlan, options: MutantHuntOptions) {
@@ -115,18 +125,7 @@ export class MutantHunt {
     if (signal.aborted) return { all: [], coverage, runs: this.#runs, interrupted: true, hunted: [] };
     const saves = coverage.find((tally) => tally.role === roleTitleOf(role))?.saves ?? [];
     const all = mutantsOf(role, saves);
-    const wholeCoverage = counts.tallies({ isWhole: true });
-    const courses = choose(all).map((mutant): Course => {
-      const reached = isReached(mutant, wholeCoverage);
-      return {
-        mutant,
-        reached,
-        next: reached ? 0 : this.#steps.length,
-        underWay: false,
-        killing: null,
-        held: new Set(),
-      };
-    });
+    const courses = choose(all).map((mutant) => this.#courseOf(mutant));
     await this.#make(() => this.#nextOf(courses), false);
     const hunted = signal.aborted ? courses.filter((course) => this.#isOver(course)) : courses;
     return {
@@ -135,7 +134,8 @@ export class MutantHunt {
       runs: this.#runs,
       interrupted: signal.aborted,
       hunted: hunted.map((course) => {
-        const { mutant, reached, killing } = course;
+        const { mutant, steps, killing } = course;
+        const reached = steps.length > 0;
         return { mutant, reached, killing: reached ? (killing ?? this.#lackOf(course)) : null };
       }),
     };
@@ -155,21 +155,34 @@ export class MutantHunt {
               throw new RoleFailsAlready(`the unmutated role fails ${name} with seed ${step.seed}: ${figures.shape}`);
             }
             tally.add(figures.intent);
-            for (const held of heldIn(figures)) {
-              const place = `${step.scenario} ${held}`;
-              this.#held.set(place, (this.#held.get(place) ?? 0) + 1);
-            }
+            const held = heldIn(figures).map((sometimes) => `${step.scenario} ${sometimes}`);
+            for (const place of held) this.#held.set(place, (this.#held.get(place) ?? 0) + 1);
+            const own = new IntentTally(this.#options.roles);
+            own.add(figures.intent);
+            this.#originals.set(step, { coverage: own.tallies({ isWhole: true }), held });
             this.#tell([]);
           });
     }, true);
     return tally;
   }
 
+  /** What held in a run that is skipped also holds for the mutant. */
+  #courseOf(mutant: Mutant): Course {
+    const steps: Step[] = [];
+    const held = new Set<string>();
+    for (const step of this.#steps) {
+      const original = this.#originals.get(step)!;
+      if (isReached(mutant, original.coverage)) steps.push(step);
+      else for (const place of original.held) held.add(place);
+    }
+    return { mutant, steps, next: 0, underWay: false, killing: null, held };
+  }
+
   /** The next run of the first mutant that has none under way. */
   #nextOf(courses: readonly Course[]): OrderedRun | undefined {
     const course = courses.find((one) => !one.underWay && !this.#isOver(one));
     if (course === undefined) return undefined;
-    const step = this.#steps[course.next]!;
+    const step = course.steps[course.next]!;
     course.next += 1;
     course.underWay = true;
     return this.#ordered(step, course.mutant, (figures) => {
@@ -180,8 +193,8 @@ export class MutantHunt {
     });
   }
 
-  #isOver({ next, underWay, killing }: Course): boolean {
-    return !underWay && (killing !== null || next === this.#steps.length);
+  #isOver({ steps, next, underWay, killing }: Course): boolean {
+    return !underWay && (killing !== null || next === steps.length);
   }
 
   #killingOf({ scenario, seed }: Step, { verdict, shape, findings }: RunFigures): Killing {

@@ -56,5 +56,14 @@ export function withMutant(
   roles: readonly RoleDefinition[],
   { role, change }: MutantChange,
 ): readonly RoleDefinition[] {
-  return roles.map((one) => (roleTitleOf(one) === role ? alterRole(one, change) : one));
+  return roles.map((one) => (roleTitleOf(one) === role ? mutatedRole(one, change) : one));
+}
+
+const latestMutants = new WeakMap<RoleDefinition, { readonly key: string; readonly role: RoleDefinition }>();
+
+/** The latest mutant of a role is kept, so that all scenarios of a hunt share its compiled chart. */
+function mutatedRole(role: RoleDefinition, change: ChartChange): RoleDefinition {
+  const key = JSON.stringify(change);
+  if (latestMutants.get(role)?.key !== key) latestMutants.set(role, { key, role: alterRole(role, change) });
+  return latestMutants.get(role)!.role;
 }

@@ -39,7 +39,7 @@ it('scenarios of this folder kill nine of ten mutants of the aggregator, and nea
     roles,
     dataFolder: undefined,
     choose: undeclared,
-    jobs: 2,
+    jobs: 1,
     timeMsMax: 60_000,
     memoryMebibytes: 1_024,
     signal: new AbortController().signal,
