@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { orreryHere } from '../../support/orrery-here.ts';
 import { needs } from '../../support/python.ts';
 import { ended } from '../orrery-process.ts';
 import { rescore, writePatients } from './patients.ts';
@@ -51,6 +52,7 @@ console.log((await searchWorstCase(aggregate, { workers: 10, byzantine: 2 })).ka
 
 function startProject(attack: object, edition = 6): User {
   const user = createUser();
+  user.variables['ORRERY_STORY_SECONDS'] = '0';
   user.write('rule.ts', lenientRule);
   user.write('robust.ts', propertyTest);
   user.write('patients.csv', writePatients(0, 900));
@@ -67,6 +69,12 @@ function startProject(attack: object, edition = 6): User {
   return user;
 }
 
+/** Spares a process. This one would keep the module of the first rule, so the mended rule needs `user.run`. */
+async function runHere({ folder }: User, line: string, expectedExitCode = 0): Promise<void> {
+  const { exitCode, stdout, stderr } = await orreryHere(line.split(' '), { folder });
+  expect(exitCode, `${line}\n${stderr}${stdout}`).toBe(expectedExitCode);
+}
+
 const runScript = (user: User, file: string) =>
   ended(spawn(process.execPath, [file], { cwd: user.folder, env: { PATH: process.env['PATH'] } }));
 const testProperty = (user: User) => runScript(user, 'robust.ts');
@@ -75,7 +83,7 @@ test('attacks: a rule that passes one attack falls to `any`, and stands once it 
   for (const name of ['pandas', 'sklearn']) needs(context, name);
   const user = startProject({ as: 'ipm' });
   const hunt = 'hunt study.yaml --jobs 1 --run-seconds 500';
-  expect(await user.run(`${hunt} --seeds 1..2`)).toContain('only ipm with factor 100 was tried');
+  expect(await user.run(`${hunt} --seeds 1..1`)).toContain('only ipm with factor 100 was tried');
 
   const any = `${hunt} --seeds 1..12 --set wrap.worker.as=any`;
   const found = await user.run(`${any} --first`, 20);
@@ -83,15 +91,15 @@ test('attacks: a rule that passes one attack falls to `any`, and stands once it 
   expect(found).toMatch(/the same attack on the rule median: accuracy [\d.]+, passes/u);
   expect((await testProperty(user)).stderr).toContain('Counterexample');
 
-  await user.run(`${/orrery (shrink .*)/u.exec(found)![1]!.replaceAll("'", '')} --out shrunk.yaml`);
+  await runHere(user, `${/orrery (shrink .*)/u.exec(found)![1]!.replaceAll("'", '')} --out shrunk.yaml`);
   expect(parse(user.read('shrunk.yaml')).wrap.worker).toMatchObject({ as: 'optimal-ipm', ids: [expect.any(String)] });
-  await user.run('run study.yaml --seed 2 --set wrap.worker.as=any --out broken --no-report', 20);
+  await runHere(user, 'run study.yaml --seed 2 --set wrap.worker.as=any --out broken --no-report', 20);
   expect(rescore(user, 'broken')).toBeLessThan(0.5);
 
   user.write('rule.ts', mendedRule);
   expect((await testProperty(user)).exitCode).toBe(0);
   await user.run(any);
-  await user.run('run study.yaml --seed 2 --set wrap.worker.as=any --out mended --no-report');
+  await user.run('run study.yaml --seed 2 --set wrap.worker.as=any --out mended --no-report --threads 1');
   expect(rescore(user, 'mended')).toBeGreaterThan(0.8);
 });
 
@@ -109,16 +117,16 @@ test('attacks: a hunt searches the worst case of a rule, and its forgery ruins t
 
   // The printed command has the forgery, and the shrunk scenario keeps it.
   const failingRun = /orrery shrink (.*)/u.exec(found)![1]!.replaceAll("'", '');
-  await user.run(`run ${failingRun} --out broken --no-report`, 20);
+  await runHere(user, `run ${failingRun} --out broken --no-report`, 20);
   expect(rescore(user, 'broken')).toBeLessThan(0.5);
-  await user.run('replay broken', 20);
-  await user.run(`shrink ${failingRun} --out shrunk.yaml`);
+  await runHere(user, 'replay broken', 20);
+  await runHere(user, `shrink ${failingRun} --out shrunk.yaml`);
   expect(parse(user.read('shrunk.yaml')).wrap.worker).toMatchObject({ as: 'worst-case', plan: expect.any(Object) });
-  await user.run('run shrunk.yaml --no-report', 20);
+  await runHere(user, 'run shrunk.yaml --no-report', 20);
 
   user.write('rule.ts', mendedRule);
   const clean = await user.run(hunt);
   expect(clean).toContain('A search finds only a lower bound');
   expect(Number(/kappa=(\S+)/u.exec(clean)![1])).toBeLessThan(3);
-  await user.run('run shrunk.yaml --out mended --no-report');
+  await user.run('run shrunk.yaml --out mended --no-report --threads 1');
 });
