@@ -11,20 +11,23 @@ const gradients = 'scenarios/byzantine-gradients.yaml';
 const control = 'scenarios/byzantine-gradients-mean.yaml';
 
 describe('ten of forty workers', () => {
+  // trained.long.test.ts runs both scenarios with all their rounds.
+  const rounds = 6;
+
   test.each([
     ['ipm', 'factor=100'],
     ['sign-flip', 'factor=1'],
     ['gaussian', 'deviation=1'],
   ])('that do %s with %s are left out by Multi-Krum, and the model learns', async (as, option) => {
-    const set = [`wrap.worker.as=${as}`, `wrap.worker.${option}`];
+    const set = [`wrap.worker.as=${as}`, `wrap.worker.${option}`, `training.rounds=${rounds}`];
     const verdict = await verdictOf(gradients, 1, 'trained', { set });
-    expect(verdict).toMatchObject({ findings: [], verdict: 'pass', rounds: 20 });
+    expect(verdict).toMatchObject({ findings: [], verdict: 'pass', rounds });
     expect(verdict.accuracy).toBeGreaterThanOrEqual(0.85);
   });
 
   test('that know the honest ruin the mean', async () => {
-    const verdict = await verdictOf(control, 1, 'trained');
-    expect(verdict).toMatchObject({ findings: [], verdict: 'pass', rounds: 20 });
+    const verdict = await verdictOf(control, 1, 'trained', { set: [`training.rounds=${rounds}`] });
+    expect(verdict).toMatchObject({ findings: [], verdict: 'pass', rounds });
     expect(verdict.accuracy).toBeLessThanOrEqual(0.3);
   });
 });

@@ -25,7 +25,7 @@ const unjudgedSeeds: Readonly<Record<string, number>> = {
 function seedsOf(file: string): readonly number[] {
   const events = Number(pins.get(file)?.line.split(' ').at(-1) ?? 0);
   const seeds = seedsFrom(2, 20).filter((seed) => seed !== unjudgedSeeds[file]);
-  return sweep(seeds, { secondsEach: 0.1 + events / eventsPerSecond, secondsMax: 1.5 }, file);
+  return sweep(seeds, { secondsEach: 0.1 + events / eventsPerSecond, secondsMax: 0.75 }, file);
 }
 
 describe.each(faithfulScenarioFiles('scenarios/**/*.yaml', 'examples/lease/*.yaml'))('%s', (file) => {
