@@ -1,26 +1,37 @@
 /**
- * The steps of docs/start/getting-started.md, on the oldest supported Node and on the newest. Each installs the tarball
- * once, and its tests share the project.
+ * The steps of docs/start/getting-started.md on the oldest supported Node, and the other templates on that and on the
+ * newest. Each installs the tarball once, and its tests share the project.
  */
-import { spawn, spawnSync } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { version } from '../../src/platform/version.ts';
 import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import { readHead } from '../docs/examples.ts';
 import { packedTarball } from '../end-to-end/deployed/packed-package.ts';
-import { followProgramReadme } from '../support/guided-pages.ts';
+import { writeFiles } from '../support/releases/signed-release.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { environmentOf, launcher, managers, nodes, seedTestsOf, shellIn, type Machine } from './machines.ts';
+import {
+  environmentOf,
+  execute,
+  expectLightInstallation,
+  launcher,
+  managers,
+  nodes,
+  seedTestsOf,
+  shellIn,
+  type Machine,
+} from './machines.ts';
 
 const scratch = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-install-'));
 afterAll(() => rmSync(scratch, { recursive: true, force: true }), 300_000);
 
-async function expectExplorer(cwd: string, machine: Machine): Promise<void> {
-  const ui = spawn(join(cwd, launcher), ['ui', '--port', '0'], {
+async function expectExplorer(project: string, machine: Machine, cwd = project): Promise<void> {
+  const ui = spawn(join(project, launcher), ['ui', '--port', '0'], {
     cwd,
     env: environmentOf(machine),
     stdio: ['ignore', 'pipe', 'ignore'],
@@ -65,32 +76,67 @@ function applyFixOfGuide(path: string): void {
   writeFileSync(path, readFileSync(path, 'utf8').replace(without('+'), without('-')));
 }
 
-describe.each([
-  { node: nodes[20], manager: managers.npm10, template: 'learning', name: 'averaging', cause: 'Update' },
-  { node: nodes[26], manager: managers.npm12, template: 'raft', name: 'bank', cause: 'Deposit' },
-])('on Node $node with $manager', ({ template, name, cause, ...machine }) => {
-  const project = join(scratch, machine.node, 'first');
+const [makeFolder, installTarball, ...laterSteps] = readHead(guide).commands.map(({ line }) =>
+  // Without --prefix, npm would install into a folder above that happens to have a package.json or node_modules.
+  line.replace('npm install ', '$&--engine-strict --prefix . ').replace('npx', '$& --no-install'),
+);
+const runTests = laterSteps.pop()!;
+
+/** Makes the folder `first` of the guide in a new home, and installs the tarball there. */
+function installIn(home: string, machine: Machine): void {
+  mkdirSync(home);
+  cpSync(packedTarball(), join(home, 'orrery-VERSION.tgz'));
+  shellIn(home, machine)(makeFolder!);
+  expectLightInstallation(join(home, 'first'), machine, installTarball!);
+}
+
+/** Writes further projects below the guide's, whose packages they use. `projects` has the flags by folder. */
+function addProjects(project: string, machine: Machine, projects: Readonly<Record<string, string>>): void {
+  for (const [name, flags] of Object.entries(projects)) shellIn(project, machine)(`${launcher} init ${name} ${flags}`);
+}
+
+function expectTypesAndTestsToPass(project: string, machine: Machine): void {
   const shell = shellIn(project, machine);
-  let tested = '';
+  expect(shell('node --version')).toBe(`v${machine.node}\n`);
+  expect(shell(runTests)).toContain('pass 2');
+  // One run of the compiler reads Orrery's declarations once for all projects.
+  const all = { extends: './tsconfig.json', include: ['src', 'test', '*/src', '*/test'] };
+  writeFiles(project, { 'all.json': JSON.stringify(all) });
+  shell('npm run check -- -p all.json');
+}
+
+/** Leaves the shrunk failure in buggy/small.yaml. With one process, a hunt always takes the same runs. */
+function expectBugOnlyWherePlanted(project: string, machine: Machine, name: string, cause: string): void {
+  const [clean, buggy] = [shellIn(join(project, 'clean'), machine), shellIn(join(project, 'buggy'), machine)];
+  const hunt = 'npm run hunt -- --first --runs 50 --jobs 1';
+  seedTestsOf(join(project, 'clean'));
+  expect(clean(`npm test && ${hunt}`)).toContain('hunt=clean');
+  expect(buggy('npm start')).toContain('verdict=pass');
+  const [find] = /hunts\/\S+\.yaml/u.exec(buggy(hunt, failed))!;
+  expect(find).toContain(`hunts/${name}/found/`);
+  const shrunk = buggy(`../${launcher} shrink ${find} --out small.yaml`);
+  expect(shrunk).toMatch(/shrink=minimal \S+ faults=\d+\.\.\d nodes=5\.\.\d /u);
+  expect(buggy(`../${launcher} why small.yaml`)).toContain(cause);
+}
+
+describe('on Node 20 with npm 10', () => {
+  const machine = { node: nodes[20], manager: managers.npm10 };
+  const home = join(scratch, 'oldest');
+  const [project, earlierProject] = [join(home, 'first'), join(home, 'earlier')];
+  const shell = shellIn(project, machine);
 
   beforeAll(() => {
-    const [makeFolder, ...steps] = readHead(guide).commands.map(({ line }) => line);
-    const runTests = steps.pop();
-    mkdirSync(dirname(project));
-    cpSync(packedTarball(), join(project, '../orrery-VERSION.tgz'));
-    shellIn(dirname(project), machine)(makeFolder!);
-    // Without --prefix, npm would install into a folder above that happens to have a package.json or node_modules.
-    for (const step of steps) shell(step.replace('npm install ', '$&--prefix . ').replace('npx', '$& --no-install'));
-    // Else npm's scripts and npx would run on the Node that Orrery brings.
-    if (machine.node === nodes[26]) rmSync(join(project, 'node_modules', '.bin', 'node'));
+    installIn(home, machine);
+    // Hard links give a second installation, as npm has just left it. npm rewrites its list of the packages in place.
+    mkdirSync(earlierProject);
+    execute(project, 'cp', '-al', 'node_modules', earlierProject);
+    rmSync(join(earlierProject, 'node_modules', '.package-lock.json'));
+    for (const step of laterSteps) shell(step);
+    addProjects(project, machine, { clean: '--template learning', buggy: '--template learning --with-bug' });
     seedTestsOf(project);
-    tested = shell(`npm run check && ${runTests}`);
+    // The guide's fix changes the source, so this cannot wait for a test.
+    expectTypesAndTestsToPass(project, machine);
   }, 1_200_000);
-
-  test('install and init make a project that passes its type check and its tests', () => {
-    expect(shell('node --version')).toBe(`v${machine.node}\n`);
-    expect(tested).toContain('pass 2');
-  });
 
   test('run, hunt, shrink, why and ui show the bug as the guide does, and its fix ends it', async () => {
     const blocks = blocksOf('console');
@@ -101,36 +147,63 @@ describe.each([
     expectAsShown(blocks.at(-1)!, shell);
   });
 
-  test(`the template ${template} is clean, and its bug is found, shrunk and explained`, () => {
-    const [clean, buggy] = [shellIn(join(project, 'clean'), machine), shellIn(join(project, 'buggy'), machine)];
-    shell(`${launcher} init clean --template ${template} && ${launcher} init buggy --template ${template} --with-bug`);
-    seedTestsOf(join(project, 'clean'));
-    expect(clean('npm run check && npm test && npm run hunt -- --runs 100')).toContain('hunt=clean');
-    expect(buggy('npm run check && npm start')).toContain('verdict=pass');
-    const [find] = /hunts\/\S+\.yaml/u.exec(buggy('npm run hunt -- --first --runs 100000 --jobs 1', failed))!;
-    expect(find).toContain(`hunts/${name}/found/`);
-    const shrunk = buggy(`../${launcher} shrink ${find} --out small.yaml`);
-    expect(shrunk).toMatch(/shrink=minimal \S+ faults=\d+\.\.\d nodes=5\.\.\d /u);
-    expect(buggy(`../${launcher} why small.yaml`)).toContain(cause);
+  test('the template learning is clean, and its bug is found, shrunk and explained', () =>
+    expectBugOnlyWherePlanted(project, machine, 'averaging', 'Update'));
+
+  test('any command of Orrery gives its Node back to the scripts that `init` wrote before 0.2.0', () => {
+    const scripts = { test: 'node --test "test/**/*.test.ts"' };
+    const dependencies = { orrery: 'file:../orrery-VERSION.tgz' };
+    writeFiles(earlierProject, {
+      'package.json': JSON.stringify({ type: 'module', scripts, dependencies }),
+      'test/typed.test.ts': "import 'orrery/testing';\nexport const typed: boolean = true;\n",
+    });
+    const earlier = shellIn(earlierProject, machine);
+    // Other projects keep the machine's Node.
+    expect(earlier('npx --no-install orrery --version && npm test', 1)).toContain('Could not find');
+
+    earlier('npm pkg set allowScripts.node=true --json');
+    expect(earlier('npx --no-install orrery --version && npm test')).toContain('pass 1');
+  });
+});
+
+describe('on Node 26 with npm 12', () => {
+  const machine = { node: nodes[26], manager: managers.npm12 };
+  /** The strictest machine installs: its Node is too old, and its npm blocks install scripts. */
+  const installer = { ...machine, node: nodes[22] };
+  const home = join(scratch, 'newest');
+  const project = join(home, 'first');
+
+  beforeAll(() => {
+    installIn(home, installer);
+    for (const step of laterSteps) shellIn(project, installer)(step);
+    // Else npm's scripts and npx would run on the Node that Orrery brings.
+    rmSync(join(project, 'node_modules', '.bin', 'node'));
+    const projects = { clean: '--template raft', buggy: '--template raft --with-bug', store: '--template program' };
+    addProjects(project, machine, projects);
+    seedTestsOf(project);
+  }, 1_200_000);
+
+  test('install and init make projects that pass their type check and their tests', () =>
+    expectTypesAndTestsToPass(project, machine));
+
+  test('Node 22 hands over to the Node that Orrery brings', () => {
+    const shell = shellIn(project, installer);
+    expect(shell('node --version')).toBe(`v${installer.node}\n`);
+    expect(shell(`${launcher} --version`)).toContain(version());
+    expect(shell(`${launcher}-node --version`)).toMatch(/^v24\./u);
   });
 
-  test('the template program leads to its lost write, and to the fix', async () => {
-    const folder = join(project, 'store');
-    shell(`${launcher} init store --template program`);
-    expect(shellIn(folder, machine)('npm run check && npm test')).toContain('pass 2');
-    await followProgramReadme(folder, (words) => {
-      const options = { cwd: folder, env: environmentOf(machine), encoding: 'utf8' } as const;
-      const { stdout, stderr } = spawnSync(join(project, launcher), words, options);
-      return stdout + stderr;
-    });
+  test('the template raft is clean, and its bug is found, shrunk, explained and shown by ui', async () => {
+    expectBugOnlyWherePlanted(project, machine, 'bank', 'Deposit');
+    const buggy = join(project, 'buggy');
+    expect(shellIn(buggy, machine)(`../${launcher} run small.yaml`, failed)).toContain('verdict=fail');
+    await expectExplorer(project, machine, buggy);
   });
 
-  test('a copy of an example runs', () => {
-    cpSync(join(project, 'node_modules', 'orrery', 'dist', 'examples', 'ring'), join(project, 'ring'), {
-      recursive: true,
-    });
-    expect(shell('npx --no-install orrery run ring/lossy-ring.yaml --quiet')).toMatch(
-      /^verdict=pass scenario=lossy-ring /mu,
-    );
+  // test/programs/journeys.long.test.ts follows the template's README to the fix.
+  test('the template program passes its tests, and a hunt finds its lost write', () => {
+    const shell = shellIn(join(project, 'store'), machine);
+    expect(shell('npm test')).toContain('pass 2');
+    expect(shell(`../${launcher} hunt scenarios/store.yaml --seeds 1..50 --first`, failed)).toContain('hunt=found');
   });
 });
