@@ -1,16 +1,20 @@
 /**
- * A user installs the package, deploys own roles with a trainer in Python, builds the image as README.txt says, and
- * trains in containers. The base image is a stand-in (support/containers/image-store.ts).
+ * A user of the package deploys own roles with a trainer in Python, builds the image as README.txt says, and trains in
+ * containers. The base image is a stand-in (support/containers/image-store.ts).
  */
-import { cpSync, existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { hash } from 'node:crypto';
+import { cpSync, existsSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { packedTarball } from '../end-to-end/deployed/packed-package.ts';
+import { pinnedProject, readLock } from '../../tools/release/lock.ts';
+import { writeJson } from '../../tools/release/sign.ts';
+import { installPackage } from '../end-to-end/deployed/packed-package.ts';
 import { writePatients } from '../end-to-end/journeys/patients.ts';
 import { ComposeProject, startHealthy } from '../support/containers/compose-project.ts';
 import { execute, ImageStore, needsContainers } from '../support/containers/image-store.ts';
 import { needs, python } from '../support/python.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
+import { repositoryRoot } from '../tidy/sources.ts';
 
 /** Neither root nor the image's user 1000. */
 const uid = 4321;
@@ -24,15 +28,21 @@ const scenario = {
   expect: [{ atEnd: { accuracy: '>= 0.7' } }],
 };
 
-/** Makes the project of a user whose files nobody else may read, as with the umask 077. The tarball lies outside. */
+/**
+ * Makes the project of a user whose files nobody else may read, as with the umask 077. The tarball lies outside. npm
+ * installs it only in the image, from the lock file that is written here.
+ */
 function createProject(home: string): string {
   const project = join(home, 'project');
   cpSync(join(import.meta.dirname, 'containers-project'), project, { recursive: true });
-  cpSync(packedTarball(), join(home, 'orrery.tgz'));
-  writeFileSync(join(project, 'package.json'), '{ "type": "module" }');
+  installPackage(project);
+  renameSync(join(project, 'orrery.tgz'), join(home, 'orrery.tgz'));
+  const integrity = `sha512-${hash('sha512', readFileSync(join(home, 'orrery.tgz')), 'base64')}`;
+  for (const [name, value] of Object.entries(pinnedProject(readLock(repositoryRoot), '../orrery.tgz', integrity))) {
+    writeJson(join(project, name), value);
+  }
   writeFileSync(join(project, 'study.yaml'), JSON.stringify(scenario));
   writeFileSync(join(project, 'patients.csv'), writePatients(0, 300));
-  execute(['npm', 'install', '--prefer-offline', '--no-audit', '../orrery.tgz'], { cwd: project });
   execute(['chmod', '-R', 'go-rwx', home]);
   return project;
 }
@@ -58,7 +68,7 @@ test(
     const project = createProject(home);
     orrery(project, 'run study.yaml --out simulated --no-report');
     orrery(project, 'deploy study.yaml --target compose --out net');
-    execute(['chown', '-R', `${uid}:${uid}`, project]);
+    execute(['chown', '-hR', `${uid}:${uid}`, project]);
     const readme = readFileSync(join(project, 'net/README.txt'), 'utf8');
     store.build(/^ +docker build .*/mu.exec(readme)![0], project);
 

@@ -3,10 +3,11 @@
  *
  * Tests pull no public image. The stand-in has what the public one has: a minimal Debian 12, Node 24 and npm 11 in
  * /usr/local, and the user `node`. It is made of Debian's and npm's packages, and also trusts the certificates that this
- * machine trusts, so that a build reaches the same package registries.
+ * machine trusts, so that a build reaches the same package registries. A build also gets this machine's cache of npm,
+ * which spares it the downloads and keeps them out of the image.
  */
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, cpSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { TestContext } from 'vitest';
 import { baseImage } from '../../../src/deploy/image.ts';
@@ -73,6 +74,50 @@ function baseFiles(): string {
   return kept;
 }
 
+/** Writes the settings of a store in `folder`, and gives the variables that name them. */
+function configureStore(folder: string, readOnlyStores: readonly string[] = []): Record<string, string> {
+  const [storage, registries] = [join(folder, 'storage.conf'), join(folder, 'registries.conf')];
+  const lines = [
+    `[storage]\ndriver = "overlay"\ngraphroot = "${folder}/images"\nrunroot = "${folder}/run"`,
+    `[storage.options]\nadditionalimagestores = ${JSON.stringify(readOnlyStores)}`,
+    '[storage.options.overlay]\nskip_mount_home = "true"\n',
+  ];
+  writeFileSync(storage, lines.join('\n'));
+  writeFileSync(registries, `[[registry]]\nlocation = "${baseImage.split('/')[0]}"\nblocked = true\n`);
+  return { CONTAINERS_STORAGE_CONF: storage, CONTAINERS_REGISTRIES_CONF: registries };
+}
+
+/** Writes the machine's defaults for containers, with one more volume. Gives the variable that names them. */
+function lendNpmCache(folder: string): Record<string, string> {
+  const cache = join(execute(['npm', 'config', 'get', 'cache']), '_cacache');
+  mkdirSync(cache, { recursive: true });
+  const own = ['/etc', '/usr/share'].map((place) => `${place}/containers/containers.conf`).find(existsSync);
+  const defaults = own === undefined ? '[containers]' : readFileSync(own, 'utf8');
+  const file = join(folder, 'containers.conf');
+  writeFileSync(file, defaults.replace(/^\[containers\]/mu, `$&\nvolumes = ["${cache}:/root/.npm/_cacache"]`));
+  return { CONTAINERS_CONF: file };
+}
+
+/** The folder of a store with nothing but the stand-in, which the stores of all tests read. */
+function baseStore(): string {
+  const files = baseFiles();
+  const made = makeOnce('base-image-store', (folder) => {
+    const env = { ...process.env, ...configureStore(folder) };
+    const buildah = (...words: readonly string[]): string => execute(['buildah', ...words], { env });
+    const container = buildah('from', 'scratch');
+    buildah('add', '--quiet', container, files, '/');
+    const settings = [
+      'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
+      `NODE_EXTRA_CA_CERTS=${trustedBundle}`,
+      `PIP_CERT=${trustedBundle}`,
+      'npm_config_prefer_offline=true',
+    ];
+    buildah('config', ...settings.flatMap((setting) => ['--env', setting]), '--cmd', 'node', container);
+    buildah('commit', '--quiet', '--rm', container, baseImage);
+  });
+  return join(made, 'images');
+}
+
 /** The images and working containers of one test. */
 export class ImageStore {
   /** With these variables, buildah uses this store, and refuses to pull from the base image's registry. */
@@ -80,29 +125,15 @@ export class ImageStore {
 
   constructor(context: TestContext) {
     const folder = temporaryFolder();
-    const [storage, registries] = [join(folder, 'storage.conf'), join(folder, 'registries.conf')];
-    const places = `graphroot = "${folder}/images"\nrunroot = "${folder}/run"`;
-    writeFileSync(
-      storage,
-      `[storage]\ndriver = "overlay"\n${places}\n[storage.options.overlay]\nskip_mount_home = "true"\n`,
-    );
-    writeFileSync(registries, `[[registry]]\nlocation = "${baseImage.split('/')[0]}"\nblocked = true\n`);
-    this.variables = { CONTAINERS_STORAGE_CONF: storage, CONTAINERS_REGISTRIES_CONF: registries };
+    this.variables = { ...configureStore(folder), ...lendNpmCache(folder) };
 
     const probe = spawnSync('buildah', ['from', 'scratch'], { env: this.#environment, encoding: 'utf8' });
     context.skip(probe.status !== 0, `needs a folder for temporary files that can hold overlays: ${probe.stderr}`);
     context.onTestFinished(() => void this.buildah(['rm', '--all']));
-    const container = probe.stdout.trim();
-    this.buildah(['add', '--quiet', container, baseFiles(), '/']);
+    configureStore(folder, [baseStore()]);
+    const container = this.buildah(['from', '--pull-never', baseImage]);
     const trial = spawnSync('buildah', ['run', '--network=none', container, '/bin/true'], { env: this.#environment });
     context.skip(trial.status !== 0, `needs the right to start containers: ${String(trial.stderr).trim()}`);
-    const settings = [
-      'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
-      `NODE_EXTRA_CA_CERTS=${trustedBundle}`,
-      `PIP_CERT=${trustedBundle}`,
-    ];
-    this.buildah(['config', ...settings.flatMap((setting) => ['--env', setting]), '--cmd', 'node', container]);
-    this.buildah(['commit', '--quiet', '--rm', container, baseImage]);
   }
 
   get #environment(): NodeJS.ProcessEnv {

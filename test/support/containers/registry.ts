@@ -21,6 +21,8 @@ export interface Registry {
   readonly variables: Readonly<Record<string, string>>;
   /** The status with which it answers a request below /v2. */
   statusOf(path: string): Promise<number>;
+  /** Replaces the image of a manifest below /v2 with one that differs in a single annotation. */
+  changeImage(path: string): Promise<void>;
 }
 
 /** Starts a proxy that forwards nothing, and returns its address. Programs in Go use it for all hosts but loopback. */
@@ -65,6 +67,17 @@ export async function startRegistry({ skip }: TestContext): Promise<Registry> {
   };
   const statusOf = async (path: string): Promise<number> =>
     (await fetch(`http://${host}/v2/${path}`, { method: 'HEAD', headers })).status;
+  const changeImage = async (path: string): Promise<void> => {
+    const address = `http://${host}/v2/${path}`;
+    const manifest = (await (await fetch(address, { headers })).json()) as { readonly annotations?: object };
+    const body = JSON.stringify({ ...manifest, annotations: { ...manifest.annotations, changed: 'yes' } });
+    const answer = await fetch(address, {
+      method: 'PUT',
+      headers: { ...headers, 'content-type': headers.accept },
+      body,
+    });
+    expect(answer.status, await answer.text()).toBe(201);
+  };
   await vi.waitUntil(async () => child.exitCode !== null || (await statusOf('').catch(() => 0)) > 0, patiently);
   expect(child.exitCode).toBeNull();
 
@@ -73,6 +86,7 @@ export async function startRegistry({ skip }: TestContext): Promise<Registry> {
   return {
     host,
     statusOf,
+    changeImage,
     variables: { ...proxies, HOME: folder, DOCKER_CONFIG: folder, COSIGN_PASSWORD: 'of-the-key' },
   };
 }

@@ -117,8 +117,7 @@ test(
     const container = store.buildah(['from', ...access, `${repository}@${digest}`]);
     const simulate = ['node', 'node_modules/orrery/bin/orrery.mjs', 'run', 'calm', '--out', '/data/run', '--no-report'];
     expect(store.buildah(['run', '--network=none', container, '--', ...simulate])).toContain('verdict=pass');
-    // The run has changed the container, which now replaces the signed image under its tag.
-    store.buildah(['commit', ...access, container, `docker://${repository}:${version}`]);
+    await registry.changeImage(`team/orrery/manifests/${version}`);
     for (const command of checks) {
       const { status, stderr } = run(command);
       expect([status === 0, stderr]).toEqual([
