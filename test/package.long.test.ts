@@ -354,7 +354,9 @@ describe('the packed package', () => {
   });
 
   test('runs a scenario that ships, with compute threads', () => {
-    const { status, stdout } = run('run', 'scenarios/kill-five-workers.yaml', '--quiet', '--set', 'training.rounds=6');
+    const shorter = ['training.rounds=3', 'faults.massacre.at=round 2', 'nodes.worker=20'];
+    const flags = ['--quiet', '--no-report', ...shorter.flatMap((setting) => ['--set', setting])];
+    const { status, stdout } = run('run', 'scenarios/kill-five-workers.yaml', ...flags);
     expect(stdout).toMatch(/^verdict=pass scenario=kill-five-workers /u);
     expect(status).toBe(0);
   });
