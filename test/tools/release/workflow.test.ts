@@ -1,4 +1,7 @@
-/** The job that releases a tag: its rights, and its checks of the tag and the SBOM. workflow.long.test.ts runs it. */
+/**
+ * The job that releases a tag: its rights, and its checks of the tag and the SBOM. test/install/release.long.test.ts
+ * runs it.
+ */
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';

@@ -28,12 +28,14 @@ export function copySigner(folder: string): void {
 
 /** Gives steps the variables of GitHub's runner, and those that earlier steps have written to `GITHUB_ENV`. */
 export class Runner {
-  readonly temporary = temporaryFolder();
-  readonly #exported = join(this.temporary, 'exported');
+  readonly temporary: string;
+  readonly #exported: string;
   readonly #workspace: string;
   readonly #tag: string;
 
-  constructor(workspace: string, tag: string) {
+  constructor(workspace: string, tag: string, temporary: string = temporaryFolder()) {
+    this.temporary = temporary;
+    this.#exported = join(temporary, 'exported');
     this.#workspace = workspace;
     this.#tag = tag;
     writeFileSync(this.#exported, '');
