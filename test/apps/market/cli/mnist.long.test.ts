@@ -63,7 +63,13 @@ test.skipIf(dataFolder === undefined || !hasModule('numpy'))(
     const deadlines = ['draft', 'offer', 'lease', 'beacon', 'move', 'review'].map(
       (name) => `--set ledger.market.${name}Blocks=10000`,
     );
-    await user.run(`chain init --market --validators 1 --set nodes.provider=4 ${deadlines.join(' ')}`);
+    // Nodes that share a machine share its process, which V8 warms up only once.
+    const machines = [
+      ['auditor-00', 'auditor-01', 'auditor-02', 'validator-00'],
+      ['provider-00', 'provider-01', 'provider-02', 'provider-03'],
+    ];
+    const layout = `--set nodes.provider=4 --set machines=${JSON.stringify(machines)}`;
+    await user.run(`chain init --market --validators 1 ${layout} ${deadlines.join(' ')}`);
     await user.start(`chain start --port ${await freeRange(18)}`).waitFor(/validator-00 is process/u);
     const { control } = parse(user.read('chain/127.0.0.1/requester-00/node.yaml'));
     await expect
