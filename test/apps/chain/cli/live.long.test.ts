@@ -1,6 +1,6 @@
 /**
  * Validators as processes: transfers become final exactly once under SIGKILL, partitions, and vaults that are lost or
- * old.
+ * old. A validator's life runs in the test's process unless a kill ends it.
  */
 import { copyFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
@@ -58,7 +58,7 @@ async function loseVaults(network: DeployedChain, progress: () => Promise<unknow
   await network.kill(second, third);
   copyFileSync(network.dataOf(third, 'vault'), network.file('old-vault'));
   rmSync(network.dataOf(second, 'vault'));
-  network.start(second);
+  network.startHere(second);
   await network.untilStanding(second, 'suspended');
   network.start(third);
   await network.untilStanding(second, 'voting');
@@ -68,7 +68,7 @@ async function loseVaults(network: DeployedChain, progress: () => Promise<unknow
   await network.until(['status', '--node', third]);
   await network.kill(third);
   copyFileSync(network.file('old-vault'), network.dataOf(third, 'vault'));
-  network.start(third, fourth);
+  network.startHere(third, fourth);
   await network.untilStanding(third, 'voting');
   await progress();
 }
@@ -103,13 +103,13 @@ it('four deployed validators lose and double nothing, slash no honest one, and t
   await progress();
   await network.kill(first);
   await progress();
-  network.start(first);
+  network.startHere(first);
   await network.untilStanding(first, 'voting');
   await loseVaults(network, progress);
 
-  await network.kill(...founders);
+  await network.stop(...founders);
   await network.deploy('--set', 'nodes.validator=5');
-  network.start(...founders, fifth);
+  network.startHere(...founders, fifth);
   await network.until(['stake', '5000', '--from', 'dave', '--nonce', '0']);
   await network.until(['register', fifth, '--from', 'dave', '--nonce', '1']);
   await network.untilStanding(fifth, 'voting');
@@ -130,7 +130,7 @@ it('four deployed validators lose and double nothing, slash no honest one, and t
     ]);
   }
   expect((await command(['status', network.folder])).exitCode).toBe(0);
-  await network.kill(...founders, fifth);
+  await network.stop(...founders, fifth);
   expectOneHistory(network, [...founders, fifth]);
   for (const node of [second, third]) {
     expect(
@@ -152,14 +152,14 @@ it('a newcomer to an old chain of BLS keys waits for a checkpoint from its owner
   await network.chain('init', '--validators', '3', ...settings(...genesis));
   await network.deploy();
   await network.inForeground([first], async () => {
-    network.start(second);
+    network.startHere(second);
     await network.until(
       ['status', '--node', first],
       ({ validators }) => (validators as unknown as Json[])[0]!['height']! > 4,
     );
     // The chain now stands still, so the new checkpoint cannot expire before it is used.
-    await network.kill(second);
-    network.start(third);
+    await network.stop(second);
+    network.startHere(third);
     expect((await network.chain('account', first, '--checkpoint', network.file('genesis.json'))).json).toMatchObject({
       reason: 'expired',
     });
