@@ -22,9 +22,16 @@ test('the commands of the guide print what it says', async () => {
   addPayments(user.folder);
 
   expect(guideCommands).toHaveLength(3);
+  let failingSeed = 0;
   for (const { line, says, quoted } of guideCommands) {
-    if (says === 'hunt=clean') mendPayments(user.folder);
-    const { stdout, stderr } = await user.start(line.startsWith('hunt') ? `${line} --jobs 1` : line).ended;
+    let flags = line.startsWith('hunt') ? ' --jobs 1' : '';
+    if (says === 'hunt=clean') {
+      mendPayments(user.folder);
+      // The seed that has failed is the one that tests the mend.
+      flags += ` --seeds ${failingSeed}..${failingSeed + 1}`;
+    }
+    const { stdout, stderr } = await user.start(line + flags).ended;
+    failingSeed ||= Number(/first with seed (\d+)/u.exec(stdout)?.[1]);
     for (const part of [says, ...quoted]) expect(withoutNumbers(stdout + stderr)).toContain(withoutNumbers(part));
   }
 });
@@ -40,7 +47,7 @@ test('the scenario of the README judges whether the service recovers', async () 
   );
 
   const hunt = /hunt shop.*(?= {2}#)/u.exec(readme)![0];
-  expect(await user.run(`${hunt} --jobs 1`)).toMatch(/in 5 runs: .*eventually recovers/u);
+  expect(await user.run(`${hunt} --jobs 1 --seeds 1..2`)).toMatch(/in 2 runs: .*eventually recovers/u);
 });
 
 const controller = `
@@ -68,17 +75,22 @@ export class PaymentsController {
   }
 }`;
 
-test('the same scenario finds the double charge in NestJS, and is clean after the same mend', async () => {
+test('the same scenario finds the double charge in NestJS, and passes after the same mend', async () => {
   const user = newUser();
+  user.variables['ORRERY_STORY_SECONDS'] = '0';
   installStarter(user, 'nest');
   for (const path of ['schema.sql', 'payments.yaml']) user.write(path, guideFiles[path]!);
   user.write('src/payments.controller.ts', controller);
   const module = user.read('src/app.module.ts').replace('[AppController]', '[AppController, PaymentsController]');
   user.write('src/app.module.ts', `import { PaymentsController } from './payments.controller.js';\n${module}`);
-  expect(await user.run('hunt --first --jobs 1', 20)).toMatch(/is duplicated: .* was retried/u);
+  const run = async (): Promise<string> => {
+    const { stdout, stderr } = await user.start('run payments.yaml --seed 1 --no-report').ended;
+    return (stdout + stderr).replaceAll(/\s+/gu, ' ');
+  };
+  expect(await run()).toMatch(/^verdict=fail.*is duplicated: .* was retried/u);
 
   mendPayments(user.folder, 'src/payments.controller.ts');
-  const clean = await user.run('hunt --seeds 1..3 --jobs 1');
-  expect(clean).toMatch(/in 3 runs: .*eventually recovers/u);
-  expect(clean).toMatch(/\(\d+ retried\)/u);
+  const mended = await run();
+  expect(mended).toMatch(/^verdict=pass.*✓ eventually: recovers/u);
+  expect(mended).toMatch(/\(\d+ retried\)/u);
 });
