@@ -17,11 +17,14 @@ export interface Project {
   readonly folder: string;
   /** The folder of an installed package; this checkout where it is left out. */
   readonly release?: string;
+  /** Runs its commands. By default those of a package get a process each, and those of this checkout run here. */
+  readonly run?: typeof orrery;
 }
 
 /** Runs a command that must succeed. */
 export async function command(project: Project, ...words: string[]): Promise<void> {
-  const { exitCode, stderr } = await (project.release === undefined ? orreryHere : orrery)(words, project);
+  const { run = project.release === undefined ? orreryHere : orrery } = project;
+  const { exitCode, stderr } = await run(words, project);
   assert.equal(exitCode, 0, `${words.join(' ')}\n${stderr}`);
 }
 

@@ -4,34 +4,57 @@
 import { cpSync, globSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { parseNodeId } from '../../../src/kernel/ids.ts';
 import { needs, python } from '../../support/python.ts';
-import { sampled } from '../../support/sampled.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
-import { orrery } from '../orrery-process.ts';
 import { command, deployApart, startNode, trainBothWays, type Project } from './compare.ts';
 import { drawTrainings } from './drawn-trainings.ts';
 import { linkPackage } from './packed-package.ts';
+import { shareProcessInFile } from './shared-process.ts';
 
-function emptyProject(): Project {
+const runInSharedProcess = shareProcessInFile();
+
+/** Each command is a process, as it is for a user. */
+function projectWithLauncher(): Project {
   const folder = temporaryFolder();
   return { folder, release: linkPackage(folder) };
 }
 
-function projectWithExamples(): Project {
-  const project = emptyProject();
+/** Only each node is a process. */
+const emptyProject = (): Project => ({ ...projectWithLauncher(), run: runInSharedProcess });
+
+function projectWithExamples(project = emptyProject()): Project {
   writeFileSync(join(project.folder, 'package.json'), '{ "type": "module" }');
   cpSync(join(project.release!, 'dist', 'examples'), join(project.folder, 'examples'), { recursive: true });
   return project;
 }
 
+/**
+ * Flags that shorten an example's training. test/scenarios.test.ts and test/examples/learning run those of
+ * examples/learning in full, with the bounds on their models.
+ */
+function shortening({ folder }: Project, scenario: string): string[] {
+  if (!scenario.includes('examples/learning/')) return [];
+  const expectations: object[] = parse(readFileSync(join(folder, scenario), 'utf8')).expect;
+  const withoutBounds = expectations.filter((expectation) => !('atEnd' in expectation));
+  return ['--set', 'training.rounds=2', '--set', `expect=${JSON.stringify(withoutBounds)}`];
+}
+
+const simulate = (project: Project, scenario: string): Promise<void> =>
+  command(project, 'run', scenario, '--quiet', '--no-report', ...shortening(project, scenario));
+
+/** Beside an aggregator, these run none of an example's code. The drawn trainings start them. */
+const bystanders = ['bootstrap-00', 'client-00'];
+
 /** Simulates a scenario, deploys it, and starts one node of each role. */
 async function expectToRunAndDeploy(project: Project, scenario: string): Promise<void> {
-  await command(project, 'run', scenario, '--quiet');
+  await simulate(project, scenario);
   // The attackers of this example overhear the honest workers, which only the simulator allows.
   const flags = scenario.endsWith('foolsgold.yaml') ? ['--set', 'wrap={}'] : [];
   const machines = await deployApart(project, scenario, ...flags);
+  if (machines.has('aggregator-00')) for (const id of bystanders) machines.delete(id);
   const firsts = [...machines].filter(([id]) => parseNodeId(id)?.index === 0);
   expect(firsts).not.toEqual([]);
   for (const [id, machine] of firsts) {
@@ -60,11 +83,11 @@ test(`${exampleInPyTorch} runs and deploys (needs PyTorch)`, async (context) => 
 
 test('an example that trains finds its table where it is installed', async () => {
   const scenario = 'node_modules/orrery/dist/examples/learning/ifca.yaml';
-  await expect(command(emptyProject(), 'run', scenario, '--quiet')).resolves.toBeUndefined();
+  await expect(simulate(projectWithLauncher(), scenario)).resolves.toBeUndefined();
 });
 
 test('an example runs and deploys where it is installed', () =>
-  expectToRunAndDeploy(projectWithExamples(), 'node_modules/orrery/dist/examples/ping/ping.yaml'));
+  expectToRunAndDeploy(projectWithExamples(projectWithLauncher()), 'node_modules/orrery/dist/examples/ping/ping.yaml'));
 
 const templatesOfRoles = shipped('assets/templates/*/scenarios/*.yaml').filter((file) => !file.includes('/program/'));
 
@@ -77,16 +100,20 @@ test.for(templatesOfRoles)('%s runs and deploys', async (file) => {
 test('the template of a program runs, and a deployment of it points to plain Node', async () => {
   const project = emptyProject();
   await command(project, 'init', '--template', 'program');
-  await command(project, 'run', 'scenarios/store.yaml', '--set', 'workload.clients=1', '--quiet');
+  await command(project, 'run', 'scenarios/store.yaml', '--set', 'workload.clients=1', '--quiet', '--no-report');
   await expect(deployApart(project, 'scenarios/store.yaml')).rejects.toThrow('start it with plain Node');
 });
 
 test.for(shipped('examples/*.ts').filter(isModel))('the checker explores %s', async (file) => {
-  const { stdout, stderr } = await orrery(['check', file, '--states', '20', '--quiet'], projectWithExamples());
+  const { stdout, stderr } = await runInSharedProcess(
+    ['check', file, '--states', '20', '--quiet'],
+    projectWithExamples(),
+  );
   expect(Number(/\bstates=(\d+)/u.exec(stdout)?.[1]), stdout + stderr).toBeGreaterThan(1);
 });
 
-const trainings = sampled(drawTrainings(6, 'from the package'), 3);
+// The two have every feature between them.
+const trainings = drawTrainings(2, 'from the package');
 
 test.for(trainings)("a deployment gives the simulator's model: %j", async (training) => {
   const { simulated, deployed } = await trainBothWays(training, emptyProject());

@@ -15,14 +15,16 @@ import { SocksServer } from '../../support/tunnels/socks-server.ts';
 import { NodeProcess } from '../node-process.ts';
 import { command, deployApart, type Project } from './compare.ts';
 import { linkPackage } from './packed-package.ts';
+import { shareProcessInFile } from './shared-process.ts';
 
+const run = shareProcessInFile();
 const tensorsIn = (...folder: string[]) => readSafetensors(readFileSync(join(...folder, 'model.safetensors'))).tensors;
 const [server, first, second] = ['aggregator-00', 'tunnel-client-00', 'tunnel-client-01'];
 
 async function deployed(scenario: object) {
   const folder = temporaryFolder();
   const release = linkPackage(folder);
-  const project: Project = { folder, release };
+  const project: Project = { folder, release, run };
   writeFileSync(join(project.folder, 'hidden.yaml'), JSON.stringify(scenario));
   const machines = await deployApart(project, 'hidden.yaml');
   const start = (id: string): NodeProcess => {
@@ -43,7 +45,7 @@ async function deployed(scenario: object) {
     await host.says(({ message }) => message === 'client-finished');
     expect(await host.signal('SIGTERM')).toBe(0);
     writeFileSync(join(project.folder, 'direct.yaml'), JSON.stringify(direct));
-    await command(project, 'run', 'direct.yaml', '--out', 'simulated', '--quiet');
+    await command(project, 'run', 'direct.yaml', '--out', 'simulated', '--quiet', '--no-report');
     return {
       live: tensorsIn(machines.get(server)!, server, 'data', server),
       simulated: tensorsIn(project.folder, 'simulated'),
