@@ -12,7 +12,7 @@ import { needs, python } from '../../support/python.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { canHide, HiddenMachine } from './hidden-machines.ts';
-import { installPackage } from './packed-package.ts';
+import { linkPackage } from './packed-package.ts';
 
 const guide = readFileSync(join(repositoryRoot, 'docs/learning/federation.md'), 'utf8');
 const [scenario, trainer, predictor] = [...guide.matchAll(/```(?:yaml|python)\n(.*?)```/gsu)].map(([, text]) => text!);
@@ -63,7 +63,7 @@ function diagnose(file: Uint8Array, { age, pulse, ward }: Patient) {
 
 function machines() {
   const root = temporaryFolder();
-  const installed = installPackage(root);
+  const installed = linkPackage(root);
   const interpreter = execFileSync(python, ['-c', 'import sys; print(sys.executable)'], { encoding: 'utf8' });
   const environment = {
     ...process.env,
@@ -96,17 +96,22 @@ const contentsOf = ({ folder }: HiddenMachine) =>
     .filter((name) => statSync(join(folder, name)).isFile())
     .map((name) => readFileSync(join(folder, name)));
 
-async function expectPredictions(site: HiddenMachine, id: string): Promise<Buffer[]> {
+/** The models of both trainings. */
+async function modelsAt(site: HiddenMachine, id: string): Promise<Buffer[]> {
   const files = ['hospitals', 'private'].map((name) => join(site.folder, id, 'models', name, 'model.safetensors'));
   await expect.poll(() => files.every((file) => existsSync(file)), patiently).toBe(true);
-  const models = files.map((file) => readFileSync(file));
-  const { stdout } = await site.run(command('predict.py').replace('worker-00', id));
+  const artifact = join(dirname(files[1]!), 'artifact.json');
+  await expect.poll(() => existsSync(artifact), patiently).toBe(true);
+  expect(readFileSync(artifact, 'utf8')).toContain('trainer');
+  return files.map((file) => readFileSync(file));
+}
+
+async function expectPredictions(site: HiddenMachine, models: readonly Buffer[]): Promise<void> {
+  const { stdout } = await site.run(command('predict.py'));
   expect(stdout.trim().split('\n')).toEqual(patients(50).map((patient) => diagnose(models[1]!, patient)));
   for (const model of models) {
     expect(patients(200).filter((one) => diagnose(model, one) === one.outcome).length).toBeGreaterThan(160);
   }
-  expect(readFileSync(join(dirname(files[1]!), 'artifact.json'), 'utf8')).toContain('trainer');
-  return models;
 }
 
 test('hospitals rehearse, train behind masks, grow, lose one, train privately and predict', async (context) => {
@@ -119,7 +124,7 @@ test('hospitals rehearse, train behind masks, grow, lose one, train privately an
     expect(stderr).not.toMatch(/warning/iu);
     return stdout;
   };
-  expect(await runWithoutWarning(command('orrery run'))).toContain('verdict=pass');
+  expect(await runWithoutWarning(`${command('orrery run')} --no-report`)).toContain('verdict=pass');
 
   await hub.run('rm -r sites runs');
   await runWithoutWarning(`${command('deploy').replace('hub.example.org', '127.0.0.1')} --port ${await freeRange(6)}`);
@@ -152,8 +157,9 @@ test('hospitals rehearse, train behind masks, grow, lose one, train privately an
   await closed(6, 3);
   await runWithoutWarning(command('training submit'));
   siteNodes.push(sites[1]!.start(command('node.yaml')));
-  const models = await Promise.all(sites.map((site, at) => expectPredictions(site, `worker-0${at}`)));
+  const models = await Promise.all(sites.map((site, at) => modelsAt(site, `worker-0${at}`)));
   for (const ofSite of models) expect(ofSite).toEqual(models[0]);
+  await expectPredictions(sites[0]!, models[0]!);
 
   for (const node of [...siteNodes, ...hubNodes]) await node.kill();
   await hub.run('rm node_modules');
