@@ -1,4 +1,4 @@
-"""The PyTorch side of swarm-torch.long.test.ts: the sites' trainers, and what Opacus and a plain loop say of their result."""
+"""The PyTorch side of swarm-torch.long.test.ts: the sites' trainers, and what plain loops say of their result."""
 import json
 import sys
 import time
@@ -65,15 +65,6 @@ def serve_own_rows():
     serve_torch(make_model, train=train, evaluate=lambda model, job: {"loss": None, "samples": 0})
 
 
-def epsilon(noise, rate, steps):
-    from opacus.accountants import PRVAccountant
-
-    accountant = PRVAccountant()
-    for _ in range(int(steps)):
-        accountant.step(noise_multiplier=float(noise), sample_rate=float(rate))
-    print(accountant.get_epsilon(1e-5))
-
-
 def logged_batches(folder):
     """The rows of a site's own file that its trainer was given, batch by batch."""
     x, y = read_rows(folder)
@@ -117,7 +108,12 @@ def distance(method, file, *folders):
     start = 8 + int.from_bytes(content[:8], "little")
     header, body = json.loads(content[8:start]), content[start:]
     stored = [np.frombuffer(body[slice(*header[name]["data_offsets"])], "<f4") for name in model.state_dict()]
-    print(np.abs(np.concatenate(stored) - nn.utils.parameters_to_vector(model.parameters()).detach().numpy()).max())
+    return float(np.abs(np.concatenate(stored) - nn.utils.parameters_to_vector(model.parameters()).detach().numpy()).max())
+
+
+def distances(trainings):
+    """`trainings` is JSON, and has a model file and its sites' folders under the name of each method."""
+    print(json.dumps({method: distance(method, *paths) for method, paths in json.loads(trainings).items()}))
 
 
 torch.set_num_threads(1)

@@ -1,4 +1,4 @@
-/** Five sites of unequal sizes that form a swarm. Each has a folder of its own, with only its key and its rows. */
+/** Up to five sites of unequal sizes that form a swarm. Each has a folder of its own, with only its key and its rows. */
 import { cpSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
@@ -11,10 +11,10 @@ export const sizes = [60, 90, 150, 240, 400];
 export const privacy = { mechanism: 'dp-sgd', epsilon: 8, noiseMultiplier: 1.5, samplingRate: '25%' };
 
 /** No round goes on without a site, however slow the machine is. */
-export const scenarioWith = (swarm: object): object => ({
+export const scenarioWith = (count: number, swarm: object): object => ({
   name: 'clinics',
   draws: 4,
-  nodes: { 'swarm-peer': sizes.length },
+  nodes: { 'swarm-peer': count },
   swarm: {
     dataset: 'sites',
     label: 'outcome',
@@ -26,7 +26,7 @@ export const scenarioWith = (swarm: object): object => ({
     localSteps: 4,
     rate: 0.05,
     weightDecay: 0.01,
-    minGroup: sizes.length,
+    minGroup: count,
     slack: '5m',
     ...swarm,
   },
@@ -45,13 +45,13 @@ export function writeRows(user: User, folder: string, site: number): void {
 }
 
 /** A user without data deploys the swarm, and gives each owner the common files and the folder of its node. */
-export async function deploySites(createUser: () => User, swarm: object): Promise<User[]> {
+export async function deploySites(createUser: () => User, count: number, swarm: object): Promise<User[]> {
   const founder = createUser();
-  founder.write('clinics.yaml', scenarioWith(swarm));
-  await founder.run(`deploy clinics.yaml --target systemd --out net --port ${await freeRange(2 * sizes.length)}`);
+  founder.write('clinics.yaml', scenarioWith(count, swarm));
+  await founder.run(`deploy clinics.yaml --target systemd --out net --port ${await freeRange(2 * count)}`);
 
   const deployed = join(founder.folder, 'net/127.0.0.1');
-  return sizes.map((_, site) => {
+  return Array.from({ length: count }, (_, site) => {
     const owner = createUser();
     cpSync(deployed, owner.folder, { recursive: true, filter: (path) => !path.includes('swarm-peer-') });
     cpSync(join(deployed, `swarm-peer-0${site}`), join(owner.folder, 'peer'), { recursive: true });
