@@ -7,6 +7,7 @@ import { outputOf } from '../../support/outside-programs.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
+import { machines, startHub } from './hub.ts';
 import { installForFile, type User } from './user.ts';
 
 const createUser = installForFile();
@@ -21,6 +22,7 @@ const scenario = (columns: object, training: object) => ({
   name: 'wards',
   draws: 4,
   nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 },
+  machines,
   training: {
     dataset: 'sites',
     label: 'outcome',
@@ -37,22 +39,22 @@ const scenario = (columns: object, training: object) => ({
 /** The block that the statistics print for pasting. */
 const printedColumns = (output: string): object => parse(output.split('For training.sites:\n')[1]!).columns;
 
-async function joinSites(coordinator: User) {
+async function joinSites(coordinator: User, owners: readonly User[]) {
   const sites = [];
   for (const [index, [name, path]] of Object.entries(exports).entries()) {
-    const [owner, id] = [createUser(), `worker-0${index}`];
-    inPython('export', name, owner.folder, name === 'west' ? '88.4' : '1');
+    const [owner, id] = [owners[index]!, `worker-0${index}`];
     if (name !== 'south') owner.write('policy.yaml', 'person: patient_id\nmasks: required\n');
     owner.write('my.invitation', coordinator.read(`net/invitations/${id}.invitation`));
     await owner.run(`node join my.invitation --site ${path}`);
-    sites.push({ name, path, id, owner, node: owner.start('node --config node.yaml') });
+    sites.push({ path, id, owner, node: owner.start('node --config node.yaml') });
   }
   return sites;
 }
 
 test('learning: untidy sites are told what is wrong, train, and predict from their files (needs pandas)', async (context) => {
   for (const name of ['pandas', 'pyarrow', 'sklearn']) needs(context, name);
-  const expected = inPython('pooled');
+  const owners = Object.keys(exports).map(() => createUser());
+  const expected = inPython('export', ...owners.map(({ folder }) => folder));
   const coordinator = createUser();
   const submit = (line: string) => coordinator.run(`node training submit ${line} --wait --config net`);
   const fetchStatistics = async (folder: string) => {
@@ -64,10 +66,8 @@ test('learning: untidy sites are told what is wrong, train, and predict from the
   const unscaled = { age: 'number', creatinine: 'number', crp: 'number', icd: ['250', '401', '428'] };
   coordinator.write('look.yaml', scenario(unscaled, { statistics: 'columns' }));
   await coordinator.run(`deploy look.yaml --target systemd --invite worker --out net --port ${await freeRange(12)}`);
-  for (const role of ['bootstrap', 'aggregator', 'client']) {
-    await coordinator.start(`node --config net/127.0.0.1/${role}-00/node.yaml`).waitFor(/listening/u);
-  }
-  const sites = await joinSites(coordinator);
+  await startHub(coordinator);
+  const sites = await joinSites(coordinator, owners);
   const [, east, south, west] = sites;
   const firstLook = await coordinator.run('node training wait --config net');
   expect(firstLook.match(/(?<=Most values of )\w+/gu)).toEqual(['creatinine']);
@@ -81,7 +81,7 @@ test('learning: untidy sites are told what is wrong, train, and predict from the
   await west!.node.waitFor(/column "creatinine" has the mean 11\d .*another unit/u);
 
   south!.owner.write('policy.yaml', 'person: patient_id');
-  inPython('export', 'west', west!.owner.folder);
+  west!.owner.write('visits.csv', west!.owner.read('mended.txt'));
   const columns = printedColumns(await submit('look.yaml'));
   const statistics = await fetchStatistics('looked');
   const pooled = (name: string) => statistics.columns.find((column: { name: string }) => column.name === name);
@@ -100,15 +100,16 @@ test('learning: untidy sites are told what is wrong, train, and predict from the
   expect(expected.auc).toBeGreaterThan(0.8);
   expect(Math.abs(auc - expected.auc)).toBeLessThan(0.02);
 
-  for (const { name, path, id, owner } of sites) {
+  const models = sites.map(({ id, owner }) => join(owner.folder, id, 'models/final/model.safetensors'));
+  await expect.poll(() => models.every((file) => existsSync(file)), patiently).toBe(true);
+  const computed: number[][] = inPython('predict', ...models);
+  for (const [index, { path, id, owner }] of sites.entries()) {
     const model = `${id}/models/final/model.safetensors`;
-    await expect.poll(() => existsSync(join(owner.folder, model)), patiently).toBe(true);
     const lines = (await owner.run(`data predict ${model} ${path} --keep visit`)).trim().split(/\r?\n/u);
     expect(lines[0]).toBe('row,visit,prediction,p(well),p(ill)');
     const rows = lines.slice(1).map((line) => line.split(',').slice(-4).map(Number));
     const predicted = rows.toSorted(([a], [b]) => a! - b!).map((row) => row.at(-1));
-    const computed: number[] = inPython('predict', name, join(owner.folder, model));
-    expect(predicted).toEqual(computed.map((probability) => expect.closeTo(probability, 5)));
+    expect(predicted).toEqual(computed[index]!.map((probability) => expect.closeTo(probability, 5)));
     expect(owner.read(`${id}/releases.jsonl`)).toMatch(
       /masked statistics of columns.*masked update.*masked statistics of auc/su,
     );

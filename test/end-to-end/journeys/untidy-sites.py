@@ -1,8 +1,7 @@
 """Four hospitals' exports as pandas writes them, and what pandas and scikit-learn make of their pooled rows.
 
-    untidy-sites.py export SITE FOLDER [UNIT]   writes one site's export; UNIT multiplies its creatinine
-    untidy-sites.py pooled                      prints the figures of all sites together
-    untidy-sites.py predict SITE MODEL          prints the model's probability of "ill" for each visit
+    untidy-sites.py export FOLDER...   writes each site's export, and prints the figures of all sites together
+    untidy-sites.py predict MODEL...   prints, for each site's model, the probability of "ill" for each of its visits
 """
 import hashlib
 import json
@@ -41,17 +40,15 @@ def visits_of(site):
     return visits
 
 
-def export(site, folder, unit="1"):
-    visits, folder = visits_of(site), Path(folder)
-    visits["creatinine"] *= float(unit)
-    if site == "north":
-        visits.set_index("patient_id").to_parquet(folder / "visits", partition_cols=["year"])
-    elif site == "east":
-        visits.to_csv(folder / "visits.csv", sep=";", decimal=",", index=False, encoding="utf-8-sig")
-    elif site == "south":
-        visits.set_index(["patient_id", "visit"]).to_parquet(folder / "visits.parquet")
-    else:
-        visits.to_csv(folder / "visits.csv")
+def export(*folders):
+    """The last site has creatinine in another unit. Its file mended.txt has the export in the right one."""
+    (north, east, south, west), folders = map(visits_of, SITES), list(map(Path, folders))
+    north.set_index("patient_id").to_parquet(folders[0] / "visits", partition_cols=["year"])
+    east.to_csv(folders[1] / "visits.csv", sep=";", decimal=",", index=False, encoding="utf-8-sig")
+    south.set_index(["patient_id", "visit"]).to_parquet(folders[2] / "visits.parquet")
+    west.assign(creatinine=88.4 * west.creatinine).to_csv(folders[3] / "visits.csv")
+    west.to_csv(folders[3] / "mended.txt")
+    return pooled()
 
 
 def is_held_out(visits):
@@ -82,7 +79,7 @@ def pooled():
     }
 
 
-def predict(site, path):
+def predict_at(site, path):
     content = Path(path).read_bytes()
     start = 8 + struct.unpack("<Q", content[:8])[0]
     header = json.loads(content[8:start])
@@ -95,4 +92,8 @@ def predict(site, path):
     return (1 / (1 + np.exp(logits[:, 0] - logits[:, 1]))).tolist()
 
 
-print(json.dumps({"export": export, "pooled": pooled, "predict": predict}[sys.argv[1]](*sys.argv[2:])))
+def predict(*paths):
+    return list(map(predict_at, SITES, paths))
+
+
+print(json.dumps({"export": export, "predict": predict}[sys.argv[1]](*sys.argv[2:])))
