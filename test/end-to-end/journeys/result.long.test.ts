@@ -1,42 +1,50 @@
-/** Four unequal sites train in each way, live from the package. One starts late, and one's trainer always fails. */
-import { appendFileSync, cpSync, mkdirSync } from 'node:fs';
+/** Three unequal sites train in each way, live from the package. One starts late, and one's trainer always fails. */
+import { appendFileSync, cpSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { TrainingResult } from '../../../src/protocols/learning/result/training-result.ts';
+import { heldOut, rescore } from '../../protocols/learning/result/rescoring.ts';
 import { classification, makeRows, ways, writeTable } from '../../support/learning/unequal-sites.ts';
-import { outputOf } from '../../support/outside-programs.ts';
 import { freePort, freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
+import { machines, startHub } from './hub.ts';
 import { installForFile, type User } from './user.ts';
 
 const createUser = installForFile();
-const script = join(import.meta.dirname, 'result.py');
-const [broken, late] = [2, 3];
+const sites = [0, 1, 2];
+const [broken, late] = [1, 2];
+
+const ofWay = {
+  training: { rounds: 4, quorum: '60%' },
+  swarm: { rounds: 4 },
+  // Its server waits for nobody, so a short training could end without a slow site.
+  asynchronous: {},
+  'gossip-averaging': { rounds: 4 },
+};
 
 function createOwner(site: number): User {
   const owner = createUser();
   mkdirSync(join(owner.folder, 'rows'));
   for (const part of ['train', 'test'] as const) owner.write(`rows/${part}.csv`, writeTable(makeRows(site, part)));
-  cpSync(script, join(owner.folder, 'trainer.py'));
+  cpSync(join(import.meta.dirname, 'result.py'), join(owner.folder, 'trainer.py'));
   appendFileSync(join(owner.folder, 'train'), `#!/bin/sh\nexec "${python}" -B trainer.py\n`, { mode: 0o755 });
   if (site === broken) owner.write('broken', '');
   return owner;
 }
 
-const near = (figure: number): number => expect.closeTo(figure, 6);
-
 test.for(ways)(
-  'learning: $key states who counted, and the figures of its file (needs scikit-learn)',
+  'learning: $key states who counted, and the figures of its file (needs NumPy)',
   async ({ key, role, servers }, context) => {
-    for (const name of ['pandas', 'sklearn']) needs(context, name);
-    const owners = [0, 1, 2, 3].map(createOwner);
+    needs(context, 'numpy');
+    const owners = sites.map(createOwner);
     const coordinator = owners[0]!;
     const ask = (line: string) => coordinator.run(`node training ${line} --config net`);
     coordinator.write('study.yaml', {
       name: 'study',
       draws: 5,
-      nodes: { ...servers, [role]: 4 },
-      [key]: { ...classification, trainer: './train' },
+      nodes: { ...servers, [role]: sites.length },
+      ...(key === 'training' && { machines }),
+      [key]: { ...classification, trainer: './train', ...ofWay[key] },
       expect: [{ sometimes: 'round-opened' }],
     });
     await coordinator.run(
@@ -44,11 +52,13 @@ test.for(ways)(
     );
 
     const isAmongPeers = Object.keys(servers).length === 0;
-    const founders = (isAmongPeers ? [role] : Object.keys(servers)).map((founder) =>
-      coordinator.start(`node --config net/127.0.0.1/${founder}-00/node.yaml${isAmongPeers ? ' --site rows' : ''}`),
-    );
-    await Promise.all(founders.map((node) => node.waitFor(/listening on/u)));
-    await Promise.all(founders.map((node) => node.waitFor(/is ready for training 1/u)));
+    const [first = role] = Object.keys(servers);
+    const founder =
+      key === 'training'
+        ? await startHub(coordinator)
+        : coordinator.start(`node --config net/127.0.0.1/${first}-00/node.yaml${isAmongPeers ? ' --site rows' : ''}`);
+    await founder.waitFor(/listening on/u);
+    await founder.waitFor(/is ready for training 1/u);
 
     async function joinSite(site: number): Promise<void> {
       const owner = owners[site]!;
@@ -58,7 +68,7 @@ test.for(ways)(
       );
       await owner.start('node --config node.yaml').waitFor(/is ready for training 1/u);
     }
-    await Promise.all((isAmongPeers ? [1, 2] : [0, 1, 2]).map(joinSite));
+    await Promise.all((isAmongPeers ? [broken] : [0, broken]).map(joinSite));
     await joinSite(late);
 
     const shown = await ask('wait');
@@ -67,18 +77,10 @@ test.for(ways)(
     expect(JSON.parse(await ask('list --json'))).toMatchObject({ state: 'finished', result });
     expect(shown).toMatch(new RegExp(`warning: ${role}-0${broken} counted in no round.*its training failed`, 'u'));
     expect(shown).toMatch(new RegExp(`${role}-0${late} +${result.sites![late]!.rounds} `, 'u'));
-    expect(result.sites!.map(({ rounds }) => rounds > 0)).toEqual([true, true, false, true]);
+    expect(result.sites!.map(({ rounds }) => rounds > 0)).toEqual([true, false, true]);
 
-    const tables = owners.map(({ folder }) => join(folder, 'rows/test.csv'));
-    const model = join(coordinator.folder, 'models/study/model.safetensors');
-    const { accuracy, loss, trivial, recall } = JSON.parse(outputOf(python, ['-B', script, model, ...tables]));
-    expect(result.evaluation).toMatchObject({
-      sites: 4,
-      accuracy: near(accuracy),
-      loss: near(loss),
-      trivial: { accuracy: near(trivial) },
-      classes: recall.map((share: number) => ({ recall: near(share) })),
-    });
-    expect(accuracy).toBeGreaterThan(trivial);
+    const model = readFileSync(join(coordinator.folder, 'models/study/model.safetensors'));
+    expect(result.evaluation).toMatchObject({ sites: sites.length, ...rescore(model, heldOut(sites)) });
+    expect(result.evaluation!.accuracy).toBeGreaterThan(result.evaluation!.trivial!.accuracy!);
   },
 );

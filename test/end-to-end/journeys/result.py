@@ -1,17 +1,16 @@
-"""A softmax regression as a trainer, which fails in a folder with the file `broken`. With arguments, it scores a model."""
-import json
+"""A softmax regression as a trainer, which fails in a folder with the file `broken`."""
 import os
-import sys
 
 import numpy as np
+from orrery_trainer import serve
 
 
 def initialize(job):
-    return {"weight": np.zeros((job.classes, job.inputs)), "bias": np.zeros(job.classes)}
+    return {"0.weight": np.zeros((job.classes, job.inputs)), "0.bias": np.zeros(job.classes)}
 
 
 def probabilities(weights, x):
-    odds = np.exp(x @ weights["weight"].T + weights["bias"])
+    odds = np.exp(x @ weights["0.weight"].T + weights["0.bias"])
     return odds / odds.sum(1, keepdims=True)
 
 
@@ -29,36 +28,8 @@ def train(weights, job):
         raise RuntimeError("out of memory")
     for x, y in job.batches():
         miss = probabilities(weights, x) - np.eye(job.classes)[y]
-        job.step(weights, {"weight": miss.T @ x / len(y), "bias": miss.mean(0)})
+        job.step(weights, {"0.weight": miss.T @ x / len(y), "0.bias": miss.mean(0)})
     return weights, evaluate(weights, job)
 
 
-def score(model, *tables):
-    import pandas as pd
-    from sklearn.dummy import DummyClassifier
-    from sklearn.metrics import accuracy_score, log_loss, recall_score
-
-    with open(model, "rb") as file:
-        header = json.loads(file.read(int.from_bytes(file.read(8), "little")))
-        body = file.read()
-    weights = {
-        name: np.frombuffer(body[slice(*header[name]["data_offsets"])], "<f4").reshape(header[name]["shape"])
-        for name in ("weight", "bias")
-    }
-    rows = pd.concat(map(pd.read_csv, tables))
-    x, y = rows[["u", "v"]].to_numpy(), rows["kind"].map(["low", "high", "rare"].index)
-    chances = probabilities(weights, x)
-    return {
-        "accuracy": accuracy_score(y, chances.argmax(1)),
-        "loss": log_loss(y, chances),
-        "trivial": DummyClassifier().fit(x, y).score(x, y),
-        "recall": recall_score(y, chances.argmax(1), average=None).tolist(),
-    }
-
-
-if len(sys.argv) > 1:
-    print(json.dumps(score(*sys.argv[1:])))
-else:
-    from orrery_trainer import serve
-
-    serve(initialize, train, evaluate, predict=predict)
+serve(initialize, train, evaluate, predict=predict)
