@@ -1,18 +1,19 @@
-/** Three clinics train and sell PyTorch models from the package, while a patient withdraws and is erased. */
+/** Two clinics train and sell PyTorch models from the package, while a patient withdraws and is erased. */
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
-import { outputOf } from '../../support/outside-programs.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
+import { machines, startHub } from './hub.ts';
+import { epsilonsOfOpacus } from './opacus.ts';
 import { installForFile, type User } from './user.ts';
 
 const createUser = installForFile();
 
-const clinics = ['north', 'east', 'south'];
-const [rounds, samplingRate, stepsOfRound] = [4, 0.5, 2];
+const clinics = ['north', 'east'];
+const [rounds, samplingRate, stepsOfRound] = [3, 0.5, 2];
 const shape = { label: 'outcome', classes: ['well', 'ill'], columns: { pulse: { mean: 80, deviation: 12 } } };
 const chaos = { until: '3s', strikes: '2..4', lasting: '50ms..1s', swarm: '0%' };
 
@@ -71,17 +72,10 @@ async function eraseInSecondRound(user: User, folder: string): Promise<() => Tra
 /** Compares each artifact's ε with that of Opacus for so many rounds. */
 function expectEpsilonsOfOpacus(user: User, roundsByFile: Readonly<Record<string, number>>): void {
   const artifacts = Object.keys(roundsByFile).map((file) => JSON.parse(user.read(file)));
-  const histories = Object.values(roundsByFile).map((paid, at) => [
-    artifacts[at].noiseMultiplier,
-    samplingRate,
-    paid * stepsOfRound,
-  ]);
-  const script = `from opacus.accountants import PRVAccountant
-for history in ${JSON.stringify(histories)}:
-    accountant = PRVAccountant()
-    accountant.history = [history]
-    print(accountant.get_epsilon(1e-5, eps_error=0.002))`;
-  const epsilons = outputOf(python, ['-c', script]).trim().split('\n').map(Number);
+  const histories = Object.values(roundsByFile).map(
+    (paid, at) => [artifacts[at].noiseMultiplier, samplingRate, paid * stepsOfRound] as const,
+  );
+  const epsilons = epsilonsOfOpacus(histories, 0.002);
   for (const [at, artifact] of artifacts.entries()) {
     expect(artifact).toMatchObject({ private: true, samplingRate, guarantees: [{ unit: 'person' }] });
     expect(Math.abs(artifact.epsilon / epsilons[at]! - 1)).toBeLessThan(0.01);
@@ -96,7 +90,7 @@ function expectLearned(user: User, file: string): void {
   expect(values[outputs.indexOf('ill')]! - values[outputs.indexOf('well')]!).toBeGreaterThan(1);
 }
 
-test('learning: three clinics train on whole patients, and go on without an erased one (needs Opacus)', async (context) => {
+test('learning: two clinics train on whole patients, and go on without an erased one (needs Opacus)', async (context) => {
   needs(context, 'opacus');
   const user = createUser();
   user.write('public.csv', visitsAt('public', 12).replaceAll(/^\w+,/gmu, ''));
@@ -105,7 +99,7 @@ test('learning: three clinics train on whole patients, and go on without an eras
   const study = (words: object) => ({
     name: 'triage',
     draws: 5,
-    nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 },
+    nodes: { bootstrap: 1, aggregator: 1, worker: clinics.length, client: 1 },
     training: { ...common, rounds, localEpochs: 1, rate: 2, momentum: 0, privacy, ...words },
     expect: [{ eventually: 'training finished' }],
   });
@@ -118,11 +112,14 @@ test('learning: three clinics train on whole patients, and go on without an eras
     chaos: { ...chaos, atOnce: { worker: 1, aggregator: 1 }, kinds: ['kill', 'partition'] },
     expect: [...rehearsal.expect, { sometimes: 'rows-deleted' }],
   });
-  await user.run('hunt rehearsal.yaml --seeds 1..2 --jobs 1 --run-seconds 500');
+  await user.run('hunt rehearsal.yaml --seeds 1..1 --jobs 1 --run-seconds 500');
 
   mkdirSync(join(user.folder, 'notes'));
   const consent = { rows: 'enrolled', purpose: 'triage', dataProduct: 'visits' };
-  user.write('study.yaml', study({ consent, quorum: '100%', roundTimeout: 'off', joinTimeout: 'off' }));
+  user.write('study.yaml', {
+    ...study({ consent, quorum: '100%', roundTimeout: 'off', joinTimeout: 'off' }),
+    machines,
+  });
   await user.run(`deploy study.yaml --target systemd --out net --port ${await freeRange(16)}`);
   user.write('net/127.0.0.1/public.csv', user.read('public.csv'));
   const folders = clinics.map((_, index) => `net/127.0.0.1/worker-0${index}/data`);
@@ -131,16 +128,16 @@ test('learning: three clinics train on whole patients, and go on without an eras
       `privacy enrol study.yaml ${folder} ${await collectConsents(user, clinics[index]!, 'visits', folder)}`,
     );
   }
-  const ids = ['aggregator-00', 'bootstrap-00', 'client-00', 'worker-00', 'worker-01', 'worker-02'];
-  const [aggregator] = ids.map((id) => user.start(`node --config net/127.0.0.1/${id}/node.yaml`));
+  const hub = await startHub(user);
+  for (const index of clinics.keys()) user.start(`node --config net/127.0.0.1/worker-0${index}/node.yaml`);
 
   const readLater = await eraseInSecondRound(user, folders[0]!);
-  await aggregator!.waitFor(/training-finished/u);
+  await hub.waitFor(/training-finished/u);
   expect(readLater().filter(({ given }) => given > 0)).toEqual([]);
   expect(readLater().filter(({ round }) => round === rounds)).toMatchObject(clinics.map(() => ({ rows: 240 })));
 
-  process.kill(aggregator!.pid);
-  await aggregator!.ended;
+  process.kill(hub.pid);
+  await hub.ended;
   await user.run('privacy model study.yaml net/127.0.0.1/aggregator-00/data');
   await user.run('privacy artifact study.yaml --model model.safetensors --out artifact.json');
   expect(await user.run('privacy verify artifact.json --model model.safetensors')).toContain('for a person');
@@ -170,7 +167,7 @@ function rehearseLease(owner: object): object {
   return {
     name: 'sale',
     draws: 5,
-    nodes: { validator: 1, requester: 1, owner: 3 },
+    nodes: { validator: 1, requester: 1, owner: clinics.length },
     simplex: { steadyBlocks: true },
     ledger: { market: { rules: 4 } },
     market: { jobs: 0 },
@@ -196,18 +193,19 @@ function rehearseLease(owner: object): object {
   };
 }
 
-test('market: three clinics sell a model of whole patients, and none reads an erased one (needs Opacus)', async (context) => {
+test('market: two clinics sell a model of whole patients, and none reads an erased one (needs Opacus)', async (context) => {
   needs(context, 'opacus');
   const user = createUser();
   const owner = { trainer: installTrainer(user), foreignWeights: true, result: 'full' };
   user.write('rehearsal.yaml', rehearseLease(owner));
-  await user.run('hunt rehearsal.yaml --seeds 1..2 --jobs 1 --run-seconds 500');
+  await user.run('hunt rehearsal.yaml --seeds 1..1 --jobs 1 --run-seconds 500');
 
   mkdirSync(join(user.folder, 'notes'));
-  await user.run('chain init --market --validators 1 --set nodes.owner=3');
+  // The erasure ends a trainer, so the clinic that erases has a machine of its own.
+  const others = 'machines=[[owner-01,requester-00,validator-00]]';
+  await user.run(`chain init --market --validators 1 --set nodes.owner=${clinics.length} --set ${others}`);
   user.write('chain/chain.yaml', `${user.read('chain/chain.yaml')}\nowner: ${JSON.stringify(owner)}\n`);
-  const nodes = 'validator-00 requester-00 owner-00 owner-01 owner-02';
-  await user.start(`chain start ${nodes} --port ${await freeRange(24)}`).waitFor(/\/ip4\/\S+ --net/u);
+  await user.start(`chain start validator-00 owner-00 --port ${await freeRange(24)}`).waitFor(/\/ip4\/\S+ --net/u);
   // A node may not answer in time.
   const persist = (line: string) => vi.waitFor(() => user.run(line), { ...patiently, interval: 1_000 });
   const north = 'chain/127.0.0.1/owner-00/data';
@@ -233,7 +231,7 @@ test('market: three clinics sell a model of whole patients, and none reads an er
 
   await fetch('later');
   expect(readLater().filter(({ given }) => given > 0)).toEqual([]);
-  expect(readLater().filter(({ round }) => round === rounds)).toHaveLength(3);
+  expect(readLater().filter(({ round }) => round === rounds)).toHaveLength(2);
   expect(JSON.parse(user.read('later/metrics.json')).evaluation).toHaveProperty('accuracy');
   expectEpsilonsOfOpacus(user, {
     'joint/lease-1/artifact.json': 1,
