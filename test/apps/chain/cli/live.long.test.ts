@@ -58,7 +58,7 @@ async function loseVaults(network: DeployedChain, progress: () => Promise<unknow
   await network.kill(second, third);
   copyFileSync(network.dataOf(third, 'vault'), network.file('old-vault'));
   rmSync(network.dataOf(second, 'vault'));
-  network.startHere(second);
+  network.start(second);
   await network.untilStanding(second, 'suspended');
   network.start(third);
   await network.untilStanding(second, 'voting');
@@ -68,7 +68,7 @@ async function loseVaults(network: DeployedChain, progress: () => Promise<unknow
   await network.until(['status', '--node', third]);
   await network.kill(third);
   copyFileSync(network.file('old-vault'), network.dataOf(third, 'vault'));
-  network.startHere(third, fourth);
+  network.start(third, fourth);
   await network.untilStanding(third, 'voting');
   await progress();
 }
@@ -103,11 +103,11 @@ it('four deployed validators lose and double nothing, slash no honest one, and t
   await progress();
   await network.kill(first);
   await progress();
-  network.startHere(first);
+  network.start(first);
   await network.untilStanding(first, 'voting');
   await loseVaults(network, progress);
 
-  await network.stop(...founders);
+  await network.kill(...founders);
   await network.deploy('--set', 'nodes.validator=5');
   network.startHere(...founders, fifth);
   await network.until(['stake', '5000', '--from', 'dave', '--nonce', '0']);
