@@ -9,6 +9,8 @@ import { installForFile, type User } from './user.ts';
 const createUser = installForFile();
 
 const rounds = 8;
+/** These nodes of the founder share a process. */
+const machine = ['owner-00', 'owner-01', 'validator-00'];
 const [grams, length] = [
   { mean: 120, deviation: 50 },
   { mean: 100, deviation: 60 },
@@ -58,12 +60,16 @@ async function offer(
 
 /** Calls an operation of one of the founder's nodes. */
 async function call(user: User, node: string, operation: string, input: object) {
-  const { control } = parse(user.read(`chain/127.0.0.1/${node}/node.yaml`));
-  const response = await fetch(`http://${control}/v1/operations/${operation}`, {
-    method: 'POST',
-    headers: { authorization: `Bearer ${user.read('chain/keys/control.token')}`, 'content-type': 'application/json' },
-    body: JSON.stringify(input),
-  });
+  const isOnMachine = machine.includes(node);
+  const { control } = parse(user.read(`chain/127.0.0.1/${isOnMachine ? machine[0] : node}/node.yaml`));
+  const response = await fetch(
+    `http://${control}${isOnMachine ? `/v1/nodes/${node}` : ''}/v1/operations/${operation}`,
+    {
+      method: 'POST',
+      headers: { authorization: `Bearer ${user.read('chain/keys/control.token')}`, 'content-type': 'application/json' },
+      body: JSON.stringify(input),
+    },
+  );
   return JSON.parse(await response.text()).result;
 }
 
@@ -94,8 +100,8 @@ async function expectTokensToAddUp(user: User, stranger: string, gains: Record<s
 
 test('market: three owners sell one model, one of them revokes, and all tokens add up', async () => {
   const user = createUser();
-  await user.run('chain init --market --validators 1 --set nodes.owner=2');
-  const chain = user.start(`chain start validator-00 owner-00 owner-01 --port ${await freeRange(20)}`);
+  await user.run(`chain init --market --validators 1 --set nodes.owner=2 --set machines=[[${machine.join()}]]`);
+  const chain = user.start(`chain start validator-00 --port ${await freeRange(20)}`);
   const address = await chain.waitFor(/(\/ip4\/\S+) --net/u);
   const startRequester = () => user.start('node --config chain/127.0.0.1/requester-00/node.yaml');
   const requester = startRequester();
@@ -104,7 +110,7 @@ test('market: three owners sell one model, one of them revokes, and all tokens a
   user.start(`${join} --timeout 400`);
   await vi.waitFor(() => user.read('south/wallets/owner.wallet'), patiently);
   await user.run('chain transfer south/wallets/owner.wallet 5000 --from founder --timeout 400');
-  for (const farm of farms) await offer(user, farm);
+  await Promise.all(farms.map((farm) => offer(user, farm)));
   await offer(user, { ...farms[0]!, name: 'west', columns: { grams, width: length } }, 'grams,width');
 
   const lease = `market lease north east south west --rounds ${rounds} --epsilon 4 --rate 1 --name fruit --timeout 400`;
