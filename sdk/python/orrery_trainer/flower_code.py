@@ -7,7 +7,6 @@ import os
 import runpy
 import sys
 from pathlib import Path
-from unittest.mock import patch
 
 import flwr.client
 import flwr.server
@@ -70,14 +69,27 @@ def files_of(reference):
     return [os.path.relpath(path, FOLDER) for path in paths if path.is_file()]
 
 
+@contextlib.contextmanager
+def _replaced(module, **values):
+    """Unlike `mock.patch`, it reads no lazy export. For `start_client`, Flower would import SQLAlchemy and FastAPI."""
+    members = vars(module)
+    before = {name: members[name] for name in values if name in members}
+    members.update(values)
+    try:
+        yield
+    finally:
+        for name in values:
+            del members[name]
+        members.update(before)
+
+
 def load(reference):
     """The object at MODULE:NAME, or `Started` for a script that calls start_client or start_server."""
     def start(**arguments):
         raise Started(arguments)
 
-    clients = patch.multiple(flwr.client, create=True, start_client=start, start_numpy_client=start)
     try:
-        with clients, patch.object(flwr.server, "start_server", start, create=True):
+        with _replaced(flwr.client, start_client=start, start_numpy_client=start), _replaced(flwr.server, start_server=start):
             if not reference.endswith(".py"):
                 module, _, name = reference.partition(":")
                 return functools.reduce(getattr, name.split("."), importlib.import_module(module))
