@@ -1,7 +1,11 @@
 /** Simulations, and scripts that start all processes. stream-contract.ts has separate scripts. */
-import { expect, test } from 'vitest';
+import { cpSync, globSync } from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { stopIdlePrograms } from '../../../src/platform/subprocesses/program-pool.ts';
 import { needs } from '../../support/python.ts';
+import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { repositoryRoot } from '../../tidy/sources.ts';
 import { reportOn } from './host/run.ts';
 import { runPlanted, useFlower } from './planted-runs.ts';
 import { projectPath, simulateProject } from './project-results.ts';
@@ -40,9 +44,18 @@ test.for([
   expect(await simulateProject('configured', { nodes: 2, options: { simulation } })).toBe(weight);
 });
 
-test('a script may start the server and the clients as processes', async () => {
+test('a script may start the server and the clients as processes, and adds no bytecode to Orrery', async () => {
+  const copy = temporaryFolder();
+  cpSync(join(repositoryRoot, 'sdk/python'), copy, {
+    recursive: true,
+    filter: (path) => !path.endsWith('__pycache__'),
+  });
+  vi.stubEnv('PYTHONPATH', copy);
+  onTestFinished(() => void vi.unstubAllEnvs());
+
   const options = { server: 'launcher.py', clients: 'launcher.py' };
   expect(await simulateProject('simulated', { nodes: 3, options })).toBe(4);
+  expect(globSync('**/*.pyc', { cwd: copy })).toEqual([]);
 });
 
 test.for([

@@ -56,9 +56,12 @@ def _start_host(folder: str, scripts: "dict | None"):
         # Orrery turns bytecode off to keep its own folder clean. Libraries that were installed without any, as uv
         # installs them, would then be compiled at every start.
         sys.dont_write_bytecode = False
-        importlib.import_module("flwr")
+        importlib.import_module("flwr.compat.client.app" if scripts else "flwr")
         sys.dont_write_bytecode = True
         from .host import Host
+
+        if scripts:
+            importlib.import_module(".scripts.clients", __package__)
     except ImportError as error:
         raise Problem("setup", f"flwr {version} cannot be used: {error}. Install it again with its dependencies")
 
