@@ -1,6 +1,7 @@
 """Checks the SDK's loops for text and `save_adapter`, on tiny models with random weights, against transformers and peft."""
 import json
 import os
+import warnings
 
 import numpy as np
 import peft
@@ -152,6 +153,35 @@ def test_the_adapter_gives_the_loss_of_the_training(method):
         description = json.load(file)
     expected = {"format": 1, "base": of_training.get("base", "tiny"), "predicts": predict}
     assert description.items() >= {**expected, "outputs": [] if predict == "text" else ["up", "down"]}.items()
+
+
+def test_frozen_lora_matrices_are_saved_and_the_base_is_recognised():
+    def make_model(job=None):
+        model = maker("encoder", lora())()
+        for name, parameter in model.named_parameters():
+            if "lora_A" in name:
+                parameter.requires_grad_(False)
+        return model
+
+    def load(module):
+        with warnings.catch_warnings(record=True) as said:
+            warnings.simplefilter("always")
+            TrainedModel("model.safetensors").load_into(module)
+        return loss_by_transformers(module, "classes"), any(one.category is BaseMismatchWarning for one in said)
+
+    training = Training(make_model, "classes")
+    training.train()
+    loss = pytest.approx(training.call("evaluate")[0]["loss"], abs=5e-5)
+    # Two layers have two matrices each. Beside the head's two trained tensors is its drawn original weight.
+    assert len(training.tensors) == 2 * 2 + 2 + 1
+
+    torch.manual_seed(7)
+    model = make_model()
+    assert load(model) == (loss, False)
+    model.save_pretrained("adapter")
+    assert load(peft.PeftModel.from_pretrained(CLASSIFIER.from_pretrained("encoder"), "adapter")) == (loss, False)
+    model.get_input_embeddings().weight.data[1, 1] += 0.01
+    assert load(model)[1]
 
 
 def test_nothing_is_written_if_the_adapter_would_be_wrong():
