@@ -1,4 +1,7 @@
-"""`python by_flower.py MODULE RUN_CONFIG` prints the last model of Flower's own server loop. It uses nothing of Orrery."""
+"""`python by_flower.py TRAININGS` prints the last models of Flower's own server loop. It uses nothing of Orrery.
+
+TRAININGS is JSON, and has a module and a run configuration for each name.
+"""
 import copy
 import importlib
 import json
@@ -41,4 +44,4 @@ def by_flower(module, run_config):
 
 
 if __name__ == "__main__":
-    print(json.dumps(by_flower(sys.argv[1], json.loads(sys.argv[2]))))
+    print(json.dumps({name: by_flower(*training) for name, training in json.loads(sys.argv[1]).items()}))

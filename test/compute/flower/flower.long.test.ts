@@ -25,8 +25,8 @@ test('the scenario of the manual runs a project, with a variance of hundreds and
     /```yaml\n([^`]*)```/u.exec(manual)![1]!.replace('my_app.client_app:app', 'messages:client'),
   );
   await project.pass('--set', 'training.trainerConfig={ spread: 2000 }');
-  expect(project.differenceFromFlower('messages', { spread: 2_000 }, named)).toBeLessThan(1e-5);
-  expect(project.differenceFromFlower('messages', { spread: 2_000, 'local.epochs': 3 }, named)).toBeGreaterThan(1e-3);
+  expect(project.differenceFromFlower('spread', named)).toBeLessThan(1e-5);
+  expect(project.differenceFromFlower('spreadAndLonger', named)).toBeGreaterThan(1e-3);
   expect((await project.orrery('report', 'run')).exitCode).toBe(0);
   expect(project.read('run/report.html')).toContain('dataset sites, trainer flower:messages:client, rounds 4');
   const rows = project
@@ -48,7 +48,7 @@ test('a variance that moves too far for the mean is refused by name, and a Flowe
   const project = new FlowerProject({ trainer: adaptive.trainer, trainerConfig }).withPyproject('messages');
   expect((await project.run()).stderr).toContain('norm.running_var moved by 1024 or more');
   await project.pass('--set', 'training.strategy=flower:FedAvg');
-  expect(project.differenceFromFlower('messages', trainerConfig, named)).toBeLessThan(1e-5);
+  expect(project.differenceFromFlower('farSpread', named)).toBeLessThan(1e-5);
 });
 
 test('a project whose strategy is not the mean is not averaged in silence', async () => {
@@ -56,28 +56,19 @@ test('a project whose strategy is not the mean is not averaged in silence', asyn
   expect(stderr).toContain('aggregates with Adaptive: add strategy: flower:messages:server');
 });
 
-test("a strategy named by its class takes Flower's steps behind masks", async () => {
-  const strategy = { name: 'flower:FedAvgM', server_momentum: 0.7 };
-  const project = new FlowerProject({ trainer: 'flower:lists:client_fn', strategy, secureAggregation: {}, batch: 4 });
-  const said = await project.pass();
-  expect(said).toContain('arrays of float64 travel as float32');
-  expect(said).toContain('a Flower client has its own loop');
-  expect(project.differenceFromFlower('lists', { strategy: 'FedAvgM', decays: false }, numbered)).toBeLessThan(1e-5);
-});
-
 test('a resumed training continues with the states of strategy and sites', async () => {
   const project = new FlowerProject(adaptive).withPyproject('messages');
   await project.pass('--set', 'training.rounds=2');
   renameSync(join(project.folder, 'run'), join(project.folder, 'half'));
   await project.pass('--set', 'training.resume=half');
-  expect(project.differenceFromFlower('messages', adaptive.trainerConfig, named)).toBeLessThan(1e-5);
+  expect(project.differenceFromFlower('adaptive', named)).toBeLessThan(1e-5);
 });
 
 test('a forged update reaches the strategy', async () => {
   const wrap = { worker: { count: 1, as: 'sign-flip' } };
   const project = new FlowerProject({ trainer: 'flower:messages:client', strategy: 'flower:FedAvg' }, { wrap });
   await project.withPyproject('messages').pass();
-  expect(project.differenceFromFlower('messages', {}, named)).toBeGreaterThan(0.01);
+  expect(project.differenceFromFlower('mean', named)).toBeGreaterThan(0.01);
 });
 
 test('a PyTorch module with batch normalisation agrees, and loads the result by name', async (context) => {
@@ -85,15 +76,20 @@ test('a PyTorch module with batch normalisation agrees, and loads the result by 
   needs(context, 'safetensors');
   const project = new FlowerProject({ trainer: 'flower:normalised:client' }).withPyproject('normalised');
   await project.pass();
-  const script = `from safetensors.torch import load_file
+  const script = `import json
+from by_flower import by_flower
+model = by_flower("normalised", {})
+
+from safetensors.torch import load_file
 from normalised import make_net
 from orrery_trainer import load_weights
 net = make_net()
 net.load_state_dict(load_file("run/model.safetensors"))
 twin = load_weights(make_net(), {f"{at:04}": value for at, value in enumerate(net.state_dict().values())})
 assert twin[1].num_batches_tracked == 8 and twin[3].bias.equal(net[3].bias)
-print(*net.state_dict(), end="")`;
-  expect(project.differenceFromFlower('normalised', {}, project.python('-c', script).split(' '))).toBeLessThan(1e-5);
+print(json.dumps([model, list(net.state_dict())]))`;
+  const [model, names] = JSON.parse(project.python('-c', script));
+  expect(project.differenceFrom(model, names)).toBeLessThan(1e-5);
 });
 
 test("deployed without data, a live committee gives a site Flower's model", async () => {
@@ -112,17 +108,19 @@ test("deployed without data, a live committee gives a site Flower's model", asyn
   ];
   expect((await Promise.race(nodes)).stderr).toContain('client-finished');
   const folder = 'net/127.0.0.1/worker-02/data';
-  expect(flower.differenceFromFlower('messages', adaptive.trainerConfig, named, folder)).toBeLessThan(1e-5);
+  expect(flower.differenceFromFlower('adaptive', named, folder)).toBeLessThan(1e-5);
 });
 
-test('a strategy behind masks goes on after a first round that is skipped', async () => {
+test("a strategy named by its class takes Flower's steps behind masks, after a first round that is skipped", async () => {
   const faults = [
     { id: 'site', at: { record: 'sum-step-begun', where: { step: 'mask' } }, kill: 'worker-01', restart: '1s' },
   ];
   const strategy = { name: 'flower:FedAvgM', server_momentum: 0.7 };
-  const training = { trainer: 'flower:lists:client_fn', strategy, secureAggregation: {}, rounds: 5 };
+  const training = { trainer: 'flower:lists:client_fn', strategy, secureAggregation: {}, rounds: 5, batch: 4 };
   const expected = [{ sometimes: 'round-skipped' }, { eventually: 'training finished' }];
   const project = new FlowerProject(training, { faults, expect: expected });
-  await project.pass();
-  expect(project.differenceFromFlower('lists', { strategy: 'FedAvgM', decays: false }, numbered)).toBeLessThan(1e-5);
+  const said = await project.pass();
+  expect(said).toContain('arrays of float64 travel as float32');
+  expect(said).toContain('a Flower client has its own loop');
+  expect(project.differenceFromFlower('momentum', numbered)).toBeLessThan(1e-5);
 });

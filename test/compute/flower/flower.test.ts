@@ -24,7 +24,7 @@ test("a strategy with state gives Flower's model, although a leader and a worker
   const training = { trainer: 'flower:messages:client', strategy: 'flower:messages:server', trainerConfig };
   const project = new FlowerProject(training, { faults }).withPyproject('messages');
   expect(await project.pass()).toMatch(/orrery run FOLDER.*Adaptive is told of no failures/su);
-  expect(project.differenceFromFlower('messages', trainerConfig, named)).toBeLessThan(1e-5);
+  expect(project.differenceFromFlower('adaptive', named)).toBeLessThan(1e-5);
   expect((await project.orrery('replay', 'run')).stdout).toContain('verdict=pass');
 });
 

@@ -26,11 +26,11 @@ class Client(NumPyClient):
 
     def fit(self, parameters, config):
         self.load(parameters)
-        optimizer = torch.optim.SGD(self.net.parameters(), lr=0.05, momentum=0.9)
         for x, y in zip(self.x.chunk(2), self.y.chunk(2)):
-            optimizer.zero_grad()
+            self.net.zero_grad()
             nn.functional.mse_loss(self.net(x), y).backward()
-            optimizer.step()
+            for parameter in self.net.parameters():  # The first use of torch.optim imports PyTorch's compiler, for seconds.
+                parameter.data -= 0.05 * parameter.grad
         return arrays_of(self.net), len(self.x), {}
 
     def evaluate(self, parameters, config):

@@ -16,6 +16,23 @@ export function needs({ skip }: TestContext, name: string): void {
 
 export const named = ['weight', 'bias', 'norm.running_var'];
 
+/** The run configuration of `withPyproject`. */
+const runConfig = { strategy: 'FedAvg', spread: 1, decays: true, 'local.epochs': 2 };
+
+/** The trainings on Flower's own server that tests compare with: a module, and its run configuration. */
+const references = {
+  mean: ['messages', runConfig],
+  spread: ['messages', { ...runConfig, spread: 2_000 }],
+  spreadAndLonger: ['messages', { ...runConfig, spread: 2_000, 'local.epochs': 3 }],
+  farSpread: ['messages', { ...runConfig, spread: 1e6 }],
+  adaptive: ['messages', { ...runConfig, strategy: 'Adaptive' }],
+  momentum: ['lists', { ...runConfig, strategy: 'FedAvgM', decays: false }],
+};
+type Reference = keyof typeof references;
+
+/** All projects have the same sites, so one Python computes these for all tests. */
+let modelsOfFlower: Record<Reference, number[][]> | undefined;
+
 export class FlowerProject extends TrainerProject {
   constructor(training: object = {}, words: object = {}) {
     const sites = { dataset: 'sites', sites: { folder: 'sites' }, rounds: 4, quorum: '100%' };
@@ -52,10 +69,14 @@ export class FlowerProject extends TrainerProject {
     return stderr;
   }
 
-  /** The largest difference from the model of Flower's own server, whose arrays have these names. Above 10, relative. */
-  differenceFromFlower(module: string, config: object, names: readonly string[], folder = 'run'): number {
-    const whole = { strategy: 'FedAvg', spread: 1, decays: true, 'local.epochs': 2, ...config };
-    const expected = (JSON.parse(this.python('by_flower.py', module, JSON.stringify(whole))) as number[][]).flat();
+  differenceFromFlower(reference: Reference, names: readonly string[], folder = 'run'): number {
+    modelsOfFlower ??= JSON.parse(this.python('by_flower.py', JSON.stringify(references)));
+    return this.differenceFrom(modelsOfFlower![reference], names, folder);
+  }
+
+  /** The largest difference from a model whose arrays have these names. Above 10, relative. */
+  differenceFrom(model: readonly number[][], names: readonly string[], folder = 'run'): number {
+    const expected = model.flat();
     const { tensors } = readSafetensors(new Uint8Array(readFileSync(join(this.folder, folder, 'model.safetensors'))));
     assert.sameMembers(
       tensors.map(({ name }) => name),
