@@ -23,13 +23,14 @@ export class RealScripts {
     this.#project = project;
   }
 
-  /** Runs the server with two clients, and gives its exit code, or null after a signal. */
+  /** Runs the server, with two clients if it starts, and gives its exit code, or null after a signal. */
   async run(...words: readonly string[]): Promise<number | null> {
     this.#address = `127.0.0.1:${await freePort()}`;
     const from = this.log.length;
-    const closed = once(this.#start('server.py', words), 'close');
-    await vi.waitUntil(() => /gRPC server running|Traceback/u.test(this.log.slice(from)), patiently);
-    for (const index of [0, 1]) this.startClient(index);
+    const server = this.#start('server.py', words);
+    const closed = once(server, 'close');
+    await vi.waitUntil(() => this.log.includes('gRPC server running', from) || server.exitCode !== null, patiently);
+    if (server.exitCode === null) for (const index of [0, 1]) this.startClient(index);
     return (await closed)[0];
   }
 
