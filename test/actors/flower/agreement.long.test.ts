@@ -1,8 +1,10 @@
 /** Without faults, a simulated app has the result that it has on Flower's own SuperLink and SuperNodes. */
-import { expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { needs } from '../../support/python.ts';
 import { projectPath, simulateProject } from './project-results.ts';
-import { RealFlower } from './real-flower.ts';
+import { RealFlower, stopRealFlower } from './real-flower.ts';
+
+afterAll(stopRealFlower);
 
 const tolerance = 1e-5;
 

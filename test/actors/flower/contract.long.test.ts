@@ -1,9 +1,11 @@
 /** The contract on Flower's own SuperLink. contract.test.ts has it on the simulated one. */
-import { expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { needs } from '../../support/python.ts';
 import { contract } from './contract.ts';
 import { projectPath } from './project-results.ts';
-import { RealFlower } from './real-flower.ts';
+import { RealFlower, stopRealFlower } from './real-flower.ts';
+
+afterAll(stopRealFlower);
 
 test.for(contract)('a real SuperLink keeps the contract: $name', async (clause, context) => {
   needs(context, 'flwr');

@@ -1,7 +1,8 @@
 """Starts and signals Flower's programs for real-flower.ts, which writes one order in JSON on each line of the input.
 
 Flower starts a Python for each message, whose imports take seconds. Here each program is a fork of this process, which
-has imported Flower and the modules that its arguments name. All programs are killed when the input ends.
+has imported Flower and the modules that orders have named. All programs are killed by the order `end`, and when the
+input ends.
 """
 import contextlib
 import gc
@@ -49,7 +50,7 @@ def start(command, folder):
     try:
         os.setpgid(0, 0)
         os.chdir(folder)
-        os.environ["FLWR_HOME"] = folder
+        os.environ.update(HOME=os.path.dirname(folder), FLWR_HOME=folder)
         os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
         run(command)
     finally:
@@ -57,7 +58,7 @@ def start(command, folder):
 
 
 def main():
-    for name in ["flwr.serverapp.strategy", "flwr.supernode.main", "httpcore", *sys.argv[1:]]:
+    for name in ["flwr.serverapp.strategy", "flwr.supernode.main", "httpcore"]:
         importlib.import_module(name)
     subprocess_executor.subprocess = SimpleNamespace(Popen=lambda command, **_: run(command), DEVNULL=None)
     gc.freeze()
@@ -67,12 +68,25 @@ def main():
         for order in map(json.loads, sys.stdin):
             if "command" in order:
                 folders[start(order["command"], order["folder"])] = order["folder"]
+            elif "imports" in order:
+                for name in order["imports"]:
+                    importlib.import_module(name)
+                gc.freeze()
+            elif "end" in order:
+                end(folders)
+                for stream in (sys.stdout, sys.stderr):
+                    print("All programs have ended.", file=stream)
             else:
                 send([group for group in folders if folders[group] == order["folder"]], order["signal"])
     finally:
-        send(folders, "SIGKILL")
-        for group in folders:
-            os.waitpid(group, 0)
+        end(folders)
+
+
+def end(folders):
+    send(folders, "SIGKILL")
+    for group in folders:
+        os.waitpid(group, 0)
+    folders.clear()
 
 
 def send(groups, name):

@@ -23,11 +23,50 @@ type Config = Readonly<Record<string, string | number | boolean>>;
 
 const host = '127.0.0.1';
 
+interface Launcher {
+  readonly child: ChildProcessWithoutNullStreams;
+  /** It holds the folders of all federations. */
+  readonly home: string;
+  /** Every program holds the launcher's output, which therefore closes only when none is left. */
+  readonly closed: Promise<unknown>;
+}
+
+/** The federations of a file follow each other, and share the Python that has imported Flower. */
+let launcher: Launcher | undefined;
+
+function startLauncher(): Launcher {
+  const home = mkdtempSync(join(tmpdir(), 'orrery-flower-'));
+  const env = {
+    PATH: process.env['PATH'],
+    PYTHONPATH: process.env['PYTHONPATH'],
+    HOME: home,
+    OMP_NUM_THREADS: '1',
+    FLWR_TELEMETRY_ENABLED: '0',
+    FLWR_DISABLE_UPDATE_CHECK: '1',
+    FLWR_DISABLE_RUNTIME_DEPENDENCY_INSTALLATION: '1',
+  };
+  // Detached, so that it outlives a killed test for long enough to end its programs. It also outlives the
+  // working folder of the first test, and PyTorch cannot be imported in a folder that is gone.
+  const child = spawn(python, ['-u', join(import.meta.dirname, 'launcher.py')], { cwd: home, env, detached: true });
+  for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').resume();
+  return { child, home, closed: once(child, 'close') };
+}
+
+/** For the `afterAll` of each file that starts a federation. */
+export async function stopRealFlower(): Promise<void> {
+  if (launcher === undefined) return;
+  const { child, home, closed } = launcher;
+  launcher = undefined;
+  child.stdin.end();
+  await closed;
+  rmSync(home, { recursive: true });
+}
+
 export class RealFlower {
   /** What all programs have printed. */
   log = '';
-  readonly #folder = mkdtempSync(join(tmpdir(), 'orrery-flower-'));
-  readonly #certificate = join(this.#folder, 'link.pem');
+  readonly #folder: string;
+  readonly #certificate: string;
   readonly #federation: Federation;
   readonly #port: number;
   readonly #launcher: ChildProcessWithoutNullStreams;
@@ -44,29 +83,21 @@ export class RealFlower {
   private constructor(federation: Federation, port: number) {
     this.#federation = federation;
     this.#port = port;
-    const env = {
-      PATH: process.env['PATH'],
-      PYTHONPATH: process.env['PYTHONPATH'],
-      HOME: this.#folder,
-      OMP_NUM_THREADS: '1',
-      FLWR_TELEMETRY_ENABLED: '0',
-      FLWR_DISABLE_UPDATE_CHECK: '1',
-      FLWR_DISABLE_RUNTIME_DEPENDENCY_INSTALLATION: '1',
-    };
-    const words = ['-u', join(import.meta.dirname, 'launcher.py'), ...(federation.imports ?? [])];
-    // Detached, so that it outlives a killed test for long enough to end its programs.
-    this.#launcher = spawn(python, words, { env, detached: true });
-    for (const stream of [this.#launcher.stdout, this.#launcher.stderr]) {
-      stream.setEncoding('utf8').on('data', (text: string) => (this.log += text));
-    }
+    const { child, home } = (launcher ??= startLauncher());
+    this.#folder = mkdtempSync(join(home, 'federation-'));
+    this.#certificate = join(this.#folder, 'link.pem');
+    this.#launcher = child;
+    const note = (text: string): void => void (this.log += text);
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', note);
+    this.#order({ imports: federation.imports ?? [] });
 
-    // Every program holds the launcher's output, which therefore closes only when none is left.
-    const closed = once(this.#launcher, 'close');
     onTestFinished(async ({ task }) => {
       if (task.result?.state === 'fail') process.stderr.write(this.log);
-      this.#launcher.stdin.end();
-      await closed;
-      rmSync(this.#folder, { recursive: true });
+      this.#order({ end: true });
+      // Both streams say so, and then neither has output left for the log of the next federation.
+      const hasEnded = (): boolean => this.log.split('All programs have ended.').length > 2 || child.exitCode !== null;
+      await vi.waitUntil(hasEnded, patiently);
+      for (const stream of [child.stdout, child.stderr]) stream.off('data', note);
     });
   }
 
@@ -88,7 +119,7 @@ export class RealFlower {
 
   /** Kills, shuts down, pauses or resumes a SuperNode with its ClientApp. */
   signalNode(index: number, signal: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void {
-    this.#launcher.stdin.write(`${JSON.stringify({ signal, folder: this.#folderOf(`node-${index}`) })}\n`);
+    this.#order({ signal, folder: this.#folderOf(`node-${index}`) });
   }
 
   /** Submits a project by `flwr run`. */
@@ -160,7 +191,11 @@ export class RealFlower {
   }
 
   #launch(name: string, command: readonly string[]): void {
-    this.#launcher.stdin.write(`${JSON.stringify({ command, folder: this.#folderOf(name) })}\n`);
+    this.#order({ command, folder: this.#folderOf(name) });
+  }
+
+  #order(order: object): void {
+    this.#launcher.stdin.write(`${JSON.stringify(order)}\n`);
   }
 
   #folderOf(name: string): string {

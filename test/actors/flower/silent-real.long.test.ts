@@ -1,9 +1,11 @@
 /** What each rule of learning finds happens on real Flower too. */
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { afterAll, expect, test } from 'vitest';
 import { needs } from '../../support/python.ts';
 import type { Config } from './default-hunt.ts';
-import { RealFlower } from './real-flower.ts';
+import { RealFlower, stopRealFlower } from './real-flower.ts';
+
+afterAll(stopRealFlower);
 
 test('real Flower ends without an error, and has each kind of silent bug', async (context) => {
   needs(context, 'flwr');

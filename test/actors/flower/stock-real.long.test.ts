@@ -1,10 +1,11 @@
 /** What hunts find in Flower's stock code is no false alarm. */
-import { beforeEach, expect, test } from 'vitest';
+import { afterAll, beforeEach, expect, test } from 'vitest';
 import { needs } from '../../support/python.ts';
-import { RealFlower } from './real-flower.ts';
+import { RealFlower, stopRealFlower } from './real-flower.ts';
 import { stockBugs } from './stock-bugs.ts';
 import { project } from './stock.ts';
 
+afterAll(stopRealFlower);
 beforeEach((context) => needs(context, 'flwr'));
 
 test('the fault alone raises nothing', async () => {
