@@ -11,12 +11,12 @@ import { bySize, isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const root = join(import.meta.dirname, '..', '..');
-/** A tiny run must work in a clone without history. */
-const release = bySize({ name: '0.4.0', commit: '2926bbf9' }, { name: 'HEAD', commit: 'HEAD' });
+const release = { name: '0.4.0', commit: '2926bbf9' };
 const weights = bySize(10_000_000, 1_000);
 /** A run of this size fills the caches of compiled code, also of the code that only large transfers use. */
 const warmUpWeights = 1_100_000;
-const allNodes = 7;
+const workers = bySize(4, 2);
+const allNodes = workers + 3;
 
 /** What a whole command took. Orrery's runs also have the SHA-256 of their model. */
 interface Usage {
@@ -35,9 +35,11 @@ interface Side {
 /** Orrery from a launcher, with `pack` nodes in each process. */
 function orrerySide(name: string, launcher: string, pack: number): Side {
   const measure = (folder: string, count: number): Usage => {
-    const settings = [`training.trainerConfig.n=${count}`, `training.trainer='"${python}" train.py'`];
+    const trainer = `training.trainer='"${python}" train.py'`;
+    const settings = [`training.trainerConfig.n=${count}`, trainer, `nodes.worker=${workers}`];
     const flags = ['--world', 'tcp', '--pack', String(pack), '--quiet', ...settings.flatMap((one) => ['--set', one])];
-    const { seconds, bytes } = measureCommand(folder, [process.execPath, launcher, 'run', 'large.yaml', ...flags]);
+    const command = [process.execPath, launcher, 'run', 'large.yaml', ...flags, ...bySize([], ['--no-report'])];
+    const { seconds, bytes } = measureCommand(folder, command);
     const model = sha256Node.hex!(removeVersion(readFileSync(join(folder, 'runs', 'large', '1', 'model.safetensors'))));
     rmSync(join(folder, 'runs'), { recursive: true });
     return { seconds, bytes, model };
@@ -81,7 +83,7 @@ function figuresOf(name: string, sides: readonly [Side, Side], pairs: readonly (
 /** All nodes in one process, beside the same in the earlier release. Throws if their models differ in any bit. */
 export async function compareWithRelease(repeat: number): Promise<readonly Figure[]> {
   if (!hasPackages('large-live', ['numpy'])) return [];
-  return withRevision(root, release.commit, async (checkout) => {
+  const compareWith = async (checkout: string): Promise<readonly Figure[]> => {
     const earlier = orrerySide(release.name, join(checkout, 'bin', 'orrery.mjs'), allNodes);
     const sides = [orrerySide('Orrery', orrery, allNodes), earlier] as const;
     const pairs = await measurePairs(repeat, sides);
@@ -90,14 +92,17 @@ export async function compareWithRelease(repeat: number): Promise<readonly Figur
       throw new Error(`the runs gave ${models.size} different models, so they did not do the same job`);
     }
     return figuresOf('large-live', sides, pairs);
-  });
+  };
+  // A tiny run must work in a clone without history.
+  return isTiny ? compareWith(root) : withRevision(root, release.commit, compareWith);
 }
 
 /** One process for each node, beside Flower with one for the server and each client. */
 export async function compareWithFlower(repeat: number): Promise<readonly Figure[]> {
   if (!hasPackages('large-live-flower', ['flwr'])) return [];
-  const measure: Side['measure'] = (folder, count) => measureCommand(folder, [python, 'with_flower.py', String(count)]);
-  const sides = [orrerySide('Orrery', orrery, 1), { name: 'Flower', weights, measure }] as const;
+  const measure: Side['measure'] = (folder, count) =>
+    measureCommand(folder, [python, 'with_flower.py', String(count), String(workers)]);
+  const sides = [orrerySide('Orrery', orrery, bySize(1, allNodes)), { name: 'Flower', weights, measure }] as const;
   return figuresOf('large-live-flower', sides, await measurePairs(repeat, sides));
 }
 

@@ -8,8 +8,8 @@ import { bySize, isTiny } from './size.ts';
 import { spreadOf } from './spread.ts';
 
 const name = 'large-models';
-const workers = 4;
-const rounds = 3;
+const workers = bySize(4, 2);
+const rounds = bySize(3, 2);
 /** The two sides round differently. */
 const scoreTolerance = 1e-6;
 

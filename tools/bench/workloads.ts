@@ -8,8 +8,7 @@
 import { BreadthFirst } from '../../src/checker/breadth-first.ts';
 import { wholeExploration } from '../../src/checker/exploration.ts';
 import { tinyTraining } from './commands.ts';
-import { twoPhaseCommit } from './examples.ts';
-import { scenarioRun, type RepeatableRun } from './scenario-runs.ts';
+import type { RepeatableRun } from './scenario-runs.ts';
 import { bySize } from './size.ts';
 
 export interface Workload {
@@ -32,13 +31,19 @@ interface Overrides {
 
 function ofScenario(name: string, about: string, path: string, { always = [], long = [], tiny }: Overrides): Workload {
   const file = new URL(path, import.meta.url);
-  return { name, about, prepare: (isLong) => scenarioRun(file, [...always, ...bySize(isLong ? long : [], tiny)]) };
+  const prepare = async (isLong: boolean): Promise<RepeatableRun> => {
+    // Only the workload's own process needs the simulator.
+    const { scenarioRun } = await import('./scenario-runs.ts');
+    return scenarioRun(file, [...always, ...bySize(isLong ? long : [], tiny)]);
+  };
+  return { name, about, prepare };
 }
 
-const tinyGossip = ['nodes.gossiper=200', 'gossip.rumours=1', 'gossip.fanOut=3', 'faults=[]', 'limits.virtualTime=4s'];
+const tinyGossip = ['nodes.gossiper=100', 'gossip.rumours=1', 'gossip.fanOut=3', 'faults=[]', 'limits.virtualTime=4s'];
 
 /** Explores two-phase commit, whole, in a fresh model each time. */
-function exploration(managers: number): RepeatableRun {
+async function exploration(managers: number): Promise<RepeatableRun> {
+  const { twoPhaseCommit } = await import('./examples.ts');
   return () => {
     const search = new BreadthFirst(twoPhaseCommit.build({ managers }), wholeExploration);
     let pending = 0;
@@ -73,12 +78,12 @@ export const workloads: readonly Workload[] = [
     {
       always: ['training.model=bowl', 'draws=2'],
       long: ['training.rounds=200'],
-      tiny: [...tinyTraining, 'nodes.worker=20'],
+      tiny: tinyTraining,
     },
   ),
   ofScenario('timers', '500 nodes that arm three timers a step and cancel two', './scenarios/timers.yaml', {
     long: ['limits.virtualTime=5m'],
-    tiny: ['nodes.alarm-clock=50'],
+    tiny: ['nodes.alarm-clock=20'],
   }),
   ofScenario(
     'handlers',
@@ -96,7 +101,7 @@ export const workloads: readonly Workload[] = [
   {
     name: 'checker',
     about: 'every state of two-phase commit with seven managers, breadth-first; an event is a state visited',
-    prepare: (long) => Promise.resolve(exploration(bySize(long ? 8 : 7, 6))),
+    prepare: (long) => exploration(bySize(long ? 8 : 7, 5)),
   },
   {
     ...ofScenario('gossip-100000', '100,000 nodes, each of which hears two rumours', './scenarios/gossip-1000.yaml', {
@@ -112,7 +117,7 @@ export const workloads: readonly Workload[] = [
       'training-10000',
       '10,000 workers and 20 aggregators train the surrogate',
       './scenarios/training-10000.yaml',
-      { tiny: ['nodes.aggregator=3', 'nodes.worker=50'] },
+      { tiny: ['nodes.aggregator=3', 'nodes.worker=10'] },
     ),
     byNameOnly: true,
   },

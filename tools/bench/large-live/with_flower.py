@@ -1,4 +1,4 @@
-"""The job of large.yaml on Flower over gRPC, with a process for the server and each client: with_flower.py WEIGHTS."""
+"""The job of large.yaml on Flower over gRPC, with a process for the server and each client: with_flower.py WEIGHTS CLIENTS."""
 import os
 import socket
 import subprocess
@@ -8,7 +8,7 @@ import time
 os.environ["FLWR_TELEMETRY_ENABLED"] = "0"
 
 HOST = "127.0.0.1"
-CLIENTS = 4
+CLIENTS = int(sys.argv[2])
 ROUNDS = 3
 STEP = 0.001
 
@@ -54,7 +54,7 @@ def run_all(count: int) -> None:
         port = reserved.getsockname()[1]
 
     def start(role: str) -> subprocess.Popen:
-        return subprocess.Popen([sys.executable, __file__, str(count), role, f"{HOST}:{port}"])
+        return subprocess.Popen([sys.executable, __file__, str(count), str(CLIENTS), role, f"{HOST}:{port}"])
 
     server = start("server")
     while not is_listening(port):
@@ -65,9 +65,9 @@ def run_all(count: int) -> None:
     sys.exit(server.wait() or any([client.wait() for client in clients]))
 
 
-if len(sys.argv) == 2:
+if len(sys.argv) == 3:
     run_all(int(sys.argv[1]))
-elif sys.argv[2] == "server":
-    serve(int(sys.argv[1]), sys.argv[3])
+elif sys.argv[3] == "server":
+    serve(int(sys.argv[1]), sys.argv[4])
 else:
-    train(sys.argv[3])
+    train(sys.argv[4])
