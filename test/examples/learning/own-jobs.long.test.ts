@@ -9,6 +9,7 @@ import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { decodeDataset } from '../../../src/ml/data/dataset.ts';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import { samplesOfSteps } from '../../../src/ml/training/training.ts';
+import { addVersion } from '../../../src/platform/model-version.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { prepareSections } from '../../../src/scenario/prepare.ts';
 import { distanceOf, tensorsIn } from '../../actors/learning/own-roles/runs.ts';
@@ -86,19 +87,44 @@ async function readProblem(name: string, scenario) {
   };
 }
 
-describe.for(['scaffold', 'moon', 'split', 'fedproto'])('%s', (name) => {
+const names = ['scaffold', 'moon', 'split', 'fedproto'];
+const shortRuns = new Map<string, ReturnType<typeof runScenario>>();
+
+/** The simulated run with which both the paper's loop and the live run are compared. */
+function runShort(name: string) {
+  if (!shortRuns.has(name)) shortRuns.set(name, runScenario(shorten(readQuietScenario(name)), { folder }));
+  return shortRuns.get(name)!;
+}
+
+/** By example, the models of its loop and of a slightly changed one. One process spares three imports of PyTorch. */
+async function runLoops() {
+  const problems: object[] = [];
+  for (const name of names) {
+    const problem = await readProblem(name, shorten(readQuietScenario(name)));
+    problems.push(...[1, 1.1].map((strength) => ({ ...problem, strength })));
+  }
+  const input = JSON.stringify(problems);
+  const output = execFileSync(python, [join(import.meta.dirname, 'own-jobs-papers.py')], {
+    input,
+    encoding: 'utf8',
+    maxBuffer: Infinity,
+  });
+  const models = JSON.parse(output);
+  return Object.fromEntries(names.map((name, index) => [name, models.slice(2 * index, 2 * index + 2)]));
+}
+
+let loops: ReturnType<typeof runLoops> | undefined;
+
+describe.for(names)('%s', (name) => {
   const isInPython = name === 'fedproto';
   const needing = isInPython ? ' (needs PyTorch)' : '';
   const requirePython = (context) => isInPython && needs(context, 'torch');
 
   test('agrees with its loop, but not with a slightly changed one (needs PyTorch)', async (context) => {
     needs(context, 'torch');
-    const scenario = shorten(readQuietScenario(name));
-    const run = await runScenario(scenario, { folder });
+    const run = await runShort(name);
     expect(run.findings).toEqual([]);
-    const problem = await readProblem(name, scenario);
-    const input = JSON.stringify([1, 1.1].map((strength) => ({ ...problem, strength })));
-    const output = execFileSync(python, [join(import.meta.dirname, 'own-jobs-papers.py')], { input, encoding: 'utf8' });
+    const ofLoops = await (loops ??= runLoops());
 
     const { modelFile, namedModelFiles } = run.execution.outcome;
     const readTensors = (model: string) => tensorsIn(model === 'model' ? modelFile : namedModelFiles.get(model));
@@ -108,7 +134,7 @@ describe.for(['scaffold', 'moon', 'split', 'fedproto'])('%s', (name) => {
           Object.entries(tensors).map(([tensor, values]) => distanceOf(values, readTensors(model)[tensor])),
         ),
       );
-    const [ofPaper, ofChanged] = JSON.parse(output).map(measureDistance);
+    const [ofPaper, ofChanged] = ofLoops[name].map(measureDistance);
     expect(ofPaper).toBeLessThan(2e-6);
     expect(ofChanged).toBeGreaterThan(2e-5);
   });
@@ -137,13 +163,18 @@ describe.for(['scaffold', 'moon', 'split', 'fedproto'])('%s', (name) => {
     // No live node may miss a deadline on a busy machine.
     const copy = copyWithChange(name, "wait: withDefault(Duration, '1s')", "wait: withDefault(Duration, '5m')");
     const scenario = shorten(readQuietScenario(name));
-    writeFileSync(join(copy, 'small.yaml'), JSON.stringify({ ...scenario, nodes: { server: 1, device: 2 } }));
-    const readModel = async (world: string) => {
-      const out = join(copy, world);
-      const { verdict } = await command('run', join(copy, 'small.yaml'), '--world', world, '--out', out, '--no-report');
-      expect([verdict.findings, verdict.verdict]).toEqual([[], 'pass']);
-      return readFileSync(join(out, isInPython ? 'trained-models/device-01.safetensors' : 'model.safetensors'));
-    };
-    expect(await readModel('tcp')).toEqual(await readModel('sim'));
+    const [file, out] = [join(copy, 'small.yaml'), join(copy, 'tcp')];
+    writeFileSync(file, JSON.stringify(scenario));
+    // The last node has a process of its own, unless that would start PyTorch once more.
+    const pack = String(scenario.nodes.device + (isInPython ? 1 : 0));
+    const { verdict } = await command('run', file, '--world', 'tcp', '--pack', pack, '--out', out, '--no-report');
+    expect([verdict.findings, verdict.verdict]).toEqual([[], 'pass']);
+
+    const { findings, execution } = await runShort(name);
+    const { modelFile, namedModelFiles } = execution.outcome;
+    expect(findings).toEqual([]);
+    expect(readFileSync(join(out, isInPython ? 'trained-models/device-01.safetensors' : 'model.safetensors'))).toEqual(
+      Buffer.from(addVersion(isInPython ? namedModelFiles.get('device-01') : modelFile)),
+    );
   });
 });
