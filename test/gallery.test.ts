@@ -4,7 +4,7 @@
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
-import { smallTable } from './support/bugs/small-study.ts';
+import { quickStudies, smallTable } from './support/bugs/small-study.ts';
 
 const root = new URL('..', import.meta.url);
 const studies = readdirSync(new URL('sims', root)).flatMap((name) => /^(.*)\.yaml$/u.exec(name)?.[1] ?? []);
@@ -23,8 +23,7 @@ describe('the gallery', () => {
     }
   });
 
-  const quick = ['cost-against-workers', 'recovery-against-detectors'];
-  it.each(quick)('%s comes out on its small grid as it is kept, byte for byte', async (study) => {
+  it.each(quickStudies)('%s comes out on its small grid as it is kept, byte for byte', async (study) => {
     expect(await smallTable(study)).toBe(readFileSync(new URL(`docs/gallery/${study}/small.csv`, root), 'utf8'));
   });
 });

@@ -1,16 +1,21 @@
 /** Follows the commands at the head of one guide. */
 import type { TestContext } from 'vitest';
 import { needs } from '../support/python.ts';
-import type { Preparation } from './heads.ts';
-import { installForReaders, readGuide } from './reader.ts';
+import { continuingGuides, type Preparation } from './heads.ts';
+import { installForReaders, readGuide, skipReport } from './reader.ts';
 
-/** Installs the package for the tests of a file, and returns the function that follows a guide. */
+/** Installs the package for the tests of a file, and returns the function that follows a guide and its continuations. */
 export function prepareToFollowHeads() {
-  const createReader = installForReaders();
-  return async ([guide, { filesOf, setUp, suffix, pythonModule }]: [string, Preparation], context: TestContext) => {
+  const createReader = installForReaders({ isWarm: true });
+  return async ([guide, preparation]: [string, Preparation], context: TestContext) => {
+    const { filesOf, setUp, suffix, pythonModule, needsReport = false } = preparation;
     if (pythonModule !== undefined) needs(context, pythonModule);
     const reader = createReader(readGuide(guide), filesOf === undefined ? '' : readGuide(filesOf));
     if (setUp !== undefined) await reader.follow(setUp);
-    await reader.followHead(guide, { rewrite: (line) => `${line} ${suffix ?? ''}` });
+    const rewrite = (line: string): string => (needsReport ? line : skipReport(line)) + (suffix ?? '');
+    await reader.followHead(guide, { rewrite });
+    for (const [next, before] of Object.entries(continuingGuides)) {
+      if (before === guide) await reader.followHead(next, { rewrite });
+    }
   };
 }

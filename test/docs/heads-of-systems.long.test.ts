@@ -2,10 +2,12 @@
 import { expect, test } from 'vitest';
 import { prepareToFollowHeads } from './follow-head.ts';
 import { followedSystemGuides } from './heads.ts';
+import { triedGuides } from './shared-commands.ts';
 
 const followHead = prepareToFollowHeads();
+const guides = Object.entries(followedSystemGuides).filter(([guide]) => !triedGuides.includes(guide));
 
-test.for(Object.entries(followedSystemGuides))('%s', async (guide, context) => {
+test.for(guides)('%s', async (guide, context) => {
   expect.hasAssertions();
   await followHead(guide, context);
 });

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { preparedGuides } from './heads-prepared.ts';
 import { installForReaders, readGuide } from './reader.ts';
 
-const createReader = installForReaders();
+const createReader = installForReaders({ isWarm: true });
 
 test.for(Object.entries(preparedGuides))(
   '%s',

@@ -7,7 +7,7 @@ import { postgresMissing, PostgresServer, runPostgresProgram } from '../support/
 import { installPackages } from '../support/programs/published-packages.ts';
 import { needs } from '../support/python.ts';
 import { blocksOf } from './pages.ts';
-import { readGuide, type Departures, type Reader } from './reader.ts';
+import { readGuide, skipReport, type Departures, type Reader } from './reader.ts';
 
 interface PreparedGuide extends Departures {
   /** The page whose files the reader has saved, if it is another. */
@@ -32,7 +32,7 @@ const pets = makeTable('name,weight,height,coat,species', 240, (row) => {
 
 /** Deploys into `net`, and starts the first node of each of these roles. */
 async function deploy(reader: Reader, words: string, ...roles: string[]): Promise<void> {
-  await reader.run(`deploy ${words} --target systemd --out net --port ${await freeRange(14)}`);
+  await reader.follow(`orrery deploy ${words} --target systemd --out net --port ${await freeRange(14)}`);
   for (const role of roles) {
     await reader.start(`node --config net/127.0.0.1/${role}-00/node.yaml`).waitFor(/listening/u);
   }
@@ -114,9 +114,12 @@ export const preparedGuides: Readonly<Record<string, PreparedGuide>> = {
     prepare: (reader) => reader.follow('export OUT="$PWD/run"; cd "$CHECKOUT"'),
     rewrite: (line) => `${line.replace('npx orrery', 'node bin/orrery.mjs')} --no-report --out "$OUT"`,
   },
-  'guides/package-bugs': { prepare: copyPackageBugs, rewrite: (line) => line.replace(/ && npm ci .*/u, '') },
-  'learning/accelerators': { filesOf: 'learning/evaluation', prepare: prepareDevice },
-  'learning/data': { prepare: (reader) => reader.write('pets.csv', pets) },
+  'guides/package-bugs': {
+    prepare: copyPackageBugs,
+    rewrite: (line) => line.replace(/ && npm ci .*/u, '').replace(/\.yaml$/u, '$& --no-report'),
+  },
+  'learning/accelerators': { filesOf: 'learning/evaluation', prepare: prepareDevice, rewrite: skipReport },
+  'learning/data': { prepare: (reader) => reader.write('pets.csv', pets), rewrite: skipReport },
   // PyTorch is a download of gigabytes.
   'learning/federation': {
     prepare: (_, context) => ['pip', 'setuptools'].map((name) => needs(context, name)),

@@ -5,15 +5,17 @@ import { expect, test } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { findMissingLines, mustSucceed, readFiles, readHead } from './examples.ts';
 import { preparedGuides } from './heads-prepared.ts';
-import { followedGuides, followedSystemGuides, otherGuides } from './heads.ts';
+import { continuingGuides, followedGuides, followedSystemGuides, otherGuides } from './heads.ts';
 import { readPages } from './pages.ts';
+import { readPlainWords } from './warm-command-line.ts';
 
 test('heads.ts names a test for each guide that has commands', () => {
   const guides = [...readPages(repositoryRoot)]
     .filter(([, text]) => readHead(text).commands.length > 0)
     .flatMap(([path]) => /^docs\/((?:start|guides|learning|operate)\/.*)\.md$/u.exec(path)?.[1] ?? []);
-  const named = [followedGuides, preparedGuides, otherGuides].flatMap((list) => Object.keys(list));
+  const named = [followedGuides, continuingGuides, preparedGuides, otherGuides].flatMap((list) => Object.keys(list));
   expect(named.toSorted()).toEqual(guides.toSorted());
+  expect(Object.keys(followedGuides)).toEqual(expect.arrayContaining(Object.values(continuingGuides)));
   for (const [guide, file] of Object.entries(otherGuides)) {
     const source = readFileSync(join(repositoryRoot, 'test', file), 'utf8');
     for (const part of ['readHead(', `docs/${guide}.md`]) expect(source).toContain(part);
@@ -49,4 +51,13 @@ test.each([
 test("a command must succeed if its page shows no output, or a training's figures", () => {
   const outputs = [[], ['…'], ['…', '  3 rounds · loss 0.1'], ['  3 rounds · loss 9', 'verdict=fail']];
   expect(outputs.map(mustSucceed)).toEqual([true, true, true, false]);
+});
+
+test.each([
+  [`npx orrery run a --set "b={c: 5%}" --set 'd=["e"]'`, ['run', 'a', '--set', 'b={c: 5%}', '--set', 'd=["e"]']],
+  ['orrery run "$NAME"', undefined],
+  ['npx orrery run a > b', undefined],
+  ['npx orrery-node a.mjs', undefined],
+])('the arguments of %s without a shell are %j', (line, words) => {
+  expect(readPlainWords(line)).toEqual(words);
 });

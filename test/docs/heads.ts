@@ -6,12 +6,13 @@ export interface Preparation {
   readonly filesOf?: string;
   /** A command of the shell. `$CHECKOUT` is the repository. */
   readonly setUp?: string;
-  /** Text after each command, which shortens it or ends a server. */
+  /** Text after each command, which ends a server. */
   readonly suffix?: string;
   readonly pythonModule?: string;
+  /** Whether the page shows a table that the writer of the run's report prints. */
+  readonly needsReport?: boolean;
 }
 
-const store = { setUp: 'cp node_modules/orrery/dist/examples/kv-store/* .' };
 const untilServing =
   '> ui.log 2>&1 & while kill -0 $! && ! grep -q ^ui= ui.log; do sleep 1; done; kill $!; wait; cat ui.log';
 
@@ -25,9 +26,7 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'guides/checking': { filesOf: 'guides/roles' },
   'guides/coverage': {},
   'guides/devices': {},
-  'guides/exploring': { setUp: 'npx orrery run kill-five-workers --no-report', suffix: `--port 0 ${untilServing}` },
-  'guides/exports': { filesOf: 'start/first-role', setUp: 'npx orrery run ping.yaml --no-report' },
-  'guides/hunting': store,
+  'guides/exploring': { setUp: 'npx orrery run aggregator-replaced --no-report', suffix: ` --port 0 ${untilServing}` },
   'guides/intruder': {},
   'guides/kv-store': {},
   'guides/machines': {},
@@ -37,22 +36,18 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'guides/programs': {},
   'guides/ready-checkers': {},
   'guides/roles': {},
-  'guides/runs': { filesOf: 'start/first-role' },
   'guides/searching': { setUp: 'cp "$CHECKOUT"/canaries/small/two-phase/* .' },
-  'guides/shrinking': store,
   'guides/state': {},
-  'guides/studies': store,
+  'guides/studies': { setUp: 'cp node_modules/orrery/dist/examples/kv-store/* .' },
   'guides/vault': {},
   'guides/verifying': {},
   'guides/why': {},
-  'learning/artifacts': { setUp: 'npx orrery run budget-runs-out --no-report' },
   'learning/checkpoints': {},
   'learning/compression': {},
   'learning/consent': {},
-  'learning/evaluation': { setUp: 'cp -r node_modules/orrery/scenarios/data/hospitals .' },
+  'learning/evaluation': { setUp: 'cp -r node_modules/orrery/scenarios/data/hospitals .', needsReport: true },
   'learning/large-trainings': { filesOf: 'operate/live' },
   'learning/laws': { filesOf: 'start/write-learning-actors' },
-  'learning/leakage': { suffix: '--grid small' },
   'learning/models': {},
   'learning/own-jobs': {},
   'learning/own-sites': {},
@@ -62,16 +57,23 @@ export const followedGuides: Readonly<Record<string, Preparation>> = {
   'learning/strategies': {},
   'learning/trainers': { pythonModule: 'numpy' },
   'learning/tuning': {},
-  'learning/ways-of-training': {},
+  'learning/ways-of-training': { needsReport: true },
   'operate/abuse-controls': {},
   'operate/live': {},
-  'operate/live-journals': { filesOf: 'operate/live' },
   'operate/proxies': {},
 };
 
+/** Guides that repeat or use the run of one of `followedGuides`, in whose test the same reader follows them. */
+export const continuingGuides: Readonly<Record<string, string>> = {
+  'guides/exports': 'start/first-role',
+  'guides/runs': 'start/first-role',
+  'learning/artifacts': 'learning/privacy',
+  'operate/live-journals': 'operate/live',
+};
+
 /**
- * The guides in docs/systems that heads-of-systems.long.test.ts follows. Most other guides there need a live network
- * or a capture of packets.
+ * The guides in docs/systems that heads-of-systems.long.test.ts and try-it.long.test.ts follow. Most other guides there
+ * need a live network or a capture of packets.
  */
 export const followedSystemGuides: Readonly<Record<string, Preparation>> = {
   'systems/chain/ledger': {},
@@ -83,7 +85,7 @@ export const followedSystemGuides: Readonly<Record<string, Preparation>> = {
   'systems/learning/rounds': {},
   'systems/market/data-products': {},
   'systems/market/economics': {},
-  'systems/market/roles': {},
+  'systems/market/roles': { needsReport: true },
   'systems/market/useful-work': { setUp: 'echo {} > package.json && npx orrery chain init --market' },
   'systems/market/vm': { setUp: 'mkdir examples && cp -r "$CHECKOUT"/examples/contracts examples' },
   'systems/peers/bundles': { setUp: `${writePlants} && ${packTrainer}`, pythonModule: 'numpy' },
@@ -97,7 +99,7 @@ export const followedSystemGuides: Readonly<Record<string, Preparation>> = {
   'systems/tunnels/transport-manager': {},
 };
 
-/** Guides that make or continue a project, with the file below test that reads and runs their commands. */
+/** Guides that make or continue a project, or share the runs of another test, with the file below test that runs them. */
 export const otherGuides: Readonly<Record<string, string>> = {
   'start/break-a-training': 'docs/path.long.test.ts',
   'start/write-learning-actors': 'docs/path.long.test.ts',
@@ -106,5 +108,8 @@ export const otherGuides: Readonly<Record<string, string>> = {
   'start/from-flower': 'end-to-end/journeys/flower.long.test.ts',
   'learning/text': 'end-to-end/journeys/text.long.test.ts',
   'start/getting-started': 'install/getting-started.long.test.ts',
+  'guides/hunting': 'examples/kv-store.long.test.ts',
+  'guides/shrinking': 'examples/kv-store.long.test.ts',
+  'learning/leakage': 'gallery.long.test.ts',
   'guides/services': 'support/programs/starters.ts',
 };

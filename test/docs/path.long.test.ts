@@ -1,12 +1,14 @@
 /** The pages of the path print what they show, when one reader follows them in order with the packed package. */
 import { expect, test } from 'vitest';
+import { parse } from 'yaml';
 import { freeRange } from '../support/ports.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { readCommands, readHead } from './examples.ts';
+import { readCommands, readFiles, readHead } from './examples.ts';
 import { readPages } from './pages.ts';
 import { installForReaders } from './reader.ts';
+import { readmeCommandsOfPath } from './shared-commands.ts';
 
-const createReader = installForReaders();
+const createReader = installForReaders({ isWarm: true });
 
 const pages = readPages(repositoryRoot);
 const path = [
@@ -30,9 +32,16 @@ test('a reader breaks a training, and writes, attacks, tests and deploys two rol
   expect(installation.at(-1)!.line).toMatch(/^npm install /u);
   const commands = path.flatMap(readCommands).slice(installation.length);
   expect(commands.length).toBeGreaterThan(15);
-  // Step 1 shows the cause of its failure, whose search a busy machine must not cut short.
-  await reader.follow('export ORRERY_STORY_SECONDS=600');
-  for (const { line, shown } of commands) await reader.follow(await adaptToSharedMachine(line), shown);
+  for (const { line, shown } of commands) {
+    // Step 1 shows the cause of its failure, whose search a busy machine must not cut short.
+    reader.variables['ORRERY_STORY_SECONDS'] = shown.includes('cause:') ? '600' : '0';
+    await reader.follow(await adaptToSharedMachine(line), shown);
+  }
+
+  // The README begins with the same scenario and commands.
+  const ofReadme = new Map(readFiles(pages.get('README.md')!));
+  expect(parse(ofReadme.get('hostile.yaml')!)).toEqual(parse(reader.read('hostile.yaml')));
+  for (const { line, shown } of readmeCommandsOfPath) reader.recall(line, shown);
 
   // Step 3 says that this line makes its property test fail.
   reader.write('stale.yaml', `${reader.read('stale.yaml')}fedavg: { careless: true }\n`);

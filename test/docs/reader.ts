@@ -1,12 +1,12 @@
 /** A reader of the manual, who saves a page's files, and types its commands into a shell with the packed package. */
 import { spawn } from 'node:child_process';
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, dirname, join } from 'node:path';
 import { assert, beforeEach, expect } from 'vitest';
 import { sharedInstallation } from '../end-to-end/deployed/packed-package.ts';
 import { User } from '../end-to-end/journeys/user.ts';
-import { ended } from '../end-to-end/orrery-process.ts';
+import { ended, type Ended } from '../end-to-end/orrery-process.ts';
 import { patiently } from '../support/patience.ts';
 import { skipWithout } from '../support/platform.ts';
 import { python } from '../support/python.ts';
@@ -14,6 +14,7 @@ import { repositoryRoot } from '../tidy/sources.ts';
 import { makeOnce } from '../tiers/made-once.ts';
 import { findMissingLines, mustSucceed, readFiles, readHead, type ShownCommand } from './examples.ts';
 import { readPages } from './pages.ts';
+import { readPlainWords, WarmCommandLine } from './warm-command-line.ts';
 
 const pages = readPages(repositoryRoot);
 
@@ -35,44 +36,88 @@ async function expectNoMismatch(findMismatch: () => Promise<string>, isAwaited: 
   else expect.soft(await findMismatch()).toBe('');
 }
 
+/** The verbs that need no process of their own. */
+const warmVerbs = new Set(
+  'backup check data deploy export hunt market privacy ready replay report run shrink status study why'.split(' '),
+);
+
+/** A short hunt or study gets one worker process, since each would optimise the same code again. */
+const limitJobs = (words: string[]): string[] =>
+  ['hunt', 'study'].includes(words[0]!) && !words.includes('--jobs') ? [...words, '--jobs', '1'] : words;
+
+/** Spares a run its report and the search for the cause of its failure, where the page shows nothing of them. */
+export const skipReport = (line: string): string => (line.startsWith('npx orrery run ') ? `${line} --no-report` : line);
+
 /** A user with a shell, in which `$CHECKOUT` is the repository. */
 export class Reader extends User {
   readonly #programs: string;
   /** The earlier `cd` and `export`, since each command gets a new shell. */
   #settings = '';
+  readonly #warm: WarmCommandLine | undefined;
+  /** How each command has ended, for a later guide that begins with the same command. */
+  readonly #ends = new Map<string, Ended>();
 
-  constructor(texts: readonly string[]) {
+  constructor(texts: readonly string[], warm?: WarmCommandLine) {
     const { installation, programs } = prepareInstallation();
     super(installation);
     this.#programs = programs;
+    this.#warm = warm;
+    this.variables['ORRERY_STORY_SECONDS'] = '0';
     for (const [name, text] of texts.flatMap(readFiles)) this.write(name, text);
+  }
+
+  #execute(line: string): Promise<Ended> {
+    const path = [this.#programs, dirname(process.execPath), dirname(python), process.env['PATH']].join(delimiter);
+    const env = { PATH: path, HOME: this.folder, TMPDIR: tmpdir(), CHECKOUT: repositoryRoot, ...this.variables };
+    const words = this.#settings === '' ? readPlainWords(line) : undefined;
+    if (this.#warm !== undefined && words !== undefined && warmVerbs.has(words[0]!)) {
+      return this.#warm.run({ words: limitJobs(words), folder: this.folder, environment: env });
+    }
+    return ended(spawn('/bin/sh', ['-c', this.#settings + line], { cwd: this.folder, env }));
   }
 
   /** Runs a command, checks its exit code and its output, and returns the output. */
   async follow(line: string, shown: readonly string[] = [], isAwaited = false): Promise<string> {
-    const path = [this.#programs, dirname(process.execPath), dirname(python), process.env['PATH']].join(delimiter);
-    const env = { PATH: path, HOME: this.folder, TMPDIR: tmpdir(), CHECKOUT: repositoryRoot };
-    let printed = '';
     const findMismatch = async (): Promise<string> => {
-      const end = await ended(spawn('/bin/sh', ['-c', this.#settings + line], { cwd: this.folder, env }));
-      printed = end.stderr + end.stdout;
-      const missing = findMissingLines(shown, printed).map((one) => `did not print: ${one}`);
-      if (mustSucceed(shown) && end.exitCode !== 0) missing.push(`ended with ${end.exitCode}`);
-      return missing.length === 0 ? '' : [line, ...missing, printed].join('\n');
+      this.#ends.set(line, await this.#execute(line));
+      return this.#findMismatch(line, shown);
     };
     await expectNoMismatch(findMismatch, isAwaited);
     this.#settings += /^(?:cd \S+|export .*)/u.exec(line)?.[0].concat('\n') ?? '';
-    return printed;
+    return this.#printedBy(line);
   }
 
-  /** Follows the first commands of a guide. */
+  /** Compares a command that was followed before with what another page shows of it, and returns its output. */
+  recall(line: string, shown: readonly string[]): string {
+    assert.equal(this.#findMismatch(line, shown), '');
+    return this.#printedBy(line);
+  }
+
+  #printedBy(line: string): string {
+    const { stderr, stdout } = this.#ends.get(line)!;
+    return stderr + stdout;
+  }
+
+  #findMismatch(line: string, shown: readonly string[]): string {
+    const [printed, { exitCode }] = [this.#printedBy(line), this.#ends.get(line)!];
+    const problems = findMissingLines(shown, printed).map((one) => `did not print: ${one}`);
+    if (mustSucceed(shown) && exitCode !== 0) problems.push(`ended with ${exitCode}`);
+    if (printed.includes('The report could not be written')) problems.push('wrote no report');
+    return problems.length === 0 ? '' : [line, ...problems, printed].join('\n');
+  }
+
+  /** Follows the first commands of a guide. One that this reader has run for another page is not run again. */
   async followHead(guide: string, { rewrite = (line) => line, varying, awaited }: Departures = {}): Promise<void> {
     const head = readHead(readGuide(guide));
     const loosen = ({ shown }: Pick<ShownCommand, 'shown'>): string[] =>
       varying === undefined ? shown : shown.map((line) => line.replaceAll(varying, '…'));
+    const earlier = new Set(this.#ends.keys());
     let printed = '';
     for (const command of head.commands) {
-      printed += await this.follow(rewrite(command.line), loosen(command), awaited?.test(command.line));
+      const [line, shown] = [rewrite(command.line), loosen(command)];
+      printed += earlier.has(line)
+        ? this.recall(line, shown)
+        : await this.follow(line, shown, awaited?.test(command.line));
     }
     assert.deepEqual(findMissingLines(loosen(head), printed), [], printed);
   }
@@ -91,8 +136,13 @@ function prepareInstallation(): { readonly installation: string; readonly progra
   return { installation, programs };
 }
 
-/** Returns the function that creates a reader of some pages, who has the package installed. */
-export function installForReaders(): (...texts: string[]) => Reader {
+/**
+ * Returns the function that creates a reader of some pages, who has the package installed. With `isWarm`, the plain
+ * commands of all these readers run in one process of that package.
+ */
+export function installForReaders({ isWarm = false } = {}): (...texts: string[]) => Reader {
   beforeEach(() => skipWithout('shell'));
-  return (...texts) => new Reader(texts);
+  const findCode = (): string => realpathSync(join(prepareInstallation().installation, 'node_modules/orrery/dist'));
+  const warm = isWarm ? new WarmCommandLine(findCode) : undefined;
+  return (...texts) => new Reader(texts, warm);
 }

@@ -1,9 +1,12 @@
-/** The commands of the README print what it shows, from the packed package. */
+/**
+ * The commands of the README print what it shows, from the packed package. Those that it shares with the manual run in
+ * path.long.test.ts and try-it.long.test.ts.
+ */
 import { expect, test } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { readCommands } from './examples.ts';
 import { readPages } from './pages.ts';
 import { installForReaders } from './reader.ts';
+import { ownReadmeCommands } from './shared-commands.ts';
 
 const createReader = installForReaders();
 
@@ -11,9 +14,8 @@ const createReader = installForReaders();
 const needsProject = /^npm |npm pack|^npx orrery (?:hunt \. |why$|hunt shop)/u;
 
 test('README', async () => {
-  const readme = readPages(repositoryRoot).get('README.md')!;
-  const reader = createReader(readme);
-  const commands = readCommands(readme).filter(({ line }) => !needsProject.test(line));
-  expect(commands.length).toBeGreaterThan(15);
+  const reader = createReader(readPages(repositoryRoot).get('README.md')!);
+  const commands = ownReadmeCommands.filter(({ line }) => !needsProject.test(line));
+  expect(commands.length).toBeGreaterThan(5);
   for (const { line, shown } of commands) await reader.follow(line, shown);
 });

@@ -17,6 +17,9 @@ import { readDataFiles } from '../../../src/scenario/data/data-files.ts';
 import { problemText } from '../../../src/scenario/problems.ts';
 import { createRegistry } from '../../../src/scenario/registry.ts';
 
+/** The studies that gallery.test.ts makes. gallery.long.test.ts makes the others. */
+export const quickStudies: readonly string[] = ['cost-against-workers', 'recovery-against-detectors'];
+
 /** The table of a study's small grid. Throws when the study is wrong, or needs data files. */
 export async function smallTable(study: string): Promise<string> {
   const file = fileURLToPath(new URL(`../../../sims/${study}.yaml`, import.meta.url));

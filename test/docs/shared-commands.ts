@@ -1,0 +1,38 @@
+/** Commands that two pages show. One test runs such a command, and compares its output with both pages. */
+import { dirname } from 'node:path';
+import { repositoryRoot } from '../tidy/sources.ts';
+import { readCommands, readHead, type ShownCommand } from './examples.ts';
+import { followedSystemGuides } from './heads.ts';
+import { readPages } from './pages.ts';
+
+const pages = readPages(repositoryRoot);
+
+const listHeadLines = (guide: string): string[] =>
+  readHead(pages.get(`docs/${guide}.md`)!).commands.map(({ line }) => line);
+
+/** The first pages of the systems, by their paths below docs without the ending. */
+export const firstPages: readonly string[] = [...pages.keys()].flatMap(
+  (path) => /^docs\/(systems\/.*README)\.md$/u.exec(path)?.[1] ?? [],
+);
+
+/** The guides that begin with commands of their system's first page. try-it.long.test.ts follows them. */
+export const triedGuides: readonly string[] = Object.keys(followedSystemGuides).filter((guide) =>
+  listHeadLines(guide).every((line) => listHeadLines(`${dirname(guide)}/README`).includes(line)),
+);
+
+const ofReadme = readCommands(pages.get('README.md')!).map(({ line, shown }) => ({
+  line: line.replace(/ {2,}#.*/u, ''),
+  shown,
+}));
+const ofStepOne = new Set(readCommands(pages.get('docs/start/break-a-training.md')!).map(({ line }) => line));
+const tried = new Set(firstPages.flatMap(listHeadLines));
+
+/** The commands of the README that path.long.test.ts runs. */
+export const readmeCommandsOfPath: readonly ShownCommand[] = ofReadme.filter(
+  ({ line }) => line.startsWith('npx ') && ofStepOne.has(line),
+);
+
+/** The other commands of the README, except those of which try-it.long.test.ts checks all that the README says. */
+export const ownReadmeCommands: readonly ShownCommand[] = ofReadme.filter(
+  (command) => !readmeCommandsOfPath.includes(command) && !(command.shown.length === 0 && tried.has(command.line)),
+);

@@ -1,0 +1,79 @@
+/**
+ * A command line that stays in one process for all commands of a test file. A new process spends more than half of a
+ * short run on loading and optimising its code.
+ */
+import { fork, type ChildProcess } from 'node:child_process';
+import { join } from 'node:path';
+import type { Readable } from 'node:stream';
+import { afterAll, assert } from 'vitest';
+import type { Ended } from '../end-to-end/orrery-process.ts';
+
+/** What warm-process.ts is asked to do. */
+export interface WarmRequest {
+  readonly words: readonly string[];
+  readonly folder: string;
+  readonly environment: NodeJS.ProcessEnv;
+}
+
+/** The arguments of a line that only starts Orrery; undefined if it needs a shell for more than its quotes. */
+export function readPlainWords(line: string): string[] | undefined {
+  const rest = /^(?:npx )?orrery ((?:[\w ./:=,%-]|'[^']*'|"[^"$`\\]*")+)$/u.exec(line)?.[1];
+  return rest?.match(/(?:[^ '"]|'[^']*'|"[^"]*")+/gu)!.map((word) => word.replaceAll(/(['"])(.*?)\1/gu, '$2'));
+}
+
+/** Reads the output of one command, and the exit code that ends it. There is none if the process has ended. */
+function readCommandOutput(stream: Readable): Promise<{ text: string; exitCode: number | null }> {
+  return new Promise((resolve) => {
+    let text = '';
+    function finish(exitCode: number | null): void {
+      stream.off('data', take).off('close', close);
+      resolve({ text, exitCode });
+    }
+    function take(more: string): void {
+      const [before, exitCode] = (text + more).split(/\0exit (\d+)\0/u);
+      text = before!;
+      if (exitCode !== undefined) finish(Number(exitCode));
+    }
+    const close = (): void => finish(null);
+    stream.setEncoding('utf8').on('data', take).on('close', close);
+  });
+}
+
+export class WarmCommandLine {
+  readonly #findCode: () => string;
+  #child: ChildProcess | undefined;
+  #isBusy = false;
+
+  /** Call this while tests are collected. `findCode` gives `dist` of an installed package, or `src` of the checkout. */
+  constructor(findCode: () => string) {
+    this.#findCode = findCode;
+    afterAll(() => this.#end());
+  }
+
+  async run(request: WarmRequest): Promise<Ended> {
+    if (this.#isBusy) await this.#end(); // The command of an earlier test has not ended in time.
+    const child = (this.#child ??= fork(join(import.meta.dirname, 'warm-process.ts'), [this.#findCode()], {
+      env: request.environment,
+      execArgv: [],
+      stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+    }));
+    this.#isBusy = true;
+    child.send(request);
+    const [stdout, stderr] = await Promise.all([readCommandOutput(child.stdout!), readCommandOutput(child.stderr!)]);
+    this.#isBusy = false;
+    if (stdout.exitCode === null) this.#child = undefined;
+    return { exitCode: stdout.exitCode, stdout: stdout.text, stderr: stderr.text };
+  }
+
+  /** The process must end by itself, so a command that leaves a timer or a socket behind is noticed. */
+  async #end(): Promise<void> {
+    const child = this.#child;
+    if (child === undefined) return;
+    this.#child = undefined;
+    const exited = new Promise((resolve) => child.once('exit', resolve));
+    if (this.#isBusy) child.kill('SIGKILL');
+    else child.disconnect();
+    const exitCode = await exited;
+    if (!this.#isBusy) assert.equal(exitCode, 0);
+  }
+}
