@@ -58,7 +58,8 @@ const withOwnTwin = new Set([
 async function expectMistake(api: string, method: string, rule: Rule, words: string): Promise<void> {
   const { failures } = await probe({ api, method, bug: true });
   expect([...failures]).toEqual([[ruleNames[rule], { seed: 0, message: expect.stringContaining(words) }]]);
-  if (withOwnTwin.has(method)) expect([...(await probe({ api, method })).failures]).toEqual([]);
+  if (!withOwnTwin.has(method)) return;
+  expect([...(await probe({ api, method })).failures]).toEqual([]);
 }
 
 const apis = ['messages', 'legacy'];

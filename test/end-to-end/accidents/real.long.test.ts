@@ -1,5 +1,5 @@
 /** Accidents of real processes: SIGKILL, and a small file system that SQLite and child processes fill too. */
-// oxlint-disable-next-line import/no-unassigned-import -- It must run before the imports below.
+// This module must run before the imports below.
 import './watch-from-start.ts';
 import { test } from 'vitest';
 import { canMount, realMachine } from './machines.ts';

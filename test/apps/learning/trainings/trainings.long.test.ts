@@ -14,7 +14,7 @@ import { coordinator, federation, scenarioText } from './federation.ts';
 const { trainer } = readingSites;
 const hasPython = spawnSync('python3', ['--version']).status === 0;
 /** For polls that run a command. */
-const calmly = { ...patiently, interval: 500 };
+const patientlyTwiceASecond = { ...patiently, interval: 500 };
 const weightOf = (model: Buffer): number => model.subarray(-4).readFloatLE();
 
 async function running(...given: Parameters<typeof federation>) {
@@ -29,7 +29,9 @@ test('a site declines a trainer that it has not installed, the others go on, and
   const sites = [1, 3, 8].map((weight) => ({ weight, count: 10 }));
   const net = await running({ trainer }, sites);
   for (const index of [0, 1]) await net.join(index, '--site', '.', '--trainer', trainer);
-  await expect.poll(() => net.training('list'), calmly).toBe('1  study  preparing, waits for worker-02\n');
+  await expect
+    .poll(() => net.training('list'), patientlyTwiceASecond)
+    .toBe('1  study  preparing, waits for worker-02\n');
   const script = net.read('reading.mjs');
   net.write('site-2/reading.mjs', `writeFileSync('started', '');${script}`);
   await net.join(2, '--site', '.');
@@ -95,11 +97,13 @@ test('the list names a site that left and the nodes that are silent, until they 
   const [staying, lost, refused] = [await enter(0), await enter(1), await enter(2)];
   const list = (): Promise<string> => net.training('list');
   await net.reachesRound(1, 2);
-  await expect.poll(list, calmly).toContain('worker-02 declined: its count of samples is above');
+  await expect.poll(list, patientlyTwiceASecond).toContain('worker-02 declined: its count of samples is above');
   for (const node of [aggregator!, lost, refused]) await node.stop();
-  await expect.poll(list, calmly).toMatch(/running, round \d+, hears nothing from aggregator-00, worker-01\n/u);
+  await expect
+    .poll(list, patientlyTwiceASecond)
+    .toMatch(/running, round \d+, hears nothing from aggregator-00, worker-01\n/u);
   for (const node of ['worker-01', 'worker-02']) await net.done(`node remove ${node} --config live`);
-  await expect.poll(list, calmly).toMatch(/hears nothing from aggregator-00\n$/u);
+  await expect.poll(list, patientlyTwiceASecond).toMatch(/hears nothing from aggregator-00\n$/u);
   await staying.says('no connection to aggregator-00');
   expect(staying.log()).toMatch(/loads training 1.*is ready for training 1.*takes part/su);
   expect(staying.log().match(/life \d+ begins/gu)).toHaveLength(1);
@@ -116,21 +120,21 @@ test('a round that waits says for whom, in the list, the status and the log, unt
   await lost.stop();
   const sentence = 'waits for an update from worker-01 (silent)';
   await aggregator!.says(sentence);
-  await expect.poll(() => net.training('list'), calmly).toContain(sentence);
+  await expect.poll(() => net.training('list'), patientlyTwiceASecond).toContain(sentence);
   expect(await net.done('status live')).toContain(sentence);
 
   const { round: waitingRound } = (await net.listed(1))!;
   const returned = net.start('site-1');
   await net.reachesRound(1, waitingRound! + 1);
-  await expect.poll(() => net.training('list'), calmly).not.toContain(sentence);
+  await expect.poll(() => net.training('list'), patientlyTwiceASecond).not.toContain(sentence);
 
   // The rounds also go on without a site that declines after its restart.
   await returned.stop();
-  await expect.poll(() => net.training('list'), calmly).toContain('waits for an update from worker-01');
+  await expect.poll(() => net.training('list'), patientlyTwiceASecond).toContain('waits for an update from worker-01');
   const { round } = (await net.listed(1))!;
   net.write('site-1/rows.csv', patients(20).replace('age', 'years'));
   net.start('site-1');
-  await expect.poll(() => net.training('list'), calmly).toContain('worker-01 declined');
+  await expect.poll(() => net.training('list'), patientlyTwiceASecond).toContain('worker-01 declined');
   await net.reachesRound(1, round! + 5);
 });
 
