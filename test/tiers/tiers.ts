@@ -28,14 +28,16 @@ const alwaysQuick = [
 const queueTour = 'test/end-to-end/tour/queue.test.ts';
 
 /**
- * Files that every `.ci/run` has: the promises to users, the commands of the README and of the manual's path,
- * assertions on types, and the main journeys. Almost any change can alter what those commands print.
+ * Files that every `.ci/run` has: the promises to users, the commands of the README, of the manual's path and of the
+ * systems' first pages, assertions on types, and the main journeys. Almost any change can alter what those commands
+ * print.
  */
 const alwaysInCi = [
   'test/compatibility/',
   'test/scenarios.test.ts',
   'test/docs/readme.long.',
   'test/docs/path.long.',
+  'test/docs/try-it.long.',
   'test/type-assertions.test.ts',
   'test/end-to-end/journeys/flower.',
   'test/end-to-end/journeys/service.',
