@@ -135,9 +135,9 @@ test('names the failures of the first run again at the end', () => {
   ]);
 });
 
-test('installs NumPy into an environment of its own', () => {
+test('installs NumPy into an environment of its own, and compiles it', () => {
   expect(runWith(allWell).stdout).toMatch(
-    /^python -m pip install .*numpy.*\npython: NumPy, pandas, scikit-learn, TensorBoard and Flower were installed$/mu,
+    /^python -m pip install .*numpy.*\npython -\npython: NumPy, pandas, scikit-learn, TensorBoard and Flower were installed$/mu,
   );
 });
 
