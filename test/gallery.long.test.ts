@@ -5,7 +5,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { readHead } from './docs/examples.ts';
-import { installForReaders } from './docs/reader.ts';
+import { prepareReaders } from './docs/reader.ts';
 import { quickStudies, smallTable } from './support/bugs/small-study.ts';
 
 const root = new URL('..', import.meta.url);
@@ -25,7 +25,7 @@ it.each(studies.filter((study) => !quickStudies.includes(study) && !ofGuide.has(
 });
 
 describe('by the command of its guide, from the packed package', () => {
-  const createReader = installForReaders({ isWarm: true });
+  const createReader = prepareReaders({ isWarm: true });
 
   it.each([...ofGuide])('%s', async (study, line) => {
     const reader = createReader();

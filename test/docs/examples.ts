@@ -92,3 +92,9 @@ function hasLine(output: string, line: string): boolean {
 export const mustSucceed = (shown: readonly string[]): boolean =>
   !shown.some((line) => line.startsWith('verdict=fail')) &&
   (shown.every((line) => line.trim() === '…') || shown.some((line) => /✓| rounds · /u.test(line)));
+
+/** The arguments of a line that only starts Orrery; undefined if it needs a shell for more than its quotes. */
+export function readPlainWords(line: string): string[] | undefined {
+  const rest = /^(?:npx )?orrery ((?:[\w ./:=,%-]|'[^']*'|"[^"$`\\]*")+)$/u.exec(line)?.[1];
+  return rest?.match(/(?:[^ '"]|'[^']*'|"[^"]*")+/gu)!.map((word) => word.replaceAll(/(['"])(.*?)\1/gu, '$2'));
+}

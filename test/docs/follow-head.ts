@@ -2,11 +2,11 @@
 import type { TestContext } from 'vitest';
 import { needs } from '../support/python.ts';
 import { continuingGuides, type Preparation } from './heads.ts';
-import { installForReaders, readGuide, skipReport } from './reader.ts';
+import { prepareReaders, readGuide, skipReport } from './reader.ts';
 
 /** Installs the package for the tests of a file, and returns the function that follows a guide and its continuations. */
 export function prepareToFollowHeads() {
-  const createReader = installForReaders({ isWarm: true });
+  const createReader = prepareReaders({ isWarm: true });
   return async ([guide, preparation]: [string, Preparation], context: TestContext) => {
     const { filesOf, setUp, suffix, pythonModule, needsReport = false } = preparation;
     if (pythonModule !== undefined) needs(context, pythonModule);

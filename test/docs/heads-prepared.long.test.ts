@@ -1,9 +1,9 @@
 /** The same as heads.long.test.ts, for the guides that need data, running nodes or other programs. */
 import { expect, test } from 'vitest';
 import { preparedGuides } from './heads-prepared.ts';
-import { installForReaders, readGuide } from './reader.ts';
+import { prepareReaders, readGuide } from './reader.ts';
 
-const createReader = installForReaders({ isWarm: true });
+const createReader = prepareReaders({ isWarm: true });
 
 test.for(Object.entries(preparedGuides))(
   '%s',

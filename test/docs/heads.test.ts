@@ -3,11 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
-import { findMissingLines, mustSucceed, readFiles, readHead } from './examples.ts';
+import { findMissingLines, mustSucceed, readFiles, readHead, readPlainWords } from './examples.ts';
 import { preparedGuides } from './heads-prepared.ts';
 import { continuingGuides, followedGuides, followedSystemGuides, otherGuides } from './heads.ts';
 import { readPages } from './pages.ts';
-import { readPlainWords } from './warm-command-line.ts';
 
 test('heads.ts names a test for each guide that has commands', () => {
   const guides = [...readPages(repositoryRoot)]

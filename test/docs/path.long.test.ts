@@ -5,10 +5,10 @@ import { freeRange } from '../support/ports.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { readCommands, readFiles, readHead } from './examples.ts';
 import { readPages } from './pages.ts';
-import { installForReaders } from './reader.ts';
+import { prepareReaders } from './reader.ts';
 import { readmeCommandsOfPath } from './shared-commands.ts';
 
-const createReader = installForReaders({ isWarm: true });
+const createReader = prepareReaders({ isWarm: true });
 
 const pages = readPages(repositoryRoot);
 const path = [
@@ -27,7 +27,7 @@ async function adaptToSharedMachine(line: string): Promise<string> {
 
 test('a reader breaks a training, and writes, attacks, tests and deploys two roles', async () => {
   const reader = createReader(...path);
-  // The first block packs and installs Orrery, which `installForReaders` has done without a registry.
+  // The first block packs and installs Orrery, which `prepareReaders` does without a registry.
   const installation = readHead(path[0]!).commands;
   expect(installation.at(-1)!.line).toMatch(/^npm install /u);
   const commands = path.flatMap(readCommands).slice(installation.length);

@@ -7,14 +7,14 @@ import { assert, beforeEach, expect } from 'vitest';
 import { sharedInstallation } from '../end-to-end/deployed/packed-package.ts';
 import { User } from '../end-to-end/journeys/user.ts';
 import { ended, type Ended } from '../end-to-end/orrery-process.ts';
+import { WarmCommandLine } from '../end-to-end/warm-command-line.ts';
 import { patiently } from '../support/patience.ts';
 import { skipWithout } from '../support/platform.ts';
 import { python } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { makeOnce } from '../tiers/made-once.ts';
-import { findMissingLines, mustSucceed, readFiles, readHead, type ShownCommand } from './examples.ts';
+import { findMissingLines, mustSucceed, readFiles, readHead, readPlainWords, type ShownCommand } from './examples.ts';
 import { readPages } from './pages.ts';
-import { readPlainWords, WarmCommandLine } from './warm-command-line.ts';
 
 const pages = readPages(repositoryRoot);
 
@@ -140,7 +140,7 @@ function prepareInstallation(): { readonly installation: string; readonly progra
  * Returns the function that creates a reader of some pages, who has the package installed. With `isWarm`, the plain
  * commands of all these readers run in one process of that package.
  */
-export function installForReaders({ isWarm = false } = {}): (...texts: string[]) => Reader {
+export function prepareReaders({ isWarm = false } = {}): (...texts: string[]) => Reader {
   beforeEach(() => skipWithout('shell'));
   const findCode = (): string => realpathSync(join(prepareInstallation().installation, 'node_modules/orrery/dist'));
   const warm = isWarm ? new WarmCommandLine(findCode) : undefined;

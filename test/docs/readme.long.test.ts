@@ -5,10 +5,10 @@
 import { expect, test } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { readPages } from './pages.ts';
-import { installForReaders } from './reader.ts';
+import { prepareReaders } from './reader.ts';
 import { ownReadmeCommands } from './shared-commands.ts';
 
-const createReader = installForReaders();
+const createReader = prepareReaders();
 
 /** `.ci/run` runs those of npm. The others are in the tests of the guides to Flower and to services. */
 const needsProject = /^npm |npm pack|^npx orrery (?:hunt \. |why$|hunt shop)/u;

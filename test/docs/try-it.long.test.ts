@@ -2,10 +2,10 @@
 import { dirname } from 'node:path';
 import { expect, test } from 'vitest';
 import { readHead } from './examples.ts';
-import { installForReaders, readGuide } from './reader.ts';
+import { prepareReaders, readGuide } from './reader.ts';
 import { firstPages, triedGuides } from './shared-commands.ts';
 
-const createReader = installForReaders({ isWarm: true });
+const createReader = prepareReaders({ isWarm: true });
 
 test.each(firstPages)('docs/%s.md', async (page) => {
   // A command without output of its own on the page must end with 0.

@@ -25,18 +25,22 @@ export interface Surroundings {
   readonly report?: boolean;
 }
 
+/** The variables of a command's process. Data that the user of this machine has fetched are none of a test's business. */
+export function environmentOf({ folder, environment }: Surroundings): NodeJS.ProcessEnv {
+  const { ORRERY_DATA: _, NODE_OPTIONS: __, ...inherited } = process.env;
+  return { ...inherited, XDG_CACHE_HOME: join(folder, 'cache'), ...environment };
+}
+
 /** Starts `orrery` with these arguments; the test's end ends it too. */
 export function startOrrery(parameters: readonly string[], surroundings: Surroundings): ChildProcess {
-  const { folder, environment = {}, node = process.execPath, report = false } = surroundings;
+  const { folder, node = process.execPath, report = false } = surroundings;
   const flags = parameters[0] === 'run' && !report ? ['--no-report'] : [];
-  const { ORRERY_DATA: _, NODE_OPTIONS: __, ...inherited } = process.env;
   const child = spawn(
     node,
     [join(surroundings.release ?? repositoryRoot, 'bin', 'orrery.mjs'), ...parameters, ...flags],
     {
       cwd: folder,
-      // Data that the user of this machine has fetched are none of a test's business.
-      env: { ...inherited, XDG_CACHE_HOME: join(folder, 'cache'), ...environment },
+      env: environmentOf(surroundings),
       stdio: ['ignore', 'pipe', 'pipe'],
     },
   );

@@ -2,9 +2,9 @@
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { readGuideWithCases } from '../docs/pages.ts';
-import { installForFile } from './journeys/user.ts';
+import { prepareUsers } from './journeys/user.ts';
 
-const createPlainUser = installForFile();
+const createPlainUser = prepareUsers();
 
 /** No test here reads the story of a failure. */
 function createUser() {

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { readCommands, readHead } from '../docs/examples.ts';
 import { blocksOf } from '../docs/pages.ts';
-import { installForReaders, skipReport } from '../docs/reader.ts';
+import { prepareReaders, skipReport } from '../docs/reader.ts';
 import { sharedInstallation } from '../end-to-end/deployed/packed-package.ts';
 import { ended } from '../end-to-end/orrery-process.ts';
 import { freeRange } from '../support/ports.ts';
@@ -16,7 +16,7 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 const page = readFileSync('docs/guides/kv-store.md', 'utf8');
 const blocks = blocksOf(page, 'sh');
 const [serve, kill] = blocks.slice(-2);
-const createReader = installForReaders({ isWarm: true });
+const createReader = prepareReaders({ isWarm: true });
 
 /** Runs a script until its first error, and ends the nodes that it leaves behind. */
 function shell(script: string, cwd: string) {

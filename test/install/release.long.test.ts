@@ -5,6 +5,7 @@
  * those of the install from git as one machine allows, so these two builds also show that the build is reproducible.
  * test/tools/release/image.long.test.ts has the steps for the image.
  */
+import { spawnSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import {
   appendFileSync,
@@ -77,6 +78,11 @@ function makeOddSurroundings(): Record<string, string> {
   };
 }
 
+/** In a user namespace, a step has the name and number of another user, and still reaches this user's files. */
+const asOtherUser = 'unshare --map-user=65534 --map-group=65534';
+const canChangeUser = spawnSync('sh', ['-c', `${asOtherUser} true`]).status === 0;
+const stepInVariable = `umask 077; ${canChangeUser ? asOtherUser : ''} bash -eo pipefail -c "$STEP"`;
+
 /** Gives what the steps have printed. */
 function runJob(): string {
   const surroundings = makeOddSurroundings();
@@ -85,7 +91,7 @@ function runJob(): string {
     // This command has already run in the checkout of the tests.
     if (script === 'npm ci') symlinkSync(join(repositoryRoot, 'node_modules'), join(repository, 'node_modules'));
     else {
-      const { status, stdout, stderr } = runner.run(`umask 077\n${script}`, surroundings);
+      const { status, stdout, stderr } = runner.run(stepInVariable, { ...surroundings, STEP: script });
       expect(status, `${script}\n${stdout}\n${stderr}`).toBe(0);
       printed += stdout;
     }
@@ -145,7 +151,7 @@ describe.skipIf(!hasSshKeygen)('a release (needs ssh-keygen)', () => {
   ];
 
   test.for(sampled(gitInstalls, 1))(
-    '$manager builds the same files from a git address, with another path, home, umask, zone and locale',
+    '$manager builds the same files from a git address, with another path, user, home, umask, zone and locale',
     ({ command, ...machine }) => {
       expect(readFileSync(join(repositoryRoot, 'docs/start/installing.md'), 'utf8')).toContain(command);
       const folder = temporaryFolder();

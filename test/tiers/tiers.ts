@@ -45,7 +45,12 @@ const alwaysInCi = [
 ];
 
 /** Long files whose turn comes as often as that of slow ones. */
-const frequentLong = ['test/end-to-end/journeys/', 'test/end-to-end/main-job.', 'test/package.'];
+const frequentLong = [
+  'test/end-to-end/accidents/simulated.',
+  'test/end-to-end/journeys/',
+  'test/end-to-end/main-job.',
+  'test/package.',
+];
 
 /** Exhaustive checks. They read no file and start no process, so only the code that they import decides them. */
 const proofs = [

@@ -57,15 +57,20 @@ interface Watch {
   count: number;
 }
 
-/** Returns the function that undoes it. */
-function wrapFunctions(findWatch: () => Watch | undefined): () => void {
-  const undo: (() => void)[] = [];
+let isWrapped = false;
+let currentWatch: Watch | undefined;
+
+/**
+ * A module from the code cache copies the functions of node:fs when it is loaded. Its renames, links and new folders
+ * are therefore seen only if this has been called before, and the functions stay wrapped until the process ends.
+ */
+export function wrapFunctions(): void {
   let isNested = false;
   const wrap = (module: object, key: string, name: string, position: number): void => {
     const original = Reflect.get(module, key) as Call | undefined;
     if (original === undefined) return;
     const watched: Call = (...given) => {
-      const watch = isNested ? undefined : findWatch();
+      const watch = isNested ? undefined : currentWatch;
       if (!watch || !changesFolder(watch.folder, name, given[position], given[1])) return original(...given);
       isNested = true;
       try {
@@ -76,35 +81,19 @@ function wrapFunctions(findWatch: () => Watch | undefined): () => void {
       }
     };
     Reflect.set(module, key, module === fs ? watched : async (...given: unknown[]) => watched(...given));
-    undo.push(() => Reflect.set(module, key, original));
   };
   for (const [name, position] of Object.entries(pathPositions)) {
     wrap(fs, `${name}Sync`, name, position);
     wrap(fs.promises, name, name, position);
   }
   syncBuiltinESMExports();
-  return () => {
-    for (const restore of undo) restore();
-    syncBuiltinESMExports();
-  };
-}
-
-let isWrappedForGood = false;
-let currentWatch: Watch | undefined;
-
-/**
- * A module from the code cache copies the functions of node:fs when it is loaded. Its renames, links and new folders
- * are therefore seen only if this has been called before.
- */
-export function wrapForGood(): void {
-  isWrappedForGood = true;
-  wrapFunctions(() => currentWatch);
+  isWrapped = true;
 }
 
 /** `onChange` prevents a change by throwing. Returns the function that ends the watching. */
 export function watchChanges(folder: string, onChange: (change: Change) => void): () => void {
-  const watch = { folder, onChange, count: 0 };
-  if (!isWrappedForGood) return wrapFunctions(() => watch);
-  currentWatch = watch;
+  if (!isWrapped)
+    throw new Error('Changes are seen only in a long test file whose first import is watch-from-start.ts.');
+  currentWatch = { folder, onChange, count: 0 };
   return () => void (currentWatch = undefined);
 }

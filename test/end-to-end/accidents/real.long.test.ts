@@ -13,7 +13,7 @@ const withDatabase = writers.filter(({ line }) =>
   /^(?:backup|restore|peer start|privacy (?:enrol|delete|reset))/u.test(line),
 );
 
-// simulated.test.ts tries these with the user's files, and after an edit.
+// simulated.long.test.ts tries these with the user's files, and after an edit.
 for (const writer of [...withDatabase, ...writersWithWorkers]) {
   test.skipIf(lacksMounts)(`orrery ${writer.line} (needs mount namespaces)`, () =>
     expectSurvival(writer, realMachine, drawsMax, { onlyAccidents: true }),

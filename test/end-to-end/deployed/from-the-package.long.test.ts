@@ -9,10 +9,10 @@ import { parseNodeId } from '../../../src/kernel/ids.ts';
 import { needs, python } from '../../support/python.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
+import { shareProcessInFile } from '../warm-command-line.ts';
 import { command, deployApart, startNode, trainBothWays, type Project } from './compare.ts';
 import { drawTrainings } from './drawn-trainings.ts';
 import { linkPackage } from './packed-package.ts';
-import { shareProcessInFile } from './shared-process.ts';
 
 const runInSharedProcess = shareProcessInFile();
 

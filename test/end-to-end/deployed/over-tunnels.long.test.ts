@@ -13,9 +13,9 @@ import { freePort } from '../../support/ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { SocksServer } from '../../support/tunnels/socks-server.ts';
 import { NodeProcess } from '../node-process.ts';
+import { shareProcessInFile } from '../warm-command-line.ts';
 import { command, deployApart, type Project } from './compare.ts';
 import { linkPackage } from './packed-package.ts';
-import { shareProcessInFile } from './shared-process.ts';
 
 const run = shareProcessInFile();
 const tensorsIn = (...folder: string[]) => readSafetensors(readFileSync(join(...folder, 'model.safetensors'))).tensors;

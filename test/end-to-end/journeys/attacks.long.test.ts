@@ -6,9 +6,9 @@ import { orreryHere } from '../../support/orrery-here.ts';
 import { needs } from '../../support/python.ts';
 import { ended } from '../orrery-process.ts';
 import { rescore, writePatients } from './patients.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile(['fast-check']);
+const createUser = prepareUsers(['fast-check']);
 
 /** The mean of the updates that are at most `lengthsMax` times as long as the median one. */
 const lenientRule = `import type { OwnRule } from 'orrery/ml';

@@ -9,9 +9,9 @@ import type { Json } from '../../../src/apps/peers/routes.ts';
 import { plantsTable } from '../../support/networks/bundles.ts';
 import { patiently } from '../../support/patience.ts';
 import { needs, python } from '../../support/python.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 const trainer = readFileSync(join(import.meta.dirname, 'bundle-trainer.py'), 'utf8');
 const command = `${python} train.py`;
 

@@ -8,9 +8,9 @@ import { freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
 import { machines, startHub } from './hub.ts';
 import { epsilonsOfOpacus } from './opacus.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 
 const clinics = ['north', 'east'];
 const [rounds, samplingRate, stepsOfRound] = [3, 0.5, 2];

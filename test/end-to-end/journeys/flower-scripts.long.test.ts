@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { posixShellWord } from '../../../src/kernel/text/plain-words.ts';
 import { needs, python } from '../../support/python.ts';
-import { installForFile } from './user.ts';
+import { prepareUsers } from './user.ts';
 
-const newUser = installForFile();
+const newUser = prepareUsers();
 
 const server = `
 import flwr as fl, numpy as np

@@ -9,9 +9,9 @@ import { blocksOf } from '../../docs/pages.ts';
 import { insertBefore, mendFlowerProject, writeFlowerProject } from '../../support/learning/flower-project.ts';
 import { needs, python } from '../../support/python.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
-import { installForFile } from './user.ts';
+import { prepareUsers } from './user.ts';
 
-const newUser = installForFile();
+const newUser = prepareUsers();
 
 function newFlowerUser(): ReturnType<typeof newUser> {
   const user = newUser();

@@ -5,9 +5,9 @@ import { expect, test, vi } from 'vitest';
 import { openSocketsOf } from '../../../src/platform/open-sockets.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 const shipped = 'node_modules/orrery/scenarios';
 
 /** No round closes without a site, however slow the machine is. */

@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { patiently } from '../../support/patience.ts';
 import { freePort, freeRange } from '../../support/ports.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 
 /** Two peers make a group, so the founder can be missed. */
 const orchards = {

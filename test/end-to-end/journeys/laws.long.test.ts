@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { writePatients } from './patients.ts';
-import { installForFile } from './user.ts';
+import { prepareUsers } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 const star = readFileSync(join(import.meta.dirname, '../../protocols/learning/own-roles/laws/star.ts'), 'utf8');
 const writeRoles = (traits: string[]) =>
   `${star}\nexport const [server, device] = makeStar(${JSON.stringify(traits)});`;

@@ -8,9 +8,9 @@ import { patiently } from '../../support/patience.ts';
 import { freePorts, freeRange } from '../../support/ports.ts';
 import { randomBytes } from '../../support/random.ts';
 import { expectToRecogniseFruit, fruitTable } from './fruit.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 
 /** Milliseconds between two questions to a node. */
 const interval = 500;

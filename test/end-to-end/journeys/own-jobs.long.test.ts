@@ -6,9 +6,9 @@ import { expect, test } from 'vitest';
 import { freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
 import { writePatients } from './patients.ts';
-import { installForFile } from './user.ts';
+import { prepareUsers } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 const readSource = (name: string): string => readFileSync(join(import.meta.dirname, name), 'utf8');
 
 test('own jobs: a predictor equals scikit-learn on the pooled rows, simulated and live', async (context) => {

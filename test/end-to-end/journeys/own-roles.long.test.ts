@@ -8,9 +8,9 @@ import { freeRange } from '../../support/ports.ts';
 import { needs } from '../../support/python.ts';
 import { ended } from '../orrery-process.ts';
 import { rescore, writePatients } from './patients.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile(['fast-check', 'vitest']);
+const createUser = prepareUsers(['fast-check', 'vitest']);
 
 function startProject(words: { training?: object } & Record<string, unknown>): User {
   const user = createUser();

@@ -3,9 +3,9 @@ import { expect, test } from 'vitest';
 import type { VerdictFile } from '../../../src/run/folder/verdict-file.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { writePatients } from './patients.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 
 /** The runs to compare with need no process of their own. */
 async function simulate({ folder }: User, words: string, expectedExitCode = 0): Promise<VerdictFile> {

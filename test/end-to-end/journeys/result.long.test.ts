@@ -8,9 +8,9 @@ import { classification, makeRows, ways, writeTable } from '../../support/learni
 import { freePort, freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
 import { machines, startHub } from './hub.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 const sites = [0, 1, 2];
 const [broken, late] = [1, 2];
 

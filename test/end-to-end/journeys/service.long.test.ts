@@ -1,9 +1,9 @@
 /** From the starter of Fastify to a double charge and its mend. test/programs/services has the longer hunts. */
 import { expect, test } from 'vitest';
 import { addPayments, installStarter, mendPayments } from '../../support/programs/payments-guide.ts';
-import { installForFile } from './user.ts';
+import { prepareUsers } from './user.ts';
 
-const newUser = installForFile();
+const newUser = prepareUsers();
 
 test('a hunt finds a double charge, and the same faults do no harm with an idempotency key', async () => {
   const user = newUser();

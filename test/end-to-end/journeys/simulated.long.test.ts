@@ -5,9 +5,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { systemCases } from '../../support/actors/system-cases.ts';
 import { postgresMissing, PostgresServer } from '../../support/postgres-server.ts';
 import { expectToRecogniseFruit, fruitTable } from './fruit.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 
 /** Runs a scenario that must pass, into the folder `run`. */
 async function simulate(user: User, scenario: object, { report = false } = {}): Promise<void> {

@@ -8,9 +8,9 @@ import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { needs, python } from '../../support/python.ts';
 import { machines, startHub } from './hub.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 
 const inPython = (...words: string[]) =>
   JSON.parse(outputOf(python, ['-B', join(import.meta.dirname, 'untidy-sites.py'), ...words]));

@@ -17,9 +17,9 @@ import {
   verifyArtifact,
   writeRows,
 } from './swarm-sites.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createBareUser = installForFile();
+const createBareUser = prepareUsers();
 const script = join(import.meta.dirname, 'swarm-sites.py');
 const trainer = `"${python}" train.py serve`;
 

@@ -1,9 +1,9 @@
 /** A private swarm with a built-in model, live from the package. swarm-torch.long.test.ts has one with PyTorch. */
 import { expect, test } from 'vitest';
 import { deploySites, expectOneModel, privacy, sizes, startPeer, verifyArtifact } from './swarm-sites.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 
 test('swarm: sites train privately through a kill, and one with other columns is left out', async () => {
   const owners = await deploySites(createUser, 3, { model: 'softmax', privacy, siteMetrics: 'local', minGroup: 2 });

@@ -1,9 +1,9 @@
 /** From the package, a user tunes a training with a direct study, and then hunts the same file in the simulator. */
 import { expect, test } from 'vitest';
 import { writePatients } from './patients.ts';
-import { installForFile } from './user.ts';
+import { prepareUsers } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 
 const accuraciesIn = (printed: string) =>
   Object.fromEntries(

@@ -9,9 +9,9 @@ import { freeRange } from '../../support/ports.ts';
 import { previousRelease } from '../../support/releases/previous-release.ts';
 import { NodeProcess } from '../node-process.ts';
 import { ended, startOrrery } from '../orrery-process.ts';
-import { installForFile, type User } from './user.ts';
+import { prepareUsers, type User } from './user.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 
 /** No round closes without both sites, so the model after any round is that of a run without faults. */
 const scenario = {

@@ -76,6 +76,6 @@ export class User {
 }
 
 /** Returns the function with which each test creates its user, who has the package and `others` installed. */
-export function installForFile(others: readonly string[] = []): () => User {
+export function prepareUsers(others: readonly string[] = []): () => User {
   return () => new User(sharedInstallation(others));
 }

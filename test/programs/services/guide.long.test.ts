@@ -1,7 +1,7 @@
 /** The guide to services from the packed package, in the starters of Fastify and NestJS. */
 import { expect, test } from 'vitest';
 import { blocksOf, readPages } from '../../docs/pages.ts';
-import { installForFile } from '../../end-to-end/journeys/user.ts';
+import { prepareUsers } from '../../end-to-end/journeys/user.ts';
 import {
   addPayments,
   guideCommands,
@@ -11,7 +11,7 @@ import {
 } from '../../support/programs/payments-guide.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
-const newUser = installForFile();
+const newUser = prepareUsers();
 
 /** Times, counts and invoices follow from the versions of Node and of the packages. */
 const withoutNumbers = (text: string): string => text.replaceAll(/\d[\d,.]*/gu, 'N').replaceAll(/\s+/gu, ' ');

@@ -5,14 +5,14 @@ import { delimiter, join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { installForFile, type User } from '../../../end-to-end/journeys/user.ts';
+import { prepareUsers, type User } from '../../../end-to-end/journeys/user.ts';
 import { hasModule } from '../../../support/learning/hospital-project.ts';
 import { patiently } from '../../../support/patience.ts';
 import { freeRange } from '../../../support/ports.ts';
 import { python } from '../../../support/python.ts';
 import { encodePng } from '../../../support/values/png.ts';
 
-const createUser = installForFile();
+const createUser = prepareUsers();
 const imagesFile = 't10k-images-idx3-ubyte.gz';
 const dataFolder = process.env['ORRERY_DATA']?.split(delimiter).find((one) => existsSync(join(one, imagesFile)));
 

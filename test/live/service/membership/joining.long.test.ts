@@ -1,4 +1,6 @@
 /** Sites join and leave a running network, by the commands that their owners use. */
+// This module must run before the imports below.
+import '../../../end-to-end/accidents/watch-from-start.ts';
 import { cpSync, existsSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { expect, onTestFinished, test } from 'vitest';
 import { ControlClient } from '../../../../src/apps/launch/node-client.ts';

@@ -1,4 +1,6 @@
 /** A site joins again in its folder, and keeps its privacy account. */
+// This module must run before the imports below.
+import '../../../end-to-end/accidents/watch-from-start.ts';
 import { execFileSync } from 'node:child_process';
 import {
   appendFileSync,

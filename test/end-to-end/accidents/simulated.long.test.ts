@@ -1,4 +1,6 @@
 /** Accidents at drawn places. ORRERY_ACCIDENTS sets how many places are tried for each accident. */
+// This module must run before the imports below.
+import './watch-from-start.ts';
 import { beforeEach, test } from 'vitest';
 import { skipWithout } from '../../support/platform.ts';
 import { simulatedMachine } from './machines.ts';

@@ -6,19 +6,13 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import { afterAll, assert } from 'vitest';
-import type { Ended } from '../end-to-end/orrery-process.ts';
+import { environmentOf, type Ended, type orrery } from './orrery-process.ts';
 
 /** What warm-process.ts is asked to do. */
 export interface WarmRequest {
   readonly words: readonly string[];
   readonly folder: string;
   readonly environment: NodeJS.ProcessEnv;
-}
-
-/** The arguments of a line that only starts Orrery; undefined if it needs a shell for more than its quotes. */
-export function readPlainWords(line: string): string[] | undefined {
-  const rest = /^(?:npx )?orrery ((?:[\w ./:=,%-]|'[^']*'|"[^"$`\\]*")+)$/u.exec(line)?.[1];
-  return rest?.match(/(?:[^ '"]|'[^']*'|"[^"]*")+/gu)!.map((word) => word.replaceAll(/(['"])(.*?)\1/gu, '$2'));
 }
 
 /** Reads the output of one command, and the exit code that ends it. There is none if the process has ended. */
@@ -76,4 +70,17 @@ export class WarmCommandLine {
     const exitCode = await exited;
     if (!this.#isBusy) assert.equal(exitCode, 0);
   }
+}
+
+/**
+ * Returns a substitute for `orrery` that runs all commands of a test file in one process of an installed package. Call
+ * this while tests are collected. All commands must name the same release, and must not overlap.
+ */
+export function shareProcessInFile(): typeof orrery {
+  let code = '';
+  const commandLine = new WarmCommandLine(() => code);
+  return (words, surroundings) => {
+    code = join(surroundings.release!, 'dist');
+    return commandLine.run({ words, folder: surroundings.folder, environment: environmentOf(surroundings) });
+  };
 }
