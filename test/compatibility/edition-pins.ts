@@ -13,7 +13,7 @@ export const editionsFolder = join(import.meta.dirname, 'editions');
 export const editionPinsFile = join(editionsFolder, 'pinned-traces.txt');
 
 /** The edition that no release has yet. `npm run pin` renews its pins, and no others. */
-export const openEdition = 7;
+export const openEdition = 8;
 
 /** The names of the folder's scenario files. */
 export function listEditionScenarios(): string[] {
