@@ -8,7 +8,7 @@ import { actionTypes, checkHistories } from './histories.ts';
 test('the books of many random histories match those of an oracle', () => {
   const seen = checkHistories(80, 60);
   const kinds = Object.keys(eventWords).filter((kind) => !(kind in marketEventWords || kind in dataEventWords));
-  // The genesis of these histories allows no pause, which pause.test.ts covers.
-  const absent = ['genesis-account', 'turns-shared', 'chain-paused', 'chain-resumed'];
-  expect([...actionTypes, ...kinds].filter((kind) => !seen.has(kind))).toEqual(absent);
+  // The genesis of these histories allows no pause and no new vote key. pause.test.ts and vote-keys.test.ts cover those.
+  const absent = ['chain-paused', 'chain-resumed', 'genesis-account', 'turns-shared', 'vote-key-replaced'];
+  expect([...actionTypes, ...kinds].filter((kind) => !seen.has(kind)).sort()).toEqual(absent);
 });
