@@ -1,6 +1,5 @@
 /** `orrery node` as a process, with the lines that it has logged. */
-import type { ChildProcess } from 'node:child_process';
-import { startOrrery } from './orrery-process.ts';
+import { startOrrery, type Start, type Started } from './orrery-process.ts';
 
 export interface LoggedLine {
   readonly level: string;
@@ -13,7 +12,7 @@ export interface LoggedLine {
 }
 
 export class NodeProcess {
-  readonly #child: ChildProcess;
+  readonly #child: Started;
   readonly #exited: Promise<number | null>;
   readonly lines: LoggedLine[] = [];
   /** What was no line of JSON. */
@@ -27,8 +26,9 @@ export class NodeProcess {
     flags: readonly string[] = [],
     environment: Readonly<Record<string, string>> = {},
     release?: string,
+    start: Start = startOrrery,
   ) {
-    this.#child = startOrrery(['node', '--config', `${id}.yaml`, ...flags], { folder, environment, release });
+    this.#child = start(['node', '--config', `${id}.yaml`, ...flags], { folder, environment, release });
     this.#child.stderr!.setEncoding('utf8').on('data', (text: string) => this.#read(text));
     this.#exited = new Promise((resolve) =>
       this.#child.on('close', (code) => {

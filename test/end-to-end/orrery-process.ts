@@ -1,5 +1,6 @@
 /** The real command line as a child process, in a folder of its own: what a user would see. */
 import { spawn, type ChildProcess } from 'node:child_process';
+import type { EventEmitter } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
@@ -12,6 +13,12 @@ export interface Ended {
   readonly stdout: string;
   readonly stderr: string;
 }
+
+/** A command that runs: a process, or one of several commands in a process. It emits `close` with its exit code. */
+export type Started = EventEmitter & Pick<ChildProcess, 'stdout' | 'stderr' | 'exitCode' | 'kill' | 'pid'>;
+
+/** `startOrrery`, or a substitute. */
+export type Start = (parameters: readonly string[], surroundings: Surroundings) => Started;
 
 export interface Surroundings {
   /** The working folder, in which `runs` appears. */
@@ -49,7 +56,7 @@ export function startOrrery(parameters: readonly string[], surroundings: Surroun
 }
 
 /** Waits for the end of a process and for all that it said. */
-export function ended(child: ChildProcess): Promise<Ended> {
+export function ended(child: Started): Promise<Ended> {
   let stdout = '';
   let stderr = '';
   child.stdout!.setEncoding('utf8').on('data', (text: string) => (stdout += text));

@@ -3,16 +3,68 @@
  * short run on loading and optimising its code.
  */
 import { fork, type ChildProcess } from 'node:child_process';
-import { join } from 'node:path';
-import type { Readable } from 'node:stream';
-import { afterAll, assert } from 'vitest';
-import { environmentOf, type Ended, type orrery } from './orrery-process.ts';
+import { EventEmitter, once } from 'node:events';
+import { join, resolve as resolvePath } from 'node:path';
+import { PassThrough, type Readable } from 'node:stream';
+import { afterAll, assert, onTestFinished } from 'vitest';
+import { repositoryRoot } from '../tidy/sources.ts';
+import { environmentOf, type Ended, type orrery, type Start, type Started } from './orrery-process.ts';
 
 /** What warm-process.ts is asked to do. */
 export interface WarmRequest {
   readonly words: readonly string[];
   readonly folder: string;
   readonly environment: NodeJS.ProcessEnv;
+}
+
+/** Starts a command beside the others. Without `words`, it interrupts the command that has this id. */
+export interface BackgroundRequest extends Partial<Omit<WarmRequest, 'folder'>> {
+  readonly id: number;
+}
+
+/** More output of such a command, or its end. */
+export interface BackgroundNews {
+  readonly id: number;
+  readonly stdout?: string;
+  readonly stderr?: string;
+  readonly exitCode?: number;
+}
+
+class BackgroundCommand extends EventEmitter {
+  readonly stdout: PassThrough = new PassThrough().resume();
+  readonly stderr: PassThrough = new PassThrough().resume();
+  exitCode: number | null = null;
+  readonly #host: ChildProcess;
+  readonly #id: number;
+
+  constructor(host: ChildProcess, id: number) {
+    super();
+    this.#host = host;
+    this.#id = id;
+
+    // The reason why the whole process has died is in its own output.
+    let lastWords = '';
+    const remember = (text: string): void => void (lastWords = (lastWords + text).slice(-4_000));
+    const finish = async (exitCode: number): Promise<void> => {
+      host.off('message', take).off('close', die).stderr!.off('data', remember);
+      await Promise.all([this.stdout, this.stderr].map((stream) => once(stream.end(), 'end')));
+      this.exitCode = exitCode;
+      this.emit('close', exitCode);
+    };
+    const take = (news: BackgroundNews): void => {
+      if (news.id !== id) return;
+      for (const name of ['stdout', 'stderr'] as const) if (news[name] !== undefined) this[name].write(news[name]);
+      if (news.exitCode !== undefined) void finish(news.exitCode);
+    };
+    const die = (): void => take({ id, stderr: `The shared process has ended.\n${lastWords}\n`, exitCode: 1 });
+    host.on('message', take).on('close', die).stderr!.on('data', remember);
+  }
+
+  /** Does what SIGTERM does to a process of its own. */
+  kill(signal: NodeJS.Signals | number = 'SIGTERM'): boolean {
+    assert.equal(signal, 'SIGTERM', 'a command that shares its process can only be interrupted');
+    return this.#host.connected && this.#host.send({ id: this.#id } satisfies BackgroundRequest);
+  }
 }
 
 /** Reads the output of one command, and the exit code that ends it. There is none if the process has ended. */
@@ -37,6 +89,7 @@ export class WarmCommandLine {
   readonly #findCode: () => string;
   #child: ChildProcess | undefined;
   #isBusy = false;
+  #lastId = 0;
 
   /** Call this while tests are collected. `findCode` gives `dist` of an installed package, or `src` of the checkout. */
   constructor(findCode: () => string) {
@@ -44,13 +97,37 @@ export class WarmCommandLine {
     afterAll(() => this.#end());
   }
 
-  async run(request: WarmRequest): Promise<Ended> {
-    if (this.#isBusy) await this.#end(); // The command of an earlier test has not ended in time.
-    const child = (this.#child ??= fork(join(import.meta.dirname, 'warm-process.ts'), [this.#findCode()], {
-      env: request.environment,
+  #open(environment: NodeJS.ProcessEnv): ChildProcess {
+    if (this.#child?.connected === true) return this.#child;
+    this.#child = fork(join(import.meta.dirname, 'warm-process.ts'), [this.#findCode()], {
+      env: environment,
       execArgv: [],
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-    }));
+    });
+    for (const emitter of [this.#child, this.#child.stderr!]) emitter.setMaxListeners(0);
+    return this.#child;
+  }
+
+  /**
+   * Starts a command that goes on beside all others, such as a live node. The end of the test interrupts it. It has no
+   * working folder: the path after `--config` is taken from `folder`, and all other paths must be absolute.
+   */
+  start({ words, folder, environment }: WarmRequest): Started {
+    const [host, id] = [this.#open(environment), ++this.#lastId];
+    const command = new BackgroundCommand(host, id);
+    const closed = once(command, 'close');
+    const placed = words.map((word, at) => (words[at - 1] === '--config' ? resolvePath(folder, word) : word));
+    host.send({ id, words: placed, environment } satisfies BackgroundRequest);
+    onTestFinished(async () => {
+      command.kill();
+      await closed;
+    });
+    return command;
+  }
+
+  async run(request: WarmRequest): Promise<Ended> {
+    if (this.#isBusy) await this.#end(); // The command of an earlier test has not ended in time.
+    const child = this.#open(request.environment);
     this.#isBusy = true;
     child.send(request);
     const [stdout, stderr] = await Promise.all([readCommandOutput(child.stdout!), readCommandOutput(child.stderr!)]);
@@ -64,6 +141,7 @@ export class WarmCommandLine {
     const child = this.#child;
     if (child === undefined) return;
     this.#child = undefined;
+    assert.isTrue(child.connected, 'the shared process has ended before its time');
     const exited = new Promise((resolve) => child.once('exit', resolve));
     if (this.#isBusy) child.kill('SIGKILL');
     else child.disconnect();
@@ -83,4 +161,13 @@ export function shareProcessInFile(): typeof orrery {
     code = join(surroundings.release!, 'dist');
     return commandLine.run({ words, folder: surroundings.folder, environment: environmentOf(surroundings) });
   };
+}
+
+/**
+ * Returns a substitute for `startOrrery` whose live nodes share one process, by default one of the checkout. Call this
+ * while tests are collected. Such a node cannot be killed, and only the path after `--config` may be relative.
+ */
+export function shareProcessForNodes(commandLine = new WarmCommandLine(() => join(repositoryRoot, 'src'))): Start {
+  return (words, surroundings) =>
+    commandLine.start({ words, folder: surroundings.folder, environment: environmentOf(surroundings) });
 }

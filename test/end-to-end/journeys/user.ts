@@ -1,6 +1,6 @@
 /** A user of the installed package, who runs its command line in an empty folder. */
 import { spawn } from 'node:child_process';
-import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { readFileSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Writable } from 'node:stream';
@@ -8,55 +8,83 @@ import { assert, expect, onTestFinished, vi } from 'vitest';
 import { patiently } from '../../support/patience.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { sharedInstallation } from '../deployed/packed-package.ts';
-import { ended, type Ended } from '../orrery-process.ts';
+import { ended, type Ended, type Started } from '../orrery-process.ts';
+import { WarmCommandLine } from '../warm-command-line.ts';
 
 interface RunningCommand {
-  readonly pid: number;
-  readonly input: Writable;
   readonly ended: Promise<Ended>;
   /** Waits until either output matches, and returns the first group. Fails if the command ends before. */
   readonly waitFor: (pattern: RegExp) => Promise<string>;
 }
 
+interface RunningProcess extends RunningCommand {
+  readonly pid: number;
+  readonly input: Writable;
+}
+
 /** A text is split at its spaces. */
 type CommandLine = string | readonly string[];
+
+const wordsOf = (line: CommandLine): readonly string[] => (typeof line === 'string' ? line.split(' ') : line);
+
+function watch(command: Started): RunningCommand {
+  let [output, hasEnded] = ['', false];
+  const end = ended(command).finally(() => (hasEnded = true));
+  for (const stream of [command.stdout!, command.stderr!]) stream.on('data', (text: string) => (output += text));
+
+  async function waitFor(pattern: RegExp): Promise<string> {
+    await vi.waitUntil(() => hasEnded || pattern.test(output), patiently);
+    expect(output).toMatch(pattern);
+    return pattern.exec(output)![1] ?? '';
+  }
+  return { ended: end, waitFor };
+}
 
 /** The end of the test stops whatever still runs. */
 export class User {
   readonly folder: string = temporaryFolder();
   /** Further variables of the environment for later commands. */
   readonly variables: NodeJS.ProcessEnv = {};
+  readonly #warm: WarmCommandLine | undefined;
 
-  constructor(installation: string) {
+  constructor(installation: string, warm?: WarmCommandLine) {
+    this.#warm = warm;
     symlinkSync(join(installation, 'node_modules'), join(this.folder, 'node_modules'));
     this.write('package.json', '{ "type": "module" }');
   }
 
-  start(line: CommandLine): RunningCommand {
-    const words = typeof line === 'string' ? line.split(' ') : line;
-    const child = spawn(process.execPath, ['node_modules/orrery/bin/orrery.mjs', ...words], {
+  get #environment(): NodeJS.ProcessEnv {
+    return { PATH: process.env['PATH'], HOME: this.folder, TMPDIR: tmpdir(), ...this.variables };
+  }
+
+  /** Starts a command in a process of its own. */
+  start(line: CommandLine): RunningProcess {
+    const child = spawn(process.execPath, ['node_modules/orrery/bin/orrery.mjs', ...wordsOf(line)], {
       cwd: this.folder,
-      env: { PATH: process.env['PATH'], HOME: this.folder, TMPDIR: tmpdir(), ...this.variables },
+      env: this.#environment,
     });
-    let [output, hasEnded] = ['', false];
-    const end = ended(child).finally(() => (hasEnded = true));
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', (text: string) => (output += text));
+    const command = watch(child);
     onTestFinished(async () => {
       child.kill('SIGTERM'); // SIGKILL would leave the command's own children behind.
-      await end;
+      await command.ended;
     });
+    return { ...command, pid: child.pid!, input: child.stdin };
+  }
 
-    async function waitFor(pattern: RegExp): Promise<string> {
-      await vi.waitUntil(() => hasEnded || pattern.test(output), patiently);
-      expect(output).toMatch(pattern);
-      return pattern.exec(output)![1] ?? '';
-    }
-    return { pid: child.pid!, input: child.stdin, ended: end, waitFor };
+  /** Starts a live node in the process that warm users share. Only the path after `--config` may be relative. */
+  startShared(line: CommandLine): RunningCommand {
+    return watch(this.#warm!.start({ words: wordsOf(line), folder: this.folder, environment: this.#environment }));
+  }
+
+  /** Runs a command to its end, whatever its exit code. */
+  attempt(line: CommandLine): Promise<Ended> {
+    if (this.#warm === undefined) return this.start(line).ended;
+    return this.#warm.run({ words: wordsOf(line), folder: this.folder, environment: this.#environment });
   }
 
   /** Runs a command to its end, checks its exit code, and returns its standard output. */
   async run(line: CommandLine, expectedExitCode = 0): Promise<string> {
-    const { exitCode, stdout, stderr } = await this.start(line).ended;
+    const { exitCode, stdout, stderr } = await this.attempt(line);
     assert.equal(exitCode, expectedExitCode, `${line}\n${stderr}${stdout}`);
     return stdout;
   }
@@ -78,4 +106,18 @@ export class User {
 /** Returns the function with which each test creates its user, who has the package and `others` installed. */
 export function prepareUsers(others: readonly string[] = []): () => User {
   return () => new User(sharedInstallation(others));
+}
+
+/** A command line of the package for all tests of a file. Call this while tests are collected. */
+export function warmUpPackage(others: readonly string[] = []): WarmCommandLine {
+  return new WarmCommandLine(() => realpathSync(join(sharedInstallation(others), 'node_modules/orrery/dist')));
+}
+
+/**
+ * Like `prepareUsers`, but `run` and `attempt` of all users of the file share one process, so those commands must not
+ * overlap. That process keeps the variables that it was given, and loads a module of a user only once.
+ */
+export function prepareWarmUsers(others: readonly string[] = []): () => User {
+  const warm = warmUpPackage(others);
+  return () => new User(sharedInstallation(others), warm);
 }
