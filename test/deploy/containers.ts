@@ -1,5 +1,5 @@
 /**
- * Runs the containers of a deployment as processes on loopback, from what its files say.
+ * Runs the containers of a deployment as live nodes on loopback, from what its files say.
  *
  * Each container gets a folder as its root, and free ports in place of its own. A published port is a forwarder. The
  * roster that the nodes read is unchanged.
@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { expect, onTestFinished, vi } from 'vitest';
 import { parse } from 'yaml';
-import { startOrrery } from '../end-to-end/orrery-process.ts';
+import type { Start } from '../end-to-end/orrery-process.ts';
 import { patiently } from '../support/patience.ts';
 import { freePorts } from '../support/ports.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
@@ -76,9 +76,14 @@ export function kubernetesContainers(folder: string): ContainerPlan[] {
     });
 }
 
-/** Starts `orrery` as a process whose log can be awaited. */
-export function startLogged(words: readonly string[], folder: string, environment: Record<string, string> = {}) {
-  const child = startOrrery(words, { folder, environment });
+/** Starts a node whose log can be awaited. */
+export function startLogged(
+  start: Start,
+  words: readonly string[],
+  folder: string,
+  environment: Record<string, string> = {},
+) {
+  const child = start(words, { folder, environment });
   const closed = once(child, 'close');
   let log = '';
   for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (text) => (log += text));
@@ -102,7 +107,7 @@ async function forward(outer: number, inner: number): Promise<void> {
 }
 
 /** A container keeps its root from one start to the next, as it would keep its volume. */
-export async function createContainers(folder: string, plans: readonly ContainerPlan[]) {
+export async function createContainers(folder: string, plans: readonly ContainerPlan[], start: Start) {
   const ports = await freePorts(plans.length * 2);
   const portOf = (host: string, inner: number): number =>
     ports[plans.findIndex((plan) => plan.host === host) * 2 + [4001, 7070].indexOf(inner)]!;
@@ -127,7 +132,12 @@ export async function createContainers(folder: string, plans: readonly Container
         for (const [source, target] of mounts) cpSync(join(folder, source), join(root, target));
         const settings = join(root, 'etc/orrery/node.yaml');
         writeFileSync(settings, localize(readFileSync(settings, 'utf8')));
-        return startLogged([...command.map(localize), '--control', control], root, Object.fromEntries(variables));
+        return startLogged(
+          start,
+          [...command.map(localize), '--control', control],
+          root,
+          Object.fromEntries(variables),
+        );
       },
     };
   });

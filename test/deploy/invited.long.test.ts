@@ -1,9 +1,11 @@
 /** Sites join a coordinator whose nodes run as the files for Compose and Kubernetes say. */
 import { expect, test } from 'vitest';
+import { shareProcessForNodes } from '../end-to-end/warm-command-line.ts';
 import { freeClusterRange, freeRange } from '../support/ports.ts';
 import { composeContainers, createContainers, kubernetesContainers, startLogged } from './containers.ts';
 import { Project, scenarioOf } from './project.ts';
 
+const inSharedProcess = shareProcessForNodes();
 const nodes = { bootstrap: 1, aggregator: 1, worker: 1, client: 1 };
 const training = { model: 'bowl', rounds: 2, joinTimeout: 'off', roundTimeout: 'off', suspectAt: 'off' };
 
@@ -20,7 +22,7 @@ test.for([
   const deploy = () => project.deploy(target, `--invite worker --host 127.0.0.1 ${ports}`);
   await deploy();
 
-  const containers = await createContainers(project.path('net'), containersIn(project.path('net')));
+  const containers = await createContainers(project.path('net'), containersIn(project.path('net')), inSharedProcess);
   const forwarded = target === 'compose' ? '' : ` --control ${containers[2]!.control}`;
   const coordinate = async (words: string): Promise<string> => {
     const { exitCode, stdout, stderr } = await project.orrery(`node ${words} --config net${forwarded}`);
@@ -34,7 +36,7 @@ test.for([
   await Promise.all(containers.map(({ publish }) => publish()));
 
   await project.run('node join net/invitations/worker-00.invitation --config site/node.yaml');
-  const site = startLogged(['node', '--config', 'site/node.yaml'], project.folder);
+  const site = startLogged(inSharedProcess, ['node', '--config', 'site/node.yaml'], project.folder);
   expect(await coordinate('training wait')).toMatch(/^1 +small +finished/u);
 
   await Promise.all(running.map(({ stop }) => stop()));

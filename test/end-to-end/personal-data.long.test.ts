@@ -16,7 +16,9 @@ import { clinic, privacy, PrivateProject } from '../support/learning/private-pro
 import { writeLiveNetwork } from '../support/live/live-network-folder.ts';
 import { filesWith } from '../support/values/secret-search.ts';
 import { NodeProcess } from './node-process.ts';
+import { shareProcessForNodes } from './warm-command-line.ts';
 
+const inSharedProcess = shareProcessForNodes();
 const worker = 'nodes/worker-00';
 const planted = { ada: '31.41592,72.71828,1.61803', bo: '57.72156,66.93147,1.73205', cy: '46.69201,84.14213,1.55555' };
 
@@ -64,7 +66,9 @@ test('budgets grow only while a consent stands, also in a second training, and a
   await project.output(`privacy enrol clinic.yaml ${worker} --consent consents.jsonl --rows rows.csv`);
   const secrets = Object.keys(planted).map((subject) => secretsOf(project.path(worker), subject));
 
-  const running = nodes.map((id) => new NodeProcess(project.folder, id));
+  // The worker has a process of its own, so that all its output is searched for secrets.
+  const startShared = (id: string) => new NodeProcess(project.folder, id, [], {}, undefined, inSharedProcess);
+  const running = nodes.map((id) => (id === 'worker-00' ? new NodeProcess(project.folder, id) : startShared(id)));
   const first = running[nodes.indexOf('worker-00')]!;
   await first.says(({ message, data }) => message === 'budget-charged' && data?.['round'] === 2);
   expect((await project.accounts())['bo']!.charges[0]!.steps).toBeGreaterThanOrEqual(4);
@@ -111,7 +115,7 @@ test('budgets grow only while a consent stands, also in a second training, and a
       if (name !== 'identity.pem') rmSync(join(folder, name), { recursive: true });
     }
   }
-  const again = nodes.map((id) => new NodeProcess(project.folder, id));
+  const again = nodes.map(startShared);
   const charge = await again[nodes.indexOf('worker-00')]!.says(({ message }) => message === 'budget-charged');
   await Promise.all(again.map((node) => node.signal('SIGTERM')));
   expect(charge.data!['round']).toBe(1);

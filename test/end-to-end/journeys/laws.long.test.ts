@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { writePatients } from './patients.ts';
-import { prepareUsers } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 const star = readFileSync(join(import.meta.dirname, '../../protocols/learning/own-roles/laws/star.ts'), 'utf8');
 const writeRoles = (traits: string[]) =>
   `${star}\nexport const [server, device] = makeStar(${JSON.stringify(traits)});`;
@@ -19,14 +19,21 @@ const scenario = {
   expect: [{ sometimes: 'round-finished' }],
 };
 
-test('laws: a hunt finds lost momentum, and the find repeats, shrinks and is explained', async () => {
+function startProject(): User {
   const user = createUser();
+  user.variables['ORRERY_STORY_SECONDS'] = '0';
   user.write('patients.csv', writePatients(0, 300));
+  return user;
+}
+
+test('laws: a hunt finds lost momentum, and the find repeats, shrinks and is explained', async () => {
+  const user = startProject();
   user.write('clinics.yaml', scenario);
   user.write('roles.ts', writeRoles(['momentum', 'forgetsMomentum']));
 
-  const { exitCode, stdout, stderr } = await user.start('hunt clinics.yaml --search guided --runs 60 --first --jobs 1')
-    .ended;
+  const { exitCode, stdout, stderr } = await user.attempt(
+    'hunt clinics.yaml --search guided --runs 60 --first --jobs 1',
+  );
   expect(exitCode).toBe(20);
   expect(stderr).toMatch(/Laws of training in force: .*\bstate\b/u);
   expect(stderr).toContain("declare in learning(…): staleness: 'none'; weighs: 'rows'");
@@ -39,20 +46,20 @@ test('laws: a hunt finds lost momentum, and the find repeats, shrinks and is exp
   const { findings } = await user.runForJson('run small.yaml --out failed --no-report', 20);
   expect(findings).toMatchObject([{ message: expect.stringMatching(sentence) }]);
   await user.run('replay failed', 20);
-  expect(await user.run('why failed')).toMatch(/without faults/u);
+  expect(await user.run('why failed --jobs 1')).toMatch(/without faults/u);
 
+  // Only a new process loads the mended file.
   user.write('roles.ts', writeRoles(['momentum']));
-  await user.run('run small.yaml --no-report');
+  expect(await user.start('run small.yaml --no-report').ended).toMatchObject({ exitCode: 0 });
 });
 
 test('laws: a hunt of edition 6 warns and stays clean, and says why laws are off', async () => {
-  const user = createUser();
-  user.write('patients.csv', writePatients(0, 300));
+  const user = startProject();
   const faults = [{ id: 'crash', at: 'round 4', kill: { server: 1 }, restart: '50ms' }];
   user.write('clinics.yaml', { ...scenario, edition: 6, faults });
   user.write('roles.ts', writeRoles(['weightDecay', 'forgetsRound']));
 
-  const { exitCode, stdout, stderr } = await user.start('hunt clinics.yaml --seeds 1..2 --jobs 1').ended;
+  const { exitCode, stdout, stderr } = await user.attempt('hunt clinics.yaml --seeds 1..2 --jobs 1');
   expect(exitCode).toBe(0);
   expect(stderr).toContain(
     'Off: whole, because without faults, the factors of the models in that of round 1 add up to 0.990',
