@@ -1,13 +1,13 @@
-/** The shipped scenario `invited-hospital`, hunted and then deployed from the package. */
+/** The shipped scenario `invited-hospital`, deployed from the package. */
 import { cpSync, existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { openSocketsOf } from '../../../src/platform/open-sockets.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 const shipped = 'node_modules/orrery/scenarios';
 
 /** No round closes without a site, however slow the machine is. */
@@ -15,12 +15,12 @@ const patient = ['quorum=100%', 'roundTimeout=off', 'joinTimeout=off', 'secureAg
   .map((change) => `--set training.${change}`)
   .join(' ');
 
-async function joinHospital(name: string, invitation: string) {
+async function joinHospital(name: string, invitation: string): Promise<User> {
   const owner = createUser();
   owner.write('patients.csv', owner.read(`${shipped}/data/hospitals/${name}/patients.csv`));
   owner.write('my.invitation', invitation);
   await owner.run('node join my.invitation --site patients.csv --masks required');
-  return { owner, node: owner.start('node --config node.yaml') };
+  return owner;
 }
 
 const has = ({ folder }: User, file: string): boolean => existsSync(join(folder, file));
@@ -47,29 +47,30 @@ test('learning: a hospital joins through a tunnel in mid-training, trains twice,
     'study.yaml',
     coordinator.read(`${shipped}/invited-hospital.yaml`).replace(':8443', `:${routePort}`),
   );
-  await coordinator.run('hunt study.yaml --seeds 2');
 
   // The first training goes on until it is stopped.
   await coordinator.run(
     `deploy study.yaml --target systemd --out net --port ${routePort + 1} ${patient} --set training.rounds=10000`,
   );
-  const startHub = () => coordinator.start('node --config net/127.0.0.1/aggregator-00/node.yaml');
-  const hub = startHub();
+  const hubLine = 'node --config net/127.0.0.1/aggregator-00/node.yaml';
+  const hub = coordinator.start(hubLine);
   await hub.waitFor(/listening on/u);
   await hub.waitFor(/is ready for training 1/u);
   for (const [index, name] of ['east', 'north', 'south'].entries()) {
-    await joinHospital(name, coordinator.read(`net/invitations/worker-0${index}.invitation`));
+    const site = await joinHospital(name, coordinator.read(`net/invitations/worker-0${index}.invitation`));
+    site.startShared('node --config node.yaml');
   }
   await hub.waitFor(/round-closed/u);
 
   await ask('invite worker');
-  const { owner, node } = await joinHospital('west', coordinator.read('worker-03.invitation'));
+  const owner = await joinHospital('west', coordinator.read('worker-03.invitation'));
+  const node = owner.start('node --config node.yaml');
   await expect.poll(() => roundsOf(owner, 1)[0] ?? 0, patiently).toBeGreaterThan(1);
 
   process.kill(hub.pid, 'SIGKILL');
   await hub.ended;
   const roundsBefore = roundsOf(owner, 1).length;
-  const restarted = startHub();
+  const restarted = coordinator.start(hubLine);
   await expect.poll(() => roundsOf(owner, 1).length, patiently).toBeGreaterThan(roundsBefore + 1);
   await ask('training stop');
 
@@ -90,8 +91,8 @@ test('learning: a hospital joins through a tunnel in mid-training, trains twice,
   // The others go on with the same file, also after a restart between trainings.
   process.kill(restarted.pid, 'SIGKILL');
   await restarted.ended;
-  startHub();
-  await vi.waitFor(() => ask('training list'), patiently);
+  coordinator.startShared(hubLine);
+  await vi.waitFor(() => ask('training list'), { ...patiently, interval: 500 });
   await ask(`training submit study.yaml ${patient} ${second} --set name=third --wait`);
   await ask('training fetch');
   expect(has(coordinator, 'models/third/model.safetensors')).toBe(true);
