@@ -9,9 +9,9 @@ import type { Json } from '../../../src/apps/peers/routes.ts';
 import { plantsTable } from '../../support/networks/bundles.ts';
 import { patiently } from '../../support/patience.ts';
 import { needs, python } from '../../support/python.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 const trainer = readFileSync(join(import.meta.dirname, 'bundle-trainer.py'), 'utf8');
 const command = `${python} train.py`;
 
@@ -57,7 +57,7 @@ test('peers: a deployed trainer runs once it is installed, and a scenario gives 
   const [alice, bob, cy] = [createUser(), createUser(), createUser()];
   const [, stopBob] = await Promise.all([alice, bob, cy].map(startPeer));
   const status = () => {
-    return expect.poll(() => ask(alice, 'training.status'), patiently);
+    return expect.poll(() => ask(alice, 'training.status'), { ...patiently, interval: 250 });
   };
   await enlist(alice, bob, 'bob');
   await enlist(alice, cy, 'cy');
@@ -70,10 +70,10 @@ test('peers: a deployed trainer runs once it is installed, and a scenario gives 
 
   // Nothing runs without an installation, and Alice is told what each owner must do.
   const train = 'peer training start --model trainer --rounds 6 --rate 0.3 --fresh --data peer';
-  expect((await alice.start(train).ended).stderr).toContain('"orrery peer bundle install --tar FILE"');
+  expect((await alice.attempt(train)).stderr).toContain('"orrery peer bundle install --tar FILE"');
   expect(hasMarker(alice)).toBe(false);
   const mistyped = (line: string) =>
-    alice.start([...'peer bundle install --tar code.tar --data peer --trainer'.split(' '), line]).ended;
+    alice.attempt([...'peer bundle install --tar code.tar --data peer --trainer'.split(' '), line]);
   expect(await mistyped('python3 trian.py')).toMatchObject({
     exitCode: 3,
     stderr: expect.stringContaining('trian.py'),
@@ -127,10 +127,10 @@ test('peers: a deployed trainer runs once it is installed, and a scenario gives 
     limits: { virtualTime: '10s' },
     expect: [{ eventually: 'the peers finish their training' }],
   });
-  await dana.run('run plants.yaml');
+  await dana.run('run plants.yaml --no-report');
   expect(weightsIn(dana, 'runs/plants/1/model.safetensors')).toEqual(weightsIn(alice, 'live.safetensors'));
   for (const file of ['plants.csv', 'code.tar', 'marker']) rmSync(join(dana.folder, file));
-  await dana.run('replay runs/plants/1');
+  expect(await dana.start('replay runs/plants/1').ended).toMatchObject({ exitCode: 0 });
   expect(hasMarker(dana)).toBe(false);
 
   // Bob gets other bytes under the same name, and Cy withdraws. New processes would write their markers again.

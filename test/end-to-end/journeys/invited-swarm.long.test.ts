@@ -4,9 +4,9 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { patiently } from '../../support/patience.ts';
 import { freePort, freeRange } from '../../support/ports.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 
 /** Two peers make a group, so the founder can be missed. */
 const orchards = {
@@ -39,7 +39,7 @@ function createSite(index: number): User {
 async function joinSwarm(site: User, invitation: string, flags: string = '') {
   site.write('my.invitation', invitation);
   await site.run(`node join my.invitation --site fruit.csv --listen /ip4/127.0.0.1/tcp/${await freePort()}${flags}`);
-  return site.start('node --config node.yaml');
+  return site.startShared('node --config node.yaml');
 }
 
 /** Waits for the folder of a training, verifies its artifact, and gives its model. */
@@ -52,10 +52,10 @@ async function verifyModel(site: User, folder: string): Promise<Buffer> {
 test('learning: invited sites train privately without a server, also while the founder is down', async () => {
   const [founder, first, second, late] = [0, 1, 2, 3].map(createSite) as [User, User, User, User];
   const ask = (line: string, exitCode?: number) => founder.run(`node ${line} --config net`, exitCode);
-  const startFounder = () => founder.start('node --config net/127.0.0.1/swarm-peer-00/node.yaml --site fruit.csv');
+  const config = 'net/127.0.0.1/swarm-peer-00/node.yaml';
   founder.write('orchards.yaml', orchards);
   await founder.run(`deploy orchards.yaml --target systemd --out net --port ${await freeRange(2)}`);
-  const founding = startFounder();
+  const founding = founder.start(`node --config ${config} --site fruit.csv`);
   await founding.waitFor(/listening on/u);
   await founding.waitFor(/is ready for training 1/u);
 
@@ -70,9 +70,10 @@ test('learning: invited sites train privately without a server, also while the f
   await Promise.all([firstNode, secondNode].map((node) => node.waitFor(/swarm-stepped/u)));
   process.kill(founding.pid, 'SIGKILL');
   await Promise.all([firstNode, secondNode].map((node) => node.waitFor(/has finished training 1/u)));
-  await startFounder().waitFor(/listening on/u);
+  const restarted = founder.startShared(['node', '--config', config, '--site', join(founder.folder, 'fruit.csv')]);
+  await restarted.waitFor(/listening on/u);
   await ask('training wait');
-  await vi.waitFor(() => ask('training fetch'), patiently);
+  await vi.waitFor(() => ask('training fetch'), { ...patiently, interval: 500 });
   expect(await verifyModel(founder, 'models/orchards')).toEqual(
     await verifyModel(first, 'swarm-peer-01/models/orchards'),
   );

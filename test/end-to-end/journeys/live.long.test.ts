@@ -1,4 +1,4 @@
-/** Journeys from the package with real processes on loopback. Each title begins with the name of its system. */
+/** Journeys from the package with live nodes on loopback. Each title begins with the name of its system. */
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -8,9 +8,9 @@ import { patiently } from '../../support/patience.ts';
 import { freePorts, freeRange } from '../../support/ports.ts';
 import { randomBytes } from '../../support/random.ts';
 import { expectToRecogniseFruit, fruitTable } from './fruit.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 
 /** Milliseconds between two questions to a node. */
 const interval = 500;
@@ -61,7 +61,11 @@ test('market: a stranger joins an open network, and trains a posted table into a
   const deadlines = ['draft', 'offer', 'lease', 'beacon', 'move', 'review'].map((name) => `${name}Blocks=10000`);
   const rules = [...deadlines, 'beaconMembers=2', 'probationLeases=0'].map((rule) => `--set ledger.market.${rule}`);
   await user.run(`chain init --market --validators 1 --set nodes.provider=0 --set nodes.auditor=2 ${rules.join(' ')}`);
-  const address = await user.start(`chain start --port ${await freeRange(8)}`).waitFor(/(\/ip4\/\S+) --net/u);
+  await user.run(`deploy chain/chain.yaml --target systemd --out chain --port ${await freeRange(8)}`);
+  for (const id of ['validator-00', 'auditor-00', 'auditor-01', 'requester-00']) {
+    await user.startShared(`node --config chain/127.0.0.1/${id}/node.yaml`).waitFor(/status, health/u);
+  }
+  const [address] = parse(user.read('chain/127.0.0.1/validator-00/node.yaml')).announce;
   const requester = readControlUrl(user, 'chain', 'requester-00');
   await expect.poll(async () => (await fetch(`${requester}/readyz`)).status, { ...patiently, interval }).toBe(200);
 
@@ -101,7 +105,7 @@ function readControlUrl(user: User, network: string, node: string): string {
 async function readChain(user: User, line: string): Promise<unknown> {
   const { exitCode, stdout, stderr } = await vi.waitFor(
     async () => {
-      const end = await user.start(`${line} --json`).ended;
+      const end = await user.attempt(`${line} --json`);
       expect(end.stdout).not.toMatch(/"error": ?"unavailable"/u);
       return end;
     },
@@ -111,12 +115,16 @@ async function readChain(user: User, line: string): Promise<unknown> {
   return JSON.parse(stdout);
 }
 
-/** Deploys a scenario into the folder `net`, and starts its machines. Each goes by the id of its first node. */
+/**
+ * Deploys a scenario into the folder `net`, and starts its machines. Each goes by the id of its first node. The last one
+ * has a process of its own.
+ */
 async function deploy(user: User, scenario: object, machines: readonly string[]): Promise<void> {
   user.write('own.yaml', { name: 'own', draws: 3, ...scenario });
   await user.run(`deploy own.yaml --target systemd --out net --port ${await freeRange(12)}`);
-  const processes = machines.map((id) => user.start(`node --config net/127.0.0.1/${id}/node.yaml`));
-  await Promise.all(processes.map(({ waitFor }) => waitFor(/status, health/u)));
+  const lines = machines.map((id) => `node --config net/127.0.0.1/${id}/node.yaml`);
+  const running = [...lines.slice(0, -1).map((line) => user.startShared(line)), user.start(lines.at(-1)!)];
+  await Promise.all(running.map(({ waitFor }) => waitFor(/status, health/u)));
 }
 
 /** Calls an operation of a deployed node, and returns its result. */

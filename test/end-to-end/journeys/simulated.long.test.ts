@@ -5,9 +5,9 @@ import { expect, onTestFinished, test } from 'vitest';
 import { systemCases } from '../../support/actors/system-cases.ts';
 import { postgresMissing, PostgresServer } from '../../support/postgres-server.ts';
 import { expectToRecogniseFruit, fruitTable } from './fruit.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 
 /** Runs a scenario that must pass, into the folder `run`. */
 async function simulate(user: User, scenario: object, { report = false } = {}): Promise<void> {
@@ -128,6 +128,7 @@ test.skipIf(postgresMissing !== undefined)('a hunt through a queue finds a bug (
   const server = await PostgresServer.start();
   onTestFinished(() => server.stop());
   const user = createUser();
+  user.variables['ORRERY_STORY_SECONDS'] = '0';
   await user.run('init . --with-bug');
 
   // The hunt runs no seed itself, so each result has passed through the queue.

@@ -1,9 +1,9 @@
 /** From the package, a user tunes a training with a direct study, and then hunts the same file in the simulator. */
 import { expect, test } from 'vitest';
 import { writePatients } from './patients.ts';
-import { prepareUsers } from './user.ts';
+import { prepareWarmUsers } from './user.ts';
 
-const createUser = prepareUsers();
+const createUser = prepareWarmUsers();
 
 const accuraciesIn = (printed: string) =>
   Object.fromEntries(
@@ -12,6 +12,7 @@ const accuraciesIn = (printed: string) =>
 
 test('tuning: a direct study picks the rule, the simulator agrees, and a hunt finds what only faults show', async () => {
   const user = createUser();
+  user.variables['ORRERY_STORY_SECONDS'] = '0';
   user.write('patients.csv', writePatients(0, 900));
   user.write('ward.yaml', {
     name: 'ward',
@@ -32,20 +33,20 @@ test('tuning: a direct study picks the rule, the simulator agrees, and a hunt fi
     measures: ['accuracy'],
   });
 
-  const refused = await user.start('study rules.yaml --world direct').ended;
+  const refused = await user.attempt('study rules.yaml --world direct --jobs 1');
   expect([refused.exitCode, refused.stderr]).toEqual([2, expect.stringContaining('set chaos to off')]);
   const study = 'study rules.yaml --set set.chaos=off --jobs 1';
   const tuned = await user.run(`${study} --world direct`);
   expect(tuned).toMatch(/rule=mean: .* passed 0 .*\nrule=multi-krum: .* passed 1 /u);
   expect(user.read('studies/rules-direct/study.resolved.yaml')).toContain('world: direct');
 
-  const simulated = await user.start(study).ended;
+  const simulated = await user.attempt(study);
   expect(simulated.stderr).not.toContain('cached');
   expect(accuraciesIn(simulated.stdout)).toEqual(accuraciesIn(tuned));
   expect(Object.keys(accuraciesIn(tuned))).toEqual(['mean', 'multi-krum']);
 
   const best = 'ward.yaml --set training.aggregate=multi-krum';
-  expect(await user.run(`run ${best} --set chaos=off --world direct --twice`)).toMatch(
+  expect(await user.run(`run ${best} --set chaos=off --world direct --twice --no-report`)).toMatch(
     /^verdict=pass .* world=direct/u,
   );
   const fault = '--set faults=[{"id":"gone","at":"2s","kill":{"worker":4}}]';

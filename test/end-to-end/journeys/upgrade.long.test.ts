@@ -1,17 +1,22 @@
-/** A federation of commit 25e50ced is upgraded to the package, one process at a time, in the middle of a training. */
+/** A federation of commit 25e50ced is upgraded to the package, one node at a time, in the middle of a training. */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { NodeClient } from '../../../src/apps/launch/node-client.ts';
 import { patients, tableSites } from '../../support/learning/site-project.ts';
 import { patiently } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
 import { previousRelease } from '../../support/releases/previous-release.ts';
+import { sharedInstallation } from '../deployed/packed-package.ts';
 import { NodeProcess } from '../node-process.ts';
-import { ended, startOrrery } from '../orrery-process.ts';
-import { prepareUsers, type User } from './user.ts';
+import { environmentOf } from '../orrery-process.ts';
+import { shareProcessForNodes, WarmCommandLine } from '../warm-command-line.ts';
+import { User, warmUpPackage } from './user.ts';
 
-const createUser = prepareUsers();
+// Each version has one process, for its commands and its nodes.
+let oldRelease = '';
+const old = new WarmCommandLine(() => join(oldRelease, 'src'));
+const current = warmUpPackage();
 
 /** No round closes without both sites, so the model after any round is that of a run without faults. */
 const scenario = {
@@ -39,17 +44,21 @@ function weightsAt({ folder }: User, path: string): Buffer {
 }
 
 test('learning: a federation of 0.1.0 is upgraded node by node, and loses no round', async (context) => {
-  const user = createUser();
+  const user = new User(sharedInstallation(), current);
   const { folder } = user;
-  const old = previousRelease(context, '25e50ced');
+  oldRelease = previousRelease(context, '25e50ced');
   const runOld = async (line: string): Promise<void> => {
-    const { exitCode, stderr } = await ended(startOrrery(line.split(' '), { folder, release: old }));
+    const { exitCode, stderr } = await old.run({
+      words: line.split(' '),
+      folder,
+      environment: environmentOf({ folder }),
+    });
     expect(exitCode, stderr).toBe(0);
   };
   const nodes = new Map<string, NodeProcess>();
-  const start = async (place: string, release: string): Promise<void> => {
-    const node = new NodeProcess(folder, `${place}/node`, ['--log', 'json'], {}, release);
-    onTestFinished(async () => void (await node.signal('SIGKILL')));
+  const start = async (place: string, version: WarmCommandLine): Promise<void> => {
+    const flags = ['--log', 'json'];
+    const node = new NodeProcess(folder, `${place}/node`, flags, {}, undefined, shareProcessForNodes(version));
     nodes.set(place, node);
     await node.says(({ message }) => message.startsWith('listening'));
   };
@@ -80,7 +89,7 @@ test('learning: a federation of 0.1.0 is upgraded node by node, and loses no rou
   await trainOn();
   for (const place of ['north', registrar!, aggregator!, 'south', bootstrap!]) {
     await nodes.get(place)!.signal('SIGTERM');
-    await start(place, join(folder, 'node_modules/orrery'));
+    await start(place, current);
     const verdict = await nodes
       .get(place)!
       .says(({ message }) => /^(?:takes part in|declines) training/u.test(message));
