@@ -8,12 +8,13 @@ import { freeRange } from '../../support/ports.ts';
 import { needs } from '../../support/python.ts';
 import { ended } from '../orrery-process.ts';
 import { rescore, writePatients } from './patients.ts';
-import { prepareUsers, type User } from './user.ts';
+import { prepareWarmUsers, type User } from './user.ts';
 
-const createUser = prepareUsers(['fast-check', 'vitest']);
+const createUser = prepareWarmUsers(['fast-check', 'vitest']);
 
 function startProject(words: { training?: object } & Record<string, unknown>): User {
   const user = createUser();
+  user.variables['ORRERY_STORY_SECONDS'] = '0';
   user.write('momentum.ts', readFileSync(join(import.meta.dirname, 'momentum.ts'), 'utf8'));
   user.write('patients.csv', writePatients(0, 900));
   user.write('later.csv', writePatients(1_000, 300));
@@ -30,7 +31,7 @@ function startProject(words: { training?: object } & Record<string, unknown>): U
 }
 
 test('own roles: the median learns while five clinics die and two lie, and the mean does not', async (context) => {
-  for (const name of ['pandas', 'sklearn']) needs(context, name);
+  needs(context, 'numpy');
   const user = startProject({
     nodes: { hub: 1, clinic: 15 },
     momentum: { absent: 5 },
@@ -59,7 +60,11 @@ test.for([false, true])('forgetful: %s', { timeout: 500_000 }, async (forgetful)
 });`;
 
 test('own roles: a property test and a hunt find the planted bug, and its shrunk scenario passes once mended', async () => {
-  const user = startProject({ nodes: { hub: 1, clinic: 5 }, expect: [{ sometimes: 'round-opened' }] });
+  const user = startProject({
+    nodes: { hub: 1, clinic: 5 },
+    expect: [{ sometimes: 'round-opened' }],
+    training: { rounds: 3 },
+  });
   user.write('study.test.ts', propertyTest);
   const vitest = ['node_modules/vitest/vitest.mjs', 'run', '--reporter=json', '--outputFile=tested.json'];
   await ended(spawn(process.execPath, vitest, { cwd: user.folder, env: { PATH: process.env['PATH'] } }));
@@ -70,7 +75,7 @@ test('own roles: a property test and a hunt find the planted bug, and its shrunk
 
   const hunt = 'hunt study.yaml --search guided --jobs 1 --run-seconds 500';
   await user.run(`${hunt} --runs 20`);
-  const found = await user.start(`${hunt} --first --set momentum.forgetful=true`).ended;
+  const found = await user.attempt(`${hunt} --first --set momentum.forgetful=true`);
   expect(found.exitCode, found.stderr).toBe(20);
   const [, shrink] = /orrery (shrink .*)/u.exec(found.stdout + found.stderr)!;
   await user.run(`${shrink} --out shrunk.yaml`);
@@ -80,16 +85,16 @@ test('own roles: a property test and a hunt find the planted bug, and its shrunk
   await user.run('run shrunk.yaml --no-report --set momentum.forgetful=false');
 });
 
-test("own roles: separate processes without the table leave the simulation's model", async (context) => {
-  for (const name of ['pandas', 'sklearn']) needs(context, name);
+test("own roles: deployed nodes without the table leave the simulation's model", async (context) => {
+  needs(context, 'numpy');
   const user = startProject({ nodes: { hub: 1, clinic: 3 } });
   await user.run('run study.yaml --out simulated --no-report');
   await user.run(`deploy study.yaml --target systemd --out net --port ${await freeRange(8)}`);
   rmSync(join(user.folder, 'patients.csv'));
 
-  const start = (id: string) => user.start(`node --config net/127.0.0.1/${id}/node.yaml`);
-  for (const id of ['clinic-00', 'clinic-01', 'clinic-02']) start(id);
-  const { exitCode, stderr } = await start('hub-00').ended;
+  const lineOf = (id: string): string => `node --config net/127.0.0.1/${id}/node.yaml`;
+  for (const id of ['clinic-00', 'clinic-01', 'clinic-02']) user.startShared(lineOf(id));
+  const { exitCode, stderr } = await user.start(lineOf('hub-00')).ended;
   expect(exitCode, stderr).toBe(0);
 
   const live = 'net/127.0.0.1/hub-00/data';

@@ -1,11 +1,9 @@
 """Scores a saved softmax model on a table, from the model's file alone. The arguments are the model and the table."""
+import csv
 import json
 import sys
 
 import numpy as np
-import pandas as pd
-from scipy.special import log_softmax
-from sklearn.metrics import accuracy_score
 
 with open(sys.argv[1], "rb") as file:
     header = json.loads(file.read(int.from_bytes(file.read(8), "little")))
@@ -16,10 +14,11 @@ bias, weight = (
     for _, tensor in sorted(header.items())
 )
 
-rows = pd.read_csv(sys.argv[2])
-x = (rows.drop(columns="stage").to_numpy() - encoding["features"]["means"]) / encoding["features"]["deviations"]
-y = rows["stage"].map(encoding["outputs"].index)
-# The log_loss of scikit-learn clips tiny chances, and so understates the loss of a ruined model.
-log_chances = log_softmax(x @ weight.T + bias, axis=1)
+with open(sys.argv[2]) as file:
+    _, *rows = csv.reader(file)
+x = (np.array([row[:-1] for row in rows], float) - encoding["features"]["means"]) / encoding["features"]["deviations"]
+y = np.array([encoding["outputs"].index(row[-1]) for row in rows])
+scores = x @ weight.T + bias
+log_chances = scores - np.logaddexp.reduce(scores, axis=1, keepdims=True)
 loss = -log_chances[np.arange(len(y)), y].mean()
-print(json.dumps({"accuracy": accuracy_score(y, log_chances.argmax(1)), "loss": loss}))
+print(json.dumps({"accuracy": (log_chances.argmax(1) == y).mean(), "loss": loss}))

@@ -16,7 +16,7 @@ export function writePatients(first: number, count: number): string {
   return ['pulse,glucose,age,stage', ...rows].join('\n');
 }
 
-/** Returns the accuracy that scikit-learn gives the model in a folder, which the folder's metrics.json must state too. */
+/** Returns the accuracy that NumPy gives the model in a folder, which the folder's metrics.json must state too. */
 export function rescore(user: User, folder: string): number {
   const files = [join(user.folder, folder, 'model.safetensors'), join(user.folder, 'later.csv')];
   const { accuracy, loss } = JSON.parse(outputOf(python, ['-B', join(import.meta.dirname, 'patients.py'), ...files]));
