@@ -18,6 +18,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { findTypeErrors } from './support/changed-copy.ts';
 import { isFramework } from './tidy/folders.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
@@ -34,6 +35,7 @@ describe('without any system', () => {
     });
     return said.trimEnd().split('\n').at(-1)!;
   };
+  let typeErrors: string;
   afterAll(() => rmSync(folder, { recursive: true, force: true }));
 
   beforeAll(() => {
@@ -62,16 +64,16 @@ nodes: { single-copy-server: 1, register-client: 2 }
 expect: [{ sometimes: somebody got what somebody put }]
 `,
     );
+    // The check changes the sources, so after a run it would void the code that the run has cached.
+    typeErrors = findTypeErrors(folder, ['src']);
   });
 
   it('type-checks', () => {
-    expect(run('node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json', '--noEmit', '--singleThreaded')).toBe(
-      '',
-    );
+    expect(typeErrors).toBe('');
   });
 
-  it.each(['sim', 'memory'])('runs a role in the world "%s"', (world) => {
-    expect(run('bin/orrery.mjs', 'run', 'register.yaml', '--world', world, '--quiet')).toMatch(/^verdict=pass /u);
+  it.each([['sim'], ['memory', '--no-report']])('runs a role in the world "%s"', (...flags) => {
+    expect(run('bin/orrery.mjs', 'run', 'register.yaml', '--quiet', '--world', ...flags)).toMatch(/^verdict=pass /u);
   });
 
   it('checks the same role exhaustively', () => {

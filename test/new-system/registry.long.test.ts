@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { cpSync, globSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
+import { findTypeErrors } from '../support/changed-copy.ts';
 import { lineOf, pinnedLines } from '../support/simulations/pinned-traces.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
@@ -10,12 +11,21 @@ import { echoFiles } from './echo-files.ts';
 
 const registry = 'src/actors/systems.ts';
 
+const copied = [
+  '{src,bin,assets,docs,examples,models,reports,scenarios,soaks}',
+  '*.{json,ts,md}',
+  'tools/!(api-reference)',
+  'test/!(compatibility|node26)',
+];
+
+/** With the code cache, the processes of a copy translate each source once between them. */
+const cached = '--import=./src/platform/code-cache/loader.ts';
+
 class Checkout {
   readonly folder: string = temporaryFolder();
 
-  constructor(...furtherFolders: string[]) {
-    const parts = ['*.{json,ts,md}', 'bin', 'src', 'tools', 'scenarios', ...furtherFolders];
-    for (const path of globSync(parts, { cwd: repositoryRoot })) {
+  constructor() {
+    for (const path of globSync(copied, { cwd: repositoryRoot })) {
       cpSync(join(repositoryRoot, path), join(this.folder, path), { recursive: true });
     }
     symlinkSync(join(repositoryRoot, 'node_modules'), join(this.folder, 'node_modules'));
@@ -41,14 +51,6 @@ class Checkout {
     if (ended.status !== 0) throw new Error(`node ${line} failed:\n${ended.stdout}${ended.stderr}`);
     return ended.stdout;
   }
-
-  checkTypes(...include: string[]): void {
-    this.write(
-      'part.json',
-      JSON.stringify({ extends: './tsconfig.build.json', include: [...include, 'src/**/*.d.ts'] }),
-    );
-    this.node('node_modules/typescript/bin/tsc -p part.json --noEmit --singleThreaded');
-  }
 }
 
 /** The tests that demand something of every system, role, key or verb, each with a part of its title. */
@@ -62,25 +64,17 @@ const demands = {
   'test/scenarios/cut-roles.test.ts': 'on a side of some cut',
 };
 
-test('a new system runs, is documented, and gives the tests of all systems what they demand', () => {
-  const checkout = new Checkout(
-    'assets',
-    'docs',
-    'examples',
-    'models',
-    'reports',
-    'soaks',
-    'test/!(compatibility|node26)',
-  );
+function addEcho(checkout: Checkout): void {
   for (const [path, text] of Object.entries(echoFiles)) checkout.write(path, text);
   checkout.write(
     registry,
     `import { echo } from './echo/system.ts';\n${checkout.read(registry).replace(/^\];/mu, '  echo,\n];')}`,
   );
-  checkout.node('tools/reference/write-system-lists.ts');
-  checkout.node('tools/reference/write.ts');
-  checkout.checkTypes('src/actors/echo');
+  checkout.node(`${cached} tools/reference/write-system-lists.ts`);
+  checkout.node(`${cached} tools/reference/write.ts`);
+}
 
+function expectEchoToServe(checkout: Checkout): void {
   expect(checkout.read('docs/reference/systems/echo.md')).toContain('The number that nodes call.');
   expect(checkout.node('bin/orrery.mjs --help')).toMatch(/Systems:.*\n {2}echo .*print a word twice/su);
   const titles = Object.values(demands);
@@ -91,18 +85,26 @@ test('a new system runs, is documented, and gives the tests of all systems what 
     titles.join('|'),
   );
   expect(JSON.parse(checkout.read('tested.json'))).toMatchObject({ numPassedTests: titles.length });
-});
+}
 
-test('without the systems that extend its ledger, the chain type-checks and keeps its trace', () => {
-  const checkout = new Checkout();
+function removeLedgerModules(checkout: Checkout): void {
   for (const path of globSync('src/{protocols,actors,apps}/{market,inference}', { cwd: checkout.folder })) {
     rmSync(join(checkout.folder, path), { recursive: true });
   }
   checkout.write(registry, checkout.read(registry).replaceAll(/^.*\b(?:market|inference)\b.*\n/gmu, ''));
-  checkout.node('tools/reference/write-system-lists.ts');
-  checkout.checkTypes('src/*/chain/**/*');
+  checkout.node(`${cached} tools/reference/write-system-lists.ts`);
+}
 
+test('a new system gets its pages and passes the tests of all systems, and the chain keeps its trace without those that extend its ledger', () => {
+  const checkout = new Checkout();
+  addEcho(checkout);
+  expectEchoToServe(checkout);
+
+  removeLedgerModules(checkout);
   const file = 'scenarios/chain-drill.yaml';
   const verdict = JSON.parse(checkout.node(`bin/orrery.mjs run ${file} --seed 1 --threads 1 --no-report --json`));
   expect(lineOf(file, verdict)).toBe(pinnedLines().get(file)?.line);
+
+  const chain = 'src/*/chain/**/*';
+  expect(findTypeErrors(checkout.folder, ['src/actors/echo', chain], [chain])).toBe('');
 });
