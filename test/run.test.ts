@@ -126,7 +126,28 @@ function commitAll(): void {
   }
 }
 
-/** Writes long files that note each of their runs, and fail while a file named after them exists. */
+/** Lets the script start a module with this text in place of the programs of some packages. */
+function replacePrograms(packages: readonly string[], text: string): void {
+  const standIn = `${packages.join('-')}.js`;
+  const programs = new RegExp(`node_modules/(?:${packages.join('|')})/[\\w./]+`, 'gu');
+  write(standIn, text);
+  write('test/run.ts', readFileSync(join(folder, 'test/run.ts'), 'utf8').replaceAll(programs, standIn));
+}
+
+/** Does what vitest and the reporter do with the noting tests, for tests that are only about the choice of files. */
+const notingRunner = `
+  import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+  for (const subject of readFileSync(process.env.ORRERY_TEST_LIST, 'utf8').split('\\n')) {
+    const [, name] = subject.split('/');
+    appendFileSync('.git/ran', name);
+    const failures = existsSync('.git/fail-' + name) ? [subject] : [];
+    process.send({ subject, passed: 1 - failures.length, failures, skipReasons: [] });
+  }`;
+
+/**
+ * Writes long files that note each of their runs, and fail while a file named after them exists. Their types, format
+ * and lint pass unchecked.
+ */
 function writeNotingTests(costs: Record<string, number>): void {
   const pathOf = (name: string): string => `test/${name}/a.long.test.ts`;
   for (const name of Object.keys(costs)) {
@@ -142,6 +163,7 @@ function writeNotingTests(costs: Record<string, number>): void {
   }
   const entries = Object.entries(costs).map(([name, seconds]) => [pathOf(name), seconds]);
   write('test/tiers/costs.json', JSON.stringify(Object.fromEntries(entries)));
+  replacePrograms(['typescript', 'oxfmt', 'oxlint'], '');
   commitAll();
 }
 
@@ -171,6 +193,7 @@ test('--all resumes after a kill, repeats what failed, and starts anew after a c
 });
 
 test('--all counts a file that ran by name, but only whole and with its sampling', () => {
+  replacePrograms(['vitest'], notingRunner);
   writeNotingTests({ a: 30, b: 20, c: 10 });
   expect(runAndNote('--all', 'test/a/').ran).toBe('a');
   expect(runAndNote('--all', 'test/b/', '-t', 'runs').ran).toBe('b');
@@ -181,6 +204,7 @@ test('--all counts a file that ran by name, but only whole and with its sampling
 
 test('--ci moves on to the next turn only when it is green, and takes what changed since then', () => {
   const cost = ciSecondsMax / 2;
+  replacePrograms(['vitest'], notingRunner);
   writeNotingTests({ a: cost, b: cost, c: cost, d: cost, e: cost });
   write('.git/fail-b', '');
   expect(runAndNote('--ci')).toMatchObject({ ran: 'bc', status: 1 });
