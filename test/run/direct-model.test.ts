@@ -75,6 +75,8 @@ test.each(sampled(Object.entries(effectiveKeys), 12))(
       return {
         ...summarizeResult(run),
         counts: countKinds(run),
+        // Only deployed nodes need the loss that travels with the model, so the result of a run does not show it.
+        lowestLosses: run.listData('model-received').map(({ earlier }) => earlier?.lowest),
         ofClients: run
           .listData('client-trained')
           .map(({ loss }) => loss)

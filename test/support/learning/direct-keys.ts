@@ -86,7 +86,7 @@ export const effectiveKeys: Record<string, [value: unknown, others?: object]> = 
   consent: [{ rowsPerPerson: 3 }, { privacy: dpSgd }],
   sites: [{ ...hospitals.sites, columns: { age: { mean: 55, deviation: 15 } } }, hospitals],
   figures: ['all', hospitals],
-  trackLowestLoss: [false, hospitals],
+  trackLowestLoss: [true, { ...hospitals, figures: 'all' }],
   siteMetrics: ['local', hospitals],
   trainAlone: ['always', hospitals],
   result: ['brief', hospitals],
