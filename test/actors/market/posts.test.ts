@@ -1,6 +1,8 @@
 /** The jobs of a requester's owner in a simulated market, with the accidents that could cost money. */
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { jobOperations } from '../../../src/actors/market/requester/operations.ts';
+import { blankSummary } from '../../../src/actors/market/requester/posts.ts';
 import { toHex } from '../../../src/kernel/encoding/bytes.ts';
 import { packContract } from '../../../src/protocols/market/posting/material.ts';
 import { assembled } from '../../../src/protocols/market/vm/assembler.ts';
@@ -124,6 +126,42 @@ test('a post that is cancelled at once, or while it waits, gets all of its escro
   ]);
   expect(seen('job-closed')).toMatchObject([{ status: 'cancelled', spent: 0, refund: 24 }]);
   expect(last).toMatchObject({ jobs: [{ status: 'cancelled', number: 0 }] });
+});
+
+test.each(['market.cancel', 'market.model'])('%s acts only on a name or id that means exactly one job', (operation) => {
+  // Ids are digests, so no story of a few jobs has two that begin alike.
+  const jobs = [
+    { job: 'abcdef0'.padEnd(64, '0'), name: 'twice', status: 'refused' },
+    { job: 'abcdef1'.padEnd(64, '0'), name: 'twice', status: 'cancelled' },
+    { job: '1234567'.padEnd(64, '0'), name: 'once', status: 'failed' },
+  ];
+  const ended = jobs.map((one, number) => ({
+    summary: { ...blankSummary(one.job, number), ...one, isOpen: false },
+    asked: null,
+    model: null,
+  }));
+  const effectsOf = (job: string): unknown[] => {
+    const effects: unknown[] = [];
+    const step = { decline: (_: string, reason: string) => effects.push(reason) };
+    const own = { state: { ended, folders: {}, cancellations: [] }, set: (change: object) => effects.push(change) };
+    jobOperations[operation]!.serve(step as never, own as never, 'call', { job } as never);
+    return effects;
+  };
+
+  for (const text of ['twice', 'abcdef', 'ABCDEF']) {
+    expect(effectsOf(text)).toEqual([`unknownJob: more than one job of this requester is called ${text}`]);
+  }
+  for (const text of ['never', 'abcdef2', '12345']) {
+    expect(effectsOf(text)).toEqual([`unknownJob: no job of this requester is called ${text}`]);
+  }
+  for (const [text, number] of Object.entries({ [jobs[0]!.job]: 0, abcdef1: 1, once: 2, '123456': 2 })) {
+    const { job, status } = jobs[number]!;
+    const effect = {
+      'market.cancel': { cancellations: [{ call: 'call', job }] },
+      'market.model': expect.stringContaining(`noModel: the job is ${status},`),
+    }[operation];
+    expect(effectsOf(text)).toEqual([effect]);
+  }
 });
 
 test.each([

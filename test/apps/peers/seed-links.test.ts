@@ -1,4 +1,4 @@
-/** What a peer does with the lists of its seeds. Transport and resolver are mocks, so no socket opens. */
+/** What a peer does with the lists and frames of its seeds. Transport and resolver are mocks, so no socket opens. */
 import { lookup } from 'node:dns/promises';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { multiaddr } from '@multiformats/multiaddr';
@@ -33,7 +33,7 @@ async function connect(learned: Record<string, string[]>, listed: string[] = [])
     failed: (error) => failures.push(error),
   });
   await links.connect(undefined);
-  return { lines, failures };
+  return { links, lines, failures };
 }
 
 test('a list neither displaces another, nor hides the host of a key', async () => {
@@ -87,3 +87,37 @@ test('the name of a learned seed is resolved before its dial', async () => {
   onTestFinished(() => transport.abort());
   await expect.poll(() => vi.mocked(lookup).mock.lastCall?.[0], patiently).toBe('second.example');
 });
+
+test.each(['close', 'abort'] as const)(
+  'seeds are heard by the incarnation that began last, until its own %s',
+  async (end) => {
+    const { links, failures } = await connect({ [first]: [] });
+    const { events } = latestOptions();
+    let heard: string[] = [];
+    const incarnation = (name: string) => {
+      const wire = { [end]: async () => void heard.push(`${name} ended`) };
+      const role = {
+        linkUp: (link: string) => heard.push(`${name} linked to ${link}`),
+        arrived: async ({ from }: { from: string }) => void heard.push(`${name} heard ${from}`),
+      };
+      return links.beside(wire as never, role as never);
+    };
+    /** What the incarnations notice of a change, and of a seed that connects and speaks after it. */
+    const heardAfter = async (change: () => unknown): Promise<string[]> => {
+      heard = [];
+      await change();
+      events.linkUp('seed-00');
+      await events.arrived({ from: 'seed-00' } as never, new AbortController().signal);
+      return heard;
+    };
+    const hearing = (name: string): string[] => [`${name} linked to seeds#seed-00`, `${name} heard seeds#seed-00`];
+
+    const [old, next] = [incarnation('old'), incarnation('next')];
+    expect(await heardAfter(() => {})).toEqual([]);
+    expect(await heardAfter(() => old.begin!())).toEqual(hearing('old'));
+    expect(await heardAfter(() => next.begin!())).toEqual(hearing('next'));
+    expect(await heardAfter(() => old[end]())).toEqual(['old ended', ...hearing('next')]);
+    expect(await heardAfter(() => next[end]())).toEqual(['next ended']);
+    expect(failures).toEqual([]);
+  },
+);

@@ -208,6 +208,27 @@ test.each(['b.cjs', 'b.mjs'])('a syntax error in %s names its line', async (name
   expect(await printedBy(folderWith({ ...listing, [`routes/${name}`]: '\nconst = 1;' }))).toContain(`${name}:2`);
 });
 
+test('only a file of no declared format, and with the syntax of an ES module, is required as one', async () => {
+  const exporting = 'export const n = 1;';
+  const cases: Record<string, [code: string, printed: string]> = {
+    'exporting.js': [exporting, '1'],
+    'exporting.cjs': [exporting, "SyntaxError: Unexpected token 'export'"],
+    'importing.cjs': ["import 'fs';", 'SyntaxError: Cannot use import statement outside a module'],
+    'typed/exporting.js': [exporting, "SyntaxError: Unexpected token 'export'"],
+    // As an ES module, it would already fail at `with`.
+    'sloppy.js': ['with ({}) {} const = 1;', "SyntaxError: Unexpected token '='"],
+  };
+  const folder = folderWith({
+    ...Object.fromEntries(Object.entries(cases).map(([name, [code]]) => [name, code])),
+    'package.json': '{}',
+    'typed/package.json': '{ "type": "commonjs" }',
+    'index.js': `for (const name of ${JSON.stringify(Object.keys(cases))}) {
+      try { console.log(require(__dirname + '/' + name).n); } catch (error) { console.log(String(error)); }
+    }`,
+  });
+  expect(await printedAlone(folder)).toEqual(Object.values(cases).map(([, printed]) => printed));
+});
+
 test('linked packages load, as pnpm and workspaces install them', async () => {
   const folder = folderWith({
     'apps/api/package.json': '{}',

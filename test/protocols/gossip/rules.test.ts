@@ -60,6 +60,25 @@ describe('what two nodes have heard', () => {
     );
   });
 
+  it.each([
+    { sizes: [256, 256, 256], frames: [3] },
+    { sizes: [256, 256, 256, 1], frames: [3, 1] },
+    { sizes: [256, 256, 255, 1, 1], frames: [4, 1] },
+    { sizes: [200, 200, 200, 200, 1], frames: [3, 2] },
+    { sizes: Array.from({ length: 7 }, () => 256), frames: [3, 3, 1] },
+    { sizes: Array.from({ length: 17 }, () => 10), frames: [16, 1] },
+  ])('is repeated in frames that are full at 768 bytes or 16 texts: $frames', ({ sizes, frames }) => {
+    const teller = makeNodeId('gossiper', 0);
+    const heard = [{ teller, texts: sizes.map((size, index) => String.fromCodePoint(97 + index).repeat(size)) }];
+    let count = 0;
+    for (const length of frames) {
+      const texts = heard[0]!.texts.slice(count, count + length);
+      expect(missingThere(heard, [{ teller, count }])).toEqual([{ teller, first: count + 1, texts }]);
+      count += length;
+    }
+    expect(missingThere(heard, [{ teller, count }])).toEqual([]);
+  });
+
   it('fits into a datagram, whoever tells', () => {
     const heard = names(tellersMax, 99_984).map((teller) => ({ teller, count: 10_000 }));
     const message = { kind: 'HeardCompared', heard, back: false };

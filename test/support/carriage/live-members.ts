@@ -12,7 +12,7 @@ import type { TransportHost } from '../../../src/live/node/transport/transport.t
 import { ed25519Node } from '../../../src/platform/ed25519.ts';
 import { LiveNode, secretOf } from '../live/live-nodes.ts';
 
-const figures = { pieceBytesMax: 16_000, bytesPerSecond: 1e7, roundTripUs: 20_000, patienceUs: 600_000_000 };
+export const figures = { pieceBytesMax: 16_000, bytesPerSecond: 1e7, roundTripUs: 20_000, patienceUs: 600_000_000 };
 const specification = { role: { protocols: [{ transport: 'stream' }] }, config: {} } as object as NodeSpecification;
 
 export class LiveMembers {

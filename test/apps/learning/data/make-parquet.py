@@ -91,3 +91,12 @@ days = pd.Series(pd.to_datetime(["1968-11-29 23:59:58", "2024-02-26 05:06:07"] *
 periods = pd.DataFrame({unit: days.dt.to_period(unit) for unit in ["Y", "Q", "Q-MAR", "M", "W", "W-TUE", "B", "D", "h", "min", "s"]})
 periods.assign(dose=ROWS, label=KINDS).to_parquet(OUT / "periods.parquet")
 (OUT / "periods.json").write_text(json.dumps(periods[:2].astype(str).to_dict("list")) + "\n")
+
+# More columns, and a longer name, than one byte can count. Only Arrow's schema tells the kinds of the last features.
+wide = {f"x{at}": [row % 2 == 0 for row in ROWS] for at in range(256)} | {
+    "stage": pa.array([1, 2, 10] * 4).dictionary_encode(),
+    "stay": pa.array([1_500 * row for row in ROWS], pa.duration("ms")),
+    "wait" * 70: pa.array([2_000_000 * row for row in ROWS], pa.duration("us")),
+    "label": KINDS,
+}
+pq.write_table(pa.table(wide), OUT / "wide.parquet", compression="none", write_statistics=False)

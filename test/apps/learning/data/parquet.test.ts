@@ -105,6 +105,14 @@ it('takes the kinds of features from the schema, and no index as one', async () 
   expect(notes).toContain('4 of 12 rows are left out');
 });
 
+it('knows dictionaries and durations after hundreds of columns, and under a name of hundreds of bytes', async () => {
+  const { encoding, train } = await whole('wide.parquet');
+  const longName = 'wait'.repeat(70);
+  expect(kindsOf(encoding!).slice(256)).toEqual(['stage 1 10 2', 'stay', longName]);
+  expect(encoding!.durations!.map(({ column }) => column)).toEqual(['stay', longName]);
+  expect(valuesOf(train).slice(-2)).toEqual([16.5, 22]);
+});
+
 it('takes an empty label as a gap, and points out one that looks like a gap', () => {
   const columnOf = (name: string, texts: string[]) =>
     packColumn({ name, type: 'category', texts, values: Float64Array.from(range(24), (row) => row % texts.length) });

@@ -2,11 +2,14 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { readMaterial } from '../../../../src/apps/market/cli/market/posting/material.ts';
 import { drawDigits } from '../../../../src/ml/data/digits.ts';
+import { materialIn } from '../../../../src/protocols/market/posting/material.ts';
 import { makeJob } from '../../../../src/protocols/market/work-proof/kinds.ts';
 import { exitCodes } from '../../../../src/terminal/exit-codes.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
+import { repositoryRoot } from '../../../tidy/sources.ts';
 
 const parameters = `{ market: {
   auditRateBps: 2500, segments: 4, samples: 4, panel: 2, stakeBps: 60000, auditPayBps: 500, baseFee: 8, gasPerUnit: 1000000 } }`;
@@ -156,4 +159,28 @@ test('the estimate of a table follows the witness of its market', async () => {
 
 test.each(['--providers 2', '--label kind', '--rate 0.1'])('the estimate refuses %s without a table', async (flag) => {
   expect(await market(`estimate ${flag}`)).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--data') });
+});
+
+test('a post is of a contract if its file or either flag says so, and then needs both --state and --batches', async () => {
+  const table = join(repositoryRoot, 'scenarios/data/fruit.csv');
+  const contract = join(repositoryRoot, 'examples/contracts/perceptron.asm');
+  const [state, batches] = [['i16:[[0,0],[0,0]]'], [join(temporaryFolder(), 'batches.txt')]];
+  writeFileSync(batches[0]!, 'i8:[[3,1],[1,4]]; [[0],[1]]\n');
+  const partsOf = async (file: string, flags: object): Promise<string[]> => {
+    const call = { flags: { label: ['kind'], ...flags }, terminal: { environment: {}, words: () => {} } };
+    return Object.keys(materialIn(await readMaterial(call as never, file, 1))!).sort();
+  };
+
+  expect(await partsOf(table, {})).toEqual(['encoding', 'test', 'train']);
+  expect(await partsOf(contract, { state, batches })).toEqual(['batches', 'code', 'state']);
+  for (const [file, flags] of [
+    [table, { state }],
+    [table, { batches }],
+    [contract, { state }],
+    [contract, { batches }],
+    [contract, {}],
+    ['built.OVM', {}],
+  ] as const) {
+    await expect(partsOf(file, flags)).rejects.toThrow('a contract needs both --state and --batches');
+  }
 });

@@ -52,6 +52,18 @@ test('a forgotten return and an unknown kind are told', async () => {
   expect(() => always('a', { protocol: ping, on: { answerd: () => true } })).toThrow('did you mean "answered"?');
 });
 
+test.each([[0], [3], [''], ['yes'], [null], [{ holds: true }]])(
+  'a handler that returns %j is told what it may return',
+  async (answer) => {
+    const loose = always('loose', { protocol: ping, on: { answered: () => answer as never } });
+    const { verdict, findings } = await run([loose]);
+    expect(verdict).not.toBe('pass');
+    expect(findings[0]?.message).toContain(
+      `its handler returned ${String(answer)}: return true, false, violated(…) or irrelevant`,
+    );
+  },
+);
+
 test('a kind of observation is a phrase, unless a property has its name', async () => {
   expect((await run([], { 'limits.virtualTime': '50ms' })).findings).toMatchObject([
     { class: 'vacuous', property: 'answered' },

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { withinTraining } from '../../../../src/apps/learning/trainings/training-fence.ts';
 import type { Value } from '../../../../src/kernel/codec.ts';
 import { equalBytes, toHex } from '../../../../src/kernel/encoding/bytes.ts';
-import { LiveMembers } from '../../../support/carriage/live-members.ts';
+import { figures, LiveMembers } from '../../../support/carriage/live-members.ts';
 import type { LiveNode } from '../../../support/live/live-nodes.ts';
 import { saidTo } from '../../../support/live/transport-contract.ts';
 
@@ -140,6 +140,24 @@ describe('a carried link', () => {
     const [a, b] = [await members.start(0, clockOf(0, 1_000)), await members.start(1, clockOf(1, 61_000))];
     a.send(b.id, 'hello');
     expect(await Promise.all(compared.map(({ promise }) => promise))).toEqual([60_000, 0]);
+  });
+
+  // The dial and the greeting may each have taken the whole time-out of the carrier.
+  it.each([
+    [1.5, 0],
+    [2, 0],
+    [2.5, -0.5],
+    [6, -4],
+  ])('takes a greeting that seems %d time-outs old for a clock that is off by %d', async (age, offset) => {
+    const timeoutMs = figures.patienceUs / 1_000;
+    const members = new LiveMembers('carried', 2);
+    const compared = Promise.withResolvers<[string, number]>();
+    const a = await members.start(0, { wallClock: { now: () => 1_000, compared: () => {} } });
+    const b = await members.start(1, {
+      wallClock: { now: () => 1_000 + age * timeoutMs, compared: (peer, aheadMs) => compared.resolve([peer, aheadMs]) },
+    });
+    a.send(b.id, 'hello');
+    expect(await compared.promise).toEqual([a.id, offset * timeoutMs]);
   });
 
   it('keeps its carrier up until a passenger that stops with it has sent all', async () => {

@@ -87,6 +87,37 @@ test('the draft has its own copy of a part of a message or of node.state', () =>
   expect(actor.state()).toEqual({ jobs: [{ tries: 1 }], seen: new Set([1]), copy: new Set([1, 2]) });
 });
 
+describe.each([Uint8Array, Float32Array])('a typed array of node.state (%#)', (Kind) => {
+  type Numbers = Uint8Array | Float32Array;
+  const holdersOf = (...values: number[]) => ({
+    source: Kind.of(1, 2) as Numbers,
+    field: Kind.from(values) as Numbers,
+    inner: { field: Kind.from(values) as Numbers },
+    list: [Kind.from(values) as Numbers],
+    map: new Map<number, Numbers>([[0, Kind.from(values)]]),
+  });
+
+  test.each([
+    ['not read', () => {}, [1, 2]],
+    ['read back', (array: () => Numbers) => expect([...array()]).toEqual([1, 2]), [1, 2]],
+    ['changed', (array: () => Numbers) => array().fill(9, 1), [1, 9]],
+  ])('stays as a copy where the draft was given it, and it is then %s', (_, use, values) => {
+    const actor = stepping(holdersOf(0));
+    actor.step((node) => {
+      const source = node.state.source as Numbers;
+      const { draft } = node;
+      draft.field = source;
+      draft.inner.field = source;
+      draft.list[0] = source;
+      draft.map.set(0, source);
+      for (const read of [() => draft.field, () => draft.inner.field, () => draft.list[0]!, () => draft.map.get(0)!]) {
+        use(read);
+      }
+    });
+    expect(actor.state()).toEqual(holdersOf(...values));
+  });
+});
+
 test.each(
   [5n, [new Map([[1, 2]])], Int16Array.of(1), { $rich: 'Set', items: [] }, toPlain(1n)].map((value) => [value]),
 )('a plain state takes %o by set and by draft', (value) => {
