@@ -2,13 +2,20 @@
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { needs, python } from '../support/python.ts';
+import { needs, python, withoutCollection } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 test('every method of peft trains on text, and its adapter opens without Orrery (needs peft)', (context) => {
   for (const name of ['peft', 'pytest']) needs(context, name);
-  const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };
-  const words = ['-B', '-m', 'pytest', '-q', '-p', 'no:cacheprovider', join(import.meta.dirname, 'adapters/checks.py')];
+  const env = {
+    ...process.env,
+    OMP_NUM_THREADS: '1',
+    PYTEST_DISABLE_PLUGIN_AUTOLOAD: '1',
+    PYTHONPATH: join(repositoryRoot, 'sdk/python'),
+  };
+  const script = `${withoutCollection}; import pytest; raise SystemExit(pytest.main())`;
+  const checks = join(import.meta.dirname, 'adapters/checks.py');
+  const words = ['-B', '-c', script, '-q', '-p', 'no:cacheprovider', checks];
   const { status, stdout, stderr } = spawnSync(python, words, { env, encoding: 'utf8' });
   expect(status, stdout + stderr).toBe(0);
 });

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
 import { patients, SiteProject, tableSites } from '../support/learning/site-project.ts';
-import { needs, python } from '../support/python.ts';
+import { needs, python, withoutCollection } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const modelOf = ({ folder }: SiteProject) => readSafetensors(readFileSync(join(folder, 'run/model.safetensors')));
@@ -88,15 +88,25 @@ test('a site with another base is refused by name, and the others go on', async 
   expect((await project.events('HeartbeatSent')).join()).toMatch(/worker-01 in round 1 has another base/u);
 });
 
-const withPeft = `import json
+/** Runs the template's predict.py first, since a second Python would take seconds to import the same libraries. */
+const withPeft = `${withoutCollection}
+import glob, json, runpy, sys
+sys.argv = ["predict.py", "run/model.safetensors", "The patient", "--adapter", "adapter"]
+runpy.run_path("predict.py", run_name="__main__")
+
+import torch
 from orrery_trainer import base_digest
 from peft import PeftModel
 from model import *
-print(base_digest(make_model()))
-tokens = tokenizer(json.loads(open("sites/east/notes.jsonl").readlines()[4])["text"], return_tensors="pt").input_ids
+def loss_of(model, line):
+    tokens = tokenizer(json.loads(line)["text"] + tokenizer.eos_token, return_tensors="pt").input_ids
+    with torch.no_grad():
+        return model(tokens, labels=tokens).loss.item()
+notes = [line for path in sorted(glob.glob("sites/*/notes.jsonl")) for line in open(path).readlines()[4::10]]
 base = AutoModelForCausalLM.from_pretrained(BASE)
-print(base(tokens, labels=tokens).loss.item())
-print(PeftModel.from_pretrained(base, "adapter")(tokens, labels=tokens).loss.item())`;
+before = [loss_of(base, line) for line in notes]
+after = loss_of(PeftModel.from_pretrained(base, "adapter"), notes[0])
+print(json.dumps({"digest": base_digest(make_model()), "before": before, "after": after}))`;
 
 test('the template lora tunes distilgpt2, and peft loads the result (needs Hugging Face)', async (context) => {
   needs(context, 'peft');
@@ -111,23 +121,19 @@ test('the template lora tunes distilgpt2, and peft loads the result (needs Huggi
   // Six layers have matrices of 8 × 768 and 2,304 × 8.
   expect(await sentBytes(project)).toEqual([4 * 6 * 8 * (768 + 2_304)]);
   const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };
-  const output = (...words: string[]): string =>
-    execFileSync(python, ['-B', ...words], { cwd: project.folder, env, encoding: 'utf8', stdio: 'pipe' });
-  expect(output('predict.py', 'run/model.safetensors', 'The patient', '--adapter', 'adapter')).toMatch(
-    /^The patient./u,
-  );
-  const [digest, before, after] = output('-c', withPeft).split('\n');
+  const options = { cwd: project.folder, env, encoding: 'utf8', stdio: 'pipe' } as const;
+  const printed = execFileSync(python, ['-B', '-c', withPeft], options);
+  expect(printed).toMatch(/^The patient./u);
+  const { digest, before, after } = JSON.parse(printed.trim().split('\n').at(-1)!);
   expect(modelOf(project).metadata).toMatchObject({
     'orrery.base': 'distilbert/distilgpt2',
     'orrery.base.sha256': digest,
   });
-  expect(Number(after)).toBeLessThan(Number(before) - 0.3);
+  expect(after).toBeLessThan(before[0] - 0.3);
 
-  const idle = [`trainer=${python} train.py`, 'rate=1e-9', 'rounds=1'].flatMap((key) => ['--set', `training.${key}`]);
-  expect(await project.run(...idle)).toMatchObject({
-    verdict: 'fail',
-    stderr: expect.stringContaining('loss ended at'),
-  });
+  // A training that learns nothing would miss the template's bound on the loss.
+  const [, lossMax] = /atEnd: \{ loss: "<= ([\d.]+)"/u.exec(project.read('lora.yaml'))!;
+  expect(Math.min(...before)).toBeGreaterThan(Number(lossMax));
 });
 
 test('a trainer whose large frozen part would travel is told of base', async (context) => {

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { epsilonOf } from '../../src/protocols/personal-data/budget.ts';
 import { patients, SiteProject, tableSites } from '../support/learning/site-project.ts';
-import { needs, python } from '../support/python.ts';
+import { needs, python, withoutCollection } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
 const inBothLoops = (words: string): unknown[] => [expect.stringContaining(words), expect.stringContaining(words)];
@@ -23,7 +23,8 @@ test('clipping, noise, sampling and ε are those of Opacus, and unsound loops ar
   needs(context, 'opacus');
   const env = { ...process.env, OMP_NUM_THREADS: '1', PYTHONPATH: join(repositoryRoot, 'sdk/python') };
   const script = join(import.meta.dirname, 'opacus-checks.py');
-  const found = JSON.parse(execFileSync(python, ['-B', script], { env, encoding: 'utf8', stdio: 'pipe' }));
+  const words = ['-B', '-c', `${withoutCollection}; import runpy, sys; runpy.run_path(sys.argv[1])`, script];
+  const found = JSON.parse(execFileSync(python, words, { env, encoding: 'utf8', stdio: 'pipe' }));
   expect(Math.max(...found.fromOpacus)).toBeLessThan(1e-5);
   expect(Math.max(...found.weightedFromPyTorch, ...found.singleFromPyTorch)).toBeLessThan(1e-5);
   expect(found.singleAccuracies[0]).toBe(found.singleAccuracies[1]);
@@ -62,7 +63,7 @@ test('clipping, noise, sampling and ε are those of Opacus, and unsound loops ar
   });
 });
 
-test('an unchanged trainer learns behind masks, and the artifact says who added the noise', async (context) => {
+test('a trainer with one output learns behind masks, and is told who added the noise and that its loss is a sum', async (context) => {
   needs(context, 'opacus');
   const privacy = { mechanism: 'dp-sgd', epsilon: 4 };
   const training = {
@@ -75,24 +76,6 @@ test('an unchanged trainer learns behind masks, and the artifact says who added 
   const project = new SiteProject({ ...tableSites, ...training }, [200, 300, 500].map(patients), {
     expect: [{ eventually: 'training finished' }, { eventually: { accuracy: '>= 0.9' } }],
   });
-  project.write(
-    'train.py',
-    'import orrery_trainer, torch\norrery_trainer.serve_torch(lambda job: torch.nn.Linear(job.inputs, job.classes))',
-  );
-  const run = await project.run();
-  expect(run, run.stderr).toMatchObject({ verdict: 'pass', rounds: 2 });
-  expect(run.stderr).toContain('The trainer added the noise.');
-  expect(project.read('run/artifact.json')).toContain('trainer sampled, clipped and added the noise');
-  expect((await project.orrery('privacy', 'spent', 'run')).stdout).toMatch(/worker-02 +2 +ε = 4/u);
-});
-
-test('a model with one output learns, and the run tells of a loss that does not add up', async (context) => {
-  needs(context, 'opacus');
-  const privacy = { mechanism: 'dp-sgd', epsilon: 4 };
-  const training = { trainer: `"${python}" train.py`, model: undefined, privacy, siteMetrics: 'shared' };
-  const project = new SiteProject({ ...tableSites, ...training }, [300, 500].map(patients), {
-    expect: [{ eventually: 'training finished' }, { eventually: { accuracy: '>= 0.9' } }],
-  });
   const write = vi.spyOn(process.stderr, 'write').mockReturnValue(true);
   context.onTestFinished(() => write.mockRestore());
   const served = 'lambda job: nn.Linear(job.inputs, 1), loss=nn.BCEWithLogitsLoss(reduction="sum")';
@@ -100,4 +83,7 @@ test('a model with one output learns, and the run tells of a loss that does not 
   const run = await project.run();
   expect(run, run.stderr).toMatchObject({ verdict: 'pass', rounds: 2 });
   expect(write).toHaveBeenCalledWith(expect.stringContaining('warning: your loss is a sum'));
+  expect(run.stderr).toContain('The trainer added the noise.');
+  expect(project.read('run/artifact.json')).toContain('trainer sampled, clipped and added the noise');
+  expect((await project.orrery('privacy', 'spent', 'run')).stdout).toMatch(/worker-02 +2 +ε = 4/u);
 });

@@ -130,7 +130,7 @@ test.for([
   ['asynchronous', { 'parameter-server': 1, 'async-worker': 3 }],
   ['gossip-averaging', { bootstrap: 1, 'gossip-learner': 3 }],
 ] as const)('the way %s hands text to its trainer', async ([key, nodes], context) => {
-  const section = { ...dealt, trainer: `"${python}" train.py` };
+  const section = { ...dealt, rounds: 3, trainer: `"${python}" train.py` };
   const words = { nodes, training: undefined, [key]: section, limits: { virtualTime: '20s' } };
   const project = new TextProject(context, {}, { ...words, expect: [{ sometimes: { accuracy: '>= 1' } }] });
   await project.pass();

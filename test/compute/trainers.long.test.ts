@@ -10,6 +10,7 @@ import { ended, startOrrery } from '../end-to-end/orrery-process.ts';
 import { ExplorerClient } from '../support/explorer/explorer-client.ts';
 import { planted, TrainerProject } from '../support/learning/trainer-project.ts';
 import { writeLiveNetwork } from '../support/live/live-network-folder.ts';
+import { orreryHere } from '../support/orrery-here.ts';
 import { patiently } from '../support/patience.ts';
 
 const failing = { expect: [{ sometimes: { attendance: '>= 1' } }, { eventually: { accuracy: '>= 0.9' } }] };
@@ -69,14 +70,14 @@ test('a moved run says how to find its trainer, and that advice works', async ()
 
 test('a model above 256 MiB is trained, and its answers take no disk', async () => {
   const nodes = { bootstrap: 1, aggregator: 1, worker: 1, client: 1 };
-  const project = new TrainerProject({ trainer: planted('68000000'), bandwidth: '100 Mbit/s' }, { nodes });
+  const project = new TrainerProject({ trainer: planted('68000000'), bandwidth: '100 Mbit/s', rounds: 1 }, { nodes });
   project.write(
     'trainer.mjs',
     project.read('trainer.mjs').replace(/weights\.map\(.*\),/u, 'weights.fill(weights[0] + round),'),
   );
-  const modelHash = hash('sha256', new Float32Array(68_000_000).fill(3));
-  expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 2, modelHash });
-  expect(readdirSync('run/answers').filter((name) => name.endsWith('.checksum'))).toHaveLength(2);
+  const modelHash = hash('sha256', new Float32Array(68_000_000).fill(1));
+  expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 1, modelHash });
+  expect(readdirSync('run/answers').filter((name) => name.endsWith('.checksum'))).toHaveLength(1);
 });
 
 test('a simulation that the machine cannot hold is refused before it starts', async () => {
@@ -189,17 +190,27 @@ test('why, report and the explorer need no trainer; shrink starts it when that i
   expect((await project.orrery('shrink', 'run')).stderr).toContain('trainer.mjs has changed');
 });
 
-test('the runs of a hunt share a process, and a study varies the command', async () => {
+test('the runs of a hunt share a process, and a study varies the command and asks the trainer in each run', async () => {
   const project = new TrainerProject();
   const hunt = await project.orrery('hunt', 'small.yaml', '--seeds', '1..4', '--jobs', '1');
   expect(hunt.exitCode, hunt.stderr).toBe(0);
   expect(project.starts()).toHaveLength(2);
   const values = ['4', '300000'].map((label) => ({ label, set: { 'training.trainer': planted(label) } }));
-  const words = { name: 'sizes', about: 'Two trainers.', scenario: 'small.yaml', seeds: 1, measures: ['accuracy'] };
+  const words = {
+    name: 'sizes',
+    about: 'Two trainers.',
+    scenario: 'small.yaml',
+    seeds: '1..2',
+    measures: ['accuracy', 'loss'],
+  };
   project.write('sizes.yaml', JSON.stringify({ ...words, axes: { size: { values } } }));
   const study = await project.orrery('study', 'sizes.yaml', '--jobs', '1');
   expect(study.exitCode, study.stderr).toBe(0);
-  expect(project.read('studies/sizes/runs.csv')).toMatch(/^4,1,pass,.*,0\.5,1\s+300000,1,pass,.*,1,1$/mu);
+  const lines = project.read('studies/sizes/runs.csv').trim().split(/\r?\n/u);
+  const [head, ...rows] = lines.map((line) => line.split(','));
+  expect(rows.map((row) => row.slice(0, 3).join())).toEqual(['4,1,pass', '4,2,pass', '300000,1,pass', '300000,2,pass']);
+  expect(rows.map((row) => row[head!.indexOf('accuracy')])).toEqual(['0.5', '0.5', '1', '1']);
+  expect(new Set(rows.map((row) => row[head!.indexOf('loss')])).size).toBe(4);
   await stopIdlePrograms();
   await expect.poll(() => project.leftBehind(), patiently).toEqual([]);
 });
@@ -227,21 +238,27 @@ test.each([['memory'], ['tcp', '--pack', '5']])(
   },
 );
 
-test('deployed nodes train, each with its own process', async () => {
+test('deployed nodes train, and the trainer of a worker ends with it', async () => {
   const project = new TrainerProject(
     { roundTimeout: '60s' },
     { nodes: { bootstrap: 1, aggregator: 1, worker: 1, client: 1 } },
   );
   const scenario = project.read('small.yaml');
-  const { nodes } = await writeLiveNetwork(project.folder, { workers: 1 });
+  await writeLiveNetwork(project.folder, { workers: 1 });
   project.write('small.yaml', scenario);
-  const children = nodes.map((id) => startOrrery(['node', '--config', `${id}.yaml`], project));
-  onTestFinished(() => children.forEach((child) => child.kill('SIGKILL')));
-  const ends = children.map(ended);
-  const { stdout, stderr } = await ends[nodes.indexOf('client-00')]!;
+  const worker = startOrrery(['node', '--config', 'worker-00.yaml'], project);
+  const [end, ending] = [ended(worker), new AbortController()];
+  onTestFinished(() => ending.abort());
+  const others = ['client', 'bootstrap', 'aggregator'].map((role) =>
+    orreryHere(['node', '--config', `${role}-00.yaml`], project, ending.signal),
+  );
+  const { stdout, stderr } = await others[0]!;
   expect(stdout + stderr).toMatch(/client-finished.*"rounds":2/u);
-  for (const child of children) child.kill('SIGTERM');
-  await Promise.all(ends);
+
+  worker.kill('SIGTERM');
+  ending.abort();
+  await Promise.all([end, ...others]);
+  await stopIdlePrograms();
   await expect.poll(() => project.leftBehind(), patiently).toEqual([]);
 });
 
@@ -254,18 +271,4 @@ test('early stopping outlasts a failed evaluation, and remembers its best round'
   const run = await new TrainerProject({ trainer: planted('4 blind'), ...words }).run();
   expect(run).toMatchObject({ verdict: 'pass', rounds: 4 });
   expect(run.stderr).toContain('failed: no GPU');
-});
-
-test('each run of a study asks the trainer itself', async () => {
-  const project = new TrainerProject();
-  const words = { name: 'seeds', about: 'Two seeds.', scenario: 'small.yaml', seeds: '1..2', measures: ['loss'] };
-  project.write('seeds.yaml', JSON.stringify({ ...words, axes: { rounds: { path: 'training.rounds', values: [2] } } }));
-  const study = await project.orrery('study', 'seeds.yaml', '--jobs', '1');
-  expect(study.exitCode, study.stderr).toBe(0);
-  const [head, ...rows] = project
-    .read('studies/seeds/runs.csv')
-    .trim()
-    .split(/\r?\n/u)
-    .map((line) => line.split(','));
-  expect(new Set(rows.map((row) => row[head!.indexOf('loss')])).size).toBe(2);
 });

@@ -1,6 +1,7 @@
 """Checks the SDK's loops for text and `save_adapter`, on tiny models with random weights, against transformers and peft."""
 import json
 import os
+import shutil
 import warnings
 
 import numpy as np
@@ -22,15 +23,22 @@ words.pre_tokenizer = pre_tokenizers.Whitespace()
 tokenizer = hf.PreTrainedTokenizerFast(tokenizer_object=words, eos_token="<end>", pad_token="<end>")
 
 
-@pytest.fixture(autouse=True)
-def bases(tmp_path, monkeypatch):
+@pytest.fixture(scope="module")
+def bases(tmp_path_factory):
     """No encoder has a head, and the bare one has no pooler either, so loading it as a classifier draws them."""
-    monkeypatch.chdir(tmp_path)
+    folder = tmp_path_factory.mktemp("bases")
     torch.manual_seed(0)
     sizes = {"vocab_size": 6, "hidden_size": 8, "intermediate_size": 16, "num_hidden_layers": 1, "num_attention_heads": 2}
-    hf.BertModel(hf.BertConfig(**sizes, initializer_range=0.5)).save_pretrained("encoder")
-    hf.BertModel(hf.BertConfig(**sizes, initializer_range=0.5), add_pooling_layer=False).save_pretrained("bare")
-    hf.LlamaForCausalLM(hf.LlamaConfig(**sizes, initializer_range=0.5)).save_pretrained("decoder")
+    hf.BertModel(hf.BertConfig(**sizes, initializer_range=0.5)).save_pretrained(folder / "encoder")
+    hf.BertModel(hf.BertConfig(**sizes, initializer_range=0.5), add_pooling_layer=False).save_pretrained(folder / "bare")
+    hf.LlamaForCausalLM(hf.LlamaConfig(**sizes, initializer_range=0.5)).save_pretrained(folder / "decoder")
+    return folder
+
+
+@pytest.fixture(autouse=True)
+def working_folder(bases, tmp_path, monkeypatch):
+    shutil.copytree(bases, tmp_path, dirs_exist_ok=True)
+    monkeypatch.chdir(tmp_path)
 
 
 class Training:
