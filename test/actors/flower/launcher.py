@@ -1,4 +1,4 @@
-"""Starts and signals Flower's programs for real-flower.ts, which writes one order in JSON on each line of the input.
+"""Starts and signals Flower's programs and scripts for real-flower.ts, which writes one order in JSON on each line.
 
 Flower starts a Python for each message, whose imports take seconds. Here each program is a fork of this process, which
 has imported Flower and the modules that orders have named. All programs are killed by the order `end`, and when the
@@ -10,6 +10,7 @@ import importlib
 import importlib.metadata
 import json
 import os
+import runpy
 import signal
 import sys
 import traceback
@@ -18,6 +19,11 @@ from types import SimpleNamespace
 from flwr.supercore.superexec.executor import subprocess_executor
 
 PROGRAMS = {entry.name: entry.load() for entry in importlib.metadata.distribution("flwr").entry_points}
+
+
+def run_script():
+    sys.path[0] = os.path.dirname(sys.argv[0])
+    runpy.run_path(sys.argv[0], run_name="__main__")
 
 
 def run(command):
@@ -31,7 +37,7 @@ def run(command):
         sys.modules["numpy.random"].seed()
     sys.argv = command
     try:
-        PROGRAMS[command[0]]()
+        PROGRAMS.get(command[0], run_script)()
         os._exit(0)
     except SystemExit as end:
         os._exit(1 if end.code else 0)

@@ -21,6 +21,8 @@ export interface Federation {
 
 type Config = Readonly<Record<string, string | number | boolean>>;
 
+export type Signal = 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT';
+
 const host = '127.0.0.1';
 
 interface Launcher {
@@ -52,7 +54,7 @@ function startLauncher(): Launcher {
   return { child, home, closed: once(child, 'close') };
 }
 
-/** For the `afterAll` of each file that starts a federation. */
+/** For the `afterAll` of each file that starts a federation or real scripts. */
 export async function stopRealFlower(): Promise<void> {
   if (launcher === undefined) return;
   const { child, home, closed } = launcher;
@@ -62,18 +64,71 @@ export async function stopRealFlower(): Promise<void> {
   rmSync(home, { recursive: true });
 }
 
-export class RealFlower {
+/** Programs that the launcher starts. They end with the test. */
+export class LaunchedPrograms {
   /** What all programs have printed. */
   log = '';
   readonly #folder: string;
+  readonly #launcher: ChildProcessWithoutNullStreams;
+
+  /** See `Federation` for `imports`. */
+  constructor(imports: readonly string[]) {
+    skipWithout('linux');
+    const { child, home } = (launcher ??= startLauncher());
+    this.#folder = mkdtempSync(join(home, 'federation-'));
+    this.#launcher = child;
+    const note = (text: string): void => void (this.log += text);
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', note);
+    this.#order({ imports });
+
+    onTestFinished(async ({ task }) => {
+      if (task.result?.state === 'fail') process.stderr.write(this.log);
+      const from = this.log.length;
+      this.#order({ end: true });
+      // Both streams say so, and then neither has output left for the log of the next federation.
+      const hasEnded = (): boolean => this.log.slice(from).split('All programs have ended.').length > 2;
+      await vi.waitUntil(() => hasEnded() || child.exitCode !== null, patiently);
+      for (const stream of [child.stdout, child.stderr]) stream.off('data', note);
+    });
+  }
+
+  /** Waits until the log matches, from the character `from` on. */
+  printed(pattern: RegExp, from = 0): Promise<RegExpExecArray> {
+    return vi.waitUntil(() => {
+      const hasEnded = this.#launcher.exitCode !== null || /flower-super(link|exec) exited/u.test(this.log);
+      if (hasEnded) throw new Error(`Flower ended before it printed ${pattern}`);
+      return pattern.exec(this.log.slice(from));
+    }, patiently);
+  }
+
+  /** Starts one of Flower's programs, or a script, in the folder of this name. */
+  protected launch(name: string, command: readonly string[]): void {
+    this.#order({ command, folder: this.folderOf(name) });
+  }
+
+  /** Signals all programs in the folder of this name. */
+  protected signal(name: string, signal: Signal): void {
+    this.#order({ signal, folder: this.folderOf(name) });
+  }
+
+  protected folderOf(name: string): string {
+    const folder = join(this.#folder, name);
+    mkdirSync(folder, { recursive: true });
+    return folder;
+  }
+
+  #order(order: object): void {
+    this.#launcher.stdin.write(`${JSON.stringify(order)}\n`);
+  }
+}
+
+export class RealFlower extends LaunchedPrograms {
   readonly #certificate: string;
   readonly #federation: Federation;
   readonly #port: number;
-  readonly #launcher: ChildProcessWithoutNullStreams;
 
   /** Starts a federation, which ends with the test. */
   static async start(federation: Federation): Promise<RealFlower> {
-    skipWithout('linux');
     const flower = new RealFlower(federation, await freePort());
     await flower.#startLink();
     for (let index = 0; index < federation.nodes; index++) await flower.startNode(index);
@@ -81,24 +136,10 @@ export class RealFlower {
   }
 
   private constructor(federation: Federation, port: number) {
+    super(federation.imports ?? []);
     this.#federation = federation;
     this.#port = port;
-    const { child, home } = (launcher ??= startLauncher());
-    this.#folder = mkdtempSync(join(home, 'federation-'));
-    this.#certificate = join(this.#folder, 'link.pem');
-    this.#launcher = child;
-    const note = (text: string): void => void (this.log += text);
-    for (const stream of [child.stdout, child.stderr]) stream.on('data', note);
-    this.#order({ imports: federation.imports ?? [] });
-
-    onTestFinished(async ({ task }) => {
-      if (task.result?.state === 'fail') process.stderr.write(this.log);
-      this.#order({ end: true });
-      // Both streams say so, and then neither has output left for the log of the next federation.
-      const hasEnded = (): boolean => this.log.split('All programs have ended.').length > 2 || child.exitCode !== null;
-      await vi.waitUntil(hasEnded, patiently);
-      for (const stream of [child.stdout, child.stderr]) stream.off('data', note);
-    });
+    this.#certificate = join(this.folderOf('tls'), 'link.pem');
   }
 
   /** Starts or restarts the SuperNode with this `partition-id`, and tells whether the SuperLink has admitted it. */
@@ -109,17 +150,17 @@ export class RealFlower {
     const config = `--node-config=partition-id=${index} num-partitions=${this.#federation.nodes}`;
     const link = [`--superlink=${host}:${this.#port}`, this.#trust(), ...identity];
 
-    this.#launch(name, ['flower-supernode', ...listeningAt(port), ...link, config]);
+    this.launch(name, ['flower-supernode', ...listeningAt(port), ...link, config]);
     const [, id] = await this.printed(/SuperNode ID: (\d+)|flower-supernode exited/u, this.log.length);
     if (id === undefined) return false;
 
-    this.#launch(name, ['flower-superexec', `--runtime-api-address=${host}:${port}`, '--insecure']);
+    this.launch(name, ['flower-superexec', `--runtime-api-address=${host}:${port}`, '--insecure']);
     return true;
   }
 
   /** Kills, shuts down, pauses or resumes a SuperNode with its ClientApp. */
-  signalNode(index: number, signal: 'SIGKILL' | 'SIGTERM' | 'SIGSTOP' | 'SIGCONT'): void {
-    this.#order({ signal, folder: this.#folderOf(`node-${index}`) });
+  signalNode(index: number, signal: Signal): void {
+    this.signal(`node-${index}`, signal);
   }
 
   /** Submits a project by `flwr run`. */
@@ -135,18 +176,9 @@ export class RealFlower {
     return Number((await this.printed(/flwr-serverapp exited with (-?\d+)/u, from))[1]);
   }
 
-  /** Waits until the log matches, from the character `from` on. */
-  printed(pattern: RegExp, from = 0): Promise<RegExpExecArray> {
-    return vi.waitUntil(() => {
-      const hasEnded = this.#launcher.exitCode !== null || /flower-super(link|exec) exited/u.test(this.log);
-      if (hasEnded) throw new Error(`Flower ended before it printed ${pattern}`);
-      return pattern.exec(this.log.slice(from));
-    }, patiently);
-  }
-
   /** Reads a file that the ServerApp has written. */
   read(path: string): string {
-    return readFileSync(join(this.#folderOf('link'), path), 'utf8');
+    return readFileSync(join(this.folderOf('link'), path), 'utf8');
   }
 
   async #startLink(): Promise<void> {
@@ -154,17 +186,17 @@ export class RealFlower {
     const address = `${host}:${this.#port}`;
     const trust = hasKeys ? `root-certificates = "${this.#certificate}"` : 'insecure = true';
     const connection = `[superlink]\ndefault = "test"\n[superlink.test]\naddress = "${address}"\n${trust}\n`;
-    writeFileSync(join(this.#folderOf('user'), 'config.toml'), connection);
+    writeFileSync(join(this.folderOf('user'), 'config.toml'), connection);
 
     const security = hasKeys ? ['--enable-supernode-auth', ...this.#makeCertificate()] : ['--insecure'];
-    this.#launch('link', ['flower-superlink', ...listeningAt(this.#port), ...security]);
+    this.launch('link', ['flower-superlink', ...listeningAt(this.#port), ...security]);
     await this.printed(/Uvicorn running/u);
-    this.#launch('link', ['flower-superexec', `--runtime-api-address=${address}`, this.#trust()]);
+    this.launch('link', ['flower-superexec', `--runtime-api-address=${address}`, this.#trust()]);
   }
 
   /** Gives the SuperLink's flags for the certificate. */
   #makeCertificate(): string[] {
-    const key = join(this.#folder, 'link.key');
+    const key = join(this.folderOf('tls'), 'link.key');
     const request = `req -x509 -nodes -newkey rsa:2048 -subj /CN=link -addext subjectAltName=IP:${host}`;
     execFileSync('openssl', [...request.split(' '), '-keyout', key, '-out', this.#certificate], { stdio: 'pipe' });
     return [`--ssl-keyfile=${key}`, `--ssl-certfile=${this.#certificate}`, `--ssl-ca-certfile=${this.#certificate}`];
@@ -172,7 +204,7 @@ export class RealFlower {
 
   /** Makes and registers a node's key at its first start, and gives the key's path. */
   async #register(name: string): Promise<string> {
-    const key = join(this.#folderOf(name), 'key');
+    const key = join(this.folderOf(name), 'key');
     if (existsSync(key)) return key;
 
     execFileSync('ssh-keygen', ['-q', '-t', 'ecdsa', '-b', '384', '-N', '', '-f', key]);
@@ -181,27 +213,13 @@ export class RealFlower {
   }
 
   async #flwr(...words: readonly string[]): Promise<void> {
-    this.#launch('user', ['flwr', ...words]);
+    this.launch('user', ['flwr', ...words]);
     const [, code] = await this.printed(/flwr exited with (-?\d+)/u, this.log.length);
     if (code !== '0') throw new Error(`flwr ${words.join(' ')} failed`);
   }
 
   #trust(): string {
     return this.#federation.hasKeys ? `--root-certificates=${this.#certificate}` : '--insecure';
-  }
-
-  #launch(name: string, command: readonly string[]): void {
-    this.#order({ command, folder: this.#folderOf(name) });
-  }
-
-  #order(order: object): void {
-    this.#launcher.stdin.write(`${JSON.stringify(order)}\n`);
-  }
-
-  #folderOf(name: string): string {
-    const folder = join(this.#folder, name);
-    mkdirSync(folder, { recursive: true });
-    return folder;
   }
 }
 

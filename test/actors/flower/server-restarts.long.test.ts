@@ -1,15 +1,16 @@
 /** A server that is killed starts again with its files. Four rounds halve the distance from 0 to 16. */
-import { cpSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { describe, expect, test } from 'vitest';
+import { cpSync } from 'node:fs';
+import { afterAll, describe, expect, test } from 'vitest';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { huntProject } from './default-hunt.ts';
 import { useFlower } from './planted-runs.ts';
 import { projectPath, simulateProject } from './project-results.ts';
+import { stopRealFlower } from './real-flower.ts';
 import { RealScripts } from './real-scripts.ts';
 
 useFlower();
+afterAll(stopRealFlower);
 
 const resumed = { resumedAfter: 2, weight: 15 };
 const inThirdSave = { at: { observe: 'flower-saving', occurrence: 3 } };
@@ -70,5 +71,5 @@ test('on real Flower too, only the server that renames survives a kill inside a 
   expect([await planted.run('overwrite', '3'), await planted.run('overwrite')]).toEqual([null, 1]);
   expect(planted.log).toContain('np.load(newest)');
   expect([await sound.run('rename', '3'), await sound.run('rename')]).toEqual([null, 0]);
-  expect(JSON.parse(readFileSync(join(sound.folder, 'result.json'), 'utf8'))).toEqual(resumed);
+  expect(sound.readResult()).toEqual(resumed);
 });

@@ -1,11 +1,11 @@
 /** What the scripts in projects/streams must see, on Flower's bidirectional gRPC streams and on the simulated ones. */
-import { skipWithout } from '../../support/platform.ts';
 import type { RealScripts } from './real-scripts.ts';
 
 interface Clause {
   /** The probe's case. */
   readonly name: string;
   readonly seen: Readonly<Record<string, unknown>>;
+  /** They name the nodes of the first case, so a case with faults must be that one. */
   readonly faults?: readonly object[];
   /** Causes the same faults among real processes. */
   readonly disturb?: (scripts: RealScripts) => Promise<void>;
@@ -29,6 +29,27 @@ const scalars = {
 const config = 'ConfigRecord bytes:bytes float:float int:int str:str types:bool';
 
 export const streamContract: readonly Clause[] = [
+  {
+    name: 'kills',
+    faults: [
+      { id: 'kill', at: '1m', kill: { id: 'supernode-00' }, restart: '2s' },
+      { id: 'pause', at: '1m', pause: { id: 'supernode-01' }, for: '15s' },
+    ],
+    async disturb(scripts) {
+      await scripts.printed(/probe: a client sleeps/u);
+      scripts.signalClient(1, 'SIGSTOP');
+      scripts.signalClient(0, 'SIGKILL');
+      const from = scripts.log.length;
+      scripts.startClient(0);
+      await scripts.printed(/Sent reply/u, from);
+      scripts.signalClient(1, 'SIGCONT');
+    },
+    seen: {
+      'a killed client': closed,
+      'a restarted client': { index: 0, calls: 1, inFile: 3 },
+      'a paused client': { index: 1, calls: 2, inFile: 2 },
+    },
+  },
   {
     name: 'errors',
     seen: {
@@ -72,28 +93,6 @@ export const streamContract: readonly Clause[] = [
       'a time-out': closed,
       'a time-out of a client that retries': closed,
       'the clients that return': [{ index: 1, calls: 3, inFile: 3 }],
-    },
-  },
-  {
-    name: 'kills',
-    faults: [
-      { id: 'kill', at: '1m', kill: { id: 'supernode-00' }, restart: '2s' },
-      { id: 'pause', at: '1m', pause: { id: 'supernode-01' }, for: '15s' },
-    ],
-    async disturb(scripts) {
-      skipWithout('signals');
-      await scripts.printed('probe: a client sleeps');
-      scripts.clients[1]!.kill('SIGSTOP');
-      scripts.clients[0]!.kill('SIGKILL');
-      const from = scripts.log.length;
-      scripts.startClient(0);
-      await scripts.printed('Sent reply', from);
-      scripts.clients[1]!.kill('SIGCONT');
-    },
-    seen: {
-      'a killed client': closed,
-      'a restarted client': { index: 0, calls: 1, inFile: 3 },
-      'a paused client': { index: 1, calls: 2, inFile: 2 },
     },
   },
 ];

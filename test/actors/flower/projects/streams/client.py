@@ -6,7 +6,8 @@ import flwr as fl
 import grpc
 import numpy as np
 
-address, index = sys.argv[1], int(sys.argv[2])
+address, number = sys.argv[1], int(sys.argv[2])
+index = number % 2  # Among the two clients of its case.
 
 
 def describe_call(parameters, config):
@@ -34,9 +35,11 @@ class Probe(fl.client.NumPyClient):
             return parameters, config["count"], {}
         self.calls += 1
         self.retries = config.get("retries", False)
-        with open(f"calls-{index}.txt", "a") as file:
+        with open(f"calls-{number}.txt", "a") as file:
             file.write("x")
             in_file = file.tell()
+        if "number" in config:
+            return [np.zeros(1)], 1, {"number": number}
         if "sleep" in config:
             print("probe: a client sleeps", flush=True)
             time.sleep(config["sleep"])

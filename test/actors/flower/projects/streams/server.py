@@ -1,4 +1,4 @@
-"""Notes in result.json what a server sees of the transport of `start_server`, in one case."""
+"""Notes in result.json what a server sees of the transport of `start_server`. Each case gets two clients of its own."""
 import dataclasses
 import json
 import sys
@@ -11,7 +11,9 @@ from flwr import common
 from flwr.common import EvaluateIns, FitIns, Parameters
 
 NOTHING = Parameters([], "numpy.ndarray")
-manager, seen = fl.server.SimpleClientManager(), {}
+manager, cases = fl.server.SimpleClientManager(), sys.argv[2:]
+seen, by_case = {}, {}
+of_other_cases = set()
 
 
 def ask(proxy, timeout=None, **config):
@@ -23,9 +25,11 @@ def ask(proxy, timeout=None, **config):
 
 def await_others(known, count):
     """The proxies once the known ones are gone, and so many others are there."""
-    while any(proxy.cid in manager.all() for proxy in known) or len(manager) != count:
+    while True:
+        present = [proxy for proxy in list(manager.all().values()) if proxy not in of_other_cases]
+        if len(present) == count and not any(proxy in known for proxy in present):
+            return present
         time.sleep(0.1)
-    return list(manager.all().values())
 
 
 def errors(first, second):
@@ -99,9 +103,15 @@ def kills(first, second):
 
 class Probe(fl.server.Server):
     def fit(self, num_rounds, timeout):
-        globals()[sys.argv[2]](*sorted(await_others([], 2), key=lambda proxy: ask(proxy)["index"]))
+        proxies = sorted(await_others([], 2 * len(cases)), key=lambda proxy: ask(proxy, number=True)["number"])
+        for case, pair in zip(cases, zip(proxies[::2], proxies[1::2])):
+            of_other_cases.update(manager.all().values())
+            of_other_cases.difference_update(pair)
+            globals()[case](*pair)
+            by_case[case] = dict(seen)
+            seen.clear()
         return fl.server.History(), 0
 
 
 fl.server.start_server(server_address=sys.argv[1], server=Probe(client_manager=manager))
-Path("result.json").write_text(json.dumps(seen))
+Path("result.json").write_text(json.dumps(by_case))
