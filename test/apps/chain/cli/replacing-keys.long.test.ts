@@ -1,4 +1,4 @@
-/** A validator's key is replaced on a running chain of processes, by the commands of docs/operate/runbook.md. */
+/** A validator's key is replaced on a running chain, by the commands of docs/operate/runbook.md. */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -63,7 +63,8 @@ test('a chain of rules 1 adopts rules 2, and a validator replaces its key while 
   const founding = ['init', '--account', 'alice', '--account', 'bob', ...settings];
   await chain(...founding);
   await network.deploy();
-  network.start(first, robbed, third, restored);
+  network.startHere(first, robbed, third);
+  network.start(restored);
   const replace = [...chainWordsOf(replacement!), '--nonce', '0'];
   expect(await network.until(replace, undefined, 20)).toMatchObject({
     message: expect.stringContaining('ledgerRules=2'),
@@ -75,14 +76,14 @@ test('a chain of rules 1 adopts rules 2, and a validator replaces its key while 
 
   const voteSecretOf = (node: string): Uint8Array => derivedSecret(node, identityIn(file('keys'), node), 'vote');
   const stolen = voteSecretOf(robbed);
-  await network.kill(robbed);
+  await network.stop(robbed);
   for (const path of removal!.slice(1)) rmSync(file(path.replace('net/', '')));
   expect(deployment!.slice(1, 3)).toEqual(['deploy', 'net/chain.yaml']);
   await network.deploy();
-  network.start(robbed);
+  network.startHere(robbed);
   for (const node of [first, third, restored]) {
-    await network.kill(node);
-    network.start(node);
+    await (node === restored ? network.kill(node) : network.stop(node));
+    network.startHere(node);
     await network.until(['status', '--node', node]);
   }
   await network.untilStanding(robbed, 'following');
@@ -98,14 +99,14 @@ test('a chain of rules 1 adopts rules 2, and a validator replaces its key while 
 
   // Without the fourth validator, every block needs the new key.
   const genesis = ['--checkpoint', file('genesis.json')];
-  await network.kill(restored);
+  await network.stop(restored);
   await network.until(['transfer', 'bob', '5', '--from', 'alice', '--nonce', '1', ...genesis]);
   rmSync(network.dataOf(restored), { recursive: true });
   expect((await command(['restore', backup, folder, '--node', restored])).exitCode).toBe(0);
-  network.start(restored);
+  network.startHere(restored);
   await network.untilStanding(restored, 'voting');
   // Now the restored validator must count the new key.
-  await network.kill(first);
+  await network.stop(first);
   await network.until(['transfer', 'bob', '5', '--from', 'alice', '--nonce', '2', '--node', restored, ...genesis]);
   const { validators } = await network.until([...chainWordsOf(listing!), '--node', restored, ...genesis]);
   expect(validators).toMatchObject(Array.from({ length: 4 }, () => ({ standing: 'member', bonded: '10000' })));
@@ -120,5 +121,4 @@ test('a chain of rules 1 adopts rules 2, and a validator replaces its key while 
 
   // An open chain writes its new keys into genesis.json in this way.
   expect((await chain('init', file('chain.yaml'))).json).toMatchObject({ chain: readJson(checkpoint)['chain'] });
-  await network.kill(robbed, third, restored);
 });

@@ -2,11 +2,12 @@
 import { once } from 'node:events';
 import { copyFileSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import type { Call } from '../../../../src/apps/chain/cli/flags.ts';
 import { sendTransaction } from '../../../../src/apps/chain/cli/sending.ts';
 import { marketView } from '../../../../src/apps/market/cli/chain/market.ts';
+import { main } from '../../../../src/cli/main.ts';
 import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
 import { dataLeaseKey } from '../../../../src/protocols/market/data-leases/entries.ts';
 import { startOrrery } from '../../../end-to-end/orrery-process.ts';
@@ -32,32 +33,56 @@ async function succeeds(...words: readonly string[]): Promise<Json> {
   return said.json;
 }
 
+/** Waits until a running command has said something. Fails if the command ends before. */
+async function untilSaid(text: string, readSaid: () => string, hasEnded: () => boolean): Promise<void> {
+  await vi.waitUntil(() => readSaid().includes(text) || hasEnded(), patiently);
+  expect(readSaid()).toContain(text);
+}
+
 async function joins(folder: string, ...words: readonly string[]) {
   const environment = { PYTHONPATH: resolve('sdk/python') };
   const child = startOrrery(['market', 'join', ...words, '--net', 'clinic', ...slowly], { folder, environment });
   let said = '';
   for (const stream of [child.stdout!, child.stderr!]) stream.on('data', (text) => (said += text));
-  async function says(text: string): Promise<void> {
-    await vi.waitUntil(() => said.includes(text) || child.exitCode !== null, patiently);
-    expect(said).toContain(text);
-  }
+  const [readSaid, hasEnded] = [() => said, () => child.exitCode !== null];
+  const says = (text: string): Promise<void> => untilSaid(text, readSaid, hasEnded);
   await says('Following');
   return { says, kill: () => (child.kill('SIGKILL'), once(child, 'exit')) };
 }
 
-async function marketWith({ folder, file }: ReturnType<typeof clinicFiles>, ...installed: readonly string[]) {
+/** An owner that is never killed needs no process of its own. Returns what stops it. */
+async function joinsHere(folder: string, ...words: readonly string[]): Promise<() => Promise<void>> {
+  const stopping = new AbortController();
+  let [said, isOver] = ['', false];
+  const write = (line: string): void => void (said += `${line}\n`);
+  const end = main(['market', 'join', ...words, '--net', join(folder, 'clinic'), ...slowly], {
+    result: write,
+    words: write,
+    bytes: async () => {},
+    nowMs: () => performance.now(),
+    environment: {},
+    interrupted: stopping.signal,
+  }).finally(() => (isOver = true));
+  const stop = async (): Promise<void> => void (stopping.abort(), await end);
+  onTestFinished(stop);
+  const [readSaid, hasEnded] = [() => said, () => isOver];
+  await untilSaid('Following', readSaid, hasEnded);
+  return stop;
+}
+
+/** Founds a market for a clinic. `joining` has the words with which its owner joins. */
+async function marketFor({ file }: ReturnType<typeof clinicFiles>) {
   const network = new DeployedChain();
-  await succeeds('chain', 'init', '--market', '--validators', '1', '--net', network.folder, ...deadlines);
+  const settings = [...deadlines, '--set', 'chain.statusEvery=400ms'];
+  await succeeds('chain', 'init', '--market', '--validators', '1', '--net', network.folder, ...settings);
   await network.deploy('--port', `${await freeRange(12)}`);
-  network.start('validator-00', 'requester-00');
+  network.startHere('validator-00', 'requester-00');
   const [address] = parse(readFileSync(network.file('127.0.0.1', 'validator-00', 'node.yaml'), 'utf8')).announce;
   const joining = [network.file('genesis.json'), address, '--as', 'owner'];
-  const owner = await joins(folder, ...joining, ...installed);
   const atFounder = ['--net', network.folder, '--json', ...slowly];
   return {
     network,
     joining,
-    owner,
     fund: () =>
       succeeds('chain', 'transfer', file('clinic/wallets/owner.wallet'), '1000', '--from', 'founder', ...atFounder),
     offer: (...words: readonly string[]) =>
@@ -77,14 +102,14 @@ function expectLearned(folder: string): void {
 }
 
 test('an owner trains its own model through a kill, follows a revocation, and leaks no person', async () => {
-  // So many persons take two calls.
-  const files = clinicFiles(4_200);
+  const files = clinicFiles(800);
   const { file, folder, flags } = files;
   copyFileSync('examples/own-model/linear-svm.ts', file('svm.ts'));
-  const { network, joining, owner, fund, offer, lease, model } = await marketWith(files, '--model', 'svm.ts');
+  const { network, joining, fund, offer, lease, model } = await marketFor(files);
+  const owner = await joins(folder, ...joining, '--model', 'svm.ts');
   expect((await offer(...flags, ...terms)).words).toContain('send tokens for fees');
   await fund();
-  expect((await offer()).json).toMatchObject({ status: 'offered', persons: 4_200 });
+  expect((await offer()).json).toMatchObject({ status: 'offered', persons: 800 });
 
   const first = await lease('--model', 'svm', '--rounds', '3');
   await owner.says('Trained round 1');
@@ -97,7 +122,7 @@ test('an owner trains its own model through a kill, follows a revocation, and le
   const second = await lease('--rounds', '1000');
   await succeeds('privacy', 'revoke', 'the-patient-0', file('clinic/data'));
   expect((await model(second)).words).toContain('revoked');
-  expect((await offer()).json).toMatchObject({ persons: 4_199, excluded: { revoked: 1 } });
+  expect((await offer()).json).toMatchObject({ persons: 799, excluded: { revoked: 1 } });
   expect((await command(['privacy', 'spent', file('clinic/data')])).out).toMatch(/the-patient-0 .*revoked/u);
 
   await succeeds('backup', file('clinic'), '--out', file('backup'));
@@ -108,14 +133,18 @@ test('an owner trains its own model through a kill, follows a revocation, and le
   }
   rmSync(file('clinic'), { recursive: true });
   await succeeds('restore', file('backup'), file('clinic'));
-  const restored = await joins(folder);
+  const stopRestored = await joinsHere(folder);
   expect((await offer(...flags)).json).toMatchObject({ reason: 'restored' });
   expect((await offer('--withdraw')).json).toMatchObject({ status: 'withdrawn', persons: 0 });
 
-  await restored.kill();
+  await stopRestored();
   renameSync(file('clinic'), file('former'));
-  await joins(folder, ...joining, '--wallet', file('former/wallets/owner.wallet'));
-  expect((await offer(...flags, ...terms)).json).toMatchObject({ status: 'offered', persons: 4_200 });
+  await joinsHere(folder, ...joining, '--wallet', file('former/wallets/owner.wallet'));
+  // So many persons take two calls.
+  expect((await offer(...clinicFiles(4_200).flags, ...terms)).json).toMatchObject({
+    status: 'offered',
+    persons: 4_200,
+  });
   expect(await model(await lease('--rounds', '2'))).toMatchObject({ exitCode: 0 });
 });
 
@@ -137,22 +166,25 @@ async function disputeFalsely({ folder }: DeployedChain, lease: string): Promise
 
 test('an owner stakes, earns reputation, wins a false dispute, and takes all its stake back', async () => {
   const files = clinicFiles(50);
-  const { network, fund, offer, lease } = await marketWith(files);
+  const { network, joining, fund, offer, lease } = await marketFor(files);
+  await joinsHere(files.folder, ...joining);
   const seen = (kind: string) => network.observed('validator-00').filter((one) => one.kind === kind);
-  const until = (kind: string, count: number) => network.until(['status'], () => seen(kind).length >= count);
-  network.start('auditor-00', 'auditor-01');
+  // Each look reads the whole journal.
+  const until = (kind: string, count: number) =>
+    vi.waitUntil(() => seen(kind).length >= count, { ...patiently, interval: 400 });
+  network.startHere('auditor-00', 'auditor-01');
   await fund();
   expect((await offer(...files.flags, ...terms)).json).toMatchObject({ status: 'offered', stake: '400' });
   await until('member-joined', 2);
 
   const id = await lease('--rounds', '200');
   await until('data-round-paid', 1);
-  await network.kill('requester-00');
+  await network.stop('requester-00');
   await vi.waitFor(() => disputeFalsely(network, id), patiently);
   await until('data-dispute-resolved', 1);
   expect(seen('data-dispute-resolved')).toMatchObject([{ data: { verdict: 'available' } }]);
 
-  network.start('requester-00');
+  network.startHere('requester-00');
   await until('data-round-paid', Number(seen('data-dispute-resolved')[0]!.data['round']));
   await succeeds('market', 'cancel', id, '--net', network.folder, ...slowly);
   const product = await succeeds('market', 'jobs', 'vitals', '--net', network.folder, '--json');
@@ -171,7 +203,8 @@ test("an owner's PyTorch trainer trains and scores a lease under its policy (nee
   const files = clinicFiles(800, { 'train.py': script, 'policy.yaml': policy });
   writeFileSync(files.file('rows'), readFileSync(files.file('rows'), 'utf8').replace('subject', 'patient'));
   const installed = ['--trainer', `${python} train.py`, '--policy', 'policy.yaml'];
-  const { owner, fund, offer, lease, model } = await marketWith(files, ...installed);
+  const { joining, fund, offer, lease, model } = await marketFor(files);
+  const owner = await joins(files.folder, ...joining, ...installed);
   await fund();
   expect(await offer(...files.flags, ...terms)).toMatchObject({ exitCode: 0 });
   const leasing = lease('--model', 'trainer', '--rounds', '2');
