@@ -1,7 +1,9 @@
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { expect, test } from 'vitest';
+import { Script } from 'node:vm';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { watched } from '../../../src/platform/watchdog.ts';
 import { folderWith, runPrograms } from '../../support/programs/programs.ts';
 
 test('an endless step that allocates is reported before it exhausts the heap, and Orrery goes on', async () => {
@@ -21,8 +23,21 @@ test('an endless step that allocates is reported before it exhausts the heap, an
   ]);
 });
 
+/** Until the test ends, what is to be watched for the usual 30 s gets a watchdog of `secondsMax` instead. */
+function shortenWatchdog(secondsMax: number): void {
+  const { runInThisContext } = Script.prototype;
+  const spy = vi.spyOn(Script.prototype, 'runInThisContext').mockImplementation(function (this: Script, options) {
+    if (options?.timeout !== 30_000) return runInThisContext.call(this, options);
+    return watched(Reflect.get(globalThis, Symbol.for('orrery.watched')), secondsMax);
+  });
+  onTestFinished(() => spy.mockRestore());
+}
+
 test('a run with a step that never ends is a crash, which names the node and the line', async () => {
+  // The first start of a program is slow, and must not be taken for a stuck step.
+  expect((await runPrograms({ app: 'setTimeout(() => console.log(1), 1000);' })).verdict).toBe('pass');
+  shortenWatchdog(3);
   const { verdict, findings } = await runPrograms({ app: 'setTimeout(() => {\n  for (;;);\n}, 1000);' });
   expect([verdict, findings[0]!.node]).toEqual(['crash', 'app-00']);
-  expect(findings[0]!.message).toMatch(/^a step did not end within 30 s: app-00 .*, at app\.ts:[12]$/u);
+  expect(findings[0]!.message).toMatch(/^a step did not end within 3 s: app-00 .*, at app\.ts:[12]$/u);
 });
