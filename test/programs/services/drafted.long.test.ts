@@ -1,9 +1,10 @@
 /** From the packed package: a scenario that `init` drafts finds a half-written row, which a transaction mends. */
-import { cpSync, readdirSync, unlinkSync } from 'node:fs';
+import { cpSync, readdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { installPackage } from '../../end-to-end/deployed/packed-package.ts';
-import { User } from '../../end-to-end/journeys/user.ts';
+import { sharedInstallation } from '../../end-to-end/deployed/packed-package.ts';
+import { shareProcessInFile } from '../../end-to-end/warm-command-line.ts';
+import { folderWith } from '../../support/programs/programs.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
 const schema = `
@@ -57,32 +58,46 @@ paths:
     post: { requestBody: { content: { application/json: { schema: { properties: { title: {} } } } } } }
   /notes/{id}: { delete: {} }`;
 
-function createService(): User {
-  const user = new User(repositoryRoot);
-  const [ours, theirs] = [join(repositoryRoot, 'node_modules'), join(user.folder, 'node_modules')];
-  unlinkSync(theirs);
-  installPackage(user.folder);
+const orrery = shareProcessInFile();
+
+/** A project in which the package in `release` is installed. Returns its folder. */
+function createService(release: string): string {
+  const folder = folderWith({
+    'package.json': JSON.stringify({ scripts: { start: 'node server.js' }, dependencies: { pg: '8' } }),
+    'schema.sql': schema,
+    'server.js': server,
+    'openapi.yaml': openApi,
+  });
+  const [ours, theirs] = [join(repositoryRoot, 'node_modules'), join(folder, 'node_modules')];
   for (const name of readdirSync(ours).filter((one) => /^(?:pg|postgres-|split2|xtend)/u.test(one))) {
     cpSync(join(ours, name), join(theirs, name), { recursive: true });
   }
-  user.write('package.json', { scripts: { start: 'node server.js' }, dependencies: { pg: '8' } });
-  user.write('schema.sql', schema);
-  user.write('server.js', server);
-  user.write('openapi.yaml', openApi);
-  return user;
+  symlinkSync(release, join(theirs, 'orrery'));
+  return folder;
 }
 
-test('init, hunt, why, mend and hunt again', async () => {
-  const user = createService();
-  expect(await user.run('init')).toContain('template=service written=1');
+test('init, hunt, why, mend and run again', async () => {
+  const release = join(sharedInstallation(), 'node_modules/orrery');
+  const folder = createService(release);
+  const run = (line: string) => orrery(line.replaceAll("'", '').split(' '), { folder, release });
+  expect(await run('init')).toMatchObject({
+    exitCode: 0,
+    stdout: expect.stringContaining('template=service written=1'),
+  });
 
-  const found = await user.run('hunt --first --seeds 1..12 --jobs 1', 20);
+  const { exitCode, stdout: found, stderr } = await run('hunt --first --seeds 1..12 --jobs 1');
+  expect(exitCode, stderr).toBe(20);
   expect(found).toContain('does not answer a final getNotes after the faults: it keeps giving status 500');
   const [, words, seed] = /orrery run (.*--seed (\d+).*)/u.exec(found)!;
-  const { stdout: story } = await user.start(`why ${words!.replaceAll("'", '')}`).ended;
+  const { stdout: story } = await run(`why ${words}`);
   expect(story).toMatch(/lost `INSERT .*committed`.*author=NULL.*500 Internal/su);
   expect(story).not.toMatch(/A-test-passw0rd|[\da-f]{8}-[\da-f]{4}-/u);
 
-  user.write('server.js', server.replaceAll(/\/\/ (BEGIN|COMMIT)/gu, "await db.query('$1');"));
-  expect(await user.run(`hunt --seeds 1..${Math.max(8, Number(seed))} --jobs 1`)).toContain('hunt=clean');
+  // The words have what the hunt has learned. Another hunt would start PostgreSQL in two more processes.
+  writeFileSync(join(folder, 'server.js'), server.replaceAll(/\/\/ (BEGIN|COMMIT)/gu, "await db.query('$1');"));
+  for (const later of [0, 1, 2]) {
+    const again = words!.replace(`--seed ${seed}`, `--seed ${Number(seed) + later}`);
+    const mended = await run(`run ${again} --no-report`);
+    expect(mended.stdout, mended.stderr).toContain('verdict=pass');
+  }
 });
