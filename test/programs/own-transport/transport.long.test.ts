@@ -3,7 +3,6 @@ import { cpSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { runScenario } from '../../../src/testing/testing.ts';
-import { orrery } from '../../end-to-end/orrery-process.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { talkAgain } from './properties.ts';
@@ -38,12 +37,19 @@ function projectWithoutFix(): string {
   return folder;
 }
 
-test('without its fix, a hunt finds a stall that the same seed with the fix does not have', async () => {
-  const words = `hunt ${here}/unrestarted.yaml --seeds 1..3 --first --jobs 1 --run-seconds 1200 --quiet`;
-  const { exitCode, stdout, stderr } = await orrery(words.split(' '), { folder: projectWithoutFix() });
-  expect(exitCode, stdout + stderr).toBe(20);
-  expect(stdout).toContain(`fail: ${talkAgain.name}`);
-  const seed = Number(/first with seed (\d+)/u.exec(stdout)![1]);
-  const mended = await runScenario(join(repositoryRoot, here, 'unrestarted.yaml'), { seed, records: [] });
+/** libp2p reads the age of an address from the wall clock, so a jump of that clock spares an hour of traffic. */
+const anHourLater = {
+  faults: [{ id: 'aged', at: '30s', clock: { nodes: { peer: 'all' }, jump: '61m' } }],
+  'chaos.until': '5m',
+  'chaos.strikes': 4,
+  'limits.virtualTime': '8m',
+};
+
+test('without its fix, drawn faults show a stall that the same seed with the fix does not have', async () => {
+  const file = join(repositoryRoot, here, 'unrestarted.yaml');
+  const unmended = { ...anHourLater, 'roles.peer.program': join(projectWithoutFix(), here, 'peer.ts') };
+  const planted = await runScenario(file, { seed: 1, set: unmended, records: [] });
+  expect([planted.verdict, planted.findings[0]?.property]).toEqual(['fail', talkAgain.name]);
+  const mended = await runScenario(file, { seed: 1, set: anHourLater, records: [] });
   expect([mended.verdict, mended.findings]).toEqual(['pass', []]);
 });
