@@ -2,8 +2,10 @@
 import { execFile } from 'node:child_process';
 import { cpSync, existsSync, readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { beforeEach, describe, expect, test } from 'vitest';
+import { ownCommandWords } from '../../src/platform/own-processes.ts';
 import { skipWithout } from '../support/platform.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { computedImport, storeBundle } from './ways.ts';
@@ -41,10 +43,11 @@ const ways: Readonly<Record<string, (name: string) => string | Promise<string>>>
   'a stored project in TypeScript': (name) => storeBundle(writeProject(name, 'main.ts')),
 };
 
-/** The lines of each program, in the order of `names`. */
-async function simulateAll(node: string, way: string): Promise<string[][]> {
-  const programs = await Promise.all(names.map(ways[way]!));
-  return Object.values(JSON.parse(await outputOf(node, [join(import.meta.dirname, 'alone.ts'), ...programs], folder)));
+/** The lines of each program, by way and then in the order of `names`. All ways share one process, and its warm code. */
+async function simulateAll(node: string, wayNames: readonly string[]): Promise<string[][]> {
+  const programs = await Promise.all(wayNames.flatMap((way) => names.map(ways[way]!)));
+  const words = ownCommandWords(pathToFileURL(join(import.meta.dirname, 'alone.ts'))).slice(1);
+  return Object.values(JSON.parse(await outputOf(node, [...words, ...programs], folder)));
 }
 
 describe.each(versions)('on Node $version', ({ node, version }) => {
@@ -53,16 +56,18 @@ describe.each(versions)('on Node $version', ({ node, version }) => {
   const realOutputs: Record<string, string> = {};
 
   // The first two ways use all that depends on the version of Node.
-  describe.each(Object.keys(ways).slice(0, version === 24 ? undefined : 2))('as %s', (way) => {
-    let simulated: string[][] | undefined;
+  const wayNames = Object.keys(ways).slice(0, version === 24 ? undefined : 2);
+  let simulated: string[][] | undefined;
 
+  describe.each(wayNames)('as %s', (way) => {
     test.each(names)('%s prints the same', async (name) => {
       if (linuxOnly.test(name)) skipWithout('linux');
-      simulated ??= await simulateAll(node, way);
+      simulated ??= await simulateAll(node, wayNames);
       realOutputs[name] ??= await outputOf(node, [join(folder, name)], temporaryFolder());
       const real = realOutputs[name].trimEnd().split('\n');
       expect(real.length).toBeGreaterThan(1);
-      expect(simulated[names.indexOf(name)]!.map((line) => line.replaceAll('main.ts', name))).toEqual(real);
+      const lines = simulated[wayNames.indexOf(way) * names.length + names.indexOf(name)]!;
+      expect(lines.map((line) => line.replaceAll('main.ts', name))).toEqual(real);
     });
   });
 });
