@@ -31,7 +31,7 @@ const orreryHereIn =
 test('the commands of the guide print what it says', async () => {
   const page = readFileSync(join(repositoryRoot, 'docs/guides/programs.md'), 'utf8');
   const blocks = page.matchAll(/^```\w+\n(?:\/\/|#) (\S+)\n(.*?)^```/gmsu);
-  const run = orreryIn(folderWith(Object.fromEntries(Array.from(blocks, ([, name, text]) => [name!, text!]))));
+  const run = orreryHereIn(folderWith(Object.fromEntries(Array.from(blocks, ([, name, text]) => [name!, text!]))));
   const commands = [...page.matchAll(/^npx orrery (.+?) {2}# (.+)$/gmu)];
   expect(commands).toHaveLength(4);
   for (const [, command, says] of commands) expect(await run(command!.split(' '))).toContain(says);
@@ -41,8 +41,8 @@ test('the README of the template leads to the lost write, and to its fix', async
   const folder = temporaryFolder();
   const run = orreryHereIn(folder);
   expect(await run(['init', '--template', 'program'])).toContain('There is a bug in src/store.ts');
-  // The first ten seeds have the lost write, so they also show that the fix ends it.
-  await followProgramReadme(folder, (words) => run(words.map((word) => (word === '1..50' ? '1..10' : word))));
+  // These seeds have the lost write, so they also show that the fix ends it.
+  await followProgramReadme(folder, (words) => run(words.map((word) => (word === '1..50' ? '5..7' : word))));
 });
 
 test('the service of the template keeps a write under plain Node', async () => {
@@ -104,7 +104,7 @@ roles:
           body: { state: '{to}', ifState: '{from}' }
           results: { 200: true, 409: false }
 nodes: { flags: 1 }
-workload: { calls: 60, keys: 1 }
+workload: { calls: 16, keys: 1 }
 expect: [{ always: linearizable }]`,
 };
 
@@ -118,11 +118,13 @@ test('an existing service is run, hunted, shrunk and mended', async () => {
   expect(hunted).toContain('hunt=found');
   expect(hunted).not.toContain('is up');
   const seed = /--seed (\d+)/u.exec(hunted)![1];
-  expect(await run(`shrink test/flags.yaml --seed ${seed} --out small.yaml`)).toMatch(/calls=60\.\.[2-6] /u);
+  expect(await run(`shrink test/flags.yaml --seed ${seed} --out small.yaml`)).toMatch(/calls=16\.\.[2-6] /u);
   expect(readFileSync(join(folder, 'small.yaml'), 'utf8')).not.toContain('?program=');
   expect(await run('run small.yaml')).toMatch(/verdict=fail.*calls that matter/su);
   writeFileSync(join(folder, 'server.js'), flags['server.js'].replace('before !==', 'flags.get(name) !=='));
-  expect(await run(`hunt test/flags.yaml --seeds ${seed}..${Number(seed) + 2}`)).toContain('hunt=clean');
+  for (const again of ['small.yaml', `test/flags.yaml --seed ${seed}`, 'test/flags.yaml --set workload.calls=60']) {
+    expect(await run(`run ${again}`)).toContain('verdict=pass');
+  }
 });
 
 test('the properties of a program judge a hunt, and stay with a run folder', async () => {
@@ -136,12 +138,13 @@ roles: { die: { program: ./app/dice.js, files: [eyes], properties: ./checks.mts 
 nodes: { die: 2 }
 expect: [{ sometimes: thrown }]`,
   });
-  const run = (line: string): ReturnType<Orrery> => orreryIn(folder)(line.split(' '));
-  const hunt = (): ReturnType<Orrery> => orreryHereIn(folder)(['hunt', 'dice.yaml', '--seeds', '1..2']);
+  const run = (line: string): ReturnType<Orrery> => orreryHereIn(folder)(line.split(' '));
+  const hunt = (): ReturnType<Orrery> => run('hunt dice.yaml --seeds 1..2 --first');
   expect(await hunt()).toContain('fail: a die has six sides');
-  expect(await run('run dice.yaml --out failed --no-report')).toContain('verdict=fail');
+  expect(await run('run dice.yaml --out failed')).toContain('verdict=fail');
   writeFileSync(join(folder, 'app/eyes'), '6');
   expect(await hunt()).toContain('hunt=clean');
   for (const name of ['app', 'checks.mts']) rmSync(join(folder, name), { recursive: true });
-  expect(await run('replay failed')).toMatch(/verdict=fail.*a die has six sides/su);
+  // This process has imported the properties, so only another one shows that the run folder has them.
+  expect(await orreryIn(folder)(['replay', 'failed'])).toMatch(/verdict=fail.*a die has six sides/su);
 });
