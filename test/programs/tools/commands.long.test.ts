@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
 import { ended, orrery, startOrrery, verdictIn } from '../../end-to-end/orrery-process.ts';
+import { orreryHere } from '../../support/orrery-here.ts';
 import { patiently } from '../../support/patience.ts';
 import { freePort } from '../../support/ports.ts';
 import { folderWith } from '../../support/programs/programs.ts';
@@ -15,12 +16,12 @@ import { counterProject, edit, fixCounter, ledgerFiles } from './project.ts';
 
 test('a hunt on two processes remembers its runs, until a package or the program is edited', async () => {
   const folder = counterProject();
-  const hunt = async () =>
-    (await orrery(['hunt', 'counter.yaml', '--seeds', '1..2', '--jobs', '2'], { folder })).stdout;
-  expect(await hunt()).toMatch(/^hunt=found .* known=0 /mu);
-  expect(await hunt()).toMatch(/^hunt=found .* known=2 /mu);
+  const words = ['hunt', 'counter.yaml', '--seeds', '1..2', '--jobs'];
+  expect((await orreryHere([...words, '2'], { folder })).stdout).toMatch(/^hunt=found .* known=0 /mu);
+  // Another process has nothing but the ledger to remember them by.
+  expect((await orrery([...words, '2'], { folder })).stdout).toMatch(/^hunt=found .* known=2 /mu);
   edit(folder, 'node_modules/stride/index.js', '1', '0');
-  const text = await hunt();
+  const { stdout: text } = await orreryHere([...words, '1'], { folder });
   expect(text).toMatch(/ known=0 failed=0 /u);
   expect(text).not.toMatch(/running on|\?program=/u);
 });
@@ -41,8 +42,9 @@ test('a second command does not load the bundler', async () => {
 test('a guided hunt finds a bug that needs two kills in narrow windows, and its file names the source', async () => {
   const folder = folderWith(ledgerFiles);
   const words = ['hunt', 'ledger.yaml', '--search', 'guided', '--first', '--jobs', '1', '--runs', '1000'];
-  expect((await orrery(words, { folder })).stdout).toContain('uncaught Error: the balance is lost');
-  const run = async () => (await orrery(['run', 'hunts/ledger/found/crash-1.yaml'], { folder })).stdout;
+  expect((await orreryHere(words, { folder })).stdout).toContain('uncaught Error: the balance is lost');
+  const run = async () =>
+    (await orreryHere(['run', 'hunts/ledger/found/crash-1.yaml', '--no-report'], { folder })).stdout;
   expect(await run()).toContain('verdict=crash');
   edit(folder, 'ledger.ts', "  rmSync('rotating');\n", '');
   expect(await run()).not.toContain('verdict=crash');
@@ -51,17 +53,17 @@ test('a guided hunt finds a bug that needs two kills in narrow windows, and its 
 test('--twice, --pure, a warm start, export and a study work', async () => {
   const folder = counterProject();
   fixCounter(folder);
-  const run = await orrery(['run', 'counter.yaml', '--twice', '--pure', '--out', 'run'], { folder });
+  const run = await orreryHere(['run', 'counter.yaml', '--twice', '--pure', '--out', 'run', '--no-report'], { folder });
   expect(run.stdout, run.stderr).toContain('verdict=pass');
-  expect((await orrery(['export', 'run', '--format', 'jsonl', '--out', '-'], { folder })).stdout).toContain(
+  expect((await orreryHere(['export', 'run', '--format', 'jsonl', '--out', '-'], { folder })).stdout).toContain(
     'read 0 for',
   );
   const warm = ['--seeds', '1..3', '--jobs', '1', '--set', 'warm={ until: 500ms, seed: 1 }'];
-  expect((await orrery(['hunt', 'counter.yaml', ...warm], { folder })).stdout).toContain('runs=3 known=0 failed=0');
+  expect((await orreryHere(['hunt', 'counter.yaml', ...warm], { folder })).stdout).toContain('runs=3 known=0 failed=0');
   const study =
     'name: pauses\nabout: Pauses.\nmeasures: [passed]\nscenario: ./counter.yaml\naxes:\n  pause: { path: roles.server.env.PAUSE_MS, values: [1, 5000] }\nseeds: 1..2\n';
   writeFileSync(join(folder, 'pauses.yaml'), study);
-  const { stdout, stderr } = await orrery(['study', 'pauses.yaml', '--jobs', '1'], { folder });
+  const { stdout, stderr } = await orreryHere(['study', 'pauses.yaml', '--jobs', '1'], { folder });
   expect(stdout + stderr).toMatch(/pause=1: passed 1 .*\npause=5000: passed 0 /u);
 });
 
@@ -80,7 +82,7 @@ test('--watch runs again after an edit of an imported file, also of one that cou
 test.each(['script', 'image'])("a replay of a %s stops in the program's own source file", async (form) => {
   const folder = counterProject();
   if (form === 'image') edit(folder, 'server.ts', /$/u, '\nif (process.env.PLUGIN) import(process.env.PLUGIN);');
-  await orrery(['run', 'counter.yaml', '--out', 'run'], { folder });
+  await orreryHere(['run', 'counter.yaml', '--out', 'run', '--no-report'], { folder });
   const [{ event }] = verdictIn(join(folder, 'run'))['findings'] as [{ event: number }];
   const port = await freePort();
   const child = startOrrery(['replay', 'run', '--break-at', String(event), '--inspect-port', String(port)], { folder });
