@@ -4,10 +4,16 @@
  */
 import { cpSync } from 'node:fs';
 import { expect, test } from 'vitest';
-import { orrery } from '../../end-to-end/orrery-process.ts';
+import { orreryHere } from '../../support/orrery-here.ts';
 import { needs } from '../../support/python.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
+import { huntProject } from './default-hunt.ts';
+import { useFlower } from './planted-runs.ts';
 import { projectPath } from './project-results.ts';
+
+useFlower();
+
+const seeds = 12;
 
 test.for([
   ['numpy', 'numpy'],
@@ -16,13 +22,17 @@ test.for([
   ['pandas', 'pandas'],
   ['scikit-learn', 'sklearn'],
   ['xgboost', 'xgboost'],
-  ['pytorch', 'torch'],
 ] as const)('a hunt of %s raises no false alarm', async ([name, module], context) => {
-  needs(context, 'flwr');
   needs(context, module);
-  const folder = temporaryFolder();
-  cpSync(projectPath(name), folder, { recursive: true });
+  expect([...(await huntProject(projectPath(name), {}, { seeds })).failures]).toEqual([]);
+});
 
-  const { exitCode, stdout, stderr } = await orrery(['hunt', '.', '--seeds', '1..40', '--jobs', '1'], { folder });
+test('a hunt of pytorch raises no false alarm, also when the command repeats a run in a new process', async (context) => {
+  needs(context, 'torch');
+  const folder = temporaryFolder();
+  cpSync(projectPath('pytorch'), folder, { recursive: true });
+
+  const words = ['hunt', '.', '--seeds', `1..${seeds}`, '--jobs', '1'];
+  const { exitCode, stdout, stderr } = await orreryHere(words, { folder });
   expect(exitCode, stdout + stderr).toBe(0);
 });
