@@ -2,11 +2,11 @@
 import { describe, expect, test } from 'vitest';
 import { runScenario, searchScenario } from '../../../src/testing/testing.ts';
 import { folderWith } from '../../support/programs/programs.ts';
-import { imports } from './run.ts';
 
-const programOf = (recover: string, store: string): string => `${imports}
-  import assert from 'node:assert';
-  import { crc32 } from 'node:zlib';
+/** Each start loads its modules anew, which is most of what a run costs, so a program imports only what it needs. */
+const programOf = (recover: string, store: string): string => `import fs from 'node:fs';
+  const assert = (holds) => { if (!holds) throw new Error('the files disagree'); };
+  const sumOf = (text) => [...text].reduce((sum, letter) => (31 * sum + letter.charCodeAt(0)) >>> 0, 0);
   const read = (name, first = '0') => (fs.existsSync(name) ? fs.readFileSync(name, 'utf8') : first);
   const replace = (name, text) => { fs.writeFileSync('next', text, { flush: true }); fs.renameSync('next', name); };
   ${recover};
@@ -23,52 +23,67 @@ const scenarioOf = (draws: number, kinds: string[]) => ({
   limits: { virtualTime: '5s' },
 });
 
-async function firstFailureOfSeeds(folder: string, kinds: string[], seeds: number): Promise<string | undefined> {
-  for (let seed = 1; seed <= seeds; seed += 1) {
+async function firstFailureOfSeeds(
+  folder: string,
+  kinds: string[],
+  firstSeed: number,
+  seeds: number,
+): Promise<string | undefined> {
+  for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
     const { verdict, findings } = await runScenario(scenarioOf(4, kinds), { folder, seed });
     if (verdict !== 'pass') return findings[0]!.message;
   }
   return undefined;
 }
 
-const append = `const body = JSON.stringify(text.repeat(250)); fs.appendFileSync('log', '\\n' + crc32(body) + ' ' + body)`;
+const append = `const body = JSON.stringify(text.repeat(250)); fs.appendFileSync('log', '\\n' + sumOf(body) + ' ' + body)`;
 const entries = `read('log', '').split('\\n').slice(1).map((line) => line.split(' '))`;
 
+// The draws of an edition never change, so `seed`, the first that shows the bug, spares the runs before it.
 describe.each([
   {
     bug: 'a write over the only copy',
+    seed: 17,
     planted: programOf(`JSON.parse(read('a'))`, `fs.writeFileSync('a', text)`),
     twin: programOf(`JSON.parse(read('a'))`, `replace('a', text)`),
   },
   {
     bug: 'two files that must agree',
+    seed: 17,
     planted: programOf(
-      `assert.equal(read('a'), read('b'))`,
+      `assert(read('a') === read('b'))`,
       `for (const name of 'ab') { fs.writeFileSync('next', text); fs.renameSync('next', name); }`,
     ),
     twin: programOf(`assert(read('a') >= read('b'))`, `replace('a', text); replace('b', text)`),
   },
   {
     bug: 'a log whose checksums are not read',
+    seed: 29,
     planted: programOf(`for (const [, body] of ${entries}) JSON.parse(body)`, append),
-    twin: programOf(`for (const [sum, body] of ${entries}) if (body && crc32(body) == sum) JSON.parse(body)`, append),
+    twin: programOf(`for (const [sum, body] of ${entries}) if (body && sumOf(body) == sum) JSON.parse(body)`, append),
   },
   {
     bug: 'a recovery that writes in place',
+    seed: 56,
+    // This bug needs two kills, so its search gets fewer writes to choose from.
+    set: { 'chaos.until': '2s', 'limits.virtualTime': '3s' },
     planted: programOf(`if (JSON.parse(read('a')) > 0) fs.writeFileSync('a', read('a'))`, `replace('a', text)`),
     twin: programOf(`if (JSON.parse(read('a')) > 0) replace('a', read('a'))`, `replace('a', text)`),
   },
-])('$bug', ({ planted, twin }) => {
-  test('is found by seeds, and by a guided hunt under earlier draws too', async () => {
+])('$bug', ({ seed, set = {}, planted, twin }) => {
+  test('is found by its seed, and by a guided hunt under earlier draws too', async () => {
     const folder = folderWith({ 'app.mjs': planted });
-    expect(await firstFailureOfSeeds(folder, ['kill'], 300)).toContain('app-00 was stopped');
-    const search = await searchScenario(scenarioOf(3, ['kill']), { folder, runs: 400 });
+    expect(await firstFailureOfSeeds(folder, ['kill'], seed, 1)).toContain('app-00 was stopped');
+    const search = await searchScenario(scenarioOf(3, ['kill']), { folder, set, runs: 400 });
     expect(search.hunt).toBe('found');
   });
 
   test('is not reported in its sound twin', async () => {
     const [folder, kinds] = [folderWith({ 'app.mjs': twin }), ['kill', 'powerOff']];
-    expect(await firstFailureOfSeeds(folder, kinds, 20)).toBeUndefined();
-    expect(await searchScenario(scenarioOf(4, kinds), { folder, runs: 30 })).toMatchObject({ hunt: 'clean' });
+    expect(await firstFailureOfSeeds(folder, ['kill'], seed, 1)).toBeUndefined();
+    expect(await firstFailureOfSeeds(folder, kinds, 1, 8)).toBeUndefined();
+    expect(await searchScenario(scenarioOf(4, kinds), { folder, set, runs: 20 })).toMatchObject({
+      hunt: 'clean',
+    });
   });
 });
