@@ -64,7 +64,10 @@ test('learning: a hospital joins through a tunnel in mid-training, trains twice,
 
   await ask('invite worker');
   const owner = await joinHospital('west', coordinator.read('worker-03.invitation'));
+  // The hub pauses while the new process loads, because the others would train on at full speed.
+  process.kill(hub.pid, 'SIGSTOP');
   const node = owner.start('node --config node.yaml');
+  await node.waitFor(/listening on/u).finally(() => process.kill(hub.pid, 'SIGCONT'));
   await expect.poll(() => roundsOf(owner, 1)[0] ?? 0, patiently).toBeGreaterThan(1);
 
   process.kill(hub.pid, 'SIGKILL');
