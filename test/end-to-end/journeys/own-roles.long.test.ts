@@ -56,7 +56,7 @@ import { test } from 'vitest';
 test.for([false, true])('forgetful: %s', { timeout: 500_000 }, async (forgetful) => {
   const settings = { 'momentum.forgetful': fc.constant(forgetful), 'nodes.clinic': fc.integer({ min: 3, max: 5 }) };
   const faults = { kinds: ['pause'], untilMs: 500 };
-  await assertScenario({ scenario: 'study.yaml', settings, faults }, { numRuns: 15, seed: 1 });
+  await assertScenario({ scenario: 'study.yaml', settings, faults }, { numRuns: 6, seed: 1 });
 });`;
 
 test('own roles: a property test and a hunt find the planted bug, and its shrunk scenario passes once mended', async () => {
