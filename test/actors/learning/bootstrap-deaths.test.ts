@@ -5,7 +5,6 @@ import { act, defineRole } from '../../../src/authoring/actors/define.ts';
 import type { Fault, FaultEffect, Selection } from '../../../src/faults/faults.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 import { bootstrapsAgree } from '../../../src/protocols/learning/membership/agreement.ts';
-import { variants } from '../../support/learning/training-stories.ts';
 import { simulate, type Simulated, type Simulation } from '../../support/simulations/simulate.ts';
 
 const counts = { bootstrap: 3, aggregator: 1, worker: 12, client: 2 };
@@ -78,7 +77,7 @@ describe('a bootstrap that many nodes cannot reach', () => {
   const cutOff = fault('cut', 9_999, { kind: 'partition', sides: [these('bootstrap-02'), these(...workers)] });
   const restart = fault('death', 10_000, { kind: 'restart', who: these('bootstrap-02') });
 
-  it.each(variants(1, 2, 3))(
+  it.each([1, 2, 3])(
     'knows them all from the others three seconds after its restart, and loses none again, seed %d',
     (seed) => {
       const run = watched({ seed, counts: many, faults: [cutOff, restart], virtualTimeMaxUs: 60_000_000 });

@@ -14,7 +14,6 @@ import {
   inRound,
   nodes,
   these,
-  variants,
 } from '../../support/learning/training-stories.ts';
 import type { Simulated } from '../../support/simulations/simulate.ts';
 
@@ -48,28 +47,25 @@ const restoredOf = (run: Simulated, node: string) =>
     .map(({ data }) => data);
 
 describe.each([1, 3, 1_000])('with a checkpoint every %d rounds', (every) => {
-  it.each(variants(110_000, 10_000, 170_000))(
-    'one member comes back from its own disk, %d µs into a round',
-    (offsetUs) => {
-      const run = expectPassing({
-        sections: committee(every),
-        faults: [fault(inRound(5, offsetUs), powerOff())],
-        phrases: [
-          'training finished',
-          'a member restored from its own disk',
-          ...(every < rounds ? ['the committee took a checkpoint'] : []),
-        ],
-      });
-      expectUndisturbed(run);
-      const [restored] = restoredOf(run, victim);
-      expect(restored).toMatchObject({ returning: false });
-      // The fourth round is decided somewhere, and may be under way to this member's disk.
-      expect(Number(restored!['round'])).toBeGreaterThanOrEqual(Math.floor(3 / every) * every);
-      expect(Number(restored!['round'])).toBeLessThanOrEqual(Math.floor(4 / every) * every);
-    },
-  );
+  it.each([110_000, 10_000, 170_000])('one member comes back from its own disk, %d µs into a round', (offsetUs) => {
+    const run = expectPassing({
+      sections: committee(every),
+      faults: [fault(inRound(5, offsetUs), powerOff())],
+      phrases: [
+        'training finished',
+        'a member restored from its own disk',
+        ...(every < rounds ? ['the committee took a checkpoint'] : []),
+      ],
+    });
+    expectUndisturbed(run);
+    const [restored] = restoredOf(run, victim);
+    expect(restored).toMatchObject({ returning: false });
+    // The fourth round is decided somewhere, and may be under way to this member's disk.
+    expect(Number(restored!['round'])).toBeGreaterThanOrEqual(Math.floor(3 / every) * every);
+    expect(Number(restored!['round'])).toBeLessThanOrEqual(Math.floor(4 / every) * every);
+  });
 
-  it.each(variants(1, 2, 3))('one member whose disk kept nothing comes back from its peers, seed %d', (seed) => {
+  it.each([1, 2, 3])('one member whose disk kept nothing comes back from its peers, seed %d', (seed) => {
     const run = expectPassing({
       seed,
       sections: committee(every, false),
@@ -84,7 +80,7 @@ describe.each([1, 3, 1_000])('with a checkpoint every %d rounds', (every) => {
     );
   });
 
-  it.each(variants(130_000, 10_000, 90_000, 160_000))(
+  it.each([130_000, 10_000, 90_000, 160_000])(
     'the whole committee comes back from its disks, %d µs into a round',
     (offsetUs) => {
       const run = expectPassing({
@@ -111,20 +107,17 @@ describe.each([1, 3, 1_000])('with a checkpoint every %d rounds', (every) => {
   });
 });
 
-it.each(variants(1, 2, 3, 4))(
-  'a member that is believed to remember comes back with what its disk has, seed %d',
-  (seed) => {
-    const run = expectPassing({
-      seed,
-      sections: committee(3),
-      faults: [lies(), fault(inRound(5, 60_000), powerOff())],
-    });
-    expectOneModelARound(run, rounds);
-    expect(run.of('round-closed').some(({ node, data }) => node === victim && Number(data['round']) === rounds)).toBe(
-      true,
-    );
-  },
-);
+it.each([1, 2, 3, 4])('a member that is believed to remember comes back with what its disk has, seed %d', (seed) => {
+  const run = expectPassing({
+    seed,
+    sections: committee(3),
+    faults: [lies(), fault(inRound(5, 60_000), powerOff())],
+  });
+  expectOneModelARound(run, rounds);
+  expect(run.of('round-closed').some(({ node, data }) => node === victim && Number(data['round']) === rounds)).toBe(
+    true,
+  );
+});
 
 it('two members whose disks lie forget at one time, and come back from the other three', () => {
   const two = nodes('aggregator', 2);

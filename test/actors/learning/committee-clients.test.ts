@@ -12,11 +12,10 @@ import {
   namesIn,
   nodes,
   theLeader,
-  variants,
 } from '../../support/learning/training-stories.ts';
 import type { Simulated, Simulation } from '../../support/simulations/simulate.ts';
 
-const seeds = variants(1, 2, 3);
+const seeds = [1, 2, 3];
 const many = { ...committeeOfFive, client: 6 };
 const dies: FaultEffect = { kind: 'kill', who: theLeader, restartAfterUs: 3_000_000 };
 
@@ -64,7 +63,7 @@ describe.each(seeds)('with seed %d', (seed) => {
     expect(run.of('entry-committed').filter(({ data }) => data['decree'] === 'trainingStopped')).toHaveLength(5);
   });
 
-  it.each(variants(60, 0, 30, 90, 120))(
+  it.each([60, 0, 30, 90, 120])(
     'a client stops the training although the leader dies %d ms after the round it has seen',
     (ms) => {
       const faults = [fault(at('round-evaluated', { round: 3 }, ms * 1_000), dies)];

@@ -15,12 +15,11 @@ import {
   namesIn,
   nodes,
   serverAndWitness,
-  variants,
 } from '../../support/learning/training-stories.ts';
 import { simulate, type Simulated } from '../../support/simulations/simulate.ts';
 
 const liar = 'worker-03';
-const seeds = variants(1, 2, 3);
+const seeds = [1, 2, 3];
 const elsewhere = 'f'.repeat(64);
 
 /** What an honest worker says until a round, and what is said instead from then on. */

@@ -13,11 +13,10 @@ import {
   serverAndWitness,
   theLeader,
   these,
-  variants,
 } from '../../support/learning/training-stories.ts';
 import type { Simulated } from '../../support/simulations/simulate.ts';
 
-const seeds = variants(1, 2);
+const seeds = [1, 2];
 const round = 3;
 const many = { training: { rounds: 30 } };
 const dies = (who: Selection): FaultEffect => ({ kind: 'powerOff', who });
@@ -67,17 +66,14 @@ describe.each(runs)('who dies, with seed $seed', ({ seed, calmLeader, follower }
 });
 
 describe.each(runs)('who is paused, with seed $seed', ({ seed, calmLeader, follower }) => {
-  it.each(variants(3_000, 300, 600, 6_000))(
-    'a leader that is paused for %d ms suspects no worker when it goes on',
-    (ms) => {
-      const pause: FaultEffect = { kind: 'pause', who: theLeader, forUs: ms * 1_000 };
-      const run = expectPassing({ seed, sections: many, faults: [fault(inRound(round), pause)] });
-      expectOneModelARound(run, 30);
-      expect(run.of('worker-suspected')).toEqual([]);
-      expect(run.of('aggregator-suspected').filter(({ node }) => node === calmLeader)).toEqual([]);
-      expect(attendances(run)).toEqual(Array.from({ length: 30 }, () => 12));
-    },
-  );
+  it.each([3_000, 300, 600, 6_000])('a leader that is paused for %d ms suspects no worker when it goes on', (ms) => {
+    const pause: FaultEffect = { kind: 'pause', who: theLeader, forUs: ms * 1_000 };
+    const run = expectPassing({ seed, sections: many, faults: [fault(inRound(round), pause)] });
+    expectOneModelARound(run, 30);
+    expect(run.of('worker-suspected')).toEqual([]);
+    expect(run.of('aggregator-suspected').filter(({ node }) => node === calmLeader)).toEqual([]);
+    expect(attendances(run)).toEqual(Array.from({ length: 30 }, () => 12));
+  });
 
   it('a member that is paused and goes on suspects none of its workers, and serves them again', () => {
     const pause: FaultEffect = { kind: 'pause', who: these(follower), forUs: 4_000_000 };

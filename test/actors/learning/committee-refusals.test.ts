@@ -12,10 +12,9 @@ import {
   inRound,
   namesIn,
   nodes,
-  variants,
 } from '../../support/learning/training-stories.ts';
 
-const seeds = variants(1, 2);
+const seeds = [1, 2];
 const rules = ['mean', 'median'] as const;
 const spoiled = ['worker-03', 'worker-07'];
 const everybody = Array.from({ length: 6 }, () => 12);

@@ -8,13 +8,12 @@ import {
   inRound,
   nodes,
   theLeader,
-  variants,
 } from '../../support/learning/training-stories.ts';
 import { wideArea } from '../../support/simulations/simulate.ts';
 
 const slowDisk = { ...wideArea, disk: { ...wideArea.disk, saveUs: 100_000 } };
 
-describe.each(variants(5, 1, 2, 6))('with seed %d', (seed) => {
+describe.each([5, 1, 2, 6])('with seed %d', (seed) => {
   it('a member whose last write was torn goes on at once, although two others are dead for good', () => {
     const run = expectPassing({
       seed,
@@ -39,7 +38,7 @@ describe.each(variants(5, 1, 2, 6))('with seed %d', (seed) => {
   });
 });
 
-describe.each(variants(1, 2))('with seed %d, around a disk', (seed) => {
+describe.each([1, 2])('with seed %d, around a disk', (seed) => {
   it.each([{ full: true }, { stall: true }])(
     'a leader that can save nothing (%o) leaves the lead to others',
     (disk) => {

@@ -14,11 +14,10 @@ import {
   serverAndWitness,
   theLeader,
   these,
-  variants,
 } from '../../support/learning/training-stories.ts';
 import type { Simulated } from '../../support/simulations/simulate.ts';
 
-const seeds = variants(1, 2);
+const seeds = [1, 2];
 const workers = ids('worker', committeeOfFive.worker);
 const aggregators = ids('aggregator', committeeOfFive.aggregator);
 const servedBy = (member: string): readonly string[] => workersOf(member, workers, aggregators);

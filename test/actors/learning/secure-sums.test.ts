@@ -15,15 +15,7 @@ import {
   steps,
   trained,
 } from '../../support/learning/private-stories.ts';
-import {
-  at,
-  attendances,
-  decidedModels,
-  fault,
-  nodes,
-  theLeader,
-  variants,
-} from '../../support/learning/training-stories.ts';
+import { at, attendances, decidedModels, fault, nodes, theLeader } from '../../support/learning/training-stories.ts';
 import { randomInt } from '../../support/random.ts';
 import { simulate, type Simulated } from '../../support/simulations/simulate.ts';
 
@@ -50,15 +42,12 @@ describe('without noise the model has the hash of the plain mean', () => {
 
 describe(`five of forty workers die (seed ${seed})`, () => {
   const cases = protocols.flatMap((protocol) => steps.map((step) => ({ protocol, step })));
-  test.each(variants(...cases.keys()).map((index) => cases[(seed + index) % cases.length]!))(
-    '$protocol at $step',
-    ({ protocol, step }) => {
-      const faults = [fault(inStep(step), { kind: 'kill', who: nodes('worker', 5, seed % 35) })];
-      const run = trained(40, { secureAggregation: { protocol } }, { seed, faults });
-      expect(attendances(run)).toEqual([step === 'confirm' || step === 'unmask' ? 40 : 35, 35]);
-      expectPlainMeans(run);
-    },
-  );
+  test.each(cases)('$protocol at $step', ({ protocol, step }) => {
+    const faults = [fault(inStep(step), { kind: 'kill', who: nodes('worker', 5, seed % 35) })];
+    const run = trained(40, { secureAggregation: { protocol } }, { seed, faults });
+    expect(attendances(run)).toEqual([step === 'confirm' || step === 'unmask' ? 40 : 35, 35]);
+    expectPlainMeans(run);
+  });
 });
 
 test.each(['mask', 'confirm'])('below the threshold at %s, no share is revealed and the round is skipped', (step) => {
@@ -86,19 +75,16 @@ test('dead workers cost one time-out, not one in every round', () => {
 });
 
 describe(`the leader dies (seed ${seed})`, () => {
-  test.each(variants(...steps.keys()).map((index) => steps[(seed + index) % steps.length]!))(
-    'at %s, and the next one ends the round',
-    (step) => {
-      const run = trained(
-        8,
-        { secureAggregation: {} },
-        { seed, faults: [fault(inStep(step), { kind: 'kill', who: theLeader })] },
-      );
-      expect(attendances(run)).toEqual([8, 8]);
-      expect(run.of('update-masked')).toHaveLength(16);
-      expectPlainMeans(run);
-    },
-  );
+  test.each(steps)('at %s, and the next one ends the round', (step) => {
+    const run = trained(
+      8,
+      { secureAggregation: {} },
+      { seed, faults: [fault(inStep(step), { kind: 'kill', who: theLeader })] },
+    );
+    expect(attendances(run)).toEqual([8, 8]);
+    expect(run.of('update-masked')).toHaveLength(16);
+    expectPlainMeans(run);
+  });
 });
 
 test('a worker that submits again elsewhere sends the same masked bytes, which are not its update', () => {

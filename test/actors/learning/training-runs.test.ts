@@ -14,11 +14,10 @@ import {
   inRound,
   namesIn,
   nodes,
-  variants,
 } from '../../support/learning/training-stories.ts';
 import { simulate, wideArea } from '../../support/simulations/simulate.ts';
 
-const seeds = variants(1, 2);
+const seeds = [1, 2];
 const everybody = (count: number, rounds = 6): number[] => Array.from({ length: rounds }, () => count);
 
 describe.each([1, 3, 5])('with %d aggregators', (aggregator) => {
@@ -90,7 +89,7 @@ describe.each(seeds)('with seed %d', (seed) => {
     expect(attendances(run)).toEqual([40, 40, 40, 40, 35, 35, 35, 35, 35]);
   });
 
-  it.each(variants(110, 10, 60, 160))(
+  it.each([110, 10, 60, 160])(
     'a committee of one that dies %d ms into a round goes on after its last decision',
     (offsetMs) => {
       const run = expectPassing({
@@ -107,7 +106,7 @@ describe.each(seeds)('with seed %d', (seed) => {
     },
   );
 
-  it.each(variants(1_000, 300, 1_600))('a committee that loses its power as a whole after %d ms loses nobody', (ms) => {
+  it.each([1_000, 300, 1_600])('a committee that loses its power as a whole after %d ms loses nobody', (ms) => {
     const powerOff: FaultEffect = { kind: 'powerOff', who: nodes('aggregator', 5), restartAfterUs: 2_000_000 };
     const run = expectPassing({ seed, faults: [fault(atMs(ms), powerOff)] });
     expectOneModelARound(run);
@@ -220,7 +219,7 @@ describe('a world restored', () => {
   const simulation = { seed: 5, faults: [fault(inRound(3, 30_000), kill), fault(inRound(4), restart, 'restart')] };
   const straight = expectPassing(simulation);
 
-  it.each(variants(1_100, 400, 800, 1_500, 1_900))('after %d events ends in the same trace', (restoreAfter) => {
+  it.each([1_100, 400, 800, 1_500, 1_900])('after %d events ends in the same trace', (restoreAfter) => {
     const restored = expectPassing({ ...simulation, restoreAfter });
     expect(restored.trace).toBe(straight.trace);
     expect(restored.inputs).toBe(straight.inputs);

@@ -10,13 +10,6 @@ import { makeNodeId, type NodeId } from '../../../src/kernel/ids.ts';
 import { membersFor } from '../../../src/protocols/learning/work-sharing/rules.ts';
 import { simulate, type Simulated, type Simulation } from '../simulations/simulate.ts';
 
-/**
- * Seeds, or moments of a fault, with which one story is told: the quick tests take the first alone, and
- * test/actors/learning/stories.long.test.ts tells the same stories with all of them.
- */
-export const variants = (...all: readonly number[]): readonly number[] =>
-  process.env['STORY_VARIANTS'] === 'all' ? all : all.slice(0, 1);
-
 /** Five aggregators, as most stories have. */
 export const committeeOfFive = { bootstrap: 3, aggregator: 5, worker: 12, client: 2 };
 
