@@ -57,7 +57,9 @@ test.each([
 
 // The points are so easy that even a step of the wrong length separates them.
 test('a rule that ignores the length of updates is found on the digits with seed 5', async () => {
-  expect(await findFailingSeed({ ...flawed('ignores the length of updates'), dataset: 'digits' })).toBe(5);
+  const project = writeProject(attacked({ ...flawed('ignores the length of updates'), dataset: 'digits' }));
+  const judge = async (seed: number) => (await runScenario(join(project, 'attacked.yaml'), { seed })).verdict;
+  expect([await judge(1), await judge(5)]).toEqual(['pass', 'fail']);
 });
 
 test.each(['median', 'multi-krum'])('%s passes twelve seeds', async (aggregate) => {
@@ -85,39 +87,26 @@ test.each([
   expect(readFileSync(join(project, 'out', 'report.html'), 'utf8')).toContain('with the attackers dead: accuracy');
 });
 
-test('a clean hunt with one fixed attack says so', async () => {
-  const project = writeProject(attacked(lenient, { count: 3, as: 'ipm' }));
-  const { exitCode, stdout } = await orreryHere(['hunt', 'attacked.yaml', '--seeds', '1', '--jobs', '1'], {
-    folder: project,
-  });
+test('a clean hunt names its one fixed attack; it and assertScenario warn of a low baseline only if it is due', async () => {
+  const project = writeProject(attacked({ aggregate: 'median' }, { count: 3, as: 'ipm' }));
+  const idle = { ...attacked({ aggregate: './idle.ts' }, { count: 3, as: 'zero' }), name: 'idle' };
+  writeFileSync(join(project, 'idle.yaml'), JSON.stringify(idle));
+  writeFileSync(join(project, 'idle.ts'), 'export const aggregate = ([first]) => first.fill(0);');
+  const findWarnings = (text: string) => text.split('\n').filter((line) => line.includes('this rule reaches'));
+  const ofIdle = /this rule reaches accuracy 0\.[0-6]\d+ without attackers, and the rule mean (?:0\.9|1\.0)/u;
+
+  const command = ['hunt', 'attacked.yaml', 'idle.yaml', '--seeds', '1', '--jobs', '1'];
+  const { exitCode, stdout } = await orreryHere(command, { folder: project });
   expect(exitCode).toBe(0);
   expect(stdout).toContain('only ipm with factor 100 was tried; write `as: any`');
+  expect(findWarnings(stdout)).toEqual([expect.stringMatching(ofIdle)]);
+
+  const readPrinted = capturePrinted();
+  await assertScenario({ scenario: join(project, 'attacked.yaml') }, { numRuns: 1 });
+  expect(findWarnings(readPrinted())).toEqual([]);
+  await assertScenario({ scenario: join(project, 'idle.yaml') }, { numRuns: 1 });
+  expect(findWarnings(readPrinted())).toEqual([expect.stringMatching(ofIdle)]);
 });
-
-test.each([
-  ['ignores all updates', { aggregate: './idle.ts' }, 1],
-  ['learns', { aggregate: 'median' }, 0],
-])(
-  'a clean hunt and assertScenario warn of a low baseline if it is due: a rule that %s',
-  async (_, training, count) => {
-    const project = writeProject(attacked(training, { count: 3, as: 'zero' }));
-    writeFileSync(join(project, 'idle.ts'), 'export const aggregate = ([first]) => first.fill(0);');
-    const warning = /this rule reaches accuracy 0\.[0-6]\d+ without attackers, and the rule mean (?:0\.9|1\.0)/u;
-    const { exitCode, stdout } = await orreryHere(['hunt', 'attacked.yaml', '--seeds', '1', '--jobs', '1'], {
-      folder: project,
-    });
-    expect(exitCode).toBe(0);
-    expect(stdout.split('\n').filter((line) => warning.test(line))).toHaveLength(count);
-
-    const readPrinted = capturePrinted();
-    await assertScenario({ scenario: join(project, 'attacked.yaml') }, { numRuns: 1 });
-    expect(
-      readPrinted()
-        .split('\n')
-        .filter((line) => warning.test(line)),
-    ).toHaveLength(count);
-  },
-);
 
 test('an attack from a file gets controls, and shrinks to one attacker', async () => {
   const project = writeProject(attacked({ aggregate: 'average' }, { count: 3, as: './reverse.ts' }));
