@@ -1,23 +1,24 @@
 /** The scenarios in the folder `editions` keep their traces, and each trace depends on the behaviours that it pins. */
 import { join } from 'node:path';
-import { beforeAll, describe, expect, onTestFinished, test } from 'vitest';
-import { runScenario } from '../../src/testing/run-scenario.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { beforeAll, describe, expect, test } from 'vitest';
+import { runScenario, type ScenarioRun } from '../../src/testing/run-scenario.ts';
 import { allBehaviours } from '../../tools/reference/behaviours.ts';
 import { pinnedLines } from '../support/simulations/pinned-traces.ts';
 import { listPinnedBy } from './edition-guards.ts';
-import { editionPinsFile, editionsFolder, formatPin, listEditionScenarios, readEdition } from './edition-pins.ts';
+import { editionPinsFile, editionsFolder, formatPin, listEditionScenarios } from './edition-pins.ts';
 
 const pins = pinnedLines(editionPinsFile);
 
 /** The Node that made the pins. Only that version repeats the trace of a program. */
 const pinnedNode = 'v24.21.0';
 
-/** Moves a behaviour to the next edition, until the end of the test. */
-function postponeBehaviour(name: string): void {
+/** Runs a scenario while a behaviour is moved to the next edition. */
+async function runWithout(name: string, file: string): Promise<ScenarioRun> {
   const { behaviour } = allBehaviours.find((one) => one.name === name)!;
   const { since } = behaviour;
   Object.assign(behaviour, { since: since + 1 });
-  onTestFinished(() => void Object.assign(behaviour, { since }));
+  return runScenario(file).finally(() => Object.assign(behaviour, { since }));
 }
 
 describe.each(listEditionScenarios())('%s', (name) => {
@@ -38,14 +39,14 @@ describe.each(listEditionScenarios())('%s', (name) => {
 
   if (pinnedBehaviours.length === 0) return;
 
-  // A trace's header names the edition, so two hashes would differ even if nothing else did.
-  test('has other observations in the edition before', async () => {
-    const earlier = await runScenario(file, { set: { edition: readEdition(file)! - 1 } });
-    expect(earlier.observations).not.toEqual(run.observations);
-  });
-
-  test.each(pinnedBehaviours)('has another trace without %s', async (behaviour) => {
-    postponeBehaviour(behaviour);
-    expect((await runScenario(file)).trace).not.toBe(run.trace);
+  test(`has another trace without each of ${pinnedBehaviours.join(', ')}`, async () => {
+    let hasOtherObservations = false;
+    for (const behaviour of pinnedBehaviours) {
+      const { trace, observations } = await runWithout(behaviour, file);
+      expect(trace, behaviour).not.toBe(run.trace);
+      hasOtherObservations ||= !isDeepStrictEqual(observations, run.observations);
+    }
+    // A trace's header has the resolved scenario, so two hashes may differ although nothing else does.
+    expect(hasOtherObservations, 'one of them changes what is observed').toBe(true);
   });
 });
