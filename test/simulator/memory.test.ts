@@ -3,58 +3,37 @@
  *
  * The heap is measured after collections, over so many names that keeping them would show tenfold.
  */
-import { describe, expect, test } from 'vitest';
-import { Destinations } from '../../src/host/destinations.ts';
-import { seedKey } from '../../src/kernel/draws.ts';
-import { collectGarbage } from '../../src/platform/memory.ts';
-import { Chance } from '../../src/simulator/chance.ts';
+import { execFileSync } from 'node:child_process';
+import { join } from 'node:path';
+import { beforeAll, describe, expect, test } from 'vitest';
 import { speech, upTo } from '../support/actors/puppet.ts';
 import { fault, nodes, simulated } from '../support/simulations/sim-world.ts';
-
-function heapBytes(): number {
-  collectGarbage();
-  collectGarbage();
-  return process.memoryUsage().heapUsed;
-}
 
 const names = 100_000;
 /** A kept name would take more than 100 bytes: its text, its key, its entry in a map. */
 const bytesMax = names * 10;
 
-/** Growth of the heap while `use` is called with many numbers; whatever it closes over stays alive. */
-function growth(use: (number: number) => void): number {
-  use(0);
-  const before = heapBytes();
-  for (let number = 1; number <= names; number += 1) use(number);
-  const after = heapBytes();
-  use(0);
-  return after - before;
-}
-
 describe('many names leave nothing on the heap', () => {
-  const root = seedKey(1, 0);
-  const chance = new Chance(1, 0);
-  const destinations = new Destinations('worker-00', root);
-  const kept = new Map<string, object>();
+  let growths: Record<string, number>;
 
-  test.each<[string, (number: number) => void]>([
-    ['of hashed keys', (number) => void destinations.of('worker-01', 'Bye').nextOfNumber(-1 - number)],
-    [
-      'of a node that starts again and again',
-      (number) => {
-        destinations.begin(number);
-        destinations.drawKeyOf(destinations.of('worker-01', 'Hello'), { text: 'round=1', number: 1 }, 0);
-      },
-    ],
-    ['of declared keys', (number) => void destinations.of('worker-01', 'Hello').nextOfNumber(number)],
-    ['of what stands', (number) => chance.standing(`worker-${number} device`)],
-    ['of saves, tasks and links', (number) => chance.ofNode('worker-00', number, `save model-${number}`, 0)],
-  ])('%s', (_, use) => {
-    expect(growth(use)).toBeLessThan(bytesMax);
+  // This process has the modules of other test files, so each of its collections would take most of a second.
+  beforeAll(() => {
+    const program = join(import.meta.dirname, 'print-heap-growths.ts');
+    growths = JSON.parse(execFileSync(process.execPath, [program, String(names)], { encoding: 'utf8' }));
+  });
+
+  test.each([
+    'hashed keys',
+    'a node that starts again and again',
+    'declared keys',
+    'what stands',
+    'saves, tasks and links',
+  ])('of %s', (use) => {
+    expect(growths[use]).toBeLessThan(bytesMax);
   });
 
   test('and this measure sees those that are kept', () => {
-    expect(growth((number) => void kept.set(`worker-${number} device`, { number }))).toBeGreaterThan(bytesMax);
+    expect(growths['a map that keeps them']).toBeGreaterThan(bytesMax);
   });
 });
 
