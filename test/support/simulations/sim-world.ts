@@ -27,6 +27,7 @@ import { inIdOrder, parseNodeId, type NodeId } from '../../../src/kernel/ids.ts'
 import type { TaskDefinition } from '../../../src/kernel/node/tasks.ts';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
+import { isStateKind } from '../../../src/kernel/verdicts/node-states.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import type { Recording } from '../../../src/simulator/playback/recording.ts';
 import type { Watcher } from '../../../src/simulator/watching/recorder.ts';
@@ -213,7 +214,8 @@ export class SimulatedRun {
     return {
       trace,
       observe: (observation) => this.observations.push(observation),
-      watches: () => true,
+      // No test reads the nodes' states here, and a puppet's whole script would be compared at each of its steps.
+      watches: (kind) => !isStateKind(kind),
       journal: (sequence, node, input) => {
         this.given.push({ sequence, node, input, type: input.event.type, atUs: this.#times.get(sequence)! });
       },
