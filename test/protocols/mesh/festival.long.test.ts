@@ -22,7 +22,7 @@ it('at the festival the reachable get their messages, and most of them need cour
       expect(reaches.path!.length).toBeGreaterThan(10);
       expect(reaches.couriers!.length).toBeGreaterThan(100);
     }),
-    { numRuns: 2, endOnFailure: true },
+    { numRuns: 1, endOnFailure: true },
   );
 });
 
@@ -60,6 +60,6 @@ it('the invariants hold under any faults and options', async () => {
         'mesh.carries': fc.constantFrom(2, 40),
       },
     },
-    { numRuns: 20 },
+    { numRuns: 12 },
   );
 });

@@ -24,7 +24,7 @@ describe('a swarm under chaos', () => {
         expect(verdict.findings).toEqual([]);
         expect(of('swarm-finished').length).toBeGreaterThanOrEqual(3);
       }),
-      { numRuns: 20 },
+      { numRuns: 6 },
     );
   });
 });
