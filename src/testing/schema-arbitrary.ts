@@ -251,11 +251,21 @@ function numbers(ast: SchemaAST.Number): FastCheck.Arbitrary<number> {
   });
 }
 
+/** By pattern. fast-check takes long to build one, and a large schema has the same pattern in hundreds of places. */
+const matchingStrings = new Map<string, FastCheck.Arbitrary<string>>();
+
 function strings(ast: SchemaAST.String): FastCheck.Arbitrary<string> {
   const constraints = constraintsOf(ast);
   const [pattern] = constraints.patterns ?? [];
   if (pattern === undefined) return fc.string(lengthRange(constraints));
-  return fc.stringMatching(new RegExp(pattern.source, pattern.flags));
+
+  const key = `/${pattern.source}/${pattern.flags}`;
+  let matching = matchingStrings.get(key);
+  if (matching === undefined) {
+    matching = fc.stringMatching(new RegExp(pattern.source, pattern.flags));
+    matchingStrings.set(key, matching);
+  }
+  return matching;
 }
 
 /** Each element has any bits. */
