@@ -1,9 +1,9 @@
 /** Which stepper a chart gets, and that it makes no difference to a run. */
-import { describe, expect, it, test } from 'vitest';
+import { describe, expect, it, onTestFinished, test } from 'vitest';
 import { enqueueActions, fromCallback, log, setup, type AnyStateMachine } from 'xstate';
 import { builtinRoles } from '../../../src/actors/registry.ts';
 import { act } from '../../../src/authoring/actors/define.ts';
-import { whyNotCompiled } from '../../../src/host/step.ts';
+import { useStepper, whyNotCompiled } from '../../../src/host/step.ts';
 import { limits } from '../../../src/kernel/limits.ts';
 import { factsOf, ListenedStepper } from '../../support/actors/listened-stepper.ts';
 import { roleOf } from '../../support/actors/planted-role.ts';
@@ -78,9 +78,10 @@ test('a chart with more combinations of states than are remembered is stepped al
   expect(compiled.step(first, 'turn0').snapshot!.value).toMatchObject({ region0: 'on', region1: 'off' });
 });
 
-// The compiled stepper's traces are those of test/scenarios.test.ts; pinned-traces.long.test.ts takes every scenario.
+// test/scenarios.test.ts compares the traces of the other scenarios, under both steppers.
 const someScenarios = ['examples/ring/lossy-ring.yaml', 'scenarios/committee-chaos.yaml'];
 test.each(someScenarios)('%s has its pinned trace under the reference', async (file) => {
+  onTestFinished(() => useStepper('compiled'));
   expect(lineOf(file, await verdictOf(file, 1, 'surrogate', { stepper: 'reference' }))).toBe(
     pinnedLines().get(file)?.line,
   );
