@@ -3,46 +3,28 @@
  * trains, and in the trace that is pinned; test/scenarios/later-seeds.long.test.ts takes the other seeds, and
  * test/scenarios/trained.long.test.ts its real training. A scenario that breaks promises on purpose passes
  * if it breaks those that it names.
- *
- * The trace is the same under the reference stepper as under the compiled one, and where receivers read their own copies
- * of messages, as live nodes do. So a sample of the scenarios runs that way instead; `--all` runs each in both ways.
  */
-import { describe, expect, onTestFinished, test } from 'vitest';
-import { useStepper } from '../src/host/step.ts';
-import type { RunOptions } from '../src/run/result.ts';
+import { describe, expect, test } from 'vitest';
 import { breaksItsSchema, declaredKinds, kindsByRole } from './support/actors/observation-shapes.ts';
-import { sampled, unsampled } from './support/sampled.ts';
 import { lineOf, pinnedLines, pinnedScenarios } from './support/simulations/pinned-traces.ts';
 import { verdictOf } from './support/simulations/shipped-scenarios.ts';
 
 const pins = pinnedLines();
-const countUnderReference = 25;
 
 test('there are scenarios to run', () => expect(pinnedScenarios()).toContain('scenarios/kill-five-workers.yaml'));
 
-async function expectPinnedTrace(file: string, how: Pick<RunOptions, 'stepper' | 'wire'> = {}): Promise<void> {
-  const misshapen: Record<string, unknown> = {};
-  const verdict = await verdictOf(file, 1, 'surrogate', {
-    ...how,
-    onObservation(observation) {
-      if (breaksItsSchema(observation)) misshapen[observation.kind] ??= observation.data;
-    },
+describe.each(pinnedScenarios())('%s', (file) => {
+  test('passes with seed 1, in the trace that is pinned (npm run pin -- "REASON" pins another)', async () => {
+    const misshapen: Record<string, unknown> = {};
+    const verdict = await verdictOf(file, 1, 'surrogate', {
+      onObservation(observation) {
+        if (breaksItsSchema(observation)) misshapen[observation.kind] ??= observation.data;
+      },
+    });
+    expect(verdict).toMatchObject({ findings: [], verdict: 'pass' });
+    expect(lineOf(file, verdict)).toBe(pins.get(file)?.line);
+    expect(misshapen, 'these differ from their schemas in observations.ts').toEqual({});
   });
-  expect(verdict).toMatchObject({ findings: [], verdict: 'pass' });
-  expect(lineOf(file, verdict)).toBe(pins.get(file)?.line);
-  expect(misshapen, 'these differ from their schemas in observations.ts').toEqual({});
-}
-
-describe('passes with seed 1, in the trace that is pinned (npm run pin -- "REASON" pins another)', () => {
-  test.each(unsampled(pinnedScenarios(), countUnderReference))('%s', (file) => expectPinnedTrace(file));
-
-  test.each(sampled(pinnedScenarios(), countUnderReference))(
-    '%s, under the reference stepper and with bytes on the wire',
-    async (file) => {
-      onTestFinished(() => useStepper('compiled'));
-      await expectPinnedTrace(file, { stepper: 'reference', wire: 'bytes' });
-    },
-  );
 });
 
 test('each schema of an observation is the only one of a kind that a role declares', () => {

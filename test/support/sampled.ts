@@ -16,12 +16,6 @@ export function sampled<Case>(cases: readonly Case[], count: number, label = '')
   return runsAll() ? [...cases] : draw(cases, count, label);
 }
 
-/** The cases that `sampled` leaves out with the same count and label; under `--all`, every one. */
-export function unsampled<Case>(cases: readonly Case[], count: number, label = ''): Case[] {
-  const chosen = runsAll() ? [] : draw(cases, count, label);
-  return cases.filter((one) => !chosen.includes(one));
-}
-
 /** In processor seconds. They are estimates and no clock is read, so a busy machine runs the same seeds. */
 export interface SweepBudget {
   readonly secondsEach: number;
