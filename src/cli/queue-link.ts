@@ -1,24 +1,31 @@
 /**
  * Connects a command to its queue: opens the connection, and describes errors.
  */
+import type { HuntScenario } from '../analysis/hunt/work.ts';
 import { QueueRefused } from '../analysis/queue/address.ts';
 import { QueueLink } from '../analysis/queue/link.ts';
+import { refusePrograms } from '../analysis/queue/served-work.ts';
 import { codeId } from '../scenario/identity.ts';
 import { CommandRefused } from '../terminal/command-refused.ts';
 import type { Terminal } from '../terminal/terminal.ts';
 
+interface QueueRequest {
+  readonly address: string;
+  readonly connectWithin: number;
+  readonly meanwhile: string;
+  /** Those that the task is going to send. They are checked first, since it takes seconds to create a database. */
+  readonly scenarios?: readonly HuntScenario[];
+}
+
 /** Runs a task with an open queue, and closes the queue. Errors of the queue become those of the command. */
 export async function withQueue<T>(
-  {
-    address,
-    connectWithin,
-    meanwhile,
-  }: { readonly address: string; readonly connectWithin: number; readonly meanwhile: string },
+  { address, connectWithin, meanwhile, scenarios = [] }: QueueRequest,
   terminal: Terminal,
   use: (link: QueueLink) => Promise<T>,
 ): Promise<T> {
   let link: QueueLink | undefined;
   try {
+    for (const scenario of scenarios) refusePrograms(scenario);
     link = await QueueLink.open({
       address,
       meanwhile,

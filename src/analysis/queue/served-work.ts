@@ -33,15 +33,19 @@ export type ServedWork =
 
 const refused = (why: string): ServedWork => ({ kind: 'refused', why });
 
+/** Throws `QueueRefused` for a scenario that has programs. */
+export function refusePrograms({ file, roleFiles }: HuntScenario): void {
+  if (!roleFiles.some(({ path }) => isProgramPath(path))) return;
+  const reason = 'has programs, and the workers of a queue may have other packages or another Node';
+  throw new QueueRefused(`${file} ${reason}: hunt without a queue, and give each machine its own --seeds`);
+}
+
 /** The work of a scenario as it is sent. Throws `QueueRefused` for roles that other machines could not find. */
 export function queuedWork(code: string, scenario: HuntScenario, folder: string): QueuedWork {
   const { name, digest, text, overrides, data } = scenario;
   const file = relative(folder, resolve(folder, scenario.file));
   const isInside = file !== '' && !isAbsolute(file) && !file.startsWith('..');
-  if (scenario.roleFiles.some(({ path }) => isProgramPath(path))) {
-    const reason = 'has programs, and the workers of a queue may have other packages or another Node';
-    throw new QueueRefused(`${scenario.file} ${reason}: hunt without a queue, and give each machine its own --seeds`);
-  }
+  refusePrograms(scenario);
   if (!isInside && scenario.roleFiles.length > 0) {
     throw new QueueRefused(
       `${scenario.file} has its own role files, so it must be inside the working folder, which every worker has`,

@@ -119,7 +119,7 @@ async function planAndConduct(
   if (address === undefined) return kind.conduct(session);
 
   const { withQueue } = await import('../../queue-link.ts');
-  return withQueue({ address, connectWithin, meanwhile: kind.duringOutage }, terminal, (link) => {
+  return withQueue({ address, connectWithin, meanwhile: kind.duringOutage, scenarios }, terminal, (link) => {
     tell(`The work is shared by the queue at ${link.shown}.`);
     const serving = { folder: process.cwd(), systems, dataFolder };
     const queue = { link, serving, takeOverAfterSeconds: flags.takeOverAfter / 1_000, tell: terminal.words };
