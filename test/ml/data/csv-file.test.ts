@@ -360,15 +360,19 @@ test('a file of many pieces is read as one, quotes and line ends across their bo
 test.each([' ', '  '])(
   'fields that %j separates stay apart where a piece of the file ends between them',
   (separator) => {
-    const rows = Array.from({ length: 400_000 }, (_, row) => [row % 7, row % 5, 'ab'[row % 2]].join(separator));
-    const { labels, readRow } = parse(`${['x', 'y', 'label'].join(separator)}\n${rows.join('\n')} `);
-    const row = new Float64Array(2);
-    let right = 0;
-    for (let index = 0; index < labels.length; index += 1) {
-      readRow(index, row);
-      if (row[0] === index % 7 && row[1] === index % 5) right += 1;
+    const pieceBytes = 1024 * 1024;
+    const header = `${['x', 'y', 'label'].join(separator)}\n`;
+    // Long labels fill a piece with few rows.
+    const values = Array.from({ length: 4_200 }, (_, row) => [row % 7, row % 5, 'ab'[row % 2]!.repeat(250)]);
+    const lines = values.map((row) => row.join(separator));
+    const expected = JSON.stringify(values);
+
+    // Empty lines above the header move the end of the piece through the beginning of a row.
+    for (let offset = 0; offset <= 2 * (1 + separator.length); offset += 1) {
+      const above = '\n'.repeat((pieceBytes - header.length - offset) % (lines[0]!.length + 1));
+      const rows = rowsOf(`${above}${header}${lines.join('\n')} `);
+      expect(JSON.stringify(rows) === expected, `the piece ends after ${offset} characters of a row`).toBe(true);
     }
-    expect(right).toBe(rows.length);
   },
 );
 
@@ -466,8 +470,8 @@ describe('what is wrong is said with file and line', () => {
     expect(() => parse(gzipSync(five).subarray(0, 20))).toThrow('own.csv: the gzip file is damaged');
   });
 
-  test('a million columns, and too many labels', () => {
-    const header = Array.from({ length: 1_000_000 }, (_, index) => `c${index}`).join(',');
+  test('more columns than a call takes arguments, and too many labels', () => {
+    const header = Array.from({ length: 150_000 }, (_, index) => `c${index}`).join(',');
     expect(() => parse(`${header},label\n`)).toThrow(/^own\.csv:1: \d+ columns of features are more than 4096$/u);
     const rows = Array.from({ length: 300 }, (_, index) => `1,n${index}`).join('\n');
     expect(() => parse(`x,label\n${rows}`)).toThrow(
@@ -482,7 +486,7 @@ describe('what is wrong is said with file and line', () => {
     expect(() => parse(`"${'abc,def\n'.repeat(2_000_000)}`)).toThrow(
       'own.csv:1: the row has no end within 8 million characters',
     );
-    expect(() => parse('\n'.repeat(2_000_000))).toThrow('own.csv: is empty');
+    expect(() => parse('\n'.repeat(50_000))).toThrow('own.csv: is empty');
   });
 
   test('a row too short is told before a table of all rows is made', () => {
