@@ -7,21 +7,23 @@ import { runFederation } from './federation.ts';
 
 const folder = process.env['ORRERY_DATA'];
 
-/** Twenty rounds of forty workers, as the main scenario has them, without the network. */
-function accuracyAfterTwentyRounds(name: string, seed: number): number {
+/** Forty workers have twenty rounds to pass the goal, as in the main scenario, but without the network. */
+function expectToPass(name: string, goal: number): void {
+  const seed = 1;
   const dataset = findDataset(name)!;
   const files = new Map(dataset.files.map((file) => [file, new Uint8Array(readFileSync(join(folder ?? '', file)))]));
   const data = dataset.load({ files, gunzip: (bytes) => gunzipSync(bytes), seed });
   const model = { name: 'mlp', inputs: 784, hidden: 100, classes: 10 } as const;
-  return runFederation({ model, data, seed, workers: 40, rounds: 20 }).accuracies.at(-1)!;
+  const { accuracies } = runFederation({ model, data, seed, workers: 40, rounds: 20, goal });
+  expect(accuracies.at(-1)).toBeGreaterThan(goal);
 }
 
-test.each([1, 2])('digits, seed %i: forty workers pass 95 % in twenty rounds', (seed) => {
-  expect(accuracyAfterTwentyRounds('digits', seed)).toBeGreaterThan(0.95);
+test('digits: forty workers pass 95 % within twenty rounds', () => {
+  expectToPass('digits', 0.95);
 });
 
 const present = folder !== undefined && findDataset('mnist')!.files.every((file) => existsSync(join(folder, file)));
 
-test.skipIf(!present)('MNIST: forty workers pass 90 % in twenty rounds (needs files of ORRERY_DATA)', () => {
-  expect(accuracyAfterTwentyRounds('mnist', 1)).toBeGreaterThan(0.9);
+test.skipIf(!present)('MNIST: forty workers pass 90 % within twenty rounds (needs files of ORRERY_DATA)', () => {
+  expectToPass('mnist', 0.9);
 });

@@ -37,6 +37,8 @@ export interface FederationOptions {
   readonly seed: number;
   readonly workers: number;
   readonly rounds: number;
+  /** Ends the training after the first round whose accuracy is above this. */
+  readonly goal?: number;
 }
 
 export interface Federation {
@@ -47,7 +49,7 @@ export interface Federation {
 }
 
 /** Trains with the house's defaults: 2 local epochs, batch 32, rate 0.1, momentum 0.9. */
-export function runFederation({ model, data, seed, workers, rounds }: FederationOptions): Federation {
+export function runFederation({ model, data, seed, workers, rounds, goal = Infinity }: FederationOptions): Federation {
   const store = makeStore();
   const train = data === undefined ? null : store.put(encodeDataset(data.train));
   const test = data === undefined ? null : store.put(encodeDataset(data.test));
@@ -69,6 +71,7 @@ export function runFederation({ model, data, seed, workers, rounds }: Federation
     ({ weights } = runTask<{ weights: BlobRef }>(store, 'merge', merging));
     accuracies.push(runTask<{ accuracy: number }>(store, 'evaluate', { model, weights, test, seed }).accuracy);
     store.collect([train, test, weights, ...shards.map(({ shard }) => shard)]);
+    if (accuracies.at(-1)! > goal) break;
   }
   return { modelHash: weights.blob, accuracies };
 }
