@@ -8,15 +8,19 @@ import { command } from '../../support/live/live-run.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const workers = ids('worker', 5);
-const cohortOf = (round: number) => sampleWorkers(workers, 2, selectionKey(1, round));
+const rester = workers.at(-1)!;
+const rounds = 3;
 
-/** A worker that rests in the first two rounds, and the first round that selects it. */
-const rester = workers.find((node) => !cohortOf(1).includes(node) && !cohortOf(2).includes(node))!;
-const rounds = [3, 4, 5, 6, 7, 8, 9].find((round) => cohortOf(round).includes(rester))!;
+/** With this seed, the last worker rests until the last round selects it. */
+const seed = Array.from({ length: 100 }, (_, index) => index + 1).find((candidate) => {
+  const selects = (round: number) => sampleWorkers(workers, 2, selectionKey(candidate, round)).includes(rester);
+  return [1, 2, 3].find(selects) === rounds;
+})!;
 
 /** The aggregator's disk holds up the first round, so that the resting workers have time to send a heartbeat. */
 const scenario = `name: silent-live
 edition: 6
+seed: ${seed}
 nodes: { bootstrap: 1, aggregator: 1, worker: ${workers.length}, client: 1 }
 training:
   { model: bowl, dimensions: 4, rounds: ${rounds}, selection: { workers: 2 }, quorum: 100%,
@@ -35,7 +39,9 @@ it.each(['memory', 'tcp'])('in the world %s, a worker falls silent, dies, and is
   const file = join(folder, 'silent.yaml');
   const run = join(folder, 'run');
   writeFileSync(file, scenario);
-  const { verdict, words } = await command('run', file, '--world', world, '--out', run, '--no-report');
+  // The first seven nodes share a process, so the last worker has one of its own to die in.
+  const flags = ['--world', world, '--out', run, '--no-report', ...(world === 'tcp' ? ['--pack', '7'] : [])];
+  const { verdict, words } = await command('run', file, ...flags);
   expect(verdict, words).toMatchObject({ verdict: 'pass', rounds });
 
   const lines = readFileSync(join(run, 'journal.jsonl'), 'utf8').trim().split('\n');
