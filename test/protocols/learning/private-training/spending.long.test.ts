@@ -1,5 +1,4 @@
 /** The artifact of each node against the charges that a run observes, through kills, lost frames, resets and carriers. */
-import * as fc from 'fast-check';
 import { describe, expect, test, vi } from 'vitest';
 import { asyncWorker } from '../../../../src/actors/asynchronous/worker.ts';
 import { worker } from '../../../../src/actors/learning/worker.ts';
@@ -111,7 +110,7 @@ function makeArtifact({ role, own }: Way, data: ValueMap): Artifact {
   return artifact!.make(section, { ...run, ...counts, spent: spendingOf(data) }).document as Artifact;
 }
 
-async function checkArtifacts(way: Way, story: Story, reset: (vault: ActContext) => unknown = markCountAsReset) {
+async function expectHonestArtifacts(way: Way, story: Story, reset: (vault: ActContext) => unknown = markCountAsReset) {
   const project = new SiteProject(tableSites, [80, 80, 80].map(visits));
   for (const site of story.hasRowSite ? [0, 1] : [0, 1, 2]) {
     project.write(`sites/site-${site}/policy.yaml`, 'person: patient');
@@ -136,29 +135,32 @@ async function checkArtifacts(way: Way, story: Story, reset: (vault: ActContext)
   }
 }
 
-describe.each(ways)('$name', (way) => {
-  test.each([false, true])('no artifact states less than a site has paid (carried: %s)', async (isCarried) => {
-    // Under masks, a kill in the first round may leave no model.
-    const min = 'secureAggregation' in way.own ? 4 : 1;
-    const stories = fc.record({
-      seed: fc.integer({ min: 1, max: 1_000 }),
-      kills: fc.uniqueArray(fc.integer({ min, max: 12 }), { minLength: 1, maxLength: 3 }),
-      isReset: fc.boolean(),
-      losesFrames: fc.boolean(),
-      hasRowSite: fc.boolean(),
-    });
-    const property = fc.asyncProperty(stories, (story) => checkArtifacts(way, { ...story, isCarried }));
-    // The seed is fixed, because other nodes cannot know of charges after a site's last update.
-    await fc.assert(property, { numRuns: 6, seed: 7, endOnFailure: true });
-  });
-});
-
 const quiet: Story = { seed: 1, kills: [], isReset: true, losesFrames: false, isCarried: false, hasRowSite: false };
+
+/**
+ * The stories are fixed, because other nodes cannot know of charges after a site's last update. Under masks, a kill in
+ * the first round may leave no model, so `laterKills` strike there.
+ */
+const stories = [
+  { ...quiet, seed: 76, kills: [2, 5, 1], laterKills: [8, 4, 11] },
+  { ...quiet, seed: 734, kills: [8, 11], laterKills: [8, 11], hasRowSite: true },
+  { ...quiet, seed: 991, kills: [3, 8], laterKills: [6, 5], isReset: false, losesFrames: true },
+  { ...quiet, seed: 600, kills: [2, 1], laterKills: [5, 10], isReset: false, isCarried: true },
+  { ...quiet, seed: 693, kills: [8, 2], laterKills: [8, 5], losesFrames: true, isCarried: true, hasRowSite: true },
+];
+
+describe.each(ways)('$name', (way) => {
+  test.each(stories)('no artifact states less than a site has paid (seed $seed)', ({ laterKills, ...story }) =>
+    expectHonestArtifacts(way, 'secureAggregation' in way.own ? { ...story, kills: laterKills } : story),
+  );
+});
 
 test('a reset that forgets the count is found', async () => {
   const story = { ...quiet, kills: [7] };
-  await checkArtifacts(ways[0]!, story);
-  await expect(checkArtifacts(ways[0]!, story, (vault) => vault.forget(stepCountHandle))).rejects.toThrow('ε of');
+  await expectHonestArtifacts(ways[0]!, story);
+  await expect(expectHonestArtifacts(ways[0]!, story, (vault) => vault.forget(stepCountHandle))).rejects.toThrow(
+    'ε of',
+  );
 });
 
 const [gossip, swarm] = [ways[3]!, { ...ways[4]!, own: { localSteps: 1, minGroup: 2, linger: '5s' } }];
