@@ -1,8 +1,9 @@
-import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { expect, test } from 'vitest';
+import { WarmCommandLine } from '../../../end-to-end/warm-command-line.ts';
+import { orreryHere } from '../../../support/orrery-here.ts';
 import { folderWith, range } from '../data/own-data.ts';
 
 const root = join(import.meta.dirname, '../../../..');
@@ -31,33 +32,10 @@ Object.defineProperty(globalThis, '_tfGlobals', {
   },
 });`;
 
-function makeProject(files: Record<string, string>) {
-  const folder = folderWith({
-    ...files,
-    'probe.mjs': probe,
-    'package.json': '{"type":"module"}',
-    'quarters.csv': `x,y,label\n${rows.join('\n')}`,
-  });
-  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
-  const env = { ...process.env, NODE_OPTIONS: `--import ${pathToFileURL(join(folder, 'probe.mjs'))}` };
-  const orrery = (...words: string[]) =>
-    execFileSync(process.execPath, [join(root, 'bin/orrery.mjs'), ...words], { cwd: folder, encoding: 'utf8', env });
-  return { orrery, hasLoadedTfjs: () => existsSync(join(folder, 'loaded')) };
-}
-
-const traceIn = (output: string): string => /trace=([\da-f]{8})/u.exec(output)![1]!;
-
-test('a model of TensorFlow.js learns in a run, which another process repeats bit for bit', () => {
-  const { orrery } = makeProject({
-    'model.ts': model,
-    'quarters.yaml': `name: quarters
+const quarters = `name: quarters
 nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
 training: { dataset: "csv:quarters.csv", model: ./model.ts, rounds: 8, rate: 0.1 }
-expect: [eventually: { accuracy: ">= 0.9" }]`,
-  });
-  const trace = traceIn(orrery('run', 'quarters.yaml'));
-  expect(orrery('replay', 'runs/latest')).toContain(trace);
-});
+expect: [eventually: { accuracy: ">= 0.9" }]`;
 
 const guide = readFileSync(join(root, 'docs/learning/own-jobs.md'), 'utf8');
 const [, jobOfGuide] = /## With TensorFlow\.js.*?```ts\n(.*?)```/su.exec(guide)!;
@@ -71,10 +49,12 @@ export const adapt = job('adapted', {
   run: ({ weights }, { minimize, modelGradients }) => ({ weights: minimize(weights, modelGradients).weights }),
 });`;
 
-const loner = {
-  'loner.ts': `import { protocol, role } from 'orrery';
+/** A role that runs the job of the file `NAME-job.ts`, and the scenario `NAME.yaml`. */
+const makeLonerFiles = (name: string, job: string) => ({
+  [`${name}-job.ts`]: job,
+  [`${name}-loner.ts`]: `import { protocol, role } from 'orrery';
 import { deliver, learning } from 'orrery/ml';
-import { adapt } from './job.ts';
+import { adapt } from './${name}-job.ts';
 
 export const loner = role('loner', {
   protocol: learning(protocol('alone', { messages: {} }), { learners: 'loner', jobs: [adapt] }),
@@ -85,23 +65,40 @@ export const loner = role('loner', {
     delivered: (_, node) => node.finish(),
   },
 });`,
-  'alone.yaml': `name: alone
+  [`${name}.yaml`]: `name: ${name}
 edition: 7
-roles: { loner: ./loner.ts }
+roles: { loner: ./${name}-loner.ts }
 nodes: { loner: 1 }
 training: { dataset: "csv:quarters.csv", model: mlp, hidden: 16, rounds: 1, rate: 0.1 }
 expect: [sometimes: job-done, atEnd: { accuracy: ">= 0.9" }]`,
-};
-
-test("the guide's job in TensorFlow.js learns in a run, which another process repeats bit for bit", () => {
-  const { orrery, hasLoadedTfjs } = makeProject({ ...loner, 'job.ts': jobOfGuide! });
-  const trace = traceIn(orrery('run', 'alone.yaml', '--no-report'));
-  expect(orrery('replay', 'runs/latest')).toContain(trace);
-  expect(hasLoadedTfjs()).toBe(true);
 });
 
-test('a run with a plain job does not load TensorFlow.js', () => {
-  const { orrery, hasLoadedTfjs } = makeProject({ ...loner, 'job.ts': plainJob });
-  expect(orrery('run', 'alone.yaml', '--no-report')).toContain('verdict=pass');
+const otherProcess = new WarmCommandLine(() => join(root, 'src'));
+
+test("only a run that needs TensorFlow.js loads it; a model and the guide's job learn, and repeat in another process", async () => {
+  const folder = folderWith({
+    ...makeLonerFiles('plain', plainJob),
+    ...makeLonerFiles('guide', jobOfGuide!),
+    'model.ts': model,
+    'quarters.yaml': quarters,
+    'probe.mjs': probe,
+    'package.json': '{"type":"module"}',
+    'quarters.csv': `x,y,label\n${rows.join('\n')}`,
+  });
+  symlinkSync(join(root, 'node_modules'), join(folder, 'node_modules'));
+  const environment = { ...process.env, NODE_OPTIONS: `--import ${pathToFileURL(join(folder, 'probe.mjs'))}` };
+  const hasLoadedTfjs = () => existsSync(join(folder, 'loaded'));
+
+  const plain = await otherProcess.run({ words: ['run', 'plain.yaml', '--no-report'], folder, environment });
+  expect(plain.stdout, plain.stderr).toContain('verdict=pass');
   expect(hasLoadedTfjs()).toBe(false);
+
+  for (const name of ['guide', 'quarters']) {
+    const run = await orreryHere(['run', `${name}.yaml`, '--no-report', '--threads', '1'], { folder });
+    expect(run.exitCode, run.stderr).toBe(0);
+    const replay = await otherProcess.run({ words: ['replay', 'runs/latest'], folder, environment });
+    expect(replay.exitCode, replay.stderr).toBe(0);
+    expect(replay.stdout).toContain(/trace=([\da-f]{8})/u.exec(run.stdout)![1]!);
+    expect(hasLoadedTfjs()).toBe(true);
+  }
 });
