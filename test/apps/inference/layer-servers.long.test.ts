@@ -1,8 +1,9 @@
-/** The tiny model on real processes of `orrery node`, behind `orrery serve`. */
+/** The tiny model on live nodes behind `orrery serve`. The servers that may be killed are processes of `orrery node`. */
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
 import { journalBytes } from '../../../src/live/node/storage/journals.ts';
-import { clientNode, LayerCluster, outputOf, serverAt } from '../../support/inference/layer-cluster.ts';
+import { clientNode, LayerCluster, serverAt } from '../../support/inference/layer-cluster.ts';
+import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const model = 'tiny';
@@ -20,11 +21,12 @@ it('servers fetch their layers from a peer, and give the text of one process alt
       [3, 5],
     ],
     inference,
+    nodesHere: [clientNode, serverAt(0), serverAt(2)],
   });
   onTestFinished(() => cluster.close());
   const api = await cluster.start();
   const inferred = async (...words: string[]): Promise<string> =>
-    (JSON.parse(await outputOf(folder, 'infer', model, ...words, '--json')) as { text: string }).text;
+    (JSON.parse((await orreryHere(['infer', model, ...words, '--json'], { folder })).stdout) as { text: string }).text;
   for (const index of [1, 2, 3]) expect(await cluster.inputsOf(serverAt(index), 'WeightsGiven')).toBeGreaterThan(0);
 
   const chat = await api.chat.completions.create({

@@ -24,6 +24,8 @@ export interface ClusterPlan {
   readonly spans: readonly (readonly [number, number])[];
   /** Further keys of the section `inference`. */
   readonly inference: Readonly<Record<string, unknown>>;
+  /** These nodes run in the caller's process, which saves their start. `kill` shuts them down gracefully. */
+  readonly nodesHere?: readonly NodeId[];
 }
 
 export const serverAt = (index: number): NodeId => makeNodeId('layer-server', index);
@@ -36,6 +38,7 @@ export async function outputOf(folder: string, ...words: readonly string[]): Pro
 
 export class LayerCluster {
   readonly processes = new Map<string, ChildProcess>();
+  readonly #stopsHere = new Map<string, () => Promise<void>>();
   readonly #folder: string;
   readonly #plan: ClusterPlan;
   /** The log of a process that ended by itself. */
@@ -74,7 +77,7 @@ export class LayerCluster {
       '--port',
       String(port),
     );
-    this.#spawn(clientNode, 'node', '--config', join(this.folderOf(clientNode), 'node.yaml'));
+    this.#startNode(clientNode, () => {});
     await Promise.all(spans.map((_, index) => this.startServer(serverAt(index))));
     const endpoint = this.#spawn('endpoint', 'serve', model, '--node', 'cluster', '--port', '0');
     let [baseURL, isReady] = ['', false];
@@ -86,10 +89,30 @@ export class LayerCluster {
 
   /** Resolves when the server serves its layers. */
   async startServer(node: NodeId): Promise<void> {
-    const server = this.#spawn(node, 'node', '--config', join(this.folderOf(node), 'node.yaml'));
     let isServing = false;
-    createInterface(server.stderr!).on('line', (line) => (isServing ||= /"layers-served".*"to":[1-9]/u.test(line)));
+    this.#startNode(node, (line) => (isServing ||= /"layers-served".*"to":[1-9]/u.test(line)));
     await this.until(() => isServing);
+  }
+
+  #startNode(node: NodeId, write: (line: string) => void): void {
+    const config = join(this.folderOf(node), 'node.yaml');
+    if (this.#plan.nodesHere?.includes(node) !== true) {
+      createInterface(this.#spawn(node, 'node', '--config', config).stderr!).on('line', write);
+      return;
+    }
+
+    const stopping = new AbortController();
+    const noteEnd = (words: string): void => {
+      if (!stopping.signal.aborted) this.#failure ??= `${node} ended: ${words}`;
+    };
+    const ended = import('../../../src/live/service/run-node.ts')
+      .then(({ runNode }) => runNode({ config, write, signal: stopping.signal }))
+      .then(({ words }) => words, String)
+      .then(noteEnd);
+    this.#stopsHere.set(node, () => {
+      stopping.abort();
+      return ended;
+    });
   }
 
   #spawn(name: string, ...words: readonly string[]): ChildProcess {
@@ -132,12 +155,14 @@ export class LayerCluster {
   }
 
   async kill(name: string): Promise<void> {
+    const stopHere = this.#stopsHere.get(name);
+    if (stopHere !== undefined) return stopHere();
     const child = this.processes.get(name)!;
     this.processes.delete(name);
     if (child.kill('SIGKILL')) await once(child, 'exit');
   }
 
   async close(): Promise<void> {
-    await Promise.all([...this.processes.keys()].map((name) => this.kill(name)));
+    await Promise.all([...this.processes.keys(), ...this.#stopsHere.keys()].map((name) => this.kill(name)));
   }
 }
