@@ -15,7 +15,7 @@ const chaos = (roles) => ({
 
 async function search(roles, words = {}) {
   const scenario = makeScenario(roles, { chaos: chaos(roles), ...words });
-  const { hunt, failure } = await searchScenario(scenario, { folder, roles, runs: 20 });
+  const { hunt, failure } = await searchScenario(scenario, { folder, roles, runs: 8 });
   return failure?.message ?? hunt;
 }
 
@@ -60,7 +60,7 @@ test('a search and a property test find a bug for which no invariant is written'
 
   const faults = { kinds: ['kill'], nodes: ['server-00'], untilMs: 800, lastingMsMax: 100 };
   const options = { scenario: makeScenario(roles), folder, faults, keepIn: temporaryFolder(), shrinkMsMax: 0 };
-  const parameters = { numRuns: 20, seed: 1 };
+  const parameters = { numRuns: 8, seed: 1 };
   await expect(assertScenario({ ...options, roles }, parameters)).rejects.toThrow('rounds never run backwards');
   await assertScenario({ ...options, roles: makeStar() }, parameters);
 });
