@@ -1,6 +1,18 @@
 /** Every file that protects a site's data, against every accident that a file can have. */
-import { cpSync, existsSync, mkdirSync, readdirSync, renameSync, rmSync, statSync } from 'node:fs';
-import { assert, describe, expect, test } from 'vitest';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, assert, describe, expect, test } from 'vitest';
 import { addErased } from '../../../../src/apps/learning/node/erased-persons.ts';
 import { ReleaseLog } from '../../../../src/apps/learning/node/release-log.ts';
 import { readAnswer, saveAnswer } from '../../../../src/apps/learning/trainings/approval.ts';
@@ -25,8 +37,8 @@ const enrol = 'privacy enrol clinic.yaml nodes/worker-00 --consent consents.json
 const rounds = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
 
 class Study extends PrivateProject {
-  constructor(key = 'training', nodes: object = rounds, words: object = { rounds: 1 }) {
-    super();
+  constructor(key = 'training', nodes: object = rounds, words: object = { rounds: 1 }, folder?: string) {
+    super(folder);
     const section = { ...tableSites, dataset: 'sites', ...words };
     const expected = [{ eventually: 'every site has the model' }];
     this.write('study.yaml', JSON.stringify({ name: 'study', draws: 4, nodes, [key]: section, expect: expected }));
@@ -148,11 +160,34 @@ const protections: Readonly<Record<string, Protection>> = {
   },
 };
 
+const preparedStudies = new Map<Protection['prepare'], { readonly study: Study; readonly copy: string }>();
+const makeFolder = (): string => mkdtempSync(join(realpathSync(tmpdir()), 'orrery-test-'));
+
+afterAll(() => {
+  const folders = [...preparedStudies.values()].flatMap(({ study, copy }) => [study.folder, copy]);
+  for (const folder of folders) rmSync(folder, { recursive: true, force: true });
+});
+
+/** Each preparation runs once. Later tests get a copy of its files in the same place, because some hold their paths. */
+async function prepareStudy(prepare: Protection['prepare']): Promise<Study> {
+  const earlier = preparedStudies.get(prepare);
+  if (earlier !== undefined) {
+    rmSync(earlier.study.folder, { recursive: true });
+    cpSync(earlier.copy, earlier.study.folder, { recursive: true });
+    return earlier.study;
+  }
+
+  const [study, copy] = [new Study('training', rounds, { rounds: 1 }, makeFolder()), makeFolder()];
+  preparedStudies.set(prepare, { study, copy });
+  await prepare?.(study);
+  cpSync(study.folder, copy, { recursive: true });
+  return study;
+}
+
 describe.for(Object.entries(protections))('%s', ([, { file, prepare, use, harmless = [] }]) => {
   test.for(Object.keys(fileAccidents) as FileAccident[])('%s', async (accident) => {
     skipWithout('fileModes');
-    const study = new Study();
-    await prepare?.(study);
+    const study = await prepareStudy(prepare);
 
     const isOfModes = accident === 'without permission';
     // This loads the modules, which another user may not be allowed to read.
