@@ -11,7 +11,12 @@ test.each([
   { privacy: { mechanism: 'dp-fedavg', epsilon: 4 } },
 ])('sites of any size spend what the plan and the artifact say: %j', async (training) => {
   const project = new SiteProject({ ...tableSites, ...training }, tables);
-  expect(await project.run('--twice')).toMatchObject({ verdict: 'pass', rounds: 2 });
+  const run = await project.run();
+  expect(run).toMatchObject({ verdict: 'pass', rounds: 2 });
+  // These are the flags of the second run of --twice, whose own process would search for the noise again.
+  const flags = '--out again --pure --wire bytes --threads 1 --json --no-report'.split(' ');
+  const again = await project.orrery('run', 'run/scenario.resolved.yaml', ...flags);
+  expect(JSON.parse(again.stdout)).toMatchObject({ verdict: 'pass', trace: run.trace, modelHash: run.modelHash });
   const json = async (...words: string[]) => JSON.parse((await project.orrery('privacy', ...words, '--json')).stdout);
   const { epsilon, guarantees, notPrivateBecause } = JSON.parse(project.read('run/artifact.json'));
   expect(epsilon).toBeCloseTo(4, 1);
