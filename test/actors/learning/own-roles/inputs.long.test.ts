@@ -1,12 +1,13 @@
 /** Each kind of data, model, rule and trainer gives a user's own roles the weights that it gives the built-in ones. */
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { command } from '../../../support/live/live-run.ts';
 import { needs, python } from '../../../support/python.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../../tidy/sources.ts';
-import { flatScenario } from './runs.ts';
+import { flatScenario, modelOf, resultOf } from './runs.ts';
 
 const files = {
   'svm.ts': 'examples/own-model/linear-svm.ts',
@@ -37,44 +38,46 @@ function makeProject(): string {
   writeFileSync(join(folder, 'rule.ts'), ownRule);
   writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
   writeImages(folder);
-  mkdirSync(join(folder, 'runs'));
   return folder;
 }
 
-async function train(folder: string, name: string, scenario: object, ...flags: string[]) {
-  const [file, out] = [join(folder, `${name}.yaml`), join(folder, 'runs', name)];
-  writeFileSync(file, JSON.stringify(scenario));
-  const { verdict } = await command('run', file, '--out', out, '--no-report', ...flags);
-  expect([verdict.findings, verdict.verdict]).toEqual([[], 'pass']);
-  return { out, hash: verdict.modelHash };
+async function train(folder: string, scenario: Record<string, unknown>) {
+  const run = await runScenario(scenario, { folder, records: [] });
+  expect([run.findings, run.verdict]).toEqual([[], 'pass']);
+  return run;
 }
 
 const trainer = { model: 'mlp', trainer: `${python} trainer.py` };
+const layers = ['dense 6', 'batchnorm', 'relu', 'dense 1'];
 
 test.for([
-  ['a model file', { model: './svm.ts' }],
-  ['a rule file that reads the last aggregate', { aggregate: './rule.ts' }],
-  ['a regression', { label: 'a', predict: 'numbers' }],
+  ['a model file, and a rule file that reads the last aggregate', { model: './svm.ts', aggregate: './rule.ts' }],
+  ['a regression by layers with batch normalisation', { label: 'a', predict: 'numbers', model: { layers } }],
   ['images and a cnn', { dataset: 'numpy:images.npy', label: 'labels.npy', model: 'cnn' }],
-  ['layers with batch normalisation', { model: { layers: ['dense 6', 'batchnorm', 'relu', 'dense 3'] } }],
   ['a Python trainer', trainer],
 ] as const)('%s', async ([, training], context) => {
   if ('trainer' in training) needs(context, 'numpy');
   const folder = makeProject();
-  const scenario = flatScenario({ training });
-  const own = await train(folder, 'own', scenario, '--twice', '--pure');
-  const builtIn = await train(folder, 'built-in', {
+  const scenario = flatScenario({ nodes: { server: 1, device: 3 }, training: { rounds: 2, ...training } });
+  const [file, out] = [join(folder, 'own.yaml'), join(folder, 'run')];
+  writeFileSync(file, JSON.stringify(scenario));
+  // Only a fresh process shows that a stored run does not depend on the modules that its first run has imported.
+  const flags = ['--no-report', '--threads', '1', '--pure', ...('aggregate' in training ? ['--twice'] : [])];
+  const { verdict: own } = await command('run', file, '--out', out, ...flags);
+  expect([own.findings, own.verdict]).toEqual([[], 'pass']);
+  expect((await command('replay', out)).exitCode).toBe(0);
+
+  const builtIn = await train(folder, {
     name: 'built-in',
     edition: 6,
-    nodes: { bootstrap: 1, aggregator: 1, worker: 7, client: 1 },
+    nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 },
     training: { ...scenario.training, quorum: '100%' },
     expect: [{ eventually: 'training finished' }],
   });
-  expect(own.hash).toBe(builtIn.hash);
-  expect((await command('replay', own.out)).exitCode).toBe(0);
+  expect(own.modelHash).toBe(modelOf(builtIn));
 
   // Whole models take the job `fit`, and differ only by rounding.
-  const whole = await train(folder, 'whole', { ...scenario, flat: { sendsModels: true } });
-  const lossOf = ({ out }) => JSON.parse(readFileSync(join(out, 'metrics.json'), 'utf8')).evaluation.loss;
-  expect(lossOf(whole)).toBeCloseTo(lossOf(own), 4);
+  const whole = await train(folder, { ...scenario, flat: { sendsModels: true } });
+  const { evaluation } = JSON.parse(readFileSync(join(out, 'metrics.json'), 'utf8'));
+  expect(resultOf(whole).evaluation.loss).toBeCloseTo(evaluation.loss, 4);
 });
