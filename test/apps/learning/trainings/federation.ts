@@ -24,7 +24,7 @@ export const scenarioText = (training: object, worker: number): string =>
 export async function federation(
   training: object,
   sites: readonly (string | object)[],
-  files: Readonly<Record<string, string>> = {},
+  files: Readonly<Record<string, string | Uint8Array>> = {},
 ) {
   const made = await project(scenarioText(training, sites.length));
   const { at, done } = made;
