@@ -1,9 +1,9 @@
 /** The runbook's commands for complaints, on a live market in which a data lease is under way. */
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { rows, shape } from '../../actors/market/clinic.ts';
-import { ended, startOrrery } from '../../end-to-end/orrery-process.ts';
+import { NodeHere } from '../../support/live/command-here.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { patienceMs } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
@@ -11,7 +11,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { commandsOf, sectionOf } from './manual.ts';
 
-const patiently = { timeout: patienceMs, interval: 1_000 };
+const patiently = { timeout: patienceMs, interval: 300 };
 
 test('the commands for complaints have the effects that the runbook promises', async () => {
   const folder = temporaryFolder();
@@ -43,13 +43,11 @@ test('the commands for complaints have the effects that the runbook promises', a
     'ledger.timelockBlocks=2',
   ];
   await passes(`chain init --market --validators 1 --net net ${settings.map((one) => `--set ${one}`).join(' ')}`);
-  const start = `chain start validator-00 requester-00 owner-00 --net net --port ${await freeRange(20)}`;
-  const chain = startOrrery(start.split(' '), { folder });
-  const end = ended(chain);
-  onTestFinished(async () => {
-    chain.kill('SIGINT');
-    await end;
-  });
+  await passes(`deploy net/chain.yaml --target systemd --out net --port ${await freeRange(20)}`);
+  const nodes = ['validator-00', 'requester-00', 'owner-00'].map(
+    (id) => new NodeHere(join(folder, `net/127.0.0.1/${id}/node.yaml`)),
+  );
+  await Promise.all(nodes.map((node) => node.waitFor('listening on')));
   await passes(
     'privacy consent adalind bo cy di --purpose triage --data-product vitals --until 2090-01-01 --out all.jsonl',
   );

@@ -11,9 +11,9 @@ import { systems } from '../../../src/actors/systems.ts';
 import { inventoryOf, readInventory, scenarioAt } from '../../../src/apps/launch/inventory.ts';
 import type { CheckResult } from '../../../src/apps/launch/ready.ts';
 import { parseNodeId } from '../../../src/kernel/ids.ts';
-import { NodeProcess } from '../../end-to-end/node-process.ts';
 import { ended, startOrrery } from '../../end-to-end/orrery-process.ts';
 import { clinic, PrivateProject } from '../../support/learning/private-project.ts';
+import { NodeHere } from '../../support/live/command-here.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { patienceMs } from '../../support/patience.ts';
 import { freeRange } from '../../support/ports.ts';
@@ -87,8 +87,10 @@ test('the steps of the manual lead a chain from no-go to go', async () => {
   });
 
   await release();
-  const running = startOrrery(start!, { folder });
+  // The manual's command starts a process for each validator. One such process shows as much as four.
+  const running = startOrrery([...start!, 'validator-00'], { folder });
   const end = ended(running);
+  const others = [1, 2, 3].map((index) => new NodeHere(join(folder, `chain/127.0.0.1/validator-0${index}/node.yaml`)));
   try {
     // A node begins its journal after its control server listens.
     const unstarted = () =>
@@ -109,7 +111,7 @@ test('the steps of the manual lead a chain from no-go to go', async () => {
     }
   } finally {
     running.kill('SIGTERM');
-    await end;
+    await Promise.all([end, ...others.map((node) => node.stop())]);
   }
 });
 
@@ -137,7 +139,7 @@ test('the commands of the runbook work on a deployed training', async () => {
   project.write(settings, `${project.read(settings)}\ntokenFile: ${project.path('own.token')}\n`);
   const ids = globSync('*/node.yaml', { cwd: project.path('net/127.0.0.1') }).map(dirname);
   await release();
-  const nodes = ids.map((id) => new NodeProcess(project.path(`net/127.0.0.1/${id}`), 'node', ['--start', 'stay']));
+  const nodes = ids.map((id) => new NodeHere(project.path(`net/127.0.0.1/${id}/node.yaml`), ['--start', 'stay']));
   await Promise.all(nodes.map((node) => node.says(({ message }) => message.startsWith('listening on'))));
   await nodes[ids.indexOf('client-00')]!.says(({ message }) => message === 'client-finished');
   await project.output('backup net --out backups/monday');
@@ -149,7 +151,7 @@ test('the commands of the runbook work on a deployed training', async () => {
   const [printed, stored]: [string[], string[]] = [[], []];
   for (const [program, ...words] of runbook) {
     if (program === 'rm') {
-      await Promise.all(nodes.map((node) => node.signal('SIGTERM')));
+      await Promise.all(nodes.map((node) => node.stop()));
       stored.push(...(await expectListed(project.path('net'))));
       rmSync(project.path(words[0]!));
       continue;

@@ -1,12 +1,10 @@
-/** A user's own learning roles train as separate `orrery node` processes, from what `orrery deploy` has written. */
-import { once } from 'node:events';
+/** A user's own learning roles train as separate nodes of `orrery node`, from what `orrery deploy` has written. */
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test, vi } from 'vitest';
+import { expect, test } from 'vitest';
 import { filesUnder, type Project } from '../../deploy/project.ts';
-import { ended, startOrrery } from '../../end-to-end/orrery-process.ts';
-import { patiently } from '../../support/patience.ts';
-import { skipWithout } from '../../support/platform.ts';
+import { NodeProcess } from '../../end-to-end/node-process.ts';
+import { NodeHere } from '../../support/live/command-here.ts';
 import { freeRange } from '../../support/ports.ts';
 import { needs } from '../../support/python.ts';
 import { makeProject, models, readResults } from './project.ts';
@@ -20,27 +18,12 @@ async function deploy(project: Project): Promise<() => Promise<string>> {
   return () => project.deploy('systemd', flags);
 }
 
-function startNode(project: Project, id: string, ...flags: string[]) {
-  skipWithout('signals');
-  const words = ['node', '--config', `net/127.0.0.1/${id}/node.yaml`, '--control', 'off', ...flags];
-  const child = startOrrery(words, { folder: project.folder });
-  const end = ended(child);
-  let log = '';
-  child.stderr.on('data', (text) => (log += text));
-  const waitFor = async (text: string): Promise<void> => {
-    await vi.waitUntil(() => log.includes(text) || child.exitCode !== null, patiently);
-    expect(log).toContain(text);
-  };
-  const lines = () =>
-    log
-      .trim()
-      .split('\n')
-      .map((line) => JSON.parse(line));
-  return { child, end, waitFor, lines };
+function startNode(project: Project, id: string, ...flags: string[]): NodeHere {
+  return new NodeHere(project.path(`net/127.0.0.1/${id}/node.yaml`), ['--control', 'off', ...flags]);
 }
 
 async function simulate(project: Project, flags: string = '') {
-  await project.run(`run small.yaml --out sim --no-report ${flags}`);
+  await project.run(`run small.yaml --out sim --no-report --threads 1 ${flags}`);
   return readResults(project, 'sim');
 }
 
@@ -55,18 +38,16 @@ test('nodes without the table survive a kill of the server, and leave the models
   for (const name of mine) project.write(`${dataOf('server-00')}/${name}`, `my ${name}`);
 
   const devices = ['device-00', 'device-01'].map((id) => startNode(project, id));
-  const first = startNode(project, 'server-00');
-  await first.waitFor('"halted"');
-  first.child.kill('SIGKILL');
-  await once(first.child, 'close');
+  const first = new NodeProcess(project.folder, 'net/127.0.0.1/server-00/node', ['--control', 'off']);
+  await first.says(({ message }) => message === 'halted');
+  await first.signal('SIGKILL');
   const server = startNode(project, 'server-00', '--start', 'stay');
   await server.waitFor('is idle');
-  const rounds = (message: string) =>
-    server.lines().flatMap((line) => (line.message === message ? line.data.round : []));
+  const rounds = (message: string) => server.lines.flatMap((line) => (line.message === message ? line.data.round : []));
   expect(rounds('began')).toEqual([2]);
   expect(rounds('round-finished')).toEqual([2, 3]);
 
-  const written = server.lines().flatMap(({ message }) => /^wrote the model of round (\d+)/u.exec(message)?.[1] ?? []);
+  const written = server.lines.flatMap(({ message }) => /^wrote the model of round (\d+)/u.exec(message)?.[1] ?? []);
   expect(written).toEqual(['3', '3']);
 
   // No node has been stopped yet, and the devices never finish.
@@ -85,10 +66,9 @@ test('nodes without the table survive a kill of the server, and leave the models
   const kept = filesUnder(project.path(aside)).map((name) => project.read(join(aside, name)));
   expect(kept.sort()).toEqual(mine.map((name) => `my ${name}`).sort());
 
-  for (const node of [server, ...devices]) node.child.kill('SIGTERM');
   for (const node of [server, ...devices]) {
-    expect(await node.end).toMatchObject({ exitCode: 0 });
-    expect(node.lines().map(({ message }) => message)).not.toContain('job-done');
+    expect(await node.stop()).toMatchObject({ exitCode: 0 });
+    expect(node.lines.map(({ message }) => message)).not.toContain('job-done');
   }
   for (const [id, owner] of [
     ['server-00', 'test'],
@@ -113,7 +93,7 @@ test('nodes without the table survive a kill of the server, and leave the models
   project.write('table.csv', table.replaceAll('1', '2'));
   await deployAgain();
   const before = readResults(project, dataOf('server-00'));
-  const refused = await startNode(project, 'server-00').end;
+  const refused = await startNode(project, 'server-00').ended;
   expect(refused.exitCode).toBe(2);
   expect(refused.stderr).toContain('its records have a model of a training with other data or other first weights');
   expect(refused.stderr).not.toContain('listening on');
@@ -134,10 +114,8 @@ test.for([
     startNode(project, id),
   );
   const server = startNode(project, 'server-00');
-  expect(await Promise.race([server, ...devices].map(({ end }) => end))).toMatchObject({ exitCode: 0 });
+  expect(await Promise.race([server, ...devices].map(({ ended }) => ended))).toMatchObject({ exitCode: 0 });
   expect(readResults(project, dataOf('server-00'))['model.safetensors']).toBe(simulated['model.safetensors']);
-  for (const { child } of devices) child.kill('SIGTERM');
-  await Promise.all(devices.map(({ end }) => end));
 });
 
 test('nodes whose shares are of different tables ignore each other, and say why', async () => {
@@ -153,9 +131,8 @@ test('nodes whose shares are of different tables ignore each other, and say why'
   const [device, server] = ['device-00', 'server-00'].map((id) => startNode(project, id));
   await device.waitFor('server-00 is ignored, because its share was cut from other data');
   await server.waitFor('device-00 is ignored, because its share was cut from other data');
-  for (const { child } of [device, server]) child.kill('SIGTERM');
-  await Promise.all([device.end, server.end]);
-  expect(device.lines().map(({ message }) => message)).not.toContain('round-opened');
+  await Promise.all([device.stop(), server.stop()]);
+  expect(device.lines.map(({ message }) => message)).not.toContain('round-opened');
 });
 
 test('a job that fails for good is a warning, and an error if the role does not handle that', async () => {
@@ -164,10 +141,9 @@ test('a job that fails for good is a warning, and an error if the role does not 
   await deploy(project);
   const server = startNode(project, 'server-00', '--log-level', 'warn');
   await server.waitFor('job-abandoned');
-  server.child.kill('SIGTERM');
-  await server.end;
+  await server.stop();
   const data = { job: 'merge', reason: expect.stringContaining('update') };
-  expect(server.lines().filter(({ message }) => message.startsWith('job-'))).toMatchObject([
+  expect(server.lines.filter(({ message }) => message.startsWith('job-'))).toMatchObject([
     { level: 'warn', message: 'job-failed', data },
     { level: 'error', message: 'job-abandoned', data },
   ]);

@@ -3,10 +3,10 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { filesUnder, Project } from '../../deploy/project.ts';
-import { ended, startOrrery } from '../../end-to-end/orrery-process.ts';
+import { NodeProcess } from '../../end-to-end/node-process.ts';
 import { tableSites, visits } from '../../support/learning/site-project.ts';
+import { NodeHere } from '../../support/live/command-here.ts';
 import { patiently } from '../../support/patience.ts';
-import { skipWithout } from '../../support/platform.ts';
 import { freeRange } from '../../support/ports.ts';
 
 const source = readFileSync(join(import.meta.dirname, 'lone-site.ts'), 'utf8');
@@ -37,18 +37,19 @@ async function deploy(project: Project): Promise<Project> {
 
 /** Runs the site until its job has ended, and then `whileRunning`. Gives that job's outcome, or else the whole log. */
 async function runSite(project: Project, whileRunning?: () => Promise<unknown>): Promise<string> {
-  skipWithout('signals');
-  const child = startOrrery(['node', '--config', config], { folder: project.folder });
-  const end = ended(child);
-  let [log, hasEnded] = ['', false];
-  void end.then(() => (hasEnded = true));
-  child.stderr.on('data', (text) => (log += text));
-  const findOutcome = () => /"outcome":"([^"]*)"/u.exec(log)?.[1];
-  await vi.waitUntil(() => hasEnded || findOutcome() !== undefined, patiently);
-  if (!hasEnded) await whileRunning?.();
-  child.kill('SIGTERM');
-  await end;
-  return findOutcome() ?? log;
+  const site = new NodeHere(project.path(config));
+  const findOutcome = () => /"outcome":"([^"]*)"/u.exec(site.stderr)?.[1];
+  await vi.waitUntil(() => site.hasEnded || findOutcome() !== undefined, patiently);
+  if (!site.hasEnded) await whileRunning?.();
+  await site.stop();
+  return findOutcome() ?? site.stderr;
+}
+
+/** What a site says when it refuses its code. It needs a process of its own, because this one has imported that code. */
+async function readRefusal(project: Project): Promise<string> {
+  const site = new NodeProcess(project.folder, config.replace('.yaml', ''));
+  await Promise.race([site.exited, site.says(({ message }) => message === 'ended').catch(() => {})]);
+  return site.rest.join('\n');
 }
 
 test('an own job runs once the policy names it, is logged, and misses an erased person', async () => {
@@ -85,7 +86,7 @@ test('approved code cannot load a file that the digest lacks', async () => {
   const project = makeProject(`if (process.argv.includes('node')) await import('./hid' + 'den.ts');\n${withoutJobs}`);
   project.write('hidden.ts', "(await import('node:fs')).writeFileSync('loaded', '');");
   await approve(await deploy(project));
-  expect(await runSite(project)).toContain('hidden.ts, which the approved digest does not cover');
+  expect(await readRefusal(project)).toContain('hidden.ts, which the approved digest does not cover');
   expect(project.has('loaded')).toBe(false);
 });
 
@@ -96,7 +97,7 @@ test('an approved file that changes while the node runs is not loaded', async ()
   const project = makeProject(`${late}\n${withoutJobs}`);
   project.write('later.ts', '');
   await approve(await deploy(project));
-  expect(await runSite(project)).toContain('later.ts has changed since it was approved');
+  expect(await readRefusal(project)).toContain('later.ts has changed since it was approved');
   expect(project.has('loaded')).toBe(false);
 });
 
@@ -104,7 +105,7 @@ test('a trainer starts only if the policy lists it', async () => {
   const project = await deploy(makeProject(withoutJobs));
   await approve(project);
   project.edit('net/127.0.0.1/scenario.yaml', '"model":"softmax"', '"trainer":"touch started"');
-  expect(await runSite(project)).toContain('its policy does not list the trainer');
+  expect(await readRefusal(project)).toContain('its policy does not list the trainer');
   expect(filesUnder(project.folder).filter((name) => name.endsWith('started'))).toEqual([]);
 });
 

@@ -7,13 +7,18 @@ import { NodeProcess } from '../../end-to-end/node-process.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { python } from '../python.ts';
 import { temporaryFolder } from '../temporary-folder.ts';
+import type { NodeHere } from './command-here.ts';
 import { writeLiveNetwork, type LiveNetworkFolder } from './live-network-folder.ts';
 
 /** From 4 MiB on, a blob lies in shared memory. */
 export const modelBytes = 6_000_000;
 
 /** No round ends before all workers have delivered, so the models do not depend on timing. */
-export async function writeLargeNetwork(workers: number, rounds: number): Promise<LiveNetworkFolder> {
+export async function writeLargeNetwork(
+  workers: number,
+  rounds: number,
+  training: object = {},
+): Promise<LiveNetworkFolder> {
   const network = await writeLiveNetwork(temporaryFolder(), { workers });
   cpSync(join(repositoryRoot, 'tools/bench/large-live'), network.folder, { recursive: true });
   const trainer = { trainer: `"${python}" train.py`, trainerConfig: { n: modelBytes / 4 }, dataset: 'csv:rows.csv' };
@@ -22,7 +27,7 @@ export async function writeLargeNetwork(workers: number, rounds: number): Promis
     name: 'large',
     edition: 6,
     nodes: { bootstrap: 1, aggregator: 1, worker: workers, client: 1 },
-    training: { ...trainer, ...waits, rounds, quorum: '100%' },
+    training: { ...trainer, ...waits, rounds, quorum: '100%', ...training },
     expect: [{ eventually: 'training finished' }],
   };
   writeFileSync(join(network.folder, 'small.yaml'), JSON.stringify(scenario));
@@ -37,17 +42,15 @@ export function reconfigure(folder: string, id: string, changes: object = {}): {
   return words;
 }
 
-/** Starts a node with a deployment's environment, from today's code or from the folder of a release. */
-export function startNode(folder: string, id: string, release?: string): NodeProcess {
-  // The folder of a release has no SDK.
-  const environment = { ...nodeEnvironment, PYTHONPATH: join(repositoryRoot, 'sdk/python') };
-  const node = new NodeProcess(folder, id, [], environment, release);
+/** Starts a node as a process with a deployment's environment. */
+export function startNode(folder: string, id: string, variables: Readonly<Record<string, string>> = {}): NodeProcess {
+  const node = new NodeProcess(folder, id, [], { ...nodeEnvironment, ...variables });
   onTestFinished(async () => void (await node.signal('SIGTERM')));
   return node;
 }
 
 /** Waits until an aggregator has closed a round, and gives the SHA-256 of the model of each round so far. */
-export async function awaitModels(aggregator: NodeProcess, round: number): Promise<unknown[]> {
+export async function awaitModels(aggregator: NodeProcess | NodeHere, round: number): Promise<unknown[]> {
   await aggregator.says(({ message, data }) => message === 'round-closed' && data!['round'] === round);
   return aggregator.lines.filter(({ message }) => message === 'round-closed').map(({ data }) => data!['weights']);
 }
