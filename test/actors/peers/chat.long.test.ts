@@ -157,12 +157,12 @@ test('a group larger than the network is refused', async () => {
 });
 
 /**
- * Peers never finish. An usher finishes when it is restarted, so that an observation ends the run, and not a time
+ * Peers never finish. A closer finishes when it is restarted, so that an observation ends the run, and not a time
  * limit.
  */
-const usher = `import { protocol, role } from 'orrery';
-export const usher = role('usher', {
-  protocol: protocol('ushers', { messages: {} }), concludes: true, state: {}, on: {},
+const closer = `import { protocol, role } from 'orrery';
+export const closer = role('closer', {
+  protocol: protocol('closers', { messages: {} }), concludes: true, state: {}, on: {},
   start(node) { if (node.incarnation > 0) node.finish(); },
 });
 `;
@@ -172,7 +172,7 @@ test('chat-through-storms, at a small size, passes between processes over TCP', 
   const last = (who: number) => ({
     id: `end-${who}`,
     at: { observe: 'chat-read', where: { from: `peer-0${who}`, number: 12 } },
-    kill: { usher: `${who}..${who}` },
+    kill: { closer: `${who}..${who}` },
   });
   const faults = [
     { id: 'storm', at: '0s', link: { from: { peer: 'all' }, to: { peer: 'all' }, delay: '20ms', break: '2%' } },
@@ -182,18 +182,19 @@ test('chat-through-storms, at a small size, passes between processes over TCP', 
     })),
   ];
   const changes = {
-    roles: { usher: './usher.ts' },
-    nodes: { peer: 2, usher: 2 },
+    roles: { closer: './closer.ts' },
+    nodes: { peer: 2, closer: 2 },
     chat: { groups: 1, messages: 12, every: '300ms' },
     faults,
     limits: { virtualTime: '4m' },
     expect: [...complete, { eventually: 'every acknowledged chat message is read' }],
   };
-  writeFileSync(join(place, 'usher.ts'), usher);
+  writeFileSync(join(place, 'closer.ts'), closer);
   const storms = parse(
     readFileSync(new URL('../../../scenarios/chat-through-storms.yaml', import.meta.url), 'utf8'),
   ) as object;
   writeFileSync(join(place, 'storms.yaml'), stringify({ ...storms, ...changes }));
-  expect(endOf(await runInWorld(join(place, 'storms.yaml'), { world: 'tcp', pack: 1, place }))).toBe('pass');
+  // Processes are filled in the order of ids, so peer-01 has one to itself, and its crash is a real one.
+  expect(endOf(await runInWorld(join(place, 'storms.yaml'), { world: 'tcp', pack: 3, place }))).toBe('pass');
   expect(filesWith(place, Buffer.from('in confidence')).filter((path) => !/\/vault[^/]*$/u.test(path))).toEqual([]);
 });

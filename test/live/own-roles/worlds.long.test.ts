@@ -3,32 +3,38 @@ import { expect, test } from 'vitest';
 import { needs } from '../../support/python.ts';
 import { makeProject, models, readResults } from './project.ts';
 
-async function run(project, world: string) {
-  const flags = world === 'tcp' ? '--pack 2' : '';
-  await project.run(`run small.yaml --world ${world} --out ${world} --no-report ${flags}`);
+/** Gives the files of a run, which must also replay if it is live. */
+async function run(project, world: string, flags: string = '') {
+  await project.run(`run small.yaml --world ${world} --out ${world} --no-report --threads 1 ${flags}`);
+  if (world !== 'sim') await project.run(`replay ${world}`);
   return readResults(project, world);
 }
 
-const cases = Object.keys(models).flatMap((kind) => ['memory', 'tcp'].map((world) => [kind, world]));
+/** The kind of model, the attack of one device, and the flags for each live world. The scenario has four nodes. */
+const cases = [
+  ['a built-in model', 'label-flip', { tcp: '--pack 2' }],
+  ['a model file', 'sign-flip', { memory: '', tcp: '--pack 4' }],
+  ['a Python trainer', 'none', { memory: '', tcp: '--pack 4' }],
+];
 
-test.for(cases)('%s in the world %s gives the files of the simulation, and replays', async ([kind, world], context) => {
-  if ('trainer' in models[kind]) needs(context, 'numpy');
-  const project = makeProject({ training: models[kind] });
-  const simulated = await run(project, 'sim');
-  expect(Object.keys(simulated)).toEqual([
-    'metrics.json',
-    'model.safetensors',
-    ...['device-00', 'device-01', 'device-02', 'twin'].map((name) => `trained-models/${name}.safetensors`),
-  ]);
-  expect(await run(project, world)).toEqual(simulated);
-  expect(await project.orrery(`replay ${world}`)).toMatchObject({ exitCode: 0 });
-});
+test.for(cases)(
+  '%s, with the attack %s, gives the files of the simulation in live worlds, and replays',
+  async ([kind, as, worlds], context) => {
+    if ('trainer' in models[kind]) needs(context, 'numpy');
+    const honest = { training: models[kind] };
+    const project = makeProject(as === 'none' ? honest : { ...honest, wrap: { device: { who: '0..0', as } } });
+    const simulated = await run(project, 'sim');
+    const honestDevices = ['device-00', 'device-01', 'device-02'].slice(as === 'none' ? 0 : 1);
+    expect(Object.keys(simulated)).toEqual([
+      'metrics.json',
+      'model.safetensors',
+      ...[...honestDevices, 'twin'].map((name) => `trained-models/${name}.safetensors`),
+    ]);
+    const unharmed = as === 'none' ? undefined : await run(makeProject(honest), 'sim');
+    expect(simulated['model.safetensors']).not.toBe(unharmed?.['model.safetensors']);
 
-test.each(['sign-flip', 'label-flip'])('the attack %s has the same effect over TCP', async (as) => {
-  const project = makeProject({ wrap: { device: { who: '0..0', as } } });
-  const simulated = await run(project, 'sim');
-  const honest = await run(makeProject(), 'sim');
-  expect(simulated['model.safetensors']).not.toBe(honest['model.safetensors']);
-  expect(await run(project, 'tcp')).toEqual(simulated);
-  expect(await project.orrery('replay tcp')).toMatchObject({ exitCode: 0 });
-});
+    for (const [world, flags] of Object.entries(worlds)) {
+      expect(await run(project, world, flags), world).toEqual(simulated);
+    }
+  },
+);

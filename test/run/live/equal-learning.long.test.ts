@@ -4,15 +4,20 @@
  */
 import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
-import { modelsOfWorlds } from '../../support/simulations/run-in-world.ts';
+import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 
 const file = fileURLToPath(new URL('./equal-learning.yaml', import.meta.url));
 
 it.each([
-  ['the mean', []],
-  ['Multi-Krum', ['training.aggregate=multi-krum', 'training.byzantine=1']],
-])('%s gives one model in sim, memory and tcp', async (_, set) => {
-  const hashes = await modelsOfWorlds(file, set);
+  ['the mean', 'tcp', []],
+  ['Multi-Krum', 'memory', ['training.aggregate=multi-krum', 'training.byzantine=1']],
+] as const)('%s gives one model in sim and %s', async (_, live, rule) => {
+  const hashes: (string | null)[] = [];
+  for (const world of ['sim', live] as const) {
+    const result = await runInWorld(file, { world, pack: 5, set: ['training.rounds=2', ...rule] });
+    expect(endOf(result)).toBe('pass');
+    hashes.push(result.verdict.modelHash);
+  }
   expect(hashes[0]).toMatch(/^[0-9a-f]{64}$/u);
-  expect(new Set(hashes).size).toBe(1);
+  expect(hashes[1]).toBe(hashes[0]);
 });

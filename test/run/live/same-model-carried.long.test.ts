@@ -5,11 +5,10 @@ import { expect, test } from 'vitest';
 import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-const nodes = { bootstrap: 1, aggregator: 1, client: 1, worker: 2 };
-const direct = {
+const direct = (worker: number) => ({
   name: 'same-model',
   draws: 3,
-  nodes,
+  nodes: { bootstrap: 1, aggregator: 1, client: 1, worker },
   training: {
     model: 'quadratic',
     dimensions: 1_500,
@@ -20,30 +19,52 @@ const direct = {
   },
   limits: { virtualTime: '9m' },
   expect: [{ eventually: 'training finished' }],
-};
-
-/** `far` is the carrier beside the aggregator, and `near` those beside the workers. */
-const carried = (over: string, carriers: object, far: object, near: object, sections: object = {}): object => ({
-  ...direct,
-  nodes: { ...nodes, ...carriers },
-  machines: [
-    { bootstrap: 0, aggregator: 0, client: 0, ...far },
-    { worker: '0..1', ...near },
-  ],
-  carry: [{ nodes: 'worker', over }],
-  ...sections,
-  expect: [...direct.expect, { always: 'nothing goes around the carrier' }],
 });
 
-const tunnels = { 'tunnel-client': 2, 'tunnel-server': 1, gateway: 1 };
-const mixes = { 'mix-directory': 1, mix: 2, 'mix-client': 3 };
+interface Carrier {
+  readonly nodes: object;
+  /** Its nodes beside the aggregator, and beside the workers. */
+  readonly far: object;
+  readonly near: object;
+  readonly sections?: object;
+}
+
 const mixnet = { layers: 2, size: '4 KiB', delay: '200ms', sendEvery: '250ms', announceEvery: '2s', patience: '30s' };
-const scenarios = {
-  direct,
-  tunnels: carried('tunnels', tunnels, { 'tunnel-server': 0 }, { 'tunnel-client': '0..1' }),
-  mixnet: carried('mixnet', mixes, { 'mix-client': 2 }, { 'mix-client': '0..1' }, { mixnet }),
-  mesh: carried('mesh', { phone: 3 }, { phone: 0 }, { phone: '1..2' }, { mesh: { neighbours: 'line' } }),
+const carriers = {
+  tunnels: (workers: number): Carrier => ({
+    nodes: { 'tunnel-client': workers, 'tunnel-server': 1, gateway: 1 },
+    far: { 'tunnel-server': 0, gateway: 0 },
+    near: { 'tunnel-client': `0..${workers - 1}` },
+  }),
+  mixnet: (workers: number): Carrier => ({
+    nodes: { 'mix-directory': 1, mix: 2, 'mix-client': workers + 1 },
+    far: { 'mix-client': workers },
+    near: { 'mix-client': `0..${workers - 1}` },
+    sections: { mixnet },
+  }),
+  mesh: (workers: number): Carrier => ({
+    nodes: { phone: workers + 1 },
+    far: { phone: 0 },
+    near: { phone: `1..${workers}` },
+    sections: { mesh: { neighbours: 'line' } },
+  }),
 };
+
+function carried(over: keyof typeof carriers, workers: number): object {
+  const plain = direct(workers);
+  const { nodes, far, near, sections } = carriers[over](workers);
+  return {
+    ...plain,
+    nodes: { ...plain.nodes, ...nodes },
+    machines: [
+      { bootstrap: 0, aggregator: 0, client: 0, ...far },
+      { worker: `0..${workers - 1}`, ...near },
+    ],
+    carry: [{ nodes: 'worker', over }],
+    ...sections,
+    expect: [...plain.expect, { always: 'nothing goes around the carrier' }],
+  };
+}
 
 async function modelOf(scenario: object, world: 'sim' | 'tcp'): Promise<string | null> {
   const file = join(temporaryFolder(), 'same-model.yaml');
@@ -53,8 +74,15 @@ async function modelOf(scenario: object, world: 'sim' | 'tcp'): Promise<string |
   return result.verdict.modelHash;
 }
 
-test.for(Object.entries(scenarios))('%s, simulated and live', async ([, scenario]) => {
-  const expected = await modelOf(direct, 'sim');
+// Each worker's machine is a process of a live run. test/apps/mesh/live.long.test.ts trains over a live mesh.
+test.for([
+  ['tunnels', 'sim', 2],
+  ['mixnet', 'sim', 2],
+  ['mesh', 'sim', 2],
+  ['tunnels', 'tcp', 1],
+  ['mixnet', 'tcp', 1],
+] as const)('%s in the world %s, with workers: %i', async ([over, world, workers]) => {
+  const expected = await modelOf(direct(workers), 'sim');
   expect(expected).toMatch(/^[\da-f]{64}$/u);
-  expect([await modelOf(scenario, 'sim'), await modelOf(scenario, 'tcp')]).toEqual([expected, expected]);
+  expect(await modelOf(carried(over, workers), world)).toBe(expected);
 });

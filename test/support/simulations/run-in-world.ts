@@ -43,14 +43,3 @@ export async function runInWorld(file: string, request: WorldRequest): Promise<R
 
 /** What a run came to, with its report where it did not pass: a failed comparison shows why. */
 export const endOf = ({ verdict, report }: RunResult): string => `${verdict.verdict}${report ?? ''}`;
-
-/** The hashes of the models to which a scenario comes in sim, memory and tcp. Throws where a run does not pass. */
-export async function modelsOfWorlds(file: string, set: readonly string[]): Promise<(string | null)[]> {
-  const hashes: (string | null)[] = [];
-  for (const world of ['sim', 'memory', 'tcp'] as const) {
-    const result = await runInWorld(file, { world, pack: 5, set });
-    if (result.verdict.verdict !== 'pass') throw new Error(endOf(result));
-    hashes.push(result.verdict.modelHash);
-  }
-  return hashes;
-}
