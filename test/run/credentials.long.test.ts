@@ -2,7 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
-import { orrery } from '../end-to-end/orrery-process.ts';
+import { environmentOf } from '../end-to-end/orrery-process.ts';
+import { WarmCommandLine } from '../end-to-end/warm-command-line.ts';
 import { folderWith } from '../support/programs/programs.ts';
 import { needs, python } from '../support/python.ts';
 import { filesWith } from '../support/values/secret-search.ts';
@@ -12,11 +13,18 @@ import { repositoryRoot } from '../tidy/sources.ts';
 const planted = 'MadeUpMadeUp';
 const resultPattern = /verdict\.json|hunt\.json|why\.json|\.(?:html|svg|csv|xml|log|sqlite)$/u;
 
+/** A command forgets its credentials at its end, so each must learn them itself although all share one process. */
+const commandLine = new WarmCommandLine(() => join(repositoryRoot, 'src'));
+
 /** Runs a command, checks its output and its files, and returns the output. */
 async function check(folder: string, command: string, exitCode: number): Promise<string> {
   const before = filesWith(folder, Buffer.from(planted));
-  const environment = { ORRERY_PYTHON: python, SERVICE_TOKEN: `${planted}-inherited` };
-  const ended = await orrery(command.split(' '), { folder, environment });
+  const environment = environmentOf({
+    folder,
+    environment: { ORRERY_PYTHON: python, SERVICE_TOKEN: `${planted}-inherited` },
+  });
+  const words = [...command.split(' '), ...(command.startsWith('run ') ? ['--no-report'] : [])];
+  const ended = await commandLine.run({ words, folder, environment });
   const output = ended.stdout + ended.stderr;
   expect(ended.exitCode, output).toBe(exitCode);
   expect(output).not.toContain(planted);
@@ -92,7 +100,7 @@ test('a password that is a word or a number changes no result', async () => {
     's.yaml': `name: s\nroles: { app: { program: ./main.js, env: { PASSWORD: pass, DB_PASS: 12345678 } } }
 nodes: { app: 1 }\nexpect: [{ sometimes: program-exited }]`,
   });
-  const output = await check(folder, 'run s.yaml --seed 12345678 --no-report --quiet', 0);
+  const output = await check(folder, 'run s.yaml --seed 12345678 --quiet', 0);
   expect(output).toContain('verdict=pass scenario=s seed=12345678');
   expect(output).toMatch(/\] \*\*\* \*\*\*\n[^]*observations, scenario\.resolved\.yaml\.\n/u);
 });
@@ -105,7 +113,7 @@ test('a .env file, which keeps its program out of the folder', async () => {
     's.yaml': `name: s\nroles: { app: { program: ./main.js, files: [.env] } }
 nodes: { app: 1 }\nexpect: [{ sometimes: program-exited }]`,
   });
-  expect(await check(folder, 'run s.yaml --out run --no-report', 0)).toContain('reveal them: .env.');
+  expect(await check(folder, 'run s.yaml --out run', 0)).toContain('reveal them: .env.');
   await check(folder, 'report run', 0);
 });
 
