@@ -108,6 +108,10 @@ it('keeps only the latest four connections of a guest', async () => {
 });
 
 it('cuts off a member that leaves more and more reset streams behind a frame that waits', async () => {
+  // It takes many seconds to send as much as the real limit.
+  const real = { ...memberBufferLimits };
+  Object.assign(memberBufferLimits, { heldBytesMax: 8 * mebibyte });
+  onTestFinished(() => void Object.assign(memberBufferLimits, real));
   const { node, peer, connection, expectCutOff } = await meet('member');
   const released = Promise.withResolvers<void>();
   onTestFinished(() => released.resolve());
