@@ -1,8 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import type { FloodKind } from '../../../src/faults/kinds/flood.ts';
 import type { TransportLimits } from '../../../src/live/node/transport/options.ts';
-import { openFloodedListener, type Client } from '../../support/live/flooded-listener.ts';
+import { Flooder, openFloodedListener, type Client } from '../../support/live/flooded-listener.ts';
 import type { ListenerName } from '../../support/live/flooding-program.ts';
 
 /**
@@ -51,10 +51,14 @@ async function answersOf(client: Client, questions: number, redials: boolean): P
 
 // Only Linux has all of 127.0.0.0/8 without being told.
 describe.skipIf(process.platform !== 'linux')('a flooded listener on loopback (needs Linux)', () => {
+  let flooder: Flooder;
+  beforeAll(() => void (flooder = new Flooder()));
+  afterAll(() => flooder.end());
+
   it.each(cases)(
     '%s under %s answers 19 in 20 questions of connected and of dialling clients',
     async (name, kind, refusal, count) => {
-      const listener = await openFloodedListener(name, { ...patient, ...slowRates[kind] });
+      const listener = await openFloodedListener(name, { ...patient, ...slowRates[kind] }, flooder);
       onTestFinished(() => listener.close());
       const attempts = await listener.flood(kind);
       while (attempts() < 30 || (listener.refused()[refusal] ?? 0) < count) await sleep(20);

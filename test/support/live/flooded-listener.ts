@@ -4,8 +4,8 @@
  * Behind the libp2p and WebSocket listeners is a live node with a journal on disk, whose role answers questions. The
  * tunnel's echoes.
  */
-import { fork } from 'node:child_process';
-import { once } from 'node:events';
+import { fork, type ChildProcess } from 'node:child_process';
+import { on, once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { connect, createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -254,38 +254,58 @@ async function overhear(opened: Opened): Promise<string> {
   return Buffer.concat(heard).toString('hex');
 }
 
-export async function openFloodedListener(name: ListenerName, limits: Limits = {}): Promise<FloodedListener> {
-  const child = fork(join(import.meta.dirname, 'flooding-program.ts'), { execArgv: [] });
-  const [ready, gone] = [once(child, 'message'), once(child, 'exit')];
+/** The process that floods. It can serve one listener after another. */
+export class Flooder {
+  readonly #child: ChildProcess = fork(join(import.meta.dirname, 'flooding-program.ts'), { execArgv: [] });
+  readonly ready = once(this.#child, 'message');
+  readonly #gone = once(this.#child, 'exit');
+  attempts = 0;
+
+  constructor() {
+    this.#child.on('message', (count) => (this.attempts = typeof count === 'number' ? count : 0));
+  }
+
+  async begin(order: Order): Promise<void> {
+    this.#child.send(order);
+    await once(this.#child, 'message');
+  }
+
+  async stop(): Promise<void> {
+    this.#child.send('stop');
+    for await (const [answer] of on(this.#child, 'message', { close: ['exit'] })) if (answer === 'stopped') return;
+  }
+
+  async end(): Promise<void> {
+    this.#child.kill('SIGKILL');
+    await this.#gone;
+  }
+}
+
+/** Without `shared`, the listener has a flooder of its own. */
+export async function openFloodedListener(
+  name: ListenerName,
+  limits: Limits = {},
+  shared?: Flooder,
+): Promise<FloodedListener> {
+  const flooder = shared ?? new Flooder();
   const cleanups: Cleanups = [];
   const opened = await (name === 'tunnel' ? openTunnel(limits, cleanups) : openNode(name, limits, cleanups));
   const recorded = await overhear(opened);
   const clients = await Promise.all(
     Array.from({ length: clientCount }, (_, index) => opened.client(index, opened.port)),
   );
-  await Promise.all([ready, ...clients.map((client) => client.ask())]);
+  await Promise.all([flooder.ready, ...clients.map((client) => client.ask())]);
   return {
     clients,
     refused: opened.refused,
     flood: async (kind) => {
       const { port, address, blob } = opened;
-      let attempts = 0;
-      child.on('message', (count: number) => (attempts = count));
-      child.send({
-        name,
-        kind,
-        port,
-        address,
-        blob,
-        recorded,
-        members: members.map((id) => toHex(secretOf(id))),
-      } satisfies Order);
-      await once(child, 'message');
-      return () => attempts;
+      const secrets = members.map((id) => toHex(secretOf(id)));
+      await flooder.begin({ name, kind, port, address, blob, recorded, members: secrets });
+      return () => flooder.attempts;
     },
     close: async () => {
-      child.kill('SIGKILL');
-      await gone;
+      await (shared === undefined ? flooder.end() : flooder.stop());
       for (const cleanup of cleanups.toReversed()) await cleanup();
     },
   };

@@ -1,9 +1,10 @@
 /**
- * A program that puts one kind of load on a listener on loopback, until its parent ends it or leaves.
+ * A program that puts one kind of load on a listener on loopback, until its parent stops that load or leaves.
  *
- * It is sent one `Order`, and reports the number of its attempts several times a second. Strangers call from
- * 127.1.0.0/16.
+ * It is sent an `Order`, and reports the number of its attempts several times a second. After the message `stop` it
+ * answers `stopped`, and takes the next order. Strangers call from 127.1.0.0/16.
  */
+import { setMaxListeners } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect as connectSecurely } from 'node:tls';
@@ -38,6 +39,25 @@ export interface Order {
 let attempts = 0;
 const ignore = (): void => {};
 
+/** Is aborted when the present load stops. Nothing may connect after that, because the port may have a new owner. */
+let load = new AbortController();
+
+function closeWithLoad(close: () => unknown): () => void {
+  const { signal } = load;
+  signal.addEventListener('abort', close);
+  return () => signal.removeEventListener('abort', close);
+}
+
+/** A peer that stops with the load. Rejects if the load has stopped meanwhile. */
+async function startPeer(secret: Uint8Array, from: string): Promise<{ peer: RawPeer; stop: () => Promise<void> }> {
+  const { signal } = load;
+  const peer = await RawPeer.of(secret, from);
+  if (signal.aborted) await peer.stop();
+  signal.throwIfAborted();
+  const forget = closeWithLoad(() => peer.stop());
+  return { peer, stop: () => peer.stop().finally(forget) };
+}
+
 /** One of 250 addresses in each of so many /24 networks. */
 const addressOf = (number: number, networks: number): string =>
   `127.1.${number % networks}.${1 + (Math.floor(number / networks) % 250)}`;
@@ -55,9 +75,9 @@ function turn(): Promise<void> {
 
 /** Keeps so many connections under way. */
 function repeat(workers: number, attempt: (number: number) => Promise<unknown>): void {
+  const { signal } = load;
   const work = async (): Promise<void> => {
-    for (;;) {
-      await turn();
+    for (await turn(); !signal.aborted; await turn()) {
       await attempt((attempts += 1)).catch(ignore);
     }
   };
@@ -68,11 +88,14 @@ const closed = (socket: Socket | WebSocket): Promise<unknown> =>
   new Promise((resolve) => void socket.once('close', resolve));
 
 function call({ port }: Order, localAddress: string): Socket {
-  return connect({ host: '127.0.0.1', port, localAddress }).on('error', ignore).resume();
+  return connect({ host: '127.0.0.1', port, localAddress, signal: load.signal }).on('error', ignore).resume();
 }
 
-const webSocket = ({ port }: Order, localAddress: string): WebSocket =>
-  new WebSocket(`ws://127.0.0.1:${port}/ws`, { localAddress }).on('error', ignore);
+function webSocket({ port }: Order, localAddress: string): WebSocket {
+  const socket = new WebSocket(`ws://127.0.0.1:${port}/ws`, { localAddress }).on('error', ignore);
+  const forget = closeWithLoad(() => socket.terminate());
+  return socket.once('close', forget);
+}
 
 const envelope = (message: Message, signature?: string): Uint8Array =>
   encodeEnvelope({
@@ -101,8 +124,8 @@ async function shakeHands(order: Order, from: string): Promise<unknown> {
       .resume();
     return closed(socket.end('GET / HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n'));
   }
-  const peer = await RawPeer.of(randomBytes(32), from);
-  return peer.connect(order.address).finally(() => peer.stop());
+  const { peer, stop } = await startPeer(randomBytes(32), from);
+  return peer.connect(order.address).finally(stop);
 }
 
 /** Has each member repeat an attempt on its connection, which it opens again when the node has ended it. */
@@ -111,10 +134,12 @@ async function asMembers(
   workers: number,
   attempt: (connection: Connection) => Promise<unknown>,
 ): Promise<void> {
+  const { signal } = load;
   for (const [index, secret] of order.members.entries()) {
-    const peer = await RawPeer.of(Buffer.from(secret, 'hex'), `127.2.${index}.1`);
+    const { peer } = await startPeer(Buffer.from(secret, 'hex'), `127.2.${index}.1`);
     await peer.node.handle('/orrery/blobs/1', (stream) => stream.close());
     await peer.node.handle(frames, (stream) => stream.addEventListener('message', ignore));
+    signal.throwIfAborted();
     repeat(1, async () => {
       const connection = await peer.connect(order.address);
       await Promise.all(
@@ -201,8 +226,19 @@ const loads: Readonly<Record<FloodKind, (order: Order) => unknown>> = {
 
 process.on('uncaughtException', ignore); // The node breaks connections at any moment.
 process.on('disconnect', () => process.exit(0));
-process.once('message', (order: Order) => {
+process.on('message', (order: Order | 'stop') => {
+  if (order === 'stop') {
+    load.abort();
+    process.send!('stopped');
+    return;
+  }
+
+  load = new AbortController();
+  setMaxListeners(0, load.signal);
+  attempts = 0;
+  nextTurnMs = 0;
+  const reporting = setInterval(() => process.send!(attempts), 100);
+  closeWithLoad(() => clearInterval(reporting));
   void loads[order.kind](order);
-  setInterval(() => process.send!(attempts), 100);
 });
 process.send!(0);
