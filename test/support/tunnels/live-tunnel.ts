@@ -34,7 +34,6 @@ export function editConfiguration(folder: string, edit: (words: FileWords) => vo
 export const withPort = (address: string, port: number): string => formatAddress({ ...parseAddress(address), port });
 
 export interface EndProcess<View> {
-  readonly child: ChildProcess;
   /** Its status at the start. */
   readonly first: View;
   /** All that it has printed. */
@@ -118,7 +117,6 @@ export class LiveTunnel {
     const first = JSON.parse(String(line)) as View;
     if (!('end' in first)) await ended.then(fail);
     return {
-      child,
       first,
       output: () => output,
       until: async (isWanted) => {

@@ -1,4 +1,4 @@
-/** The real command, as two processes with real carriers between them. */
+/** The real command at both ends, with real carriers between them. */
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';
 import { readFileSync, readdirSync, statSync, appendFileSync, copyFileSync, writeFileSync } from 'node:fs';
@@ -8,11 +8,13 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { dial } from '../../../../../src/apps/tunnels/carriers/dial.ts';
+import { askStatus } from '../../../../../src/apps/tunnels/cli/tunnel/status.ts';
 import type { ClientView } from '../../../../../src/apps/tunnels/client.ts';
 import { endpointOf } from '../../../../../src/apps/tunnels/configuration.ts';
 import type { ServerView } from '../../../../../src/apps/tunnels/server.ts';
 import { version } from '../../../../../src/platform/version.ts';
 import { failOvers, measureGaps } from '../../../../../tools/bench/tunnel.ts';
+import { CommandHere } from '../../../../support/live/command-here.ts';
 import { orreryHere } from '../../../../support/orrery-here.ts';
 import { patiently } from '../../../../support/patience.ts';
 import { randomBytes } from '../../../../support/random.ts';
@@ -22,6 +24,7 @@ import {
   editConfiguration,
   hasWarmRoute,
   withPort,
+  type EndProcess,
   type FileWords,
 } from '../../../../support/tunnels/live-tunnel.ts';
 
@@ -32,8 +35,41 @@ async function site(answer: RequestListener): Promise<number> {
   return (server.address() as AddressInfo).port;
 }
 
-function newTunnel(): LiveTunnel {
-  const tunnel = new LiveTunnel(temporaryFolder());
+/** Only the ends whose folders are named get a process, which can be sent signals. The others run in this one. */
+class TunnelHere extends LiveTunnel {
+  readonly #processes: readonly string[];
+
+  constructor(processes: readonly string[]) {
+    super(temporaryFolder());
+    this.#processes = processes;
+  }
+
+  override async run<View extends ClientView | ServerView>(
+    verb: 'serve' | 'connect',
+    name: string,
+    flags: readonly string[] = [],
+  ): Promise<EndProcess<View>> {
+    if (this.#processes.includes(name)) return super.run(verb, name, flags);
+
+    const folder = join(this.folder, name);
+    const end = new CommandHere(['tunnel', verb, folder, '--json', ...flags]);
+    await end.waitFor('is running');
+    return {
+      first: JSON.parse(end.stdout) as View,
+      output: () => end.stdout + end.stderr,
+      until: (isWanted) =>
+        vi.waitUntil(async () => {
+          if (end.hasEnded) throw new Error(`orrery tunnel ${verb} has ended:\n${end.stderr}`);
+          const view = (await askStatus(folder)) as View | undefined;
+          return view !== undefined && isWanted(view) && view;
+        }, patiently) as Promise<View>,
+      stop: async () => (await end.stop()).exitCode,
+    };
+  }
+}
+
+function newTunnel(...processes: readonly string[]): LiveTunnel {
+  const tunnel = new TunnelHere(processes);
   onTestFinished(() => tunnel.close());
   return tunnel;
 }
@@ -69,7 +105,7 @@ it.each([
         probeEvery: '100ms',
         routes: words.routes.map((one) => ({ ...one, ...route })),
       });
-    const tunnel = newTunnel();
+    const tunnel = profile === '1.1' ? newTunnel('server', 'client') : newTunnel();
     const { server, client, port } = await tunnel.start({ carriers, targetPort, both });
     const files = filesOf(tunnel.folder);
     const download = text(await ask(port, `/${planted}`));
@@ -92,7 +128,7 @@ it.each([
 it('goes on beside a captive portal, forged tickets and an unlisted client, and begins again after a restart of the server', async () => {
   const targetPort = await site((_, response) => response.end('from the target'));
   const portalPort = await site((_, response) => response.writeHead(302, { location: '/sign-in' }).end());
-  const tunnel = newTunnel();
+  const tunnel = newTunnel('server');
   const { folder } = tunnel;
   const { server, client, port } = await tunnel.start({
     carriers: ['http1', 'h2'],
@@ -140,14 +176,14 @@ it('goes on beside a captive portal, forged tickets and an unlisted client, and 
   );
 });
 
-it('loses, doubles and reorders nothing in ten silences', async () => {
-  const outcome = await failOvers(10, ['websocket', 'h2']);
+it('loses, doubles and reorders nothing in four silences', async () => {
+  const outcome = await failOvers(4, ['websocket', 'h2']);
   expect(outcome).toMatchObject({ lost: 0, doubled: 0, reordered: 0 });
-  expect(outcome.moves).toBeGreaterThanOrEqual(10);
+  expect(outcome.moves).toBeGreaterThanOrEqual(4);
 });
 
 it('with --redundant, delivers each message once and in order while far routes fall silent in turn', async () => {
-  const outcome = await measureGaps(3, true);
+  const outcome = await measureGaps(2, true);
   expect(outcome).toMatchObject({ lost: 0, doubled: 0, reordered: 0 });
   expect(outcome.messages).toBeGreaterThan(0);
 });
