@@ -1,9 +1,10 @@
-/** The same roles as processes on loopback: in the world `tcp`, and deployed with keys of their own. */
+/** The same roles on loopback: in the world `tcp`, and deployed with keys of their own. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import type { Observation } from '../../../src/kernel/properties.ts';
 import { DeployedChain } from '../../apps/chain/cli/deployed-chain.ts';
-import { command } from '../../support/live/live-run.ts';
+import { endOf, runInWorld } from '../../support/simulations/run-in-world.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { settles, smallMarket } from './stories.ts';
 
@@ -23,19 +24,17 @@ function scenarioFile(sections: object): string {
 }
 
 test('a job settles over TCP', async () => {
-  const file = scenarioFile({ limits: { virtualTime: '20s' } });
-  const { verdict } = await command(
-    'run',
-    file,
-    '--world',
-    'tcp',
-    '--pack',
-    '3',
-    '--out',
-    join(temporaryFolder(), 'run'),
-    '--no-report',
-  );
-  expect(verdict).toMatchObject({ findings: [], verdict: 'pass' });
+  const seen: Observation[] = [];
+  const dataOf = (kind: string) => seen.filter((one) => one.kind === kind).map(({ data }) => data);
+  // Validators never finish, so the test ends the run.
+  const until = (observation: Observation): boolean => {
+    seen.push(observation);
+    return ['job-concluded', 'lease-checked'].every((kind) => dataOf(kind).length > 0);
+  };
+  const result = await runInWorld(scenarioFile({ limits: { virtualTime: '9m' } }), { world: 'tcp', pack: 5, until });
+  expect(result.verdict, endOf(result)).toMatchObject({ verdict: 'interrupted', findings: [{ class: 'interrupted' }] });
+  expect(dataOf('job-concluded')).toMatchObject([{ status: 'settled', done: 4 }]);
+  expect(dataOf('lease-checked')).toContainEqual(expect.objectContaining({ by: 'openings' }));
 });
 
 test('deployed parties sign with their own keys, and a provider defends its lease after SIGKILL', async () => {
@@ -51,7 +50,9 @@ test('deployed parties sign with their own keys, and a provider defends its leas
   await network.deploy();
   const until = (node: string, kind: string) =>
     network.until(['status'], () => network.observed(node).some((one) => one.kind === kind));
-  network.start(...nodes);
+  const others = nodes.filter((node) => node !== 'provider-00');
+  network.start('provider-00');
+  network.startHere(...others);
   try {
     await until('validator-00', 'lease-committed');
     await network.kill('provider-00');
@@ -64,7 +65,7 @@ test('deployed parties sign with their own keys, and a provider defends its leas
       market: { role: 'worker', locked: '0' },
     });
   } finally {
-    await network.kill(...nodes);
+    await Promise.all([network.kill('provider-00'), network.stop(...others)]);
   }
   const seen = (kind: string) =>
     network
