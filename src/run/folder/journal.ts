@@ -8,6 +8,7 @@
  * In messages, operations and records, a value that is longer than a frame is `{"$omitted": LENGTH}`. The trace has it.
  */
 import { StringDecoder } from 'node:string_decoder';
+import { isDeepStrictEqual } from 'node:util';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { limits } from '../../kernel/limits.ts';
 import { BatchFile } from '../../platform/batch-file.ts';
@@ -107,7 +108,7 @@ export interface JournalDifference {
   readonly right: string | undefined;
 }
 
-/** Compares two journals as text; undefined when they are the same. */
+/** Compares two journals line by line; undefined when they are the same. */
 export function firstJournalDifference(leftPath: string, rightPath: string): JournalDifference | undefined {
   const lefts = linesOf(leftPath);
   const rights = linesOf(rightPath);
@@ -116,12 +117,20 @@ export function firstJournalDifference(leftPath: string, rightPath: string): Jou
       const left = lefts.next().value ?? undefined;
       const right = rights.next().value ?? undefined;
       if (left === undefined && right === undefined) return undefined;
-      if (left !== right) return { line, sequence: sequenceOf(right) ?? sequenceOf(left), left, right };
+      if (!isSameInput(left, right)) return { line, sequence: sequenceOf(right) ?? sequenceOf(left), left, right };
     }
   } finally {
     lefts.return();
     rights.return();
   }
+}
+
+/** The order of keys does not count, because a message that was passed as bytes arrives with them in another order. */
+function isSameInput(left: string | undefined, right: string | undefined): boolean {
+  if (left === right) return true;
+  if (left === undefined || right === undefined) return false;
+  const value = jsonToValue(left);
+  return value !== undefined && isDeepStrictEqual(value, jsonToValue(right));
 }
 
 function sequenceOf(line: string | undefined): number | undefined {

@@ -140,6 +140,15 @@ describe('a journal', () => {
     expect(firstJournalDifference(left, shorter)).toMatchObject({ line: 2, sequence: 5, right: undefined });
   });
 
+  it('equals one whose messages have their keys in another order, as under --wire bytes', () => {
+    const folder = temporaryFolder();
+    const journalWith = (name: string, message: Record<string, number>): string =>
+      journalOf(join(folder, name), [entry(1, { type: 'Told', message })]);
+    const left = journalWith('left', { round: 1, life: 0 });
+    expect(firstJournalDifference(left, journalWith('reordered', { life: 0, round: 1 }))).toBeUndefined();
+    expect(firstJournalDifference(left, journalWith('other', { life: 1, round: 0 }))).toMatchObject({ line: 1 });
+  });
+
   it('that does not exist is refused in words', () => {
     expect(() => [...linesOf(join(temporaryFolder(), 'none'))]).toThrow(refused('it does not exist'));
   });
