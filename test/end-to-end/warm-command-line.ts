@@ -4,6 +4,7 @@
  */
 import { fork, type ChildProcess } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
+import { tmpdir } from 'node:os';
 import { join, resolve as resolvePath } from 'node:path';
 import { PassThrough, type Readable } from 'node:stream';
 import { afterAll, assert, onTestFinished } from 'vitest';
@@ -100,6 +101,7 @@ export class WarmCommandLine {
   #open(environment: NodeJS.ProcessEnv): ChildProcess {
     if (this.#child?.connected === true) return this.#child;
     this.#child = fork(join(import.meta.dirname, 'warm-process.ts'), [this.#findCode()], {
+      cwd: tmpdir(), // The test may be in a folder that it will remove.
       env: environment,
       execArgv: [],
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
