@@ -1,4 +1,4 @@
-/** Trains once in the simulator and once on deployed nodes, each a process in a folder of its own. */
+/** Trains once in the simulator and once on deployed nodes, each in a folder of its own. */
 import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { assert } from 'vitest';
@@ -9,7 +9,7 @@ import { orreryHere } from '../../support/orrery-here.ts';
 import { freeRange } from '../../support/ports.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { NodeProcess } from '../node-process.ts';
-import { orrery } from '../orrery-process.ts';
+import { orrery, type Start } from '../orrery-process.ts';
 import type { Training } from './drawn-trainings.ts';
 import { projectFiles, rounds, scenarioFile, tableOfSite } from './project-files.ts';
 
@@ -19,6 +19,8 @@ export interface Project {
   readonly release?: string;
   /** Runs its commands. By default those of a package get a process each, and those of this checkout run here. */
   readonly run?: typeof orrery;
+  /** Starts its nodes. By default each gets a process. */
+  readonly start?: Start;
 }
 
 /** Runs a command that must succeed. */
@@ -50,8 +52,8 @@ export async function deployApart(
   return machines;
 }
 
-export const startNode = ({ release }: Project, id: string, machine: string): NodeProcess =>
-  new NodeProcess(machine, `${id}/node`, ['--control', 'off'], {}, release);
+export const startNode = ({ release, start }: Project, id: string, machine: string): NodeProcess =>
+  new NodeProcess(machine, `${id}/node`, ['--control', 'off'], {}, release, start);
 
 /** The public data are divided evenly, so only the enrolled rows can give the simulator's model. */
 function flagsOfDeployment({ rows, rowsOfSites }: Training): string[] {
