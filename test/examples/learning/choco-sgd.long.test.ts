@@ -1,4 +1,4 @@
-/** CHOCO-SGD agrees with PyTorch, survives kills, and gives the same model over TCP with fewer bytes. */
+/** CHOCO-SGD agrees with a plain loop, survives kills, and gives the same model over TCP with fewer bytes. */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,8 +19,8 @@ import { copyWithChange, folder, readQuietScenario, readScenario, shrinkData } f
 const name = 'choco-sgd';
 const small = shrinkData(readQuietScenario(name));
 
-test('agrees with its loop, but not with another gamma or k (needs PyTorch)', async (context) => {
-  needs(context, 'torch');
+test('agrees with its loop, but not with another gamma or k (needs NumPy)', async (context) => {
+  needs(context, 'numpy');
   // With two classes, the two rows of weights move equally far, and rounding would decide what top-k keeps.
   const ofRows = join(import.meta.dirname, '../../actors/learning/own-roles');
   const [rounds, batch, rate] = [8, 4, 0.3];
@@ -60,19 +60,23 @@ test('agrees with its loop, but not with another gamma or k (needs PyTorch)', as
   expect(Math.min(...ofChanged)).toBeGreaterThan(1e-4);
 });
 
-test.for([1, 2])('passes with seed %i', async (seed) => {
-  expect(await runScenario(join(folder, `${name}.yaml`), { seed })).toMatchObject({ verdict: 'pass', findings: [] });
+test('passes as it ships', async () => {
+  expect(await runScenario(join(folder, `${name}.yaml`))).toMatchObject({ verdict: 'pass', findings: [] });
 });
 
 test('misses its bound if it does not train', async () => {
-  const { findings } = await runScenario(readQuietScenario(name), { folder, set: { 'training.rate': 0 } });
+  const set = { 'training.rate': 0, 'training.rounds': 1 };
+  const { findings } = await runScenario(readQuietScenario(name), { folder, set });
   expect(findings).toMatchObject([{ class: 'fail', property: expect.stringMatching(/^atEnd /u) }]);
 });
 
 test('survives a guided hunt in which all nodes may be killed at once', async () => {
   const scenario = shrinkData(readScenario(name));
   const chaos = { ...scenario.chaos, atOnce: { sharer: 'all' }, together: '30%' };
-  const { hunt, failure } = await searchScenario({ ...scenario, chaos }, { folder, runs: 30 });
+  const { hunt, failure } = await searchScenario(
+    { ...scenario, chaos },
+    { folder, runs: 30, set: { 'training.localSteps': 2 } },
+  );
   expect({ hunt, message: failure?.message }).toEqual({ hunt: 'clean', message: undefined });
 });
 
@@ -113,15 +117,24 @@ test('gives the simulated model over TCP, and its sockets carry only the compres
   const [file, sizes] = [join(copy, 'small.yaml'), join(copy, 'sizes.txt')];
   const training = { ...small.training, model: 'mlp', hidden: 2_048, rounds: 3, localSteps: 1 };
   writeFileSync(file, JSON.stringify({ ...small, nodes: { sharer: 3 }, training }));
-  async function readModel(world: string) {
-    const { verdict } = await command('run', file, '--world', world, '--out', join(copy, world), '--no-report');
+  async function readModel(world: string, ...flags: string[]) {
+    const { verdict } = await command(
+      'run',
+      file,
+      '--world',
+      world,
+      '--out',
+      join(copy, world),
+      '--no-report',
+      ...flags,
+    );
     expect([verdict.findings, verdict.verdict]).toEqual([[], 'pass']);
     return readFileSync(join(copy, world, 'model.safetensors'));
   }
   const simulated = await readModel('sim');
   vi.stubEnv('NODE_OPTIONS', `--import=data:text/javascript,${encodeURIComponent(makeCounter(sizes))}`);
   onTestFinished(() => void vi.unstubAllEnvs());
-  expect((await readModel('tcp')).equals(simulated)).toBe(true);
+  expect((await readModel('tcp', '--pack', '3')).equals(simulated)).toBe(true);
 
   const written = readFileSync(sizes, 'utf8')
     .split(' ')

@@ -1,4 +1,4 @@
-"""CHOCO-SGD of Koloskova, Stich and Jaggi (2019) with top-k on a ring, as a PyTorch loop for softmax regression.
+"""CHOCO-SGD of Koloskova, Stich and Jaggi (2019) with top-k on a ring, as a plain loop for softmax regression.
 
 Reads a JSON list of problems from the standard input, and prints the first peer's final model for each. A model is one
 vector: the biases, and then the matrix of classes by features.
@@ -6,30 +6,31 @@ vector: the biases, and then the matrix of classes by features.
 import json
 import sys
 
-import torch
+import numpy as np
 
 
 def gradient(model, x, y):
-    model = model.clone().requires_grad_()
+    """Of the mean cross-entropy."""
     classes = len(model) // (x.shape[1] + 1)
-    logits = x @ model[classes:].reshape(classes, -1).T + model[:classes]
-    return torch.autograd.grad(torch.nn.functional.cross_entropy(logits, y), model)[0]
+    odds = np.exp(x @ model[classes:].reshape(classes, -1).T + model[:classes])
+    error = odds / odds.sum(axis=1, keepdims=True) - np.eye(classes)[y]
+    return np.concatenate([error.sum(axis=0), (error.T @ x).ravel()]) / len(y)
 
 
 def top_k(vectors, k):
-    kept = vectors.abs().topk(k, dim=1).indices
-    return torch.zeros_like(vectors).scatter(1, kept, vectors.gather(1, kept))
+    ranks = (-abs(vectors)).argsort(axis=1).argsort(axis=1)
+    return np.where(ranks < k, vectors, 0)
 
 
 def choco_sgd(shares, batches, first, rate, gamma, k):
     """`batches[t][i]` has the rows of peer i in step t. The copies x_hat begin at the first weights."""
-    rows = [(torch.tensor(share["x"]).reshape(len(share["y"]), -1), torch.tensor(share["y"])) for share in shares]
-    identity = torch.eye(len(rows))
-    w = (identity + identity.roll(1, 0) + identity.roll(-1, 0)) / 3
-    x = torch.tensor(first).repeat(len(rows), 1)
-    x_hat = x.clone()
+    rows = [(np.reshape(share["x"], (len(share["y"]), -1)), np.array(share["y"])) for share in shares]
+    identity = np.eye(len(rows))
+    w = (identity + np.roll(identity, 1, 0) + np.roll(identity, -1, 0)) / 3
+    x = np.tile(first, (len(rows), 1))
+    x_hat = x.copy()
     for step in batches:
-        g = torch.stack([gradient(x[i], rows[i][0][batch], rows[i][1][batch]) for i, batch in enumerate(step)])
+        g = np.stack([gradient(x[i], rows[i][0][batch], rows[i][1][batch]) for i, batch in enumerate(step)])
         x = x - rate * g
         x_hat = x_hat + top_k(x - x_hat, k)
         x = x + gamma * (w - identity) @ x_hat

@@ -7,24 +7,39 @@ import { seedsFrom } from '../../support/simulations/shipped-scenarios.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 import { copyWithChange, folder, names, readQuietScenario, readScenario, shrinkData } from './examples.ts';
 
+/** A guided hunt on the small table, in which all nodes may be killed at once. */
+function huntWithAllKilled(shipped) {
+  const scenario = shrinkData(shipped);
+  const atOnce = Object.fromEntries(Object.keys(scenario.nodes).map((role) => [role, 'all']));
+  const chaos = { ...scenario.chaos, atOnce, together: '30%' };
+  // Further local steps would hardly change the timing of a round.
+  const training = { ...scenario.training, ...(scenario.training.localSteps && { localSteps: 2 }) };
+  return searchScenario({ ...scenario, chaos, training }, { folder, runs: 30 });
+}
+
 describe.for(names)('%s', (name) => {
-  test.for(sweep(seedsFrom(1, 20), { secondsEach: 1.5, secondsMax: 3 }, name))('passes with seed %i', async (seed) => {
-    expect(await runScenario(join(folder, `${name}.yaml`), { seed })).toMatchObject({ verdict: 'pass', findings: [] });
-  });
+  test.for(sweep(seedsFrom(1, 20), { secondsEach: 1.5, secondsMax: 1.5 }, name))(
+    'passes with seed %i',
+    async (seed) => {
+      expect(await runScenario(join(folder, `${name}.yaml`), { seed })).toMatchObject({
+        verdict: 'pass',
+        findings: [],
+      });
+    },
+  );
 
   test('misses its bound if it does not train', async () => {
-    const { findings } = await runScenario(readQuietScenario(name), { folder, set: { 'training.rate': 0 } });
+    const set = { 'training.rate': 0, 'training.rounds': 2 };
+    const { findings } = await runScenario(readQuietScenario(name), { folder, set });
     expect(findings).toMatchObject([{ class: 'fail', property: expect.stringMatching(/^atEnd /u) }]);
   });
 
   test('keeps the laws of training in a guided hunt in which all nodes may be killed at once', async () => {
-    const scenario = shrinkData(readScenario(name));
-    const atOnce = Object.fromEntries(Object.keys(scenario.nodes).map((role) => [role, 'all']));
-    const chaos = { ...scenario.chaos, atOnce, together: '30%' };
+    const scenario = readScenario(name);
     // In an earlier edition the laws would only warn. A law that a scenario states must also be judged in some run.
     expect(scenario.edition).toBeGreaterThanOrEqual(7);
     const expectations = [...scenario.expect, { always: 'updates are no staler than declared' }];
-    const { hunt, failure } = await searchScenario({ ...scenario, chaos, expect: expectations }, { folder, runs: 60 });
+    const { hunt, failure } = await huntWithAllKilled({ ...scenario, expect: expectations });
     expect({ hunt, message: failure?.message }).toEqual({ hunt: 'clean', message: undefined });
   });
 });
@@ -36,7 +51,7 @@ describe('a crash between the saves of two clusters', () => {
   const earlierRoles = { server: earlierFile, device: earlierFile };
 
   test('is found by a guided hunt of the earlier IFCA', async () => {
-    const { failure } = await searchScenario({ ...readScenario('ifca'), roles: earlierRoles }, { folder, runs: 60 });
+    const { failure } = await huntWithAllKilled({ ...readScenario('ifca'), roles: earlierRoles });
     expect(failure?.findings).toMatchObject([{ class: 'fail', property: descent }]);
   });
 

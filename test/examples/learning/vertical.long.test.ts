@@ -1,4 +1,4 @@
-/** The split network of examples/learning/vertical.ts agrees with PyTorch, and survives kills. */
+/** The split network of examples/learning/vertical.ts agrees with a plain loop, and survives kills. */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { runScenario, searchScenario } from 'orrery/testing';
@@ -44,8 +44,8 @@ function nestTensors(file: Uint8Array) {
   return Object.fromEntries(readSafetensors(file).tensors.map((tensor) => [tensor.name, nest(tensor)]));
 }
 
-test('it agrees with its loop, but not with one whose parties step a round late (needs PyTorch)', async (context) => {
-  needs(context, 'torch');
+test('it agrees with its loop, but not with one whose parties step a round late (needs NumPy)', async (context) => {
+  needs(context, 'numpy');
   const project = makeProject();
   const quiet = readQuietScenario('vertical');
   const run = await runSmall(shrink(quiet, { clientTest: '10%', publicRows: 5 }), project);
@@ -115,7 +115,7 @@ test('it gives the simulated model over TCP', async () => {
   const roles = { server: join(folder, 'vertical.ts'), party: join(folder, 'vertical.ts') };
   project.write('small.yaml', JSON.stringify({ ...shrink(readQuietScenario('vertical')), roles }));
   await project.run('run small.yaml --out sim --no-report');
-  await project.run('run small.yaml --world tcp --pack 2 --out tcp --no-report');
+  await project.run('run small.yaml --world tcp --pack 4 --out tcp --no-report');
   expect(Object.keys(readResults(project, 'sim'))).toContain('model.safetensors');
   expect(readResults(project, 'tcp')).toEqual(readResults(project, 'sim'));
   expect(project.read('tcp/dealt-rows.csv')).toBe(project.read('sim/dealt-rows.csv'));

@@ -1,4 +1,4 @@
-"""A split network on vertically partitioned data (Vepakomma et al., 2018), in PyTorch.
+"""A split network on vertically partitioned data (Vepakomma et al., 2018), as a plain loop.
 
 Reads a JSON list of problems from the standard input. Each has the lines of a table that are trained on, their batches,
 the first weights and the constants. Prints the joint model of each problem. `lag` delays the parties' steps by a round.
@@ -7,33 +7,32 @@ import json
 import sys
 
 import numpy as np
-import torch
 
 
 def train(table, lines, batches, first, parties, rate, lag=False):
-    cells = torch.tensor(np.loadtxt(table, delimiter=",", skiprows=1, dtype=np.float32))[[line - 2 for line in lines]]
-    x, y = cells[:, :-1], cells[:, -1].long()
-    top = {name: torch.tensor(values, requires_grad=True) for name, values in first.items() if name != "layer1.weight"}
-    blocks = x.tensor_split(parties, dim=1)
-    bottoms = [part.clone().requires_grad_() for part in torch.tensor(first["layer1.weight"]).tensor_split(parties, dim=1)]
-    at_server, at_parties = torch.optim.SGD(top.values(), rate), torch.optim.SGD(bottoms, rate)
+    cells = np.loadtxt(table, delimiter=",", skiprows=1, dtype=np.float32)[[line - 2 for line in lines]]
+    x, y = cells[:, :-1], cells[:, -1].astype(int)
+    top = {name: np.array(values, dtype=float) for name, values in first.items() if name != "layer1.weight"}
+    blocks = np.array_split(x, parties, axis=1)
+    bottoms = np.array_split(np.array(first["layer1.weight"]), parties, axis=1)
+    earlier = [0] * parties
 
     for batch in batches:
-        outputs = [block[batch] @ bottom.clone().T for block, bottom in zip(blocks, bottoms)]
-        received = [output.detach().requires_grad_() for output in outputs]
-        hidden = torch.relu(sum(received) + top["layer1.bias"])
-        logits = torch.nn.functional.linear(hidden, top["layer2.weight"], top["layer2.bias"])
-        at_server.zero_grad()
-        torch.nn.functional.cross_entropy(logits, y[batch]).backward()
-        at_server.step()
+        outputs = [block[batch] @ bottom.T for block, bottom in zip(blocks, bottoms)]
+        hidden = np.maximum(sum(outputs) + top["layer1.bias"], 0)
+        odds = np.exp(hidden @ top["layer2.weight"].T + top["layer2.bias"])
 
-        if lag:
-            at_parties.step()
-        at_parties.zero_grad()
-        torch.autograd.backward(outputs, [one.grad for one in received])
-        if not lag:
-            at_parties.step()
-    return {name: tensor.flatten().tolist() for name, tensor in {**top, "layer1.weight": torch.cat(bottoms, 1)}.items()}
+        # The gradients of the mean cross-entropy.
+        of_logits = (odds / odds.sum(axis=1, keepdims=True) - np.eye(odds.shape[1])[y[batch]]) / len(batch)
+        of_outputs = of_logits @ top["layer2.weight"] * (hidden > 0)
+        of_bottoms = [of_outputs.T @ block[batch] for block in blocks]
+
+        top["layer2.weight"] -= rate * of_logits.T @ hidden
+        top["layer2.bias"] -= rate * of_logits.sum(axis=0)
+        top["layer1.bias"] -= rate * of_outputs.sum(axis=0)
+        bottoms = [bottom - rate * step for bottom, step in zip(bottoms, earlier if lag else of_bottoms)]
+        earlier = of_bottoms
+    return {name: array.ravel().tolist() for name, array in {**top, "layer1.weight": np.hstack(bottoms)}.items()}
 
 
 print(json.dumps([train(**problem) for problem in json.load(sys.stdin)]))
