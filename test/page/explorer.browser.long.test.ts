@@ -7,10 +7,11 @@ import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, onTes
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { contrastOf } from '../report/contrast.ts';
 import { carefulRing, forgetful, smallTraining } from '../support/explorer/explorer-scenarios.ts';
-import { ExplorerFolder, type ServedExplorer } from '../support/explorer/served-explorer.ts';
+import type { ExplorerFolder, ServedExplorer } from '../support/explorer/served-explorer.ts';
 import { hasSwiftShader, swiftShaderFlags } from '../support/learning/swiftshader.ts';
 import { patiently } from '../support/patience.ts';
 import { drawnTexts } from './drawn-colours.ts';
+import { makeExplorerFolder } from './shared-page.ts';
 
 let folder: ExplorerFolder;
 let served: ServedExplorer;
@@ -21,7 +22,7 @@ const asked: string[] = [];
 
 beforeAll(async () => {
   if (chromiumPath === undefined) return;
-  folder = new ExplorerFolder({ 'careful-ring': carefulRing, 'small-training': smallTraining, forgetful });
+  folder = makeExplorerFolder({ 'careful-ring': carefulRing, 'small-training': smallTraining, forgetful });
   await folder.run('careful-ring');
   served = await folder.serve();
   browser = await launchChromium(chromiumPath, swiftShaderFlags);
@@ -222,6 +223,9 @@ describe.skipIf(chromiumPath === undefined)('a run that goes on (needs Chromium)
       'ring.laps=1000000',
       '--set',
       'nodes.ring-member=4',
+      // A slow token leaves the processor to the page.
+      '--set',
+      'network.latency=50ms',
     );
     const head = page.locator('.head');
     const events = async (): Promise<number> => {
@@ -256,6 +260,12 @@ describe.skipIf(chromiumPath === undefined)('a run that goes on (needs Chromium)
   });
 });
 
+async function countOffersOfWebGpu(shown: Page, run: string): Promise<number> {
+  await shown.goto(`${served.address}#run=${run}`);
+  await shown.getByRole('button', { name: 'Repeat it in this browser' }).waitFor();
+  return shown.getByRole('checkbox', { name: 'Train through WebGPU' }).count();
+}
+
 describe.skipIf(chromiumPath === undefined)('the simulator of the page (needs Chromium)', () => {
   it('branches without the server: one message less, and the run stalls beside the one that passed', async () => {
     await folder.run('forgetful');
@@ -285,7 +295,7 @@ describe.skipIf(chromiumPath === undefined)('the simulator of the page (needs Ch
     expect(asked).toEqual([]);
   });
 
-  it('starts a scenario with real training, which this browser repeats bit for bit, or through WebGPU', async () => {
+  it('starts a scenario with real training, which a browser repeats bit for bit, or through WebGPU if it has an adapter', async () => {
     await open();
     await page.keyboard.press('r');
     await page.getByRole('dialog').getByRole('listbox').selectOption({ label: 'small-training' });
@@ -295,6 +305,11 @@ describe.skipIf(chromiumPath === undefined)('the simulator of the page (needs Ch
     const outcome = page.locator('.simulation [role=status]');
     await outcome.waitFor();
     expect(await outcome.innerText()).toMatch(/^pass after [\d,]+ events, and the same trace [0-9a-f]{64}$/u);
+
+    const plain = await launchChromium(chromiumPath!);
+    onTestFinished(() => plain.close());
+    expect(await countOffersOfWebGpu(await openPage(plain), 'small-training/1')).toBe(0);
+
     if (!hasSwiftShader) return;
     await page.getByRole('checkbox', { name: 'Train through WebGPU' }).check();
     await page.getByRole('button', { name: 'Repeat it in this browser' }).click();
@@ -303,23 +318,9 @@ describe.skipIf(chromiumPath === undefined)('the simulator of the page (needs Ch
       /^pass after [\d,]+ events; numerics webgpu-f32-1: .*; browser trained 2 times on google \w+$/u,
     );
   });
-});
 
-describe.skipIf(chromiumPath === undefined)('WebGPU is not offered (needs Chromium)', () => {
-  async function countOffers(shown: Page, scenario: string, run: string): Promise<number> {
-    await folder.command('run', scenario, '--no-report', '--out', `runs/${run}`);
-    await shown.goto(`${served.address}#run=${run}`);
-    await shown.getByRole('button', { name: 'Repeat it in this browser' }).waitFor();
-    return shown.getByRole('checkbox', { name: 'Train through WebGPU' }).count();
-  }
-
-  it('for a run that trains nothing', async () => {
-    expect(await countOffers(page, 'rumours', 'untrained/1')).toBe(0);
-  });
-
-  it('by a browser that has no adapter', async () => {
-    const plain = await launchChromium(chromiumPath!);
-    onTestFinished(() => plain.close());
-    expect(await countOffers(await openPage(plain), 'scenarios/small-training.yaml', 'trained/1')).toBe(0);
+  it('does not offer WebGPU for a run that trains nothing', async () => {
+    await folder.command('run', 'rumours', '--no-report', '--out', 'runs/untrained/1');
+    expect(await countOffersOfWebGpu(page, 'untrained/1')).toBe(0);
   });
 });

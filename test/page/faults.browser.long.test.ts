@@ -2,11 +2,12 @@
 import { expect, it, onTestFinished } from 'vitest';
 import { axisHeight, laneHeight } from '../../page/diagram/fault-lanes.ts';
 import { chromiumPath, openPage } from '../report/chromium.ts';
-import { ExplorerFolder, openBrowser } from '../support/explorer/served-explorer.ts';
+import { openBrowser } from '../support/explorer/served-explorer.ts';
 import { crowded } from './many-faults.ts';
+import { makeExplorerFolder } from './shared-page.ts';
 
 it.skipIf(chromiumPath === undefined)('shows sides and state without scrolling (needs Chromium)', async () => {
-  const folder = new ExplorerFolder({ crowded });
+  const folder = makeExplorerFolder({ crowded });
   onTestFinished(() => folder.end());
   await folder.run('crowded');
   const served = await folder.serve();

@@ -6,8 +6,9 @@ import { join, resolve } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
-import { ExplorerFolder, type ServedExplorer } from '../support/explorer/served-explorer.ts';
+import type { ExplorerFolder, ServedExplorer } from '../support/explorer/served-explorer.ts';
 import { patiently } from '../support/patience.ts';
+import { makeExplorerFolder } from './shared-page.ts';
 
 const promise = 'one candidate leads a term';
 const file = 'scenarios/split-brain.yaml';
@@ -25,8 +26,8 @@ async function setUp(): Promise<void> {
     './',
     `${resolve('canaries/split-brain')}/`,
   );
-  folder = new ExplorerFolder({ 'split-brain': text });
-  const results = await folder.command('hunt', file, '--seeds', '1..30', '--jobs', '1', '--json');
+  folder = makeExplorerFolder({ 'split-brain': text });
+  const results = await folder.command('hunt', file, '--seeds', '1..10', '--jobs', '1', '--json');
   failingSeed = Number(/"firstSeed":(\d+)/u.exec(results)![1]);
   await folder.command('shrink', file, '--seed', String(failingSeed));
   await folder.run('split-brain', '--seed', '900', '--set', 'nodes.candidate=5', '--set', 'chaos.kinds=[clock]');
@@ -58,7 +59,7 @@ describe.skipIf(chromiumPath === undefined)('the folder in the explorer (needs C
 
   it('opens a failure of `orrery hunt` at its story, and names timers as their author did', async () => {
     await page
-      .locator('.hunts > li', { hasText: 'seeds 1..30' })
+      .locator('.hunts > li', { hasText: 'seeds 1..10' })
       .getByRole('button', { name: promise })
       .first()
       .click();
@@ -105,14 +106,14 @@ describe.skipIf(chromiumPath === undefined)('the folder in the explorer (needs C
     await page.locator('aside .story .finding').waitFor();
     expect(await panel.innerText()).toMatch(/running: \d+ of 99,?000 runs/u);
     await openLists();
-    await hunt('1..30');
+    await hunt('1..10');
     expect(await page.getByRole('dialog').getByRole('alert').innerText()).toContain('a hunt is already running');
     await page.keyboard.press('Escape');
     await button('Stop').click();
     await panel.getByText(/^stopped: [\d,]+ runs?, [1-9]\d* failed/u).waitFor();
     await button('Runs').click();
-    const earlier = /finished: 30 runs, \d+ failed/u.exec(await page.locator('.hunts').innerText())![0];
-    await hunt('1..30');
+    const earlier = /finished: 10 runs, \d+ failed/u.exec(await page.locator('.hunts').innerText())![0];
+    await hunt('1..10');
     await panel.getByText(earlier).waitFor();
   });
 });

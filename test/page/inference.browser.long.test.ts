@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
-import { ExplorerFolder, type ServedExplorer } from '../support/explorer/served-explorer.ts';
+import type { ExplorerFolder, ServedExplorer } from '../support/explorer/served-explorer.ts';
 import { patiently } from '../support/patience.ts';
+import { makeExplorerFolder } from './shared-page.ts';
 
 const phones = readFileSync(new URL('../../scenarios/model-on-phones.yaml', import.meta.url), 'utf8');
 const endless = `name: endless
@@ -35,7 +36,7 @@ async function openTab(run: string): Promise<void> {
 
 describe.skipIf(chromiumPath === undefined)('inference in the explorer (needs Chromium)', () => {
   beforeAll(async () => {
-    folder = new ExplorerFolder({ phones, endless });
+    folder = makeExplorerFolder({ phones, endless });
     summary = await folder.command('run', 'scenarios/phones.yaml', '--quiet');
     [served, browser] = await Promise.all([folder.serve(), launchChromium(chromiumPath!)]);
     page = await openPage(browser, { viewport: { width: 1_300, height: 900 } });
@@ -88,7 +89,7 @@ describe.skipIf(chromiumPath === undefined)('inference in the explorer (needs Ch
   });
 
   it('follows a live run', async () => {
-    onTestFinished(folder.begin('endless', '--world', 'memory', '--no-report'));
+    onTestFinished(folder.begin('endless', '--world', 'memory'));
     const headers = { authorization: `Bearer ${new URL(served.address).searchParams.get('token')}` };
     const listed = async (): Promise<string> => (await fetch(new URL('/api/runs', served.address), { headers })).text();
     await expect.poll(listed, patiently).toContain('endless/');

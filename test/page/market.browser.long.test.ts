@@ -7,8 +7,9 @@ import { serve } from '../apps/market/cli/served-market.ts';
 import { offer } from '../protocols/market/data-leases/test-leases.ts';
 import { TestMarket } from '../protocols/market/test-market.ts';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
-import { ExplorerFolder } from '../support/explorer/served-explorer.ts';
+import type { ExplorerFolder } from '../support/explorer/served-explorer.ts';
 import { patiently } from '../support/patience.ts';
+import { makeExplorerFolder } from './shared-page.ts';
 
 const small = `name: small
 draws: 3
@@ -48,7 +49,7 @@ async function openLive() {
 
 describe.skipIf(chromiumPath === undefined)('the market in the explorer (needs Chromium)', () => {
   beforeAll(async () => {
-    folder = new ExplorerFolder({ small });
+    folder = makeExplorerFolder({ small });
     browser = await launchChromium(chromiumPath!);
     page = await openPage(browser, { viewport: { width: 1_400, height: 700 } });
     page.on('pageerror', (error) => void errors.push(error.message));

@@ -5,11 +5,12 @@ import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test } from 'vitest';
 import { counterProject } from '../programs/tools/project.ts';
 import { chromiumPath, openPage } from '../report/chromium.ts';
-import { ExplorerFolder, openBrowser } from '../support/explorer/served-explorer.ts';
+import { openBrowser } from '../support/explorer/served-explorer.ts';
 import { patiently } from '../support/patience.ts';
+import { makeExplorerFolder } from './shared-page.ts';
 
 test.skipIf(chromiumPath === undefined)('a log is shown as text, and leads to its steps (needs Chromium)', async () => {
-  const folder = new ExplorerFolder({});
+  const folder = makeExplorerFolder({});
   onTestFinished(() => folder.end());
   cpSync(counterProject(), folder.path, { recursive: true });
   await folder.command('run', 'counter.yaml', '--set', 'network.latency=10ms');

@@ -4,8 +4,9 @@ import { pathToFileURL } from 'node:url';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { readPlace } from '../../page/state/address.ts';
 import { chromiumPath, openPage } from '../report/chromium.ts';
-import { ExplorerFolder, openBrowser } from '../support/explorer/served-explorer.ts';
+import { openBrowser } from '../support/explorer/served-explorer.ts';
 import { patiently } from '../support/patience.ts';
+import { makeExplorerFolder } from './shared-page.ts';
 
 const hasty = ['examples/lease/lease.yaml', '--set', 'lease.answer=beforeSaving'];
 const viewport = { width: 1_366, height: 768 };
@@ -13,7 +14,7 @@ const viewport = { width: 1_366, height: 768 };
 test.skipIf(chromiumPath === undefined)('all three pages open on the story (needs Chromium)', async () => {
   vi.stubEnv('ORRERY_STORY_SECONDS', '600');
   onTestFinished(() => void vi.unstubAllEnvs());
-  const folder = new ExplorerFolder({});
+  const folder = makeExplorerFolder({});
   onTestFinished(() => folder.end());
   await folder.command('hunt', ...hasty, '--seeds', '5..5', '--jobs', '1', '--out', 'hunted');
   await folder.command('run', ...hasty, '--seed', '5');

@@ -3,8 +3,9 @@ import type { Browser, Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { chromiumPath, launchChromium, openPage } from '../report/chromium.ts';
 import { forksAndProofs } from '../support/explorer/explorer-scenarios.ts';
-import { ExplorerFolder, type ServedExplorer } from '../support/explorer/served-explorer.ts';
+import type { ExplorerFolder, ServedExplorer } from '../support/explorer/served-explorer.ts';
 import { patiently } from '../support/patience.ts';
+import { makeExplorerFolder } from './shared-page.ts';
 
 let folder: ExplorerFolder;
 let served: ServedExplorer;
@@ -18,7 +19,7 @@ const part = (name: string): Locator => page.getByRole('region', { name, exact: 
 const heading = (name: string): Promise<void> => page.getByRole('heading', { name, level: 2, exact: true }).waitFor();
 
 async function setUp(): Promise<void> {
-  folder = new ExplorerFolder({ forks: forksAndProofs });
+  folder = makeExplorerFolder({ forks: forksAndProofs });
   expect(await folder.run('forks')).toBe('pass');
   served = await folder.serve();
   browser = await launchChromium(chromiumPath!);

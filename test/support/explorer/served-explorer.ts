@@ -31,8 +31,11 @@ export interface ServedExplorer {
 /** A folder with scenarios, by their names, in which commands run; `end` removes it. */
 export class ExplorerFolder {
   readonly path = mkdtempSync(join(realpathSync(tmpdir()), 'orrery-explorer-'));
+  readonly #serverFlags: readonly string[];
 
-  constructor(scenarios: Readonly<Record<string, string>>) {
+  /** `serverFlags` are for the Node that runs `orrery ui`. */
+  constructor(scenarios: Readonly<Record<string, string>>, serverFlags: readonly string[] = []) {
+    this.#serverFlags = serverFlags;
     // Role files import the sources beside them, so they stay where they are.
     symlinkSync(join(root, 'examples'), join(this.path, 'examples'), 'dir');
     mkdirSync(join(this.path, 'scenarios'));
@@ -47,17 +50,21 @@ export class ExplorerFolder {
     return (await ended.catch((error: { stdout: string }) => error)).stdout;
   }
 
-  /** Runs a scenario, and returns its verdict. */
+  /** Runs a scenario without a report, and returns its verdict. */
   async run(name: string, ...words: string[]): Promise<string> {
-    const stdout = await this.command('run', `scenarios/${name}.yaml`, '--quiet', ...words);
+    const stdout = await this.command('run', `scenarios/${name}.yaml`, '--quiet', '--no-report', ...words);
     return /verdict=(\w+)/u.exec(stdout)?.[1] ?? stdout;
   }
 
   /** Begins a run, as somebody else would in another terminal; the answer ends it as Ctrl-C does. */
   begin(name: string, ...words: string[]): () => Promise<void> {
-    const command = spawn(process.execPath, [launcher, 'run', `scenarios/${name}.yaml`, '--quiet', ...words], {
-      cwd: this.path,
-    });
+    const command = spawn(
+      process.execPath,
+      [launcher, 'run', `scenarios/${name}.yaml`, '--quiet', '--no-report', ...words],
+      {
+        cwd: this.path,
+      },
+    );
     command.stdout.resume();
     command.stderr.resume();
     const exit = once(command, 'exit');
@@ -68,7 +75,9 @@ export class ExplorerFolder {
   }
 
   async serve(...words: string[]): Promise<ServedExplorer> {
-    const command = spawn(process.execPath, [launcher, 'ui', ...words, '--port', '0'], { cwd: this.path });
+    const command = spawn(process.execPath, [...this.#serverFlags, launcher, 'ui', ...words, '--port', '0'], {
+      cwd: this.path,
+    });
     command.stderr.resume();
     const [line] = (await once(createInterface(command.stdout), 'line')) as [string];
     return {
