@@ -34,8 +34,8 @@ test('a hunt finds the bug of aedes without a written fault', async () => {
     join(packagesFolder, 'bugs/aedes-hunt.yaml'),
     ...'--search guided --first --jobs 1 --runs 200'.split(' '),
   ];
-  const { stdout } = await orrery(words, { folder: temporaryFolder() });
-  expect(stdout).toContain('was delivered twice');
+  const { stdout, stderr } = await orrery(words, { folder: temporaryFolder() });
+  expect(stdout, stderr + stdout).toContain('was delivered twice');
 });
 
 describe.each(Object.entries(bugs))('%s', (name, bug) => {

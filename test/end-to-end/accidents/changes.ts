@@ -92,8 +92,9 @@ export function wrapFunctions(): void {
 
 /** `onChange` prevents a change by throwing. Returns the function that ends the watching. */
 export function watchChanges(folder: string, onChange: (change: Change) => void): () => void {
-  if (!isWrapped)
+  if (!isWrapped) {
     throw new Error('Changes are seen only in a long test file whose first import is watch-from-start.ts.');
+  }
   currentWatch = { folder, onChange, count: 0 };
   return () => void (currentWatch = undefined);
 }
