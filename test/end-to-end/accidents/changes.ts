@@ -7,6 +7,7 @@ export interface Change {
   /** Counted from 0. */
   readonly index: number;
   readonly needsSpace: boolean;
+  readonly isRemoval: boolean;
   /** Does a part of the change, as a kill or a full disk would: half of the bytes, or most of a removed folder. */
   readonly tear: () => void;
 }
@@ -30,6 +31,7 @@ const pathPositions = {
 };
 const writingBytes = ['writeFile', 'appendFile', 'write'];
 const needingSpace = new Set([...writingBytes, 'copyFile', 'symlink']);
+const removing = new Set(['rm', 'unlink']);
 
 function tear(name: string, [target, content, options]: readonly unknown[]): void {
   if (name === 'rm' && fs.lstatSync(String(target)).isDirectory()) {
@@ -74,7 +76,12 @@ export function wrapFunctions(): void {
       if (!watch || !changesFolder(watch.folder, name, given[position], given[1])) return original(...given);
       isNested = true;
       try {
-        watch.onChange({ index: watch.count++, needsSpace: needingSpace.has(name), tear: () => tear(name, given) });
+        watch.onChange({
+          index: watch.count++,
+          needsSpace: needingSpace.has(name),
+          isRemoval: removing.has(name),
+          tear: () => tear(name, given),
+        });
         return original(...given);
       } finally {
         isNested = false;

@@ -48,9 +48,11 @@ export async function simulatedMachine(invocation: Invocation): Promise<Outcome 
     output += `${text}\n`;
     if (until?.test(output) === true) interruption.abort();
   };
-  const stopWatching = watchChanges(folder, ({ index, needsSpace, tear }) => {
+  const stopWatching = watchChanges(folder, ({ index, needsSpace, isRemoval, tear }) => {
     changes += 1;
     if (accident === undefined || index < accident.change) return;
+    // A killed command may still clear up, but must not go on in another way, such as by a rename in place of a link.
+    if (imageAtKill !== undefined && !isRemoval) throw noSpace();
     const isKill = accident.kind === 'kill' && index === accident.change;
     if (!isKill && !needsSpace) return;
     tear();
