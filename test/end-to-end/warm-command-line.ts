@@ -92,8 +92,11 @@ export class WarmCommandLine {
   #isBusy = false;
   #lastId = 0;
 
-  /** Call this while tests are collected. `findCode` gives `dist` of an installed package, or `src` of the checkout. */
-  constructor(findCode: () => string) {
+  /**
+   * Call this while tests are collected. `findCode` gives `dist` of an installed package, or `src` of a checkout. By
+   * default, the commands run the source of this checkout.
+   */
+  constructor(findCode = (): string => join(repositoryRoot, 'src')) {
     this.#findCode = findCode;
     afterAll(() => this.#end());
   }
@@ -169,7 +172,7 @@ export function shareProcessInFile(): typeof orrery {
  * Returns a substitute for `startOrrery` whose live nodes share one process, by default one of the checkout. Call this
  * while tests are collected. Such a node cannot be killed, and only the path after `--config` may be relative.
  */
-export function shareProcessForNodes(commandLine = new WarmCommandLine(() => join(repositoryRoot, 'src'))): Start {
+export function shareProcessForNodes(commandLine = new WarmCommandLine()): Start {
   return (words, surroundings) =>
     commandLine.start({ words, folder: surroundings.folder, environment: environmentOf(surroundings) });
 }

@@ -30,7 +30,7 @@ export class GuideProject {
   readonly files: readonly Pair[];
   /** Each command without `npx orrery`, and a text that it prints. */
   readonly commands: readonly Pair[];
-  readonly #commandLine = new WarmCommandLine(() => join(repositoryRoot, 'src'));
+  readonly #commandLine = new WarmCommandLine();
 
   /** Call this while tests are collected. */
   constructor(page: string) {

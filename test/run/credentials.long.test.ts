@@ -14,7 +14,7 @@ const planted = 'MadeUpMadeUp';
 const resultPattern = /verdict\.json|hunt\.json|why\.json|\.(?:html|svg|csv|xml|log|sqlite)$/u;
 
 /** A command forgets its credentials at its end, so each must learn them itself although all share one process. */
-const commandLine = new WarmCommandLine(() => join(repositoryRoot, 'src'));
+const commandLine = new WarmCommandLine();
 
 /** Runs a command, checks its output and its files, and returns the output. */
 async function check(folder: string, command: string, exitCode: number): Promise<string> {

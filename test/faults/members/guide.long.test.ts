@@ -13,7 +13,7 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
 
 const page = readGuideWithCases('membership');
-const warm = new WarmCommandLine(() => join(repositoryRoot, 'src'));
+const warm = new WarmCommandLine();
 
 function project(): string {
   const folder = temporaryFolder();

@@ -48,6 +48,7 @@ async function runSite(project: Project, whileRunning?: () => Promise<unknown>):
 /** What a site says when it refuses its code. It needs a process of its own, because this one has imported that code. */
 async function readRefusal(project: Project): Promise<string> {
   const site = new NodeProcess(project.folder, config.replace('.yaml', ''));
+  // A site that refuses its code exits without the line `ended`, so `says` rejects. The caller checks what it printed.
   await Promise.race([site.exited, site.says(({ message }) => message === 'ended').catch(() => {})]);
   return site.rest.join('\n');
 }

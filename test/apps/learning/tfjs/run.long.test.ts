@@ -73,7 +73,7 @@ training: { dataset: "csv:quarters.csv", model: mlp, hidden: 16, rounds: 1, rate
 expect: [sometimes: job-done, atEnd: { accuracy: ">= 0.9" }]`,
 });
 
-const otherProcess = new WarmCommandLine(() => join(root, 'src'));
+const otherProcess = new WarmCommandLine();
 
 test("only a run that needs TensorFlow.js loads it; a model and the guide's job learn, and repeat in another process", async () => {
   const folder = folderWith({
