@@ -97,16 +97,14 @@ export class MemberSymmetry {
 
   #seat(number: number, renaming: Renaming): number {
     const { parts } = this.#committee;
-    return parts.numberSeat(this.#inOrder(parts.seat(number) as unknown as Value, renaming) as unknown as Seat);
+    return parts.numberSeat(this.#inOrder(parts.seat(number), renaming));
   }
 
   #channel(number: number, renaming: Renaming): number {
     const { parts } = this.#committee;
     const renamed = (message: number): number =>
       this.#messages.get(message, renaming.index, () =>
-        parts.numberMessage(
-          this.#inOrder(parts.message(message) as unknown as Value, renaming) as unknown as RoundCommitMessage,
-        ),
+        parts.numberMessage(this.#inOrder(parts.message(message), renaming)),
       );
     return parts.numberChannel(parts.channel(number).map(renamed));
   }
@@ -129,8 +127,8 @@ export class MemberSymmetry {
     ));
   }
 
-  /** A value with new names, and with what is in the order of members in their new order. */
-  #inOrder(value: Value, renaming: Renaming): Value {
+  /** Gives a seat or a message with the new names. Its lists that have an entry for each member get their new order. */
+  #inOrder<Part extends Seat | RoundCommitMessage>(part: Part, renaming: Renaming): Part {
     const oldNumberOf = this.#oldNumbers(renaming);
     const ordered = (one: Value): Value => {
       if (typeof one !== 'object' || one === null || one instanceof Uint8Array) return one;
@@ -146,7 +144,7 @@ export class MemberSymmetry {
       });
       return Object.fromEntries(fields);
     };
-    return ordered(this.#value(renaming).of(value));
+    return ordered(this.#value(renaming).of(part as Value)) as Part;
   }
 }
 
