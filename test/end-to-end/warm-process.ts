@@ -4,7 +4,8 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { Terminal } from '../../src/terminal/terminal.ts';
-import type { BackgroundNews, BackgroundRequest, WarmRequest } from './warm-command-line.ts';
+import type { BackgroundNews, BackgroundRequest } from './background-command.ts';
+import type { WarmRequest } from './warm-command-line.ts';
 
 const code = process.argv[2]!;
 const urlOf = (name: string): string =>

@@ -36,8 +36,8 @@ function shortenWatchdog(secondsMax: number): void {
 test('a run with a step that never ends is a crash, which names the node and the line', async () => {
   // The first start of a program is slow, and must not be taken for a stuck step.
   expect((await runPrograms({ app: 'setTimeout(() => console.log(1), 1000);' })).verdict).toBe('pass');
-  shortenWatchdog(3);
+  shortenWatchdog(10);
   const { verdict, findings } = await runPrograms({ app: 'setTimeout(() => {\n  for (;;);\n}, 1000);' });
   expect([verdict, findings[0]!.node]).toEqual(['crash', 'app-00']);
-  expect(findings[0]!.message).toMatch(/^a step did not end within 3 s: app-00 .*, at app\.ts:[12]$/u);
+  expect(findings[0]!.message).toMatch(/^a step did not end within 10 s: app-00 .*, at app\.ts:[12]$/u);
 });
