@@ -13,7 +13,7 @@ interface QueueRequest {
   readonly address: string;
   readonly connectWithin: number;
   readonly meanwhile: string;
-  /** Those that the task is going to send. They are checked first, since it takes seconds to create a database. */
+  /** The scenarios that the task will send. One with programs is refused first, since creating a database takes seconds. */
   readonly scenarios?: readonly HuntScenario[];
 }
 

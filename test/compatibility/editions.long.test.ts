@@ -1,4 +1,7 @@
-/** The scenarios in the folder `editions` keep their traces, and each trace depends on the behaviours that it pins. */
+/**
+ * The scenarios in the folder `editions` keep their traces. Each behaviour that a scenario pins changes its trace, and at
+ * least one of them also changes what the nodes observe.
+ */
 import { join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { beforeAll, describe, expect, test } from 'vitest';

@@ -96,7 +96,7 @@ interface Step {
 /** What one run of the unmutated role showed. */
 interface Original {
   readonly coverage: readonly RoleTally[];
-  /** As `scenario sometimes`. */
+  /** The `sometimes` that held, each as the scenario's index, a space and its name. */
   readonly held: readonly string[];
 }
 

@@ -11,7 +11,10 @@ export type CheckedState = Int32Array;
 
 const budgetNames: readonly BudgetName[] = ['losses', 'duplications', 'crashes', 'partitions', 'firings', 'calls'];
 
-/** States share buffers, because a buffer for each costs more than a step. A state that is kept keeps its neighbours. */
+/**
+ * States share buffers, because allocating one for each state costs more than a step. A state that is still in use keeps
+ * its whole buffer in memory.
+ */
 const statesInBuffer = 16;
 
 export class StateLayout {

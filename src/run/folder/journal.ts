@@ -108,7 +108,7 @@ export interface JournalDifference {
   readonly right: string | undefined;
 }
 
-/** Compares two journals line by line; undefined when they are the same. */
+/** Compares two journals line by line, ignoring the order of keys; undefined when they agree. */
 export function firstJournalDifference(leftPath: string, rightPath: string): JournalDifference | undefined {
   const lefts = linesOf(leftPath);
   const rights = linesOf(rightPath);

@@ -63,8 +63,8 @@ let isWrapped = false;
 let currentWatch: Watch | undefined;
 
 /**
- * A module from the code cache copies the functions of node:fs when it is loaded. Its renames, links and new folders
- * are therefore seen only if this has been called before, and the functions stay wrapped until the process ends.
+ * Call this before Orrery is loaded: a module from the code cache copies the functions of node:fs, and would keep the
+ * unwrapped ones. The functions stay wrapped until the process ends.
  */
 export function wrapFunctions(): void {
   let isNested = false;

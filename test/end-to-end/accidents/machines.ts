@@ -51,7 +51,7 @@ export async function simulatedMachine(invocation: Invocation): Promise<Outcome 
   const stopWatching = watchChanges(folder, ({ index, needsSpace, isRemoval, tear }) => {
     changes += 1;
     if (accident === undefined || index < accident.change) return;
-    // A killed command may still clear up, but must not go on in another way, such as by a rename in place of a link.
+    // After its simulated kill, the command may only remove files, so that it cannot fall back from a link to a rename.
     if (imageAtKill !== undefined && !isRemoval) throw noSpace();
     const isKill = accident.kind === 'kill' && index === accident.change;
     if (!isKill && !needsSpace) return;
@@ -90,7 +90,7 @@ const onSmallDisk = `
 export const canMount = (): boolean =>
   spawnSync('unshare', ['-rm', 'mount', '-t', 'tmpfs', 'tmpfs', '/mnt']).status === 0;
 
-/** Without the compile cache, each process would strip the types of the second module again. */
+/** The first flag enables the compile cache. Without it, each process would strip the types of kill-at-change.ts again. */
 const killingFlags = [
   "--import=data:text/javascript,process.getBuiltinModule('module').enableCompileCache()",
   `--import=${new URL('kill-at-change.ts', import.meta.url).href}`,

@@ -159,7 +159,8 @@ class Trial {
 
 /**
  * Tries up to `drawsMax` places for each accident. Kills and full disks happen on `machine`, and all other runs in this
- * process. `onlyAccidents` leaves out the user's files and the edit, where they come without a kill or a full disk.
+ * process. `onlyAccidents` skips the trials without a kill or a full disk: those with a user's file in the way, and
+ * that of `writer.edit`.
  */
 export async function expectSurvival(
   writer: Writer,

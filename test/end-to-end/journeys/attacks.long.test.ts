@@ -69,7 +69,7 @@ function startProject(attack: object, edition = 6): User {
   return user;
 }
 
-/** Spares a process. This one would keep the module of the first rule, so the mended rule needs `user.run`. */
+/** Runs a command in the test's process, which keeps the first rule.ts that it loads. The mended rule needs `user.run`. */
 async function runHere({ folder }: User, line: string, expectedExitCode = 0): Promise<void> {
   const { exitCode, stdout, stderr } = await orreryHere(line.split(' '), { folder });
   expect(exitCode, `${line}\n${stderr}${stdout}`).toBe(expectedExitCode);
@@ -80,7 +80,7 @@ const runScript = (user: User, file: string) =>
 const testProperty = (user: User) => runScript(user, 'robust.ts');
 
 test('attacks: a rule that passes one attack falls to `any`, and stands once it is mended', async (context) => {
-  for (const name of ['pandas', 'sklearn']) needs(context, name);
+  needs(context, 'numpy');
   const user = startProject({ as: 'ipm' });
   const hunt = 'hunt study.yaml --jobs 1 --run-seconds 500';
   expect(await user.run(`${hunt} --seeds 1..1`)).toContain('only ipm with factor 100 was tried');
@@ -104,7 +104,7 @@ test('attacks: a rule that passes one attack falls to `any`, and stands once it 
 });
 
 test('attacks: a hunt searches the worst case of a rule, and its forgery ruins the saved model', async (context) => {
-  for (const name of ['pandas', 'sklearn']) needs(context, name);
+  needs(context, 'numpy');
   const user = startProject({ as: 'any' }, 7);
   user.write('rule.ts', trustingRule);
   user.write('search.ts', searchTest);

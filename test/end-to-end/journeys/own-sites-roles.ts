@@ -1,6 +1,6 @@
 /**
  * A user's protocol for sites: the hub takes one step further along the clinics' mean update (server extrapolation). It
- * asks again until all but `absent` clinics have answered or declined, so no deadline decides a result.
+ * asks again until all clinics have answered or declined, so no deadline decides a result.
  */
 import { Count, protocol, role, Schema, withDefault, type NodeId } from 'orrery';
 import { deliver, evaluate, learning, merge, Scores, sum, train, Vector, type MergePart } from 'orrery/ml';
@@ -16,7 +16,7 @@ const messages = protocol('extrapolation', {
   },
   observations: { stalled: { round: Count } },
   // A hub that has begun at round 0 stalls in the round `stallAt`, so that a test can kill nodes in that very round.
-  options: { absent: withDefault(Count, 0), stallAt: withDefault(Count, 0) },
+  options: { stallAt: withDefault(Count, 0) },
 });
 const extrapolation = learning(messages, { learners: 'clinic', updates: 'Update' });
 
@@ -105,7 +105,7 @@ export const hub = role('hub', {
     },
     count(node) {
       const { firstRound, model, isOpen, updates, scores } = node.state;
-      if (!isOpen || updates.size + scores.size < node.known.clinic.length - node.options.absent) return;
+      if (!isOpen || updates.size + scores.size < node.known.clinic.length) return;
       node.set({ isOpen: false });
       const round = model!.round + 1;
       if (scores.size > 0) return deliver(node, { ...model!, tag: 'scored', scores: scores.values() });

@@ -254,7 +254,8 @@ function market(
         ];
 
   return {
-    // The test for changes would walk through all states that the kept actions lead to, and compare only a number.
+    // Only the cache `actions` is written in place. The checker's test for changed states would follow that cache
+    // through all later states, and then compare only `number`.
     immutable: true,
     init: () => firsts.map((entries) => stateOf(entries, null)),
     actions: (state) => (state.actions ??= actionsIn(state)),

@@ -138,8 +138,8 @@ async function expectHonestArtifacts(way: Way, story: Story, reset: (vault: ActC
 const quiet: Story = { seed: 1, kills: [], isReset: true, losesFrames: false, isCarried: false, hasRowSite: false };
 
 /**
- * The stories are fixed, because other nodes cannot know of charges after a site's last update. Under masks, a kill in
- * the first round may leave no model, so `laterKills` strike there.
+ * The stories are fixed: a drawn one could charge a site after its last update, which other nodes cannot know. With
+ * secure aggregation, a kill in the first round may leave no model, so those ways use `laterKills`.
  */
 const stories = [
   { ...quiet, seed: 76, kills: [2, 5, 1], laterKills: [8, 4, 11] },
