@@ -62,7 +62,7 @@ test('laws: a hunt of edition 6 warns and stays clean, and says why laws are off
   const { exitCode, stdout, stderr } = await user.attempt('hunt clinics.yaml --seeds 1..2 --jobs 1');
   expect(exitCode).toBe(0);
   expect(stderr).toContain(
-    'Off: whole, because without faults, the factors of the models in that of round 1 add up to 0.990',
+    'Off: whole, because without faults, the model of round 1 is made of models whose factors add up to 0.990',
   );
   expect(stdout).toMatch(/warning +in 2 runs, such as this one: server-00 delivers its model of round 3 as round 0/u);
 });

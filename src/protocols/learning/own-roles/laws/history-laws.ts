@@ -143,7 +143,7 @@ export class HistoryLaws {
 
   #checkWhole({ role, round, model }: Delivery): LawCheck[] {
     if (model.role === '') return [];
-    const sentence = `the factors of the models in that of round ${round} add up to ${model.start.toFixed(3)}`;
+    const sentence = `the model of round ${round} is made of models whose factors add up to ${model.start.toFixed(3)}`;
     return [checkLaw('whole', role, Math.abs(model.start - 1) < tolerance ? undefined : sentence)];
   }
 

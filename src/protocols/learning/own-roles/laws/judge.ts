@@ -4,11 +4,11 @@ import type { NodeId } from '../../../../kernel/ids.ts';
 import { observing, type Observation } from '../../../../kernel/properties.ts';
 import { longTimerKind } from '../../../../kernel/verdicts/notes.ts';
 import type { JobDone, MadeVector, VectorTerm } from '../observations.ts';
-import type { Declarations, LawCheck } from './catalogue.ts';
+import type { Declarations, LawCheck, LawId } from './catalogue.ts';
 import { Combinations, isModel, nothing, type KnownVector } from './combinations.ts';
 import { HistoryLaws } from './history-laws.ts';
 import { isJobNote, jobNoteKind, savedNoteKind, type JobNoteData } from './notes.ts';
-import { deriveSum, recordFirstWeights, recordVector, type Maker } from './recording.ts';
+import { deriveSum, isAmbiguous, recordFirstWeights, recordVector, type Maker } from './recording.ts';
 import { StepLaws } from './step-laws.ts';
 import { SumLaws, type Contribution, type JudgedSum } from './sum-laws.ts';
 import { TurnLaws } from './turn-laws.ts';
@@ -33,13 +33,28 @@ export const judgedKinds: readonly string[] = [
   'world-run-ended',
 ];
 
+/** The laws that must tell a model from a change. They are not judged if the first weights are all zeros. */
+export const lawsOfModels: ReadonlySet<LawId> = new Set([
+  'base',
+  'whole',
+  'forward',
+  'state',
+  'rate',
+  'steady',
+  'weighs',
+  'missing',
+]);
+
 /** The judge of one run. */
 export class LawJudge {
   readonly combinations = new Combinations();
   /** The user's own jobs that have run. What they give is unknown. */
   readonly ownJobs = new Set<string>();
-  /** Whether a node has used an unknown vector or a robust rule, and whether one without rows has delivered a model. */
-  readonly hasSeen = { unknownVector: false, robustRule: false, modelOfServer: false };
+  /**
+   * Whether a node has used an unknown vector or a robust rule, whether one without rows has delivered a model, and
+   * whether first weights of zeros have given a model the bytes of a change.
+   */
+  readonly hasSeen = { unknownVector: false, robustRule: false, modelOfServer: false, ambiguousVector: false };
   readonly #learnersRole: string;
   readonly #sums: SumLaws;
   readonly #histories = new HistoryLaws(this.combinations);
@@ -64,7 +79,11 @@ export class LawJudge {
     if (isKind(observation, 'job-done')) {
       const checks = this.#judgeJob(observation, observation.data);
       this.#notes.delete(node);
-      return honest ? checks : [];
+      if (!honest) return [];
+      // The last vector of a job is its sum, or the weights that a merge or a training gives.
+      const result = observation.data.made.at(-1);
+      this.hasSeen.ambiguousVector ||= result !== undefined && isAmbiguous(this.combinations, result);
+      return this.hasSeen.ambiguousVector ? checks.filter(({ law }) => !lawsOfModels.has(law)) : checks;
     }
     if (kind === 'world-run-ended') return data['complete'] === true ? this.#turns.judgeEnd() : [];
 

@@ -12,7 +12,7 @@ import {
   type LawId,
   type LearnedLawId,
 } from './catalogue.ts';
-import { LawJudge, type LawfulProtocol } from './judge.ts';
+import { LawJudge, lawsOfModels, type LawfulProtocol } from './judge.ts';
 
 /** A law is learned only from at least this many checks. */
 const checksMin = 4;
@@ -66,6 +66,11 @@ function explainUnknownVectors({ judges }: Lessons): string | undefined {
   return `Orrery cannot follow the arithmetic of ${source}`;
 }
 
+function explainAmbiguousVectors(id: LawId, { judges }: Lessons): string | undefined {
+  if (!lawsOfModels.has(id) || !judges.some(({ hasSeen }) => hasSeen.ambiguousVector)) return undefined;
+  return 'the first weights are all zeros, so a model looks like an update. To judge these laws, start from random weights';
+}
+
 function explainOff(id: LearnedLawId, lessons: Lessons): string {
   const checks = lessons.checks.get(id) ?? [];
   if (synchronousLaws.has(id) && !allSupportLaw(lessons.checks.get('staleness'))) {
@@ -94,7 +99,9 @@ function suggestDeclarations(runs: Runs, protocol: LawfulProtocol, setting: LawS
   };
   const ages = lessons.checks.get('staleness');
   // Between peers, a missing neighbour changes all weights, so only a server's can be declared.
-  const hasServer = lessons.judges.every(({ hasSeen }) => hasSeen.modelOfServer && !hasSeen.robustRule);
+  const hasServer = lessons.judges.every(
+    ({ hasSeen }) => hasSeen.modelOfServer && !hasSeen.robustRule && !hasSeen.ambiguousVector,
+  );
   const weighs = protocol.weighs === undefined && hasServer ? (['rows', 'equally'] as const).find(agrees) : undefined;
   return [
     ...(protocol.staleness === undefined && ages
@@ -120,13 +127,14 @@ export function learnLaws(runs: Runs, protocol: LawfulProtocol, setting: LawSett
   const off: (readonly [reason: string, id: LawId])[] = [];
   for (const id of learnedLawIds) {
     const isWaived = protocol.waives?.includes(id) === true;
-    const roles = isWaived ? [] : listRoles(id, lessons);
+    const obstacle = isWaived ? 'learning(…) has a waiver' : explainAmbiguousVectors(id, lessons);
+    const roles = obstacle === undefined ? listRoles(id, lessons) : [];
     for (const role of roles) byRole.set(role, [...(byRole.get(role) ?? []), id]);
     if (roles.length > 0) inForce.push(id);
-    else off.push([isWaived ? 'learning(…) has a waiver' : explainOff(id, lessons), id]);
+    else off.push([obstacle ?? explainOff(id, lessons), id]);
   }
   for (const id of declaredLawIds.filter((one) => protocol[one] !== undefined)) {
-    const reason = explainIdleDeclaration(id, lessons);
+    const reason = explainAmbiguousVectors(id, lessons) ?? explainIdleDeclaration(id, lessons);
     if (reason === undefined) inForce.push(id);
     else off.push([reason, id]);
   }

@@ -70,6 +70,17 @@ function findTerms(combinations: Combinations, { terms }: Pick<MadeVector, 'term
   return [...factors];
 }
 
+/**
+ * Whether a sum with the first weights has given bytes that are known with another factor of the first weights. That
+ * happens if they are all zeros: a model then has the same bytes as the change that leads to it.
+ */
+export function isAmbiguous(combinations: Combinations, { name, terms }: MadeVector): boolean {
+  if (!terms.some(([term]) => combinations.find(term)?.role === '')) return false;
+  const known = combinations.find(name);
+  const start = terms.reduce((sum, [term, factor]) => sum + factor * (combinations.find(term)?.start ?? NaN), 0);
+  return known !== undefined && !known.isForged && Math.abs(known.start - start) > tolerance;
+}
+
 /** Whether a term is state that its node has kept: a change from another round, or the model before the last. */
 function isKeptState([vector, factor]: KnownTerm, { node, round }: Maker): boolean {
   const isOlderModel = factor < 0 && vector.round < round - 1;

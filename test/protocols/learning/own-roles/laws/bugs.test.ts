@@ -14,7 +14,7 @@ test.each([
     'lostRound',
     /^round \d counts the update of device-00, which was trained from a model that is/u,
   ],
-  ['shrinksWithoutAll', [], 'missedRound', /^the factors of the models in that of round \d add up to 0.990$/u],
+  ['shrinksWithoutAll', [], 'missedRound', /^the model of round \d is made of models whose factors add up to 0.990$/u],
   [
     'restoresOldWeights',
     [],
@@ -41,7 +41,7 @@ test.each([
 });
 
 test.each([
-  ['fixedFactors', /^the factors of the models in that of round \d add up to 0.800$/u],
+  ['fixedFactors', /^the model of round \d is made of models whose factors add up to 0.800$/u],
   ['forgetsWeights', /^device-00 trains round \d from a model that lacks the update of/u],
 ])('peers with the bug %s are found after a restart', async (bug, sentence) => {
   const words = { faults: [{ ...faults.deviceRestart[0], restart: '600ms' }] };
