@@ -13,6 +13,7 @@ import { readRestartPolicy } from '../restarts/policy.ts';
 import { closeDatabases } from '../sqlite/engine.ts';
 import { hideAmbient } from './ambient.ts';
 import { ignore, owned } from './binding.ts';
+import { collectDeadRealms } from './dead-realms.ts';
 import { defineGlobals } from './globals.ts';
 import { describeModule, importFromImage, startImage } from './image.ts';
 import { borrowPromiseHooks, lendIsolate, takeIsolateBack, type Borrower, type RejectionHandler } from './isolate.ts';
@@ -88,6 +89,7 @@ export class NodeProcess implements Runtime {
     this.step = step;
     this.program = program;
     this.machine = machine;
+    collectDeadRealms();
     this.realm = new Realm(() => this.library.require<{ Buffer: { prototype: object } }>('buffer').Buffer.prototype);
     this.loop = new Loop(machine, this.realm);
     this.process = this.realm.adopt({}) as NodeJS.Process;

@@ -23,6 +23,17 @@ test('an endless step that allocates is reported before it exhausts the heap, an
   ]);
 });
 
+test('the processes of earlier starts are freed long before they fill the heap of a lane', async () => {
+  // Each start holds about 9 MiB, and only the last two are still needed.
+  const source = 'globalThis.rows = Array.from({ length: 200_000 }, (_, id) => ({ id })); setTimeout(() => {}, 1000);';
+  const file = join(folderWith({ 'app.mjs': source }), 'app.mjs');
+  // Whether V8's own collections free those processes depends on timing, so the second flag puts them off.
+  const flags = ['--max-old-space-size=640', '--initial-old-space-size=600'];
+  const given = [...flags, join(import.meta.dirname, 'many-starts.ts'), '60', file];
+  const { stdout } = await promisify(execFile)(process.execPath, given);
+  expect(Number.parseFloat(stdout)).toBeLessThan(340);
+});
+
 /** Until the test ends, what is to be watched for the usual 30 s gets a watchdog of `secondsMax` instead. */
 function shortenWatchdog(secondsMax: number): void {
   const { runInThisContext } = Script.prototype;

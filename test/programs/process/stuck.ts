@@ -4,8 +4,8 @@ import { emptyJournal } from '../../../src/programs/journal.ts';
 import { loadProgram, type LoadedProgram } from '../../../src/programs/load.ts';
 import { Processes } from '../../../src/programs/processes.ts';
 
-const incarnation = { self: 'app-00', incarnation: 0, known: { app: ['app-00'] }, journal: emptyJournal };
-const start = { type: 'restored', records: {}, damaged: [], at: 0, mono: 0, dice: 1 };
+export const incarnation = { self: 'app-00', incarnation: 0, known: { app: ['app-00'] }, journal: emptyJournal };
+export const start = { type: 'restored', records: {}, damaged: [], at: 0, mono: 0, dice: 1 };
 
 /** Says how a step ends under a watchdog. */
 function endOfStep(step: () => unknown, secondsMax: number): string {
@@ -17,7 +17,7 @@ function endOfStep(step: () => unknown, secondsMax: number): string {
   }
 }
 
-async function loadProcesses(file: string): Promise<Processes> {
+export async function loadProcesses(file: string): Promise<Processes> {
   return new Processes(((await loadProgram('app', file, {})) as LoadedProgram).program, 'wake');
 }
 
