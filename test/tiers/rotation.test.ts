@@ -6,9 +6,9 @@ const files = names.map((name) => `test/${name}.long.test.ts`);
 const [chain, meshRoles, install, node, service, meshRules] = files;
 
 /** Each file is a share, and three fit into a run. */
-const costs = Object.fromEntries(files.map((file) => [file, 150]));
+const costs = Object.fromEntries(files.map((file) => [file, 75]));
 const importsOf = (file: string) => (file === install ? ['src/live/node/imported.ts'] : []);
-const chooseAfter = (history: History) => chooseFiles({ files, costs, history, importsOf }, 500);
+const chooseAfter = (history: History) => chooseFiles({ files, costs, history, importsOf }, 250);
 const choose = (changed: string[], turn = 0) => chooseAfter({ changed, turn });
 
 test.each([
@@ -41,19 +41,19 @@ test('no change displaces a file that failed, and one that was left out comes be
 });
 
 test('a file that costs more than a turn runs only within the budget, and does not hold up the others', () => {
-  const suite = { files, costs: { ...costs, [chain!]: 400 }, history: { changed: [], turn: 0 }, importsOf };
-  expect(chooseFiles(suite, 400)).toMatchObject({ inTurn: [chain], leftOut: [], nextTurn: 1 });
-  expect(chooseFiles(suite, 399)).toMatchObject({ inTurn: [meshRoles, install], leftOut: [chain], nextTurn: 3 });
+  const suite = { files, costs: { ...costs, [chain!]: 200 }, history: { changed: [], turn: 0 }, importsOf };
+  expect(chooseFiles(suite, 200)).toMatchObject({ inTurn: [chain], leftOut: [], nextTurn: 1 });
+  expect(chooseFiles(suite, 199)).toMatchObject({ inTurn: [meshRoles, install], leftOut: [chain], nextTurn: 3 });
 });
 
 test('slow files come round sooner than long ones', () => {
   const [a, b] = ['test/a.test.ts', 'test/b.test.ts'];
-  expect(turnsOf([a, b, chain!, install!, node!], { ...costs, [a]: 150, [b]: 150 })).toEqual([
+  expect(turnsOf([a, b, chain!, install!, node!], { ...costs, [a]: 75, [b]: 75 })).toEqual([
     [a, chain],
     [b, install],
     [a, node],
   ]);
-  expect(turnsOf([a, chain!], { [a]: 150, [chain!]: 400 })).toEqual([[a], [chain]]);
+  expect(turnsOf([a, chain!], { [a]: 75, [chain!]: 200 })).toEqual([[a], [chain]]);
 });
 
 describe('a proof', () => {
@@ -65,10 +65,10 @@ describe('a proof', () => {
   };
   const suite = {
     files: [chain!, proof],
-    costs: { ...costs, [proof]: 400 },
+    costs: { ...costs, [proof]: 200 },
     importsOf: (file: string) => imports[file] ?? [],
   };
-  const chooseWithProof = (history: History) => chooseFiles({ ...suite, history }, 500);
+  const chooseWithProof = (history: History) => chooseFiles({ ...suite, history }, 250);
 
   test('is skipped in its turn, and beside a change that it does not import', () => {
     const choice = chooseWithProof({ turn: 1, changed: ['src/protocols/chain/simplex/other.ts'] });

@@ -7,7 +7,7 @@
 import { posix } from 'node:path';
 import { isFrequent, isProof, secondsOf, sumSeconds, type Costs } from './tiers.ts';
 
-const shareSecondsMax = 175;
+const shareSecondsMax = 90;
 
 /** The room that the budget must leave for a turn. Only a turn that consists of a single file may cost more. */
 export const turnSecondsMax = 2 * shareSecondsMax;

@@ -8,7 +8,7 @@ import { testSeed } from '../support/seed.ts';
 import { readCosts } from './costs.ts';
 import { secondsOf } from './tiers.ts';
 
-const shuffledSecondsMax = 8;
+const shuffledSecondsMax = 4;
 
 export class SeededSequencer extends BaseSequencer {
   override async sort(specifications: TestSpecification[]): Promise<TestSpecification[]> {

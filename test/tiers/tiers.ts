@@ -11,7 +11,7 @@ export type Tier = 'quick' | 'slow' | 'long';
 export type Costs = Readonly<Record<string, number>>;
 
 /** The costs on record are those of one machine (docs/project/contributing.md), and so is this limit. */
-export const quickSecondsMax = 1;
+export const quickSecondsMax = 0.5;
 
 /**
  * In `npm test` at any cost: every system and verb from end to end, what commands load, and the rules of the source.
