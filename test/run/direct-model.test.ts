@@ -42,7 +42,12 @@ function sameModel(project, changeTasks?) {
     const direct = await project.run('direct', words, changeTasks);
     expect(direct.outcome.modelHash).toMatch(/^[0-9a-f]{64}$/u);
     expect(summarizeResult(direct)).toEqual(summarizeResult(simulated));
-    expect(countKinds(direct)).toEqual(countKinds(simulated));
+    // A simulated run may end before a follower among the aggregators has heard that the last round is closed.
+    const countLastCloses = ({ listData }) => listData('round-closed').filter(({ round }) => round === 4).length;
+    const unheard = words.nodes.aggregator - countLastCloses(simulated);
+    expect(unheard).toBeLessThan(words.nodes.aggregator);
+    const counts = countKinds(simulated);
+    expect(countKinds(direct)).toEqual({ ...counts, 'round-closed': counts['round-closed'] + unheard });
   });
 }
 
