@@ -13,7 +13,7 @@ const growthBytesMin = 192 * 2 ** 20;
 /** The smallest heap since the last collection. */
 let liveBytes = Infinity;
 
-/** Call this before a realm is made. It collects if the heap has grown much, or by half of the room that it had. */
+/** Collects garbage if the heap has grown much, or has filled half of its free room. Call this before making a realm. */
 export function collectDeadRealms(): void {
   const { used_heap_size: usedBytes, heap_size_limit: limitBytes } = getHeapStatistics();
   liveBytes = Math.min(liveBytes, usedBytes);
