@@ -346,7 +346,7 @@ export class JudgedRun {
     }
     this.#laws?.observe({ ...worldOrigin, kind: runEndedKind, data: { complete: end.complete } });
     const brokenLaws = this.#laws?.listWarnings() ?? [];
-    const outcome = withLawWarnings(this.#outcome.end(blobs), brokenLaws);
+    const outcome = withLawWarnings(this.#outcome.end(blobs), brokenLaws, this.#laws?.describeUnjudged());
     if (end.complete) {
       const awaitsNoNode = (end.unfinished ?? []).length === 0;
       const { measures: values, whyOmitted = {}, rounds: round } = outcome;
@@ -466,9 +466,10 @@ export class JudgedRun {
   }
 }
 
-function withLawWarnings(outcome: Outcome, brokenLaws: readonly LawWarning[]): Outcome {
-  if (brokenLaws.length === 0) return outcome;
-  const warnings = brokenLaws.map(({ because }) => `warning: ${because}.`);
+function withLawWarnings(outcome: Outcome, brokenLaws: readonly LawWarning[], unjudged: string | undefined): Outcome {
+  const sentences = brokenLaws.map(({ because }) => because).concat(unjudged ?? []);
+  if (sentences.length === 0) return outcome;
+  const warnings = sentences.map((sentence) => `warning: ${sentence}.`);
   return { ...outcome, warnings: [...warnings, ...(outcome.warnings ?? [])] };
 }
 

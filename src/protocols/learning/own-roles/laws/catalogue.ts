@@ -50,6 +50,22 @@ export const learnedLawIds = Object.keys(learnedLaws) as LearnedLawId[];
 export const declaredLawIds = Object.keys(declaredLaws) as (keyof typeof declaredLaws)[];
 export const lawIds: readonly LawId[] = [...learnedLawIds, ...declaredLawIds];
 
+/** The laws that must tell a model from a change. They are not judged if the first weights are all zeros. */
+export const lawsOfModels: ReadonlySet<LawId> = new Set([
+  'base',
+  'whole',
+  'forward',
+  'state',
+  'rate',
+  'steady',
+  'weighs',
+  'missing',
+]);
+
+/** Why `lawsOfModels` are not judged, and what the user can do. It follows the word "because". */
+export const zeroWeightsReason =
+  'the first weights are all zeros, so a model looks like an update. To judge these laws, start from random weights';
+
 export const isLearnedLaw = (id: LawId): id is LearnedLawId => Object.hasOwn(learnedLaws, id);
 
 export const nameLaw = (id: LawId): string => (isLearnedLaw(id) ? learnedLaws[id].name : declaredLaws[id]);

@@ -11,7 +11,16 @@ import {
   type PropertyOutcome,
 } from '../../../../kernel/properties.ts';
 import { isEnabled } from '../../editions.ts';
-import { isLearnedLaw, lawIds, nameLaw, type LawCheck, type LawId, type LawsInForce } from './catalogue.ts';
+import {
+  isLearnedLaw,
+  lawIds,
+  lawsOfModels,
+  nameLaw,
+  zeroWeightsReason,
+  type LawCheck,
+  type LawId,
+  type LawsInForce,
+} from './catalogue.ts';
 import { watchContents } from './contents.ts';
 import { judgedKinds, LawJudge, type LawfulProtocol } from './judge.ts';
 import { learnLaws } from './learning.ts';
@@ -97,6 +106,16 @@ function listProperties(protocol: LawfulProtocol, setting: LawSetting): Property
   });
 }
 
+/** Names the laws that the user has asked for and that first weights of zeros keep from being judged. */
+function describeLawsOfModels(protocol: LawfulProtocol, setting: LawSetting): string | undefined {
+  const isAskedFor = (id: LawId): boolean =>
+    setting.stated.has(nameLaw(id)) || findRoles(id, protocol, setting).length > 0;
+  const unjudged = [...lawsOfModels].filter(isAskedFor);
+  return unjudged.length === 0
+    ? undefined
+    : `this run has not judged ${unjudged.join(', ')}, because ${zeroWeightsReason}`;
+}
+
 function watchLaws(protocol: LawfulProtocol, setting: LawSetting): LawWatch | undefined {
   if (readLaws(setting) === 'off') return undefined;
   const judge = new LawJudge(protocol, setting);
@@ -129,6 +148,7 @@ function watchLaws(protocol: LawfulProtocol, setting: LawSetting): LawWatch | un
       [...firstViolations.values()]
         .filter((check) => check.law !== 'repeat' || !isAsynchronous || isInForce(check))
         .map(toWarning),
+    describeUnjudged: () => (judge.hasSeen.ambiguousVector ? describeLawsOfModels(protocol, setting) : undefined),
   };
 }
 

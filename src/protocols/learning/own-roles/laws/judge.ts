@@ -4,7 +4,7 @@ import type { NodeId } from '../../../../kernel/ids.ts';
 import { observing, type Observation } from '../../../../kernel/properties.ts';
 import { longTimerKind } from '../../../../kernel/verdicts/notes.ts';
 import type { JobDone, MadeVector, VectorTerm } from '../observations.ts';
-import type { Declarations, LawCheck, LawId } from './catalogue.ts';
+import { lawsOfModels, type Declarations, type LawCheck } from './catalogue.ts';
 import { Combinations, isModel, nothing, type KnownVector } from './combinations.ts';
 import { HistoryLaws } from './history-laws.ts';
 import { isJobNote, jobNoteKind, savedNoteKind, type JobNoteData } from './notes.ts';
@@ -32,18 +32,6 @@ export const judgedKinds: readonly string[] = [
   ...faultKinds,
   'world-run-ended',
 ];
-
-/** The laws that must tell a model from a change. They are not judged if the first weights are all zeros. */
-export const lawsOfModels: ReadonlySet<LawId> = new Set([
-  'base',
-  'whole',
-  'forward',
-  'state',
-  'rate',
-  'steady',
-  'weighs',
-  'missing',
-]);
 
 /** The judge of one run. */
 export class LawJudge {

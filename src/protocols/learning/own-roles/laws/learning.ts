@@ -5,14 +5,16 @@ import { counted } from '../../../../kernel/text/plain-words.ts';
 import { isEnabled } from '../../editions.ts';
 import {
   declaredLawIds,
+  lawsOfModels,
   learnedLawIds,
   learnedLaws,
+  zeroWeightsReason,
   type Declarations,
   type LawCheck,
   type LawId,
   type LearnedLawId,
 } from './catalogue.ts';
-import { LawJudge, lawsOfModels, type LawfulProtocol } from './judge.ts';
+import { LawJudge, type LawfulProtocol } from './judge.ts';
 
 /** A law is learned only from at least this many checks. */
 const checksMin = 4;
@@ -68,7 +70,7 @@ function explainUnknownVectors({ judges }: Lessons): string | undefined {
 
 function explainAmbiguousVectors(id: LawId, { judges }: Lessons): string | undefined {
   if (!lawsOfModels.has(id) || !judges.some(({ hasSeen }) => hasSeen.ambiguousVector)) return undefined;
-  return 'the first weights are all zeros, so a model looks like an update. To judge these laws, start from random weights';
+  return zeroWeightsReason;
 }
 
 function explainOff(id: LearnedLawId, lessons: Lessons): string {

@@ -3,10 +3,11 @@ import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
+import { nameLaw } from '../../../../../src/protocols/learning/own-roles/laws/catalogue.ts';
 import { orreryHere } from '../../../../support/orrery-here.ts';
 import { temporaryFolder } from '../../../../support/temporary-folder.ts';
 import { makeBuffered, makePeers } from './others.ts';
-import { faults, folder as dataFolder, listSentences, makeScenario } from './runs.ts';
+import { faults, folder as dataFolder, listSentences, makeScenario, runPlain } from './runs.ts';
 import { makeStar } from './star.ts';
 
 const start = 'zeros.safetensors';
@@ -38,6 +39,31 @@ test.each([
 ])('laws that are written for %s pass', async (_, roles, role) => {
   const run = await runFromZeros(roles, { [role]: ['whole', 'forward', 'descent', 'once'] });
   expect([run.verdict, listSentences(run)]).toEqual(['pass', []]);
+});
+
+test.each([
+  ['written laws', [], { server: ['forward', 'whole', 'once'] }, {}, 'whole, forward'],
+  ['a declared law', [{ weighs: 'rows' }], undefined, {}, 'weighs'],
+  [
+    'a law under expect',
+    [],
+    undefined,
+    { expect: [{ sometimes: 'round-finished' }, { always: nameLaw('whole') }] },
+    'whole',
+  ],
+  ['only laws that it can judge', [], { server: ['once'] }, {}, undefined],
+  ['laws that are off', [{ weighs: 'rows' }], 'off', {}, undefined],
+])('a run with %s warns of exactly the laws that it has not judged', async (_, declared, laws, words, unjudged) => {
+  const run = await runFromZeros(makeStar([], ...declared), laws, words);
+  const named = (run.execution.outcome.warnings ?? []).flatMap(
+    (line) => /has not judged (.+), because the first weights are all zeros/u.exec(line)?.[1] ?? [],
+  );
+  expect(named).toEqual(unjudged === undefined ? [] : [unjudged]);
+});
+
+test('a run from random weights judges its written laws without that warning', async () => {
+  const run = await runPlain(makeStar([]), { training: { rounds: 4, laws: { server: ['whole'] } } });
+  expect(String(run.execution.outcome.warnings)).not.toContain('has not judged');
 });
 
 test('an update that counts twice is still found', async () => {
