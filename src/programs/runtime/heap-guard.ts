@@ -6,8 +6,14 @@ import { getHeapStatistics } from 'node:v8';
 import { isMainThread, Worker } from 'node:worker_threads';
 import { stuckStep } from '../../platform/watchdog.ts';
 
-/** The number of the step under way, and the watchdog's limit for it in milliseconds. It is 0 without either. */
-const shared = new Int32Array(new SharedArrayBuffer(8));
+/**
+ * What the two threads share: the number of the step under way, the watchdog's limit for that step in milliseconds (0
+ * without a step or a watchdog), and how many steps have been paused.
+ */
+const shared = new Int32Array(new SharedArrayBuffer(12));
+
+/** How many steps have been paused so far because they filled the heap. */
+export const countPausedSteps = (): number => Atomics.load(shared, 2);
 
 export function markStep(isUnderWay: boolean): void {
   shared[0]! += 1;
@@ -42,6 +48,7 @@ function guard(step: Int32Array, roomBytes: number): void {
       seen.leastBytes = Math.min(seen.leastBytes, usedSize);
       const isFilling = usedSize > 3 * quarterBytes && usedSize - seen.leastBytes > quarterBytes;
       if (!isFilling || !isUnderWay()) return finish();
+      Atomics.add(step, 2, 1);
       session.post('Debugger.enable');
       session.post('Debugger.pause');
     });

@@ -4,6 +4,7 @@ import { watched } from '../../platform/watchdog.ts';
 import { compiled } from '../bundle/compiled.ts';
 import { ask, openSession } from '../inspector.ts';
 import type { Bundle } from '../program.ts';
+import { countPausedSteps } from './heap-guard.ts';
 import { takeIsolateBack } from './isolate.ts';
 
 /** On a busy machine, the first attempts may end before the step has reached the place. */
@@ -52,8 +53,12 @@ function samplesOf(bundle: Bundle, profile: Profiler.Profile): Map<string, numbe
 /** The line where a step spends most of its time. `prepare` makes its process again, and gives the step. */
 export function busiestPlace(bundle: Bundle, prepare: () => () => void): string | undefined {
   for (const seconds of attemptsSeconds) {
-    const [busiest] = [...samplesOf(bundle, profileOf(prepare(), seconds))].toSorted((a, b) => b[1] - a[1]);
-    if (busiest !== undefined && busiest[1] >= samplesMin) return busiest[0];
+    const step = prepare();
+    const pausedBefore = countPausedSteps();
+    const [busiest] = [...samplesOf(bundle, profileOf(step, seconds))].toSorted((a, b) => b[1] - a[1]);
+    // A step that has filled the heap is paused, so a longer attempt would give no more samples of it.
+    const wasPaused = countPausedSteps() > pausedBefore;
+    if (busiest !== undefined && (busiest[1] >= samplesMin || wasPaused)) return busiest[0];
   }
   return undefined;
 }

@@ -23,6 +23,16 @@ test('an endless step that allocates is reported before it exhausts the heap, an
   ]);
 });
 
+test('the line of a step is named even if the step fills the heap before the profiler has many samples', async () => {
+  const source = '(async function again() { const own = Array(20); await null; await again(); return own; })();';
+  const file = join(folderWith({ 'chain.mjs': source }), 'chain.mjs');
+  // The second flag gives the profiler a tenth of its usual samples, as a much faster machine would.
+  const flags = ['--max-old-space-size=400', '--cpu-profiler-sampling-interval=10000'];
+  const given = [...flags, join(import.meta.dirname, 'stuck.ts'), '6', file];
+  const { stdout } = await promisify(execFile)(process.execPath, given);
+  expect(stdout.trimEnd()).toBe('a step did not end within 6 s: the loop itself, at chain.mjs:1');
+});
+
 test('the processes of earlier starts are freed long before they fill the heap of a lane', async () => {
   // Each start holds about 9 MiB, and only the last two are still needed.
   const source = 'globalThis.rows = Array.from({ length: 200_000 }, (_, id) => ({ id })); setTimeout(() => {}, 1000);';
