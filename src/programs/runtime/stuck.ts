@@ -9,6 +9,7 @@ import { takeIsolateBack } from './isolate.ts';
 
 /** On a busy machine, the first attempts may end before the step has reached the place. */
 const attemptsSeconds = [0.3, 1.5, 8];
+/** A line with fewer samples may only lie on the way to the place where the step is stuck. */
 const samplesMin = 50;
 
 /** The inspector's session stays open, because closing it would also stop a test runner's coverage. */

@@ -6,9 +6,11 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { watched } from '../../../src/platform/watchdog.ts';
 import { folderWith, runPrograms } from '../../support/programs/programs.ts';
 
+const endlessChain = '(async function again() { const own = Array(20); await null; await again(); return own; })();';
+
 test('an endless step that allocates is reported before it exhausts the heap, and Orrery goes on', async () => {
   const programs = {
-    'chain.mjs': '(async function again() { const own = Array(20); await null; await again(); return own; })();',
+    'chain.mjs': endlessChain,
     'loop.mjs': 'for (let list; ; ) list = { list, numbers: [1, 2, 3] };',
     'plain.mjs': 'console.log(1);',
   };
@@ -24,8 +26,7 @@ test('an endless step that allocates is reported before it exhausts the heap, an
 });
 
 test('the line of a step is named even if the step fills the heap before the profiler has many samples', async () => {
-  const source = '(async function again() { const own = Array(20); await null; await again(); return own; })();';
-  const file = join(folderWith({ 'chain.mjs': source }), 'chain.mjs');
+  const file = join(folderWith({ 'chain.mjs': endlessChain }), 'chain.mjs');
   // The second flag gives the profiler a tenth of its usual samples, as a much faster machine would.
   const flags = ['--max-old-space-size=400', '--cpu-profiler-sampling-interval=10000'];
   const given = [...flags, join(import.meta.dirname, 'stuck.ts'), '6', file];
