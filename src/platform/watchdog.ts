@@ -20,9 +20,11 @@ interface StuckStep {
   explain: (() => string) | undefined;
   /** The limit of the slice that is under way; 0 outside of one. */
   secondsMax: number;
+  /** Counts the steps that Orrery has paused so far because they filled the heap. The heap guard sets this function. */
+  countPauses: () => number;
 }
 
-export const stuckStep: StuckStep = { explain: undefined, secondsMax: 0 };
+export const stuckStep: StuckStep = { explain: undefined, secondsMax: 0, countPauses: () => 0 };
 
 /** The watchdog runs no `finally`, so this still names the task that it has stopped. */
 let largeTask: string | undefined;
@@ -62,6 +64,7 @@ export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
   stuckStep.secondsMax = secondsMax;
   Reflect.set(globalThis, slot, run);
   const usageBefore = threadCpuUsage();
+  const pausesBefore = stuckStep.countPauses();
   try {
     return call.runInThisContext({ timeout: secondsMax * 1_000 }) as T;
   } catch (error) {
@@ -73,11 +76,13 @@ export function watched<T>(run: () => T, secondsMax = stuckSecondsMax): T {
     }
     const { node, role, event } = disarmAfterTermination() ?? { node: '', role: '', event: '' };
     const who = node === '' ? 'the loop itself' : `${node} (role ${role}) on the event ${event}`;
+    const wasPaused = stuckStep.countPauses() > pausesBefore;
     const { explain } = stuckStep;
     stuckStep.explain = undefined;
     const words = `${stuckWords} ${secondsMax} s: ${who}${explain?.() ?? ''}`;
     const { user, system } = threadCpuUsage(usageBefore);
-    requireProcessorShare((user + system) / 1e6, secondsMax);
+    // A paused step uses no processor, so its small share says nothing about the machine's load.
+    if (!wasPaused) requireProcessorShare((user + system) / 1e6, secondsMax);
     throw new InvariantViolation(words, { node, role, event, limit: 'time' });
   } finally {
     stuckStep.secondsMax = outerSecondsMax;

@@ -12,9 +12,6 @@ import { stuckStep } from '../../platform/watchdog.ts';
  */
 const shared = new Int32Array(new SharedArrayBuffer(12));
 
-/** How many steps have been paused so far because they filled the heap. */
-export const countPausedSteps = (): number => Atomics.load(shared, 2);
-
 export function markStep(isUnderWay: boolean): void {
   shared[0]! += 1;
   shared[1] = isUnderWay ? stuckStep.secondsMax * 1_000 : 0;
@@ -72,6 +69,7 @@ export function guardHeap(): void {
   const limitBytes = getHeapStatistics().heap_size_limit;
   const roomBytes = Math.max(limitBytes - youngBytesMax, limitBytes / 2);
   const code = `(${String(guard)})(require('node:worker_threads').workerData, ${roomBytes})`;
+  stuckStep.countPauses = () => Atomics.load(shared, 2);
   thread = new Worker(code, { eval: true, workerData: shared, execArgv: [], env: {} });
   thread.on('error', ({ message }: Error) => process.emitWarning(`programs may exhaust the heap: ${message}`)).unref();
 }

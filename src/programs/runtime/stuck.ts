@@ -1,10 +1,9 @@
 /** Where a step is stuck. An ended step leaves no stack, so it is taken once more, briefly, under V8's profiler. */
 import type { Profiler, Session } from 'node:inspector';
-import { watched } from '../../platform/watchdog.ts';
+import { stuckStep, watched } from '../../platform/watchdog.ts';
 import { compiled } from '../bundle/compiled.ts';
 import { ask, openSession } from '../inspector.ts';
 import type { Bundle } from '../program.ts';
-import { countPausedSteps } from './heap-guard.ts';
 import { takeIsolateBack } from './isolate.ts';
 
 /** On a busy machine, the first attempts may end before the step has reached the place. */
@@ -55,10 +54,10 @@ function samplesOf(bundle: Bundle, profile: Profiler.Profile): Map<string, numbe
 export function busiestPlace(bundle: Bundle, prepare: () => () => void): string | undefined {
   for (const seconds of attemptsSeconds) {
     const step = prepare();
-    const pausedBefore = countPausedSteps();
+    const pausesBefore = stuckStep.countPauses();
     const [busiest] = [...samplesOf(bundle, profileOf(step, seconds))].toSorted((a, b) => b[1] - a[1]);
     // A step that has filled the heap is paused, so a longer attempt would give no more samples of it.
-    const wasPaused = countPausedSteps() > pausedBefore;
+    const wasPaused = stuckStep.countPauses() > pausesBefore;
     if (busiest !== undefined && (busiest[1] >= samplesMin || wasPaused)) return busiest[0];
   }
   return undefined;

@@ -34,6 +34,14 @@ test('the line of a step is named even if the step fills the heap before the pro
   expect(stdout.trimEnd()).toBe('a step did not end within 6 s: the loop itself, at chain.mjs:1');
 });
 
+test('a step that was paused for filling the heap is reported as stuck, and not as an overloaded machine', async () => {
+  const file = join(folderWith({ 'chain.mjs': endlessChain }), 'chain.mjs');
+  // Only the full limit of 30 s makes the watchdog ask how much of a processor the step got.
+  const given = ['--max-old-space-size=400', join(import.meta.dirname, 'stuck.ts'), '30', file];
+  const { stdout } = await promisify(execFile)(process.execPath, given);
+  expect(stdout.trimEnd()).toBe('a step did not end within 30 s: the loop itself, at chain.mjs:1');
+});
+
 test('the processes of earlier starts are freed long before they fill the heap of a lane', async () => {
   // Each start holds about 9 MiB, and only the last two are still needed.
   const source = 'globalThis.rows = Array.from({ length: 200_000 }, (_, id) => ({ id })); setTimeout(() => {}, 1000);';
