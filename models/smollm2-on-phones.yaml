@@ -3,7 +3,6 @@ name: smollm2-on-phones
 about: >-
   The faults of model-on-phones with SmolLM2-135M-Instruct and phones of real speed and battery, of which each can hold half of the model.
   The model comes from the Hugging Face hub; `--set inference.model=FOLDER` reads it from a folder.
-draws: 2
 nodes: { layer-server: 8, inference-client: 1 }
 inference:
   model: HuggingFaceTB/SmolLM2-135M-Instruct

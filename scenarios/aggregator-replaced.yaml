@@ -3,7 +3,6 @@ name: aggregator-replaced
 about: >-
   One of three aggregators is lost for good, and a new one takes its place. Then a second is lost, which the first
   committee would not have survived.
-draws: 3
 nodes: { bootstrap: 1, aggregator: 4, worker: 4, client: 1 }
 training: { model: bowl, rounds: 24, quorum: 100% }
 network: { profile: wan }

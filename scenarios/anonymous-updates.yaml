@@ -3,7 +3,6 @@ name: anonymous-updates
 about: >-
   Three workers train through a mixnet, beside two clients that only send cover, while machines and links fail. An observer
   of all links can seldom tell who sent a piece of an update.
-draws: 3
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3, mix-directory: 1, mix: 4, mix-client: 6, mix-observer: 1 }
 training: { model: quadratic, dimensions: 500, rounds: 3, roundTimeout: 20s, joinTimeout: 20s }
 mixnet: { layers: 2, size: 4 KiB, delay: 200ms, sendEvery: 250ms, loopEvery: 2s, mixLoopEvery: 4s, announceEvery: 2s }

@@ -3,7 +3,6 @@ name: any-attack-on-skewed-data
 about: >-
   Three of fifteen workers attack, and the seed chooses how. The honest workers hold unequal shares of the digits, so their
   updates differ too. The trimmed mean of clipped and mixed updates keeps the model near its baseline.
-draws: 5
 nodes: { bootstrap: 1, aggregator: 1, worker: 15, client: 1 }
 training:
   dataset: digits

@@ -3,7 +3,6 @@ name: asynchronous-chaos
 about: >-
   Each seed draws other faults for a parameter server and three workers, of which two may die. No update counts twice,
   and the training ends.
-draws: 3
 nodes: { parameter-server: 1, async-worker: 3 }
 asynchronous: { model: bowl, dimensions: 8, localSteps: 2, buffer: 2, rounds: 12, evaluateEvery: 6, stalenessMax: 2, compression: sign, patience: 5s }
 network: { profile: wan }

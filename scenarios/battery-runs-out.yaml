@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: battery-runs-out
 about: Two phones send until their batteries are empty. One moves to a slow, frugal route and drops its warm one, and lives much longer.
-draws: 2
 nodes: { tunnel-client: 2, tunnel-server: 1, gateway: 2 }
 network: { latency: { logNormal: { median: 10ms, sigma: 0.2 } } }
 tunnels:

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: bootstrap-dies
 about: One of three bootstraps dies while everybody looks for everybody. The other two agree on who is there.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 18 }
 membership: { announceEvery: 2s, presenceTimeout: 5s }

@@ -3,7 +3,6 @@ name: budget-runs-out
 about: >-
   Workers train by DP-SGD with too little noise for twenty rounds. Each stops before a round would exceed a person's budget,
   also the two that lose power and start again, and the committee ends the training with their reason.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 8, client: 1 }
 training:
   model: softmax

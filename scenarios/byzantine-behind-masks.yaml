@@ -3,7 +3,6 @@ name: byzantine-behind-masks
 about: >-
   Two of forty workers send their update turned round and twenty times as long, and masks hide who they are. They spoil at most
   two of five groups, and the median of the groups' means still learns.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 40, client: 1 }
 training:
   model: softmax

@@ -3,7 +3,6 @@ name: byzantine-neighbour
 about: >-
   Eight nodes average by gossip, each with four neighbours. One sends its negated model, ten times as large, and another is killed for a
   while. The median keeps the forgery out, and the killed node catches up. With `--set gossip-averaging.aggregate=mean` no node learns.
-draws: 2
 nodes: { gossip-learner: 8 }
 gossip-averaging:
   { model: bowl, dimensions: 64, rounds: 30, localSteps: 2, evaluateEvery: 15, neighbours: 4, aggregate: median, byzantine: 1, wait: 500ms }

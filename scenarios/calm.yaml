@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: calm
 about: Nothing goes wrong. Five aggregators commit one model a round from everybody's updates, and take checkpoints.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 12 }
 network: { profile: wan }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: censor-closes-a-transport
 about: A censor silences the route in use, and then the next in one direction. Others probe, garble or ask for a login. Nothing is lost.
-draws: 2
 nodes: { tunnel-client: 1, tunnel-server: 1, gateway: 5 }
 network: { latency: { logNormal: { median: 15ms, sigma: 0.2 } } }
 tunnels:

@@ -3,7 +3,6 @@ name: chain-drill
 about: >-
   A validator is killed while it writes a vote, and restored from a backup of one second before. Another validator is down just then.
   The restored one signs nothing until that one is back and it is past its former votes. No block or payment is lost.
-draws: 2
 nodes: { validator: 4, light-client: 2 }
 chain: { statusEvery: 500ms }
 lightClients: { transfers: { payers: 2, count: 5 } }

@@ -3,7 +3,6 @@ name: chat-chaos
 about: >-
   Each seed draws other faults for three people in two groups, some right after a message is sent, stored or read.
   Every member reads every message once.
-draws: 3
 nodes: { peer: 3 }
 chat: { groups: 2, members: 3, messages: 3 }
 network: { profile: wan, loss: 2% }

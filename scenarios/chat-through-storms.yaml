@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: chat-through-storms
 about: Twenty people chat in five overlapping groups while links fail, disks fill and devices restart. All is read once, in order.
-draws: 2
 nodes: { peer: 20 }
 chat: { groups: 5, members: 6, messages: 12 }
 network: { profile: wan, loss: 5% }

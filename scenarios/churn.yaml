@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: churn
 about: Workers come and go all the time, by crash, power cut and pause, and some for good.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 16, quorum: 50%, roundTimeout: 3s }
 network: { profile: wan, loss: 0.5% }

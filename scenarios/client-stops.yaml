@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: client-stops
 about: A client has seen enough after three rounds. The committee decides to stop, although its leader dies meanwhile.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 50 }
 client: { stopAfterRound: 3 }

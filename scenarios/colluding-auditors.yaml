@@ -3,7 +3,6 @@ name: colluding-auditors
 about: >-
   Two of four auditors confirm the false work of their friend without a check. Every panel of three has an honest seat, which disputes it.
   The worker loses, and so does each auditor that has confirmed the segment.
-draws: 2
 nodes: { validator: 4, requester: 2, provider: 2, auditor: 4 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }

@@ -3,7 +3,6 @@ name: committee-drill
 about: >-
   Two of three aggregators decide rounds while the third is cut off. One of the two is killed and restored from a backup
   that lacks those rounds, just when the other is down. It waits for that one, so no round is lost.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 3, client: 1 }
 training: { model: bowl, rounds: 45, quorum: 30%, roundTimeout: 1s }
 network: { profile: wan }

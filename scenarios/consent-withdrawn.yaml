@@ -3,7 +3,6 @@ name: consent-withdrawn
 about: >-
   Before round 3 a fifth of all persons revoke their consent, and before round 4 all persons of one worker have their rows deleted.
   No later round uses those rows, not even after a power cut.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 8, client: 1 }
 training:
   model: softmax

@@ -3,7 +3,6 @@ name: curious-server
 about: >-
   The aggregator tells some workers that a victim has dropped out, and others that it has survived, to get both of its secrets.
   The workers notice that their lists differ, and it learns only the sum.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 1, worker: 12, client: 1 }
 training:
   model: softmax

@@ -4,7 +4,6 @@ about: >-
   A clinic offers its patients' rows, and trains a requester's model on them with differential privacy, while both crash
   and lose links. A repeated lease pays once, and a revocation ends another with a refund. Then more patients join, and
   a last lease settles.
-draws: 3
 nodes: { validator: 1, requester: 1, owner: 1 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }

@@ -3,7 +3,6 @@ name: dispute-storm
 about: >-
   Both requesters and two of three auditors dispute every lease without cause, and a provider restarts in the middle of a dispute. The
   referee upholds the work each time, the challengers lose their deposits, and the workers are paid.
-draws: 2
 nodes: { validator: 4, requester: 2, provider: 2, auditor: 3 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }

@@ -3,7 +3,6 @@ name: drifting-clients
 about: >-
   Each of ten workers has few of the ten digits, and drifts towards a model of those alone. SCAFFOLD corrects the drift, also for
   two workers that restart. Compare it with FedAvg by --set training.strategy=fedavg.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 10, client: 1 }
 training:
   dataset: digits

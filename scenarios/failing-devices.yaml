@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: failing-devices
 about: Devices of some workers and aggregators drop what they compute for a while. Tasks are tried again, the lead passes on, and every round closes.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 12, roundTimeout: 4s }
 network: { profile: wan, loss: 0.5% }

@@ -3,7 +3,6 @@ name: festival-without-internet
 about: >-
   300 phones gather at four stages that lie beyond each other's radio range. Floods carry messages within a crowd, and people who walk
   carry them between crowds. Some phones stand far from all others, and some batteries run out.
-draws: 2
 nodes: { phone: 300 }
 network: { profile: bluetooth, loss: 1% }
 radio:

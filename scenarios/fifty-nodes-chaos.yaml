@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: fifty-nodes-chaos
 about: Fifty nodes on slow devices train a surrogate for a minute of virtual time, with other faults for each seed, and come to their end.
-draws: 2
 nodes: { bootstrap: 3, aggregator: 5, worker: 40, client: 2 }
 training:
   model: quadratic

@@ -3,7 +3,6 @@ name: first-job
 about: >-
   A requester posts a table of made-up fruit, and repeats its post. The provider that trains it dies. A stranger joins,
   finishes the job and spends its pay, and the requester gets the model.
-draws: 3
 nodes: { validator: 1, requester: 1, provider: 2, auditor: 2 }
 simplex: { steadyBlocks: true, emptyBlockAfter: 500ms }
 ledger:

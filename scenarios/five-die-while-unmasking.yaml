@@ -3,7 +3,6 @@ name: five-die-while-unmasking
 about: >-
   Forty workers mask their updates, and five die just as they are asked for their shares. The others unmask the sum of all forty,
   and the training goes on.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 40, client: 1 }
 training:
   model: softmax

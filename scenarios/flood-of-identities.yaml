@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: flood-of-identities
 about: Four strangers call under fresh keys, finish or stall their handshakes, and fill every cap. A contact that restarts still gets in.
-draws: 2
 nodes: { peer: 7 }
 sessions:
   outsiders: 4

@@ -3,7 +3,6 @@ name: global-observer
 about: >-
   An observer sees every link of a mixnet, and one mix tells it all that it knows. Delays and cover traffic leave it unsure who sent a
   message, and in these few seconds its attacks name the wrong contact for many clients.
-draws: 2
 nodes: { mix-directory: 1, mix: 6, mix-client: 12, mix-observer: 1 }
 mixnet: { size: 64 B, delay: 300ms, sendEvery: 250ms, loopEvery: 2s, mixLoopEvery: 4s }
 mix-client: { messages: 4, writeEvery: 1s }

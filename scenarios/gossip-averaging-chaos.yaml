@@ -3,7 +3,6 @@ name: gossip-averaging-chaos
 about: >-
   Each seed draws other faults for a ring of four nodes that exchange compressed differences. Every living node finishes
   its rounds.
-draws: 3
 nodes: { gossip-learner: 4 }
 gossip-averaging: { model: bowl, dimensions: 8, rounds: 16, localSteps: 2, evaluateEvery: 16, compression: int8, wait: 500ms, staleness: 2, saveEvery: 3 }
 network: { profile: wan }

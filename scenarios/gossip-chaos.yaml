@@ -3,7 +3,6 @@ name: gossip-chaos
 about: >-
   Each seed draws other faults for six gossipers, of which two may stay down. At the end, all running nodes know the same
   rumours.
-draws: 3
 nodes: { gossiper: 6 }
 gossip: { tellers: 6, rumours: 3, tellEvery: 1s, fanOut: 2, ttl: 2 }
 network: { profile: wan, loss: 2% }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: governance-attacks
 about: Borrowed votes, spam, a copied proposal, a lowered quorum and forged orders of the council all fail, each for its own reason.
-draws: 2
 nodes: { validator: 4, light-client: 1 }
 ledger:
   balances: { borrower: 500000, spammer: 5000, copier: 5000, clerk: 1000 }

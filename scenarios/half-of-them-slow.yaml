@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: half-of-them-slow
 about: Half of the workers compute ten times slower. FedBuff waits for none; the study fedbuff-against-rounds compares it with rounds.
-draws: 2
 nodes: { parameter-server: 1, async-worker: 20 }
 asynchronous: { dataset: digits, model: mlp, hidden: 24, rate: 0.2, momentum: 0.5, localSteps: 13, buffer: 10, rounds: 15 }
 network: { profile: wan }

@@ -3,7 +3,6 @@ name: hostile-load
 about: >-
   Strangers and peers flood the committee with all ten kinds of load, while the workers restart and have to connect again.
   With network.guarded set to false, the training starves.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 6, client: 1 }
 training: { model: bowl, dimensions: 16, rounds: 20 }
 network: { profile: wan }

@@ -4,7 +4,6 @@ about: >-
   Five requesters post a hundred small softmax jobs of two leases each. Five of fifteen providers are killed, and five cheat once their
   probation is over. Half of the leases are audited, so some false ones are paid and spoil their jobs' models. But a
   cheater's first audit takes more than it has gained.
-draws: 2
 nodes: { validator: 4, requester: 5, provider: 15, auditor: 6 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }

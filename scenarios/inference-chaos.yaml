@@ -3,7 +3,6 @@ name: inference-chaos
 about: >-
   Each seed draws other faults for a client, and for servers with overlapping spans of layers. Every request ends with
   the tokens that one machine computes.
-draws: 3
 nodes: { layer-server: 5, inference-client: 1 }
 inference:
   weightsOn: [0, 1, 2, 3, 4]

@@ -3,7 +3,6 @@ name: inference-without-internet
 about: >-
   A client asks a language model through a tunnel. Its uplink dies in the middle of the sentence, and the session moves
   to a mesh of three phones. Each seed draws further faults for those. The text is that of one machine.
-draws: 3
 nodes: { inference-client: 1, layer-server: 2, tunnel-client: 1, tunnel-server: 1, gateway: 2, phone: 3 }
 machines:
   - { inference-client: 0, tunnel-client: 0, phone: 0 }

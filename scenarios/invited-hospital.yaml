@@ -3,7 +3,6 @@ name: invited-hospital
 about: >-
   Three hospitals train on made-up patients. A fourth, which can reach them only through a tunnel, joins by invitation
   in mid-training. It outlasts a restart of the registrar, takes part in a second, private training, and is removed.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 4, tunnel-client: 1, tunnel-server: 1 }
 invite: worker
 machines:

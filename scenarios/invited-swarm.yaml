@@ -3,7 +3,6 @@ name: invited-swarm
 about: >-
   A hospital founds a private swarm, and invites two others. A fourth joins in mid-training, one is removed, and
   the rest train a second model from the same budgets. The patients are made up.
-draws: 4
 nodes: { swarm-peer: 4 }
 invite: swarm-peer
 swarm:

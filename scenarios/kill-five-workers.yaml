@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: kill-five-workers
 about: Five of forty workers die in mid-training. Every round still closes and the model still learns.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 40, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 20, quorum: 70%, roundTimeout: 4s, aggregate: mean }
 network: { profile: wan, loss: 0.5% }

@@ -3,7 +3,6 @@ name: late-quorum-swing
 about: >-
   A whale gives its own proposal a quorum just before the vote ends. The vote is extended, and the validators defeat the proposal after
   its first deadline. They pass another one, which changes the fee at one height everywhere.
-draws: 2
 nodes: { validator: 4, light-client: 1 }
 ledger: { balances: { whale: 100000 }, votingBlocks: 10, lateQuorumBlocks: 12, timelockBlocks: 3 }
 simplex: { delta: 100ms }

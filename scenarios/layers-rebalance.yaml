@@ -3,7 +3,6 @@ name: layers-rebalance
 about: >-
   Servers that can each hold half of a model divide it. One announces all layers without having them, and one was set to more memory
   than its device has. Two newcomers arrive at the same moment, and two servers die. Holes are repaired, and then no server moves.
-draws: 2
 nodes: { layer-server: 6, inference-client: 1 }
 inference:
   cacheTokens: 64

@@ -3,7 +3,6 @@ name: lazy-workers
 about: >-
   Three requesters each pay for a softmax model of the digits. Two of four providers skip half of their steps. Auditors find the false
   segment, the ledger referees one step of it, and honest providers finish the jobs.
-draws: 2
 nodes: { validator: 4, requester: 3, provider: 4, auditor: 3 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }

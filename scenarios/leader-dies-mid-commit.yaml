@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: leader-dies-mid-commit
 about: Whoever leads dies at each step of a commit and comes back. No round is lost, and none gets two models.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 12 }
 network: { profile: wan, loss: 0.5% }

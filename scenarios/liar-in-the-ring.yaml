@@ -3,7 +3,6 @@ name: liar-in-the-ring
 about: >-
   Five peers average round a ring, and one of them negates every mean that passes through it. The cross-check finds the corrupt
   parts, the peers reduce them by the trimmed mean, and the model learns. With swarm.crossCheck=false it does not.
-draws: 2
 nodes: { swarm-peer: 5 }
 swarm:
   dataset: digits

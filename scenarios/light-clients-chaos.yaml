@@ -3,7 +3,6 @@ name: light-clients-chaos
 about: >-
   Each seed draws other faults for wallets, a sponsor and its contributors, beside a validator that forges its answers.
   Every order takes effect once, and the job ends.
-draws: 3
 nodes: { validator: 4, light-client: 1, sponsor: 1, contributor: 2 }
 ledger: { epochBlocks: 5 }
 simplex: { delta: 1s, emptyBlockAfter: 1500ms }

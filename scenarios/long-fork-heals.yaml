@@ -3,7 +3,6 @@ name: long-fork-heals
 about: >-
   Links are so slow that six blocks in a row are notarized, but too late to be finalized. A Byzantine leader with fast links then forks
   off the genesis and abandons them all. Later a partition leaves no side a quorum. After it, all validators have one chain.
-draws: 2
 nodes: { validator: 7 }
 simplex: { delta: 100ms, emptyBlockAfter: 100ms }
 network: { latency: 3ms }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: lossy-links
 about: Every link loses frames, those between aggregators most, and connections break. It only costs time.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 10 }
 network: { profile: wan, loss: 5% }

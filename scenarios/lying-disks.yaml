@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: lying-disks
 about: The disks of two aggregators lose what they acknowledged. Both forget, say so, and learn from the others again.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 12 }
 committee: { trustDisk: false }

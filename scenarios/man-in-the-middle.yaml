@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: man-in-the-middle
 about: An intruder gets between two peers that use the compatible handshake. It relays a probe and its answer, and has the key of both.
-draws: 2
 nodes: { peer: 2 }
 sessions: { handshake: compatible, strangers: accept, probeEvery: 1s, dials: [{ from: peer-00, to: peer-01 }] }
 start: { stagger: 0us }

@@ -3,7 +3,6 @@ name: market-chaos
 about: >-
   Each seed draws other faults for the parties of two jobs, while one provider cheats. All are back before their
   deadlines, so every honest worker is paid and every job is settled.
-draws: 3
 nodes: { validator: 1, requester: 1, provider: 2, auditor: 2 }
 simplex: { steadyBlocks: true, emptyBlockAfter: 400ms }
 ledger:

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: marketplace
 about: One node runs the ledger and a whole market, in which a quarter of the workers cheat. The studies of the economy vary it.
-draws: 2
 nodes: { marketplace: 1 }
 ledger:
   reputationPeriodBlocks: 10

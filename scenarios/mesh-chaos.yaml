@@ -3,7 +3,6 @@ name: mesh-chaos
 about: >-
   Each seed draws other faults for five phones within range of each other. No message is shown twice, and one is lost
   only if its sender or recipient stops.
-draws: 3
 nodes: { phone: 5 }
 network: { profile: bluetooth, loss: 1% }
 radio: { width: 20, height: 20, range: 30, opens: 2, restFor: 1s }

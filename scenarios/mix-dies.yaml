@@ -3,7 +3,6 @@ name: mix-dies
 about: >-
   One mix of the second layer is killed, and later the other loses power. A mix of the first layer replays old packets to them, across
   their restarts and across epochs, and others tag packets and send garbage. No packet is forwarded twice, and every message arrives once.
-draws: 2
 nodes: { mix-directory: 1, mix: 6, mix-client: 4 }
 mixnet: { size: 64 B, sendEvery: 400ms, loopEvery: 1s, mixLoopEvery: 4s, patience: 1s, epoch: 12s, overlap: 3s, lifetime: 4 }
 mix-client: { messages: 6, writeEvery: 1s }

@@ -3,7 +3,6 @@ name: mixnet-chaos
 about: >-
   Each seed draws other faults for mixes, clients and the directory, on slow disks, while a mix replays packets. No
   packet is forwarded twice, and every message is answered.
-draws: 3
 nodes: { mix-directory: 1, mix: 4, mix-client: 2 }
 mixnet: { layers: 2, size: 64 B, sendEvery: 1s, loopEvery: 4s, mixLoopEvery: 10s, announceEvery: 2s, patience: 1s, epoch: 6s, overlap: 3s, lifetime: 12 }
 mix-client: { messages: 3, writeEvery: 1s }

@@ -4,7 +4,6 @@ about: >-
   Six phones share a language model of which each can hold half, and two of them compute every token. One forges its activations and is
   outvoted, one dies in the middle of a sentence, one slows down, and a newcomer fetches its layers from the others. The text is that of
   one machine. With `--set inference.verifyEvery=off` the forgery gets through.
-draws: 2
 nodes: { layer-server: 7, inference-client: 1 }
 inference:
   model: tiny

@@ -3,7 +3,6 @@ name: newcomer-syncs-under-fire
 about: >-
   A fifth validator is away until the genesis is older than the unbonding period, the set has changed and the old blocks are pruned.
   It takes a checkpoint and syncs from a snapshot, while a validator forges answers and it loses power itself. Then it is voted in.
-draws: 2
 nodes: { validator: 5, light-client: 1 }
 ledger: { validators: 4, epochBlocks: 5, unbondingBlocks: 30 }
 chain: { keepBlocks: 5, statusEvery: 300ms, checkpointFrom: validator-00 }

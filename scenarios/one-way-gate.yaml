@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: one-way-gate
 about: Whoever leads can hear the other aggregators, and they cannot hear it. Another one leads, and the old leader follows.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 12 }
 network: { profile: wan, loss: 0.5% }

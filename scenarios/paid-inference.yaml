@@ -3,7 +3,6 @@ name: paid-inference
 about: >-
   Clients pay for each share of a request on a ledger. One server forges its results and forfeits its pay, one inflates its receipts, and
   one restarts while it settles. One client never countersigns, and runs out of credit. A single validator keeps the run short.
-draws: 2
 nodes: { validator: 1, layer-server: 4, inference-client: 2 }
 inference:
   model: tiny

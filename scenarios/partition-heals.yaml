@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: partition-heals
 about: Two aggregators and some workers are cut off from everybody else, and come back. Only the three go on meanwhile.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 26 }
 network: { profile: wan, loss: 0.5% }

@@ -3,7 +3,6 @@ name: peer-work-chaos
 about: >-
   Each seed draws other faults, including disks that lose acknowledged writes, for a peer that coordinates a training.
   Two of the three other peers have authorised it. The training finishes.
-draws: 3
 nodes: { peer: 4 }
 peerWork: { rounds: 8, authorizing: 2, samples: 40, control: true }
 network: { profile: wan }

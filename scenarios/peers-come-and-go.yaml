@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: peers-come-and-go
 about: Ten slow peers train by DiLoCo for over two hours. Each hour three leave, and three newcomers take the state from the shares.
-draws: 2
 nodes: { swarm-peer: 16 }
 swarm:
   method: diloco

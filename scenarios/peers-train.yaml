@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: peers-train
 about: A peer trains with the three that have authorised it. One of them dies, and the coordinator restarts. The training still finishes.
-draws: 2
 nodes: { peer: 5 }
 peerWork: { rounds: 20, authorizing: 3, samples: 200 }
 network: { profile: lan }

@@ -3,7 +3,6 @@ name: placement-chaos
 about: >-
   Each seed draws other faults for four servers that can each hold half of a model, while they divide it and fetch its
   weights. In the end they hold every layer, and no server changes its layers any more.
-draws: 3
 nodes: { layer-server: 4, inference-client: 1 }
 inference:
   weightsOn: [0, 1]

@@ -3,7 +3,6 @@ name: price-shock
 about: >-
   Six requesters post twelve jobs at once, and each job fills a block. The base fee rises above their limit, so they wait until it has
   fallen. Running leases do not notice, and every job settles.
-draws: 2
 nodes: { validator: 4, requester: 6, provider: 2, auditor: 2 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }

@@ -3,7 +3,6 @@ name: private-fedbuff
 about: >-
   Four hospitals train on made-up patients by DP-SGD, each at its own pace. Each seed draws other faults, and all get
   the model.
-draws: 4
 nodes: { parameter-server: 1, async-worker: 4 }
 asynchronous:
   dataset: sites

@@ -3,7 +3,6 @@ name: private-gossip
 about: >-
   Four hospitals in a ring train on made-up patients by DP-SGD. Each seed draws other faults, and each hospital ends
   with a model.
-draws: 4
 nodes: { gossip-learner: 4 }
 gossip-averaging:
   dataset: sites

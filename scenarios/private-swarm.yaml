@@ -3,7 +3,6 @@ name: private-swarm
 about: >-
   Four hospitals train on made-up patients by DP-SGD, without a server. One is killed after it has sent an update, and
   pays for what it repeats. Each gets the model.
-draws: 4
 nodes: { swarm-peer: 4 }
 swarm:
   dataset: sites

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: proxy-dies
 about: Two of five peers depend on a proxy that dies, hangs and loses power. They stay offline meanwhile, and then reconnect.
-draws: 2
 nodes: { peer: 5, proxy: 1 }
 proxy: { clients: [peer-00, peer-01] }
 sessions: { probeEvery: 1s }

@@ -3,7 +3,6 @@ name: receipts-chaos
 about: >-
   Each seed draws other faults for a client, two servers and the validator that settles their receipts. No receipt is
   paid twice.
-draws: 3
 nodes: { validator: 1, layer-server: 2, inference-client: 1 }
 inference:
   weightsOn: [0, 1]

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: replacement-chaos
 about: Two of three aggregators are replaced during a training, while each seed draws other faults.
-draws: 3
 nodes: { bootstrap: 1, aggregator: 5, worker: 2, client: 1 }
 training: { model: bowl, dimensions: 4, rounds: 24 }
 committee: { checkpointEvery: 2 }

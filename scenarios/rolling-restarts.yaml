@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: rolling-restarts
 about: Every aggregator restarts in turn, and then once more, its last write torn, and each one finds its place again.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 14 }
 network: { profile: wan, loss: 0.5% }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: rough-weather
 about: One small training meets every kind of weather, from a slow processor to a torn disk, and still comes to its end.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 12, client: 2 }
 training: { model: quadratic, rounds: 12, quorum: 50%, roundTimeout: 3s }
 network: { profile: wan, loss: 1% }

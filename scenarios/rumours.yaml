@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: rumours
 about: Three of a hundred nodes tell rumours while thirty are cut off and ten die. Whoever lives has heard everything in the end.
-draws: 1
 nodes: { gossiper: 100 }
 gossip: { tellers: 3, rumours: 8, tellEvery: 500ms }
 network: { profile: wan, loss: 5% }

@@ -3,7 +3,6 @@ name: secure-sums-chaos
 about: >-
   Each seed draws other faults for four workers that mask their updates, and for their committee, some between the
   steps of a secure sum. No update is revealed, each is charged to the privacy budget, and the training ends.
-draws: 3
 nodes: { bootstrap: 1, aggregator: 3, worker: 4, client: 1 }
 training:
   model: bowl

@@ -3,7 +3,6 @@ name: sessions-chaos
 about: >-
   Each seed draws other faults for three peers that probe each other, one of them through a proxy. Afterwards all reach
   each other again.
-draws: 3
 nodes: { peer: 3, proxy: 1 }
 proxy: { clients: [peer-00] }
 sessions: { probeEvery: 500ms, limits: { timeout: 2s, pingAfter: 3s, offenceRate: { burst: 2, every: 1m } } }

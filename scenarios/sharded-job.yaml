@@ -3,7 +3,6 @@ name: sharded-job
 about: >-
   Four providers train a small CNN on made-up images side by side, each on its shard. One of them cheats, and the others
   take over its work. The requester averages their results after each round.
-draws: 4
 nodes: { validator: 1, requester: 1, provider: 4, auditor: 2 }
 simplex: { steadyBlocks: true, emptyBlockAfter: 500ms }
 ledger:

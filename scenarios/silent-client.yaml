@@ -3,7 +3,6 @@ name: silent-client
 about: >-
   One requester dies while its first lease runs, and the other never approves a result. The workers claim their pay when each review is
   overdue, and hand the models on among themselves. Both escrows end.
-draws: 2
 nodes: { validator: 4, requester: 2, provider: 2, auditor: 3 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }

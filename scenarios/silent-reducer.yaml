@@ -3,7 +3,6 @@ name: silent-reducer
 about: >-
   Six peers average in a butterfly, with parts by bandwidth. One of them contributes to every part, but never sends the result of
   its own. The others lose that part, keep the rest, and the model learns.
-draws: 2
 nodes: { swarm-peer: 6 }
 swarm:
   dataset: digits

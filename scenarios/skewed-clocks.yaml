@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: skewed-clocks
 about: No two clocks agree, some run fast, some jump. Nothing that is decided depends on what time anybody believes it is.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 12 }
 network: { profile: wan, loss: 0.5% }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: slow-member
 about: One aggregator is alive and slow in everything, a grey failure. It delays rounds and breaks nothing.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 12 }
 network: { profile: wan, loss: 0.5% }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: stolen-device
 about: A thief copies one of three chatting devices and hears everything. It reads nothing older, and a round trip locks it out.
-draws: 2
 nodes: { peer: 3 }
 sessions: { mode: ratchet }
 chat: { groups: 1, members: 3, messages: 14 }

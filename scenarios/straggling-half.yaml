@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: straggling-half
 about: Half of the workers compute slowly and answer late. Oort finds out which; compare with --set training.selection.by=random.
-draws: 2
 nodes: { bootstrap: 2, aggregator: 3, worker: 20, client: 1 }
 training: { dataset: digits, model: mlp, rounds: 20, selection: { fraction: 25%, by: oort } }
 network: { profile: wan }

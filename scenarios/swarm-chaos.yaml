@@ -3,7 +3,6 @@ name: swarm-chaos
 about: >-
   Each seed draws other faults for four peers that average by butterfly all-reduce. All may be down at once. The
   surviving peers finish with the same state.
-draws: 3
 nodes: { swarm-peer: 4 }
 swarm: { model: bowl, dimensions: 8, rounds: 6, localSteps: 4, rate: 0.02, linger: 25s }
 network: { profile: wan, loss: 0.5% }

@@ -3,7 +3,6 @@ name: sybil-flood
 about: >-
   Two lazy workers join with four identities each. Every admission makes the next ticket harder, every new identity is audited, and each one
   that cheats loses its stake. The honest workers are paid.
-draws: 2
 nodes: { validator: 4, requester: 3, provider: 10, auditor: 2 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }

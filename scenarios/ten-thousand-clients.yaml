@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: ten-thousand-clients
 about: Ten thousand workers join, and a seeded 1% of them trains the quadratic model in each round. A tenth of all dies on the way.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 10000, client: 1 }
 start: { stagger: 50us }
 training:

@@ -3,7 +3,6 @@ name: three-owners
 about: >-
   Three clinics train one paid model, each on its own rows and with its own scaling, while they and the requester crash
   and lose links. A patient revokes in the second round. That clinic leaves with its pay, and the other two finish.
-draws: 3
 nodes: { validator: 1, requester: 1, owner: 3 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: tiny-uplinks
 about: Workers upload at 256 kbit/s, and send 5% of each update. With --set training.compression=off the accuracy comes too late.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 8, client: 1 }
 training: { dataset: digits, model: mlp, hidden: 50, rounds: 14, compression: { name: top-k, keep: 5% } }
 network: { profile: wan }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: training-on-chain
 about: A sponsor pays three contributors for four rounds. One contributor dies, and the sponsor restarts. Light clients verify each model.
-draws: 2
 nodes: { validator: 4, sponsor: 1, contributor: 3, light-client: 2 }
 chain: { statusEvery: 500ms }
 chainTraining: { model: softmax, rate: 0.01, rounds: 4, roundTimeout: 1s }

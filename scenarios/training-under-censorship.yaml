@@ -3,7 +3,6 @@ name: training-under-censorship
 about: >-
   Three workers train through tunnels. A censor closes three of their four routes, one after another, and each seed
   draws further faults. The training ends, and nothing goes around the tunnels.
-draws: 3
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3, tunnel-client: 3, tunnel-server: 1, gateway: 4 }
 machines:
   - { worker: 0..2, tunnel-client: 0..2 }

@@ -3,7 +3,6 @@ name: tunnels-chaos
 about: >-
   Each seed draws other faults for two clients, their server and three gateways, while full buffers drain and keys are
   updated. Every tunnel delivers its messages.
-draws: 3
 nodes: { tunnel-client: 2, tunnel-server: 1, gateway: 3 }
 tunnels:
   policy: adaptive

@@ -3,7 +3,6 @@ name: twin-aggregator
 about: >-
   One of five aggregators runs twice under one key: each copy is honest and hears its own half of the committee.
   When the halves are cut apart, both have three votes. Raft tolerates no such liar, so one round gets two models.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 40, client: 2 }
 training: { model: quadratic, rounds: 20, quorum: 30% }
 network: { profile: wan }

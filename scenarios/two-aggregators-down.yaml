@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: two-aggregators-down
 about: Two of five aggregators die for good, the leader among them. The other three serve all workers and go on.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 12 }
 network: { profile: wan, loss: 0.5% }

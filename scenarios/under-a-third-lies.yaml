@@ -3,7 +3,6 @@ name: under-a-third-lies
 about: >-
   Five of nine validators lie, each in another way, and hold just under a third of the voting power. The four honest ones agree on
   every block, find the double votes, and finalize the transfers of two light clients.
-draws: 2
 nodes: { validator: 9, light-client: 2 }
 ledger:
   stake: 10000

@@ -3,7 +3,6 @@ name: validator-twins
 about: >-
   One of four validators runs twice under one key, and leads the first three views. Each copy proposes its own block to its own side,
   and the sides change with the view. One copy's block is chosen, and the key is slashed.
-draws: 2
 nodes: { validator: 4 }
 ledger: { leaders: [validator-03, validator-03, validator-03] }
 network: { profile: wan }

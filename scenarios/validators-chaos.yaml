@@ -3,7 +3,6 @@ name: validators-chaos
 about: >-
   Each seed draws other kills, power cuts, pauses, partitions and slow disks for four validators, any number of them at one time. No
   validator contradicts its own votes or loses a final block, and the chain goes on.
-draws: 2
 nodes: { validator: 4, light-client: 1 }
 ledger: { epochBlocks: 8 }
 chain: { snapshotEvery: 5, keepBlocks: 5 }

@@ -3,7 +3,6 @@ name: validators-turn-over
 about: >-
   Four new validators replace the four of the genesis, two at a time, and the old stake unbonds. Light clients follow each handover and
   keep paying. One of them sleeps longer than the unbonding period, and needs a new checkpoint.
-draws: 2
 nodes: { validator: 8, light-client: 4 }
 ledger: { validators: 4, epochBlocks: 6, unbondingBlocks: 16 }
 simplex: { delta: 100ms }

@@ -3,7 +3,6 @@ name: withheld-rounds
 about: >-
   One owner records a round and withholds its model: auditors convict it, and the round is refunded. One requester
   disputes a round that an honest owner has given: it pays the round and the auditors. All parties crash meanwhile.
-draws: 4
 nodes: { validator: 1, requester: 2, owner: 2, auditor: 2 }
 wrap:
   owner: { as: lease-withhold, ids: [owner-01] }

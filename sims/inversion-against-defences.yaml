@@ -5,7 +5,6 @@ about: >-
   any leak, and the control is that of the same reconstructions with images that no worker has.
 scenario: ../scenarios/calm.yaml
 set:
-  draws: 2
   nodes: { bootstrap: 1, aggregator: 1, client: 1 }
   training: { model: mlp, rounds: 15, localEpochs: 1, rate: 0.2, momentum: 0, selection: { workers: 8 } }
   wrap.aggregator: { count: 1, as: curious }

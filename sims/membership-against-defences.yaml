@@ -4,7 +4,6 @@ about: >-
   after ten rounds. Sixteen of fifty workers train in a round, each on 160 rows. Guessing gives an AUC of 0.5 and finds 1 % of the rows.
 scenario: ../scenarios/calm.yaml
 set:
-  draws: 2
   nodes: { bootstrap: 1, aggregator: 1, worker: 50, client: 1 }
   training: { model: softmax, rounds: 10, localEpochs: 1, rate: 0.1, momentum: 0, selection: { workers: 16 } }
   wrap.aggregator: { count: 1, as: curious }

@@ -3,7 +3,6 @@ name: soak-averaging
 about: >-
   Three nodes average their models by gossip. A node that is cut off waits for no message, so failing tasks set the pace:
   each is tried again after a part of `wait`.
-draws: 2
 nodes: { gossip-learner: 3 }
 gossip-averaging: { model: bowl, dimensions: 2000, rounds: 1000000, localSteps: 2, neighbours: 2, wait: 20s }
 faults:

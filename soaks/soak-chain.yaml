@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: soak-chain
 about: Four validators finalize the transfers of light clients, a sponsor's training, and the jobs of a market.
-draws: 2
 nodes: { validator: 4, light-client: 2, sponsor: 1, contributor: 2, requester: 1, provider: 2, auditor: 2 }
 simplex: { delta: 4s, emptyBlockAfter: 6s, steadyBlocks: true }
 chain: { statusEvery: 10s, keepBlocks: 100, snapshotEvery: 25 }

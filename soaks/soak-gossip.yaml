@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: soak-gossip
 about: Three nodes tell each other rumours.
-draws: 2
 nodes: { gossiper: 3 }
 gossip: { tellers: 2, rumours: 10000, tellEvery: 9s, compareEvery: 5s }
 expect:

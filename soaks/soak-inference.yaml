@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: soak-inference
 about: A client generates text on three servers that divide a tiny model.
-draws: 2
 nodes: { layer-server: 3, inference-client: 1 }
 inference:
   model: tiny

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: soak-learning
 about: A committee trains a small model with three workers, round after round. A delay on the workers' links sets the pace.
-draws: 2
 nodes: { bootstrap: 2, aggregator: 3, worker: 3, client: 1 }
 training:
   { model: bowl, dimensions: 2000, rounds: 1000000, quorum: 60%, roundTimeout: 20s, joinTimeout: 60s, heartbeatEvery: 4s, deviationMin: 2s,

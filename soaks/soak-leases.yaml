@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: soak-leases
 about: A requester leases a clinic's data again and again, and the clinic trains each model privately.
-draws: 3
 nodes: { validator: 1, requester: 1, owner: 1 }
 simplex: { emptyBlockAfter: 1s, steadyBlocks: true }
 chain: { statusEvery: 1s, keepBlocks: 100, snapshotEvery: 25 }

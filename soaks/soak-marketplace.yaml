@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: soak-marketplace
 about: One node runs a ledger and a small market of its own.
-draws: 2
 nodes: { marketplace: 1 }
 ledger:
   balance: 1000000000

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: soak-peers
 about: Three peers chat in a group over ratcheting sessions, and train together. A delay on their links sets the pace.
-draws: 2
 nodes: { peer: 3 }
 chat: { groups: 1, members: 3, messages: 100000, every: 10s, retryAfter: 8s }
 peerWork: { rounds: 10000, authorizing: 2, samples: 50, timeoutSeconds: 30 }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: soak-swarm
 about: Three peers train by DiLoCo and share their checkpoints. A delay on their links sets the pace.
-draws: 2
 nodes: { swarm-peer: 3 }
 swarm:
   { model: bowl, dimensions: 2000, rounds: 1000000, localSteps: 2, slack: 15s, groupWait: 20s, requestTimeout: 10s, heartbeatEvery: 10s,

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../scenario.schema.json
 name: soak-tunnels
 about: A client sends messages through a tunnel with two routes.
-draws: 2
 nodes: { tunnel-client: 1, tunnel-server: 1, gateway: 2 }
 tunnels:
   routes: [{ name: websocket, costPerMb: 1 }, { name: http2, costPerMb: 2 }]

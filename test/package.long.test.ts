@@ -60,7 +60,6 @@ export default defineRole({
 const scenario = `
 name: ticking
 about: A clock ticks in somebody else's project.
-edition: 1
 nodes: { ticker: 2 }
 roles: { ticker: ./ticker.ts }
 expect:

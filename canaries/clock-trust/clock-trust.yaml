@@ -1,6 +1,5 @@
 name: clock-trust
 about: Two holders share a lease, one after another. One that trusts its wall clock holds it for too long.
-draws: 1
 roles: { arbiter: ./arbiter.ts, holder: ./holder.ts }
 nodes: { arbiter: 1, holder: 2 }
 network: { profile: lan }

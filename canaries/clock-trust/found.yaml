@@ -8,7 +8,6 @@
 name: clock-trust-shrunk
 about: '"a lease is used by its holder alone" is broken: lease 9 was used while lease 10 was in force.'
 seed: 9
-draws: 1
 roles: { arbiter: ./arbiter.ts, holder: ./holder.ts }
 nodes: { arbiter: 1, holder: 2 }
 network: { profile: lan }

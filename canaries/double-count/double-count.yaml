@@ -1,6 +1,5 @@
 name: double-count
 about: Voters repeat a ballot that nobody took in time. A box that remembers nothing counts it twice.
-draws: 1
 roles: { ballot-box: ./box.ts, voter: ./voter.ts }
 nodes: { ballot-box: 1, voter: 3 }
 network: { profile: wan }

@@ -8,7 +8,6 @@
 name: double-count-shrunk
 about: '"a ballot is counted once" is broken: ballot 7 of voter-02 was counted twice.'
 seed: 6
-draws: 1
 roles: { ballot-box: ./box.ts, voter: ./voter.ts }
 nodes: { ballot-box: 1, voter: [ 2 ] }
 faults:

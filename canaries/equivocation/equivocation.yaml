@@ -1,6 +1,5 @@
 name: equivocation
 about: A proposer exists twice under one key. Acceptors that do not compare accept two values in one round.
-draws: 1
 roles: { acceptor: ./acceptor.ts, proposer: ./proposer.ts }
 nodes: { acceptor: 3, proposer: 1 }
 network: { profile: wan }

@@ -8,7 +8,6 @@
 name: equivocation-shrunk
 about: '"acceptors accept one value a round" is broken: round 1 has the values 1 and 0.'
 seed: 1
-draws: 1
 roles: { acceptor: ./acceptor.ts, proposer: ./proposer.ts }
 nodes: { acceptor: [ 0, 2 ], proposer: 1 }
 wrap: { proposer: { as: twins, ids: [ proposer-00 ], sides: [ [ acceptor-00 ], [ acceptor-02 ] ] } }

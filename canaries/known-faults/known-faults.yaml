@@ -1,6 +1,5 @@
 name: known-faults
 about: Random participants use the real market. `knownFaults.planted` replaces one part of the system by one of thirty known faults.
-draws: 2
 roles: { validator: ./validator.ts, replica: ./replica.ts, keeper: ./keeper.ts, prober: ./prober.ts }
 nodes: { validator: 1, replica: 1, keeper: 1, prober: 1 }
 network: { profile: lan }

@@ -8,7 +8,6 @@
 name: lost-update-shrunk
 about: '"no addition is lost" is broken: 2 additions were accepted and the total is 1.'
 seed: 1
-draws: 1
 roles: { till: ./till.ts, adder: ./adder.ts }
 nodes: { adder: [ 1, 2 ], till: 1 }
 expect:

@@ -1,6 +1,5 @@
 name: lost-update
 about: Adders read a total and write it back one higher. A till that does not compare loses additions.
-draws: 1
 roles: { till: ./till.ts, adder: ./adder.ts }
 nodes: { till: 1, adder: 3 }
 network: { profile: wan }

@@ -7,7 +7,6 @@
 name: missing-timeout-shrunk
 about: "The run ends as stalled: customer-01 had not finished when its virtual time was over."
 seed: 1
-draws: 1
 roles: { counter: ./counter.ts, customer: ./customer.ts }
 nodes: { counter: 1, customer: [ 1 ] }
 faults:

@@ -1,6 +1,5 @@
 name: missing-timeout
 about: A counter restarts with an order on its way. A customer without a time-out waits for ever.
-draws: 1
 roles: { counter: ./counter.ts, customer: ./customer.ts }
 nodes: { counter: 1, customer: 2 }
 network: { profile: wan }

@@ -8,7 +8,6 @@
 name: order-dependence-shrunk
 about: '"all summers come to the same sum" is broken: the sums 3930.7365424947693 and 3930.7365424947698 are of the same numbers.'
 seed: 2
-draws: 1
 roles: { summer: ./summer.ts, source: ./source.ts }
 nodes: { source: 2, summer: 2 }
 expect:

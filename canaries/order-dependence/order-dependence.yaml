@@ -1,6 +1,5 @@
 name: order-dependence
 about: Two summers hear the same numbers in two orders. Added as they come, they make two sums.
-draws: 1
 roles: { summer: ./summer.ts, source: ./source.ts }
 nodes: { summer: 2, source: 2 }
 network: { profile: wan }

@@ -8,7 +8,6 @@
 name: overflow-shrunk
 about: '"a total never falls" is broken: the total fell from 2104009269 to -1955324330.'
 seed: 2
-draws: 1
 roles: { meter: ./meter.ts, consumer: ./consumer.ts }
 nodes: { consumer: 2, meter: 1 }
 network: { profile: lan }

@@ -1,6 +1,5 @@
 name: overflow
 about: Two consumers use drawn amounts. A meter of 32 bits wraps around where they are large.
-draws: 1
 roles: { meter: ./meter.ts, consumer: ./consumer.ts }
 nodes: { meter: 1, consumer: 2 }
 network: { profile: lan }

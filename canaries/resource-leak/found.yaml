@@ -8,7 +8,6 @@
 name: resource-leak-shrunk
 about: '"a lobby holds no more than there are guests" is broken: the lobby holds 2 entries for 1 guests.'
 seed: 1
-draws: 1
 roles: { lobby: ./lobby.ts, guest: ./guest.ts }
 nodes: { guest: [ 1 ], lobby: 1 }
 network: { profile: lan }

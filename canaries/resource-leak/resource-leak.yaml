@@ -1,6 +1,5 @@
 name: resource-leak
 about: Guests fall over between coming and going. A lobby that waits for goodbyes fills up.
-draws: 1
 roles: { lobby: ./lobby.ts, guest: ./guest.ts }
 nodes: { lobby: 1, guest: 3 }
 network: { profile: lan }

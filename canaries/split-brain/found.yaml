@@ -8,7 +8,6 @@
 name: split-brain-shrunk
 about: '"one candidate leads a term" is broken: candidate-02 and candidate-01 lead term 1.'
 seed: 1
-draws: 1
 roles: { candidate: ./candidate.ts }
 nodes: { candidate: [ 1, 2 ] }
 faults:

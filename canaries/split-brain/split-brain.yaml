@@ -1,6 +1,5 @@
 name: split-brain
 about: Three candidates elect a leader. One that takes silence for consent leads beside another.
-draws: 1
 roles: { candidate: ./candidate.ts }
 nodes: { candidate: 3 }
 network: { profile: wan }

@@ -8,7 +8,6 @@
 name: stale-read-shrunk
 about: '"a read is as new as the last acknowledged write" is broken: version 5 was read after version 6 was acknowledged.'
 seed: 2
-draws: 1
 roles: { mirror: ./mirror.ts, reader: ./reader.ts }
 nodes: { mirror: 1, reader: 1 }
 network: { profile: lan }

@@ -1,6 +1,5 @@
 name: stale-read
 about: A mirror restarts between writes. One that opens with an old picture tells an old version.
-draws: 1
 roles: { mirror: ./mirror.ts, reader: ./reader.ts }
 nodes: { mirror: 1, reader: 1 }
 network: { profile: lan }

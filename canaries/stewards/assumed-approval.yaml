@@ -1,6 +1,5 @@
 name: assumed-approval
 about: A training begins while a site is down. After its restart, the site takes part although its owner has not answered.
-draws: 5
 roles: { worker-follower: ./assumed-approval.ts }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 }
 invite: worker

@@ -1,6 +1,5 @@
 name: begun-again
 about: A follower that takes a running training for new tells its aggregator to trust an empty disk.
-draws: 4
 roles: { aggregator-follower: ./begun-again.ts }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 }
 invite: worker

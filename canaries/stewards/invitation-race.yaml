@@ -1,6 +1,5 @@
 name: invitation-race
 about: Two sites try one invitation. A registrar that checks it only on arrival admits both.
-draws: 4
 roles: { registrar: ./invitation-race.ts }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3 }
 invite: worker

@@ -1,6 +1,5 @@
 name: unsaved-key
 about: The registrar's key is replaced. A follower that does not save the new key trusts the old one after a crash.
-edition: 7
 roles: { worker-follower: ./unsaved-key.ts }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 }
 invite: worker

@@ -1,6 +1,5 @@
 name: unsaved-roster
 about: Two sites join. A registrar that uses a roster before it is saved loses it in a crash.
-draws: 4
 roles: { registrar: ./unsaved-roster.ts }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 }
 invite: worker

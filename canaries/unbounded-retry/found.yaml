@@ -8,7 +8,6 @@
 name: unbounded-retry-shrunk
 about: '"a question is asked forty times at most" is broken: question 4 of caller-01 was asked 63 times.'
 seed: 1
-draws: 1
 roles: { desk: ./desk.ts, caller: ./caller.ts }
 nodes: { caller: [ 1 ], desk: 1 }
 network: { profile: lan }

@@ -1,6 +1,5 @@
 name: unbounded-retry
 about: A desk is away for a moment. Callers that double their questions bury it.
-draws: 1
 roles: { desk: ./desk.ts, caller: ./caller.ts }
 nodes: { desk: 1, caller: 3 }
 network: { profile: lan }

@@ -8,7 +8,6 @@
 name: unsynced-acknowledgement-shrunk
 about: '"an acknowledged deposit outlives a crash" is broken: deposit 4 was acknowledged and is gone.'
 seed: 3
-draws: 1
 roles: { safe: ./safe.ts, depositor: ./depositor.ts }
 nodes: { depositor: 1, safe: 1 }
 network: { profile: lan }

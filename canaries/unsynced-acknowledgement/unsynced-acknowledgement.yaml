@@ -1,6 +1,5 @@
 name: unsynced-acknowledgement
 about: A safe crashes while a record is on its way to the disk. One that said it had it loses what it promised.
-draws: 1
 roles: { safe: ./safe.ts, depositor: ./depositor.ts }
 nodes: { safe: 1, depositor: 1 }
 network: { profile: lan }

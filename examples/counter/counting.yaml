@@ -1,6 +1,5 @@
 name: counting
 about: Three clients count on one counter. It crashes once and comes back, and no increment is lost or counted twice.
-draws: 1
 roles: { counter: ./counter-role.ts, counter-client: ./counter-client.ts }
 nodes: { counter: 1, counter-client: 3 }
 counter: { increments: 5, repeatAfter: 300ms }

@@ -1,6 +1,5 @@
 # Three members serve a drawn workload while each seed draws its own faults.
 name: kv
-draws: 3
 roles: { store: ./store.ts }
 nodes: { store: 3 }
 store: { snapshotEvery: 20 }

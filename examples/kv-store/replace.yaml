@@ -1,6 +1,5 @@
 # A new node joins, catches up from a snapshot, and takes the place of a founder. Then another founder dies.
 name: replace
-draws: 3
 roles: { store: ./store.ts }
 nodes: { store: 4 }
 store: { snapshotEvery: 10 }

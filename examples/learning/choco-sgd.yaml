@@ -1,6 +1,5 @@
 name: choco-sgd
 about: Six peers on a ring send a tenth of the coordinates, while some of them crash or straggle.
-edition: 7
 roles: { sharer: ./choco-sgd.ts }
 nodes: { sharer: 6 }
 training:

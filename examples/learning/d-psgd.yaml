@@ -1,6 +1,5 @@
 name: d-psgd
 about: Six peers on a ring train without a server, while some of them crash or straggle.
-edition: 7
 roles: { member: ./d-psgd.ts }
 nodes: { member: 6 }
 training: { dataset: digits, model: softmax, rounds: 8, localSteps: 10, momentum: 0, rate: 0.05 }

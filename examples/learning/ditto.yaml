@@ -1,6 +1,5 @@
 name: ditto
 about: Eight devices with different digits train a shared model and a personal one each, while nodes crash or straggle.
-edition: 7
 roles: { server: ./ditto.ts, device: ./ditto.ts }
 nodes: { server: 1, device: 8 }
 ditto: { lambda: 0.1 }

@@ -1,6 +1,5 @@
 name: fedproto
 about: Six devices with different digits share only prototypes, in PyTorch, while nodes crash or straggle.
-edition: 7
 roles: { server: ./fedproto.ts, device: ./fedproto.ts }
 nodes: { server: 1, device: 6 }
 fedproto: { lambda: 1 }

@@ -1,6 +1,5 @@
 name: hierarchical
 about: Twelve devices train under three edges, while nodes crash or straggle. One device lies.
-edition: 7
 roles: { cloud: ./hierarchical.ts, edge: ./hierarchical.ts, device: ./hierarchical.ts }
 nodes: { cloud: 1, edge: 3, device: 12 }
 hierarchy: { period: 2 }

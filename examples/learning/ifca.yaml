@@ -1,6 +1,5 @@
 name: ifca
 about: Eight devices find out which of two kinds of data each has, while nodes crash or straggle.
-edition: 7
 roles: { server: ./ifca.ts, device: ./ifca.ts }
 nodes: { server: 1, device: 8 }
 ifca: { clusters: 2 } # With one cluster, this is federated averaging.

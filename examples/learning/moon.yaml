@@ -1,6 +1,5 @@
 name: moon
 about: Six devices with different digits train by a contrastive loss in TensorFlow.js, while nodes crash or straggle.
-edition: 7
 roles: { server: ./moon.ts, device: ./moon.ts }
 nodes: { server: 1, device: 6 }
 moon: { mu: 1 }

@@ -1,6 +1,5 @@
 name: push-sum
 about: Six peers train on a directed graph, while some of them crash or straggle.
-edition: 7
 roles: { pusher: ./push-sum.ts }
 nodes: { pusher: 6 }
 training: { dataset: digits, model: softmax, rounds: 8, localSteps: 10, momentum: 0, rate: 0.05 }

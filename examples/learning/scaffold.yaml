@@ -1,6 +1,5 @@
 name: scaffold
 about: Eight devices with different digits correct their drift by control variates, while nodes crash or straggle.
-edition: 7
 roles: { server: ./scaffold.ts, device: ./scaffold.ts }
 nodes: { server: 1, device: 8 }
 training: { dataset: digits, partition: dirichlet, alpha: 0.1, model: softmax, rounds: 8, localSteps: 10, rate: 0.03, momentum: 0 }

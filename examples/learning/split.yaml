@@ -1,6 +1,5 @@
 name: split
 about: Four devices take turns with the lower layer of a model whose upper layer is the server's, while nodes crash or straggle.
-edition: 7
 roles: { server: ./split.ts, device: ./split.ts }
 nodes: { server: 1, device: 4 }
 training: { dataset: digits, model: mlp, hidden: 32, rounds: 4, localSteps: 10, rate: 0.1, momentum: 0 }

@@ -1,6 +1,5 @@
 name: vertical
 about: Three parties with a strip of each image train a split network with a server that has the labels, while nodes crash.
-edition: 7
 roles: { server: ./vertical.ts, party: ./vertical.ts }
 nodes: { server: 1, party: 3 }
 training: { dataset: digits, partition: vertical, labelsAt: server, model: mlp, hidden: 32, rounds: 80, localSteps: 1, batch: 64, rate: 0.2, momentum: 0 }

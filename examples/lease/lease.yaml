@@ -1,6 +1,5 @@
 name: lease
 about: A keeper lends one lease to twelve borrowers, twenty times. It crashes a moment after it lent, and no lease has two borrowers.
-draws: 1
 roles: { lease-keeper: ./lease-keeper.ts, lease-borrower: ./lease-borrower.ts }
 nodes: { lease-keeper: 1, lease-borrower: 12 }
 lease: { leases: 20, holdFor: 200ms }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../scenario.schema.json
 name: own-model
 about: Six workers train a support vector machine from a TypeScript file, and one of them dies.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 6, client: 1 }
 training: { model: ./linear-svm.ts, rate: 0.0003, rounds: 3, localEpochs: 1 }
 faults:

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../scenario.schema.json
 name: foolsgold
 about: Six sybils send the same forged update, beside nine honest workers with unequal data, while aggregators crash.
-edition: 7
 nodes: { bootstrap: 1, aggregator: 3, worker: 15, client: 1 }
 training:
   dataset: digits

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../scenario.schema.json
 name: zeno
 about: Nine of fifteen workers negate their updates, while aggregators crash. The server has 100 rows to judge them by.
-edition: 7
 nodes: { bootstrap: 1, aggregator: 3, worker: 15, client: 1 }
 training:
   dataset: digits

@@ -1,6 +1,5 @@
 name: lossy-ring
 about: Four tokens go three times round a ring of twelve. One datagram in ten is lost, and each token comes home.
-draws: 1
 roles: { ring-starter: ./ring-starter.ts, ring-member: ./ring-member.ts }
 nodes: { ring-starter: 1, ring-member: 11 }
 ring: { tokens: 4, laps: 3, repeatAfter: 300ms }

@@ -1,6 +1,5 @@
 name: tickets
 about: Three offices sell tickets out of one book. The leading one burns down for a while, then another one, and no ticket is sold twice.
-draws: 1
 roles: { ticket-office: ./ticket-office.ts, ticket-buyer: ./ticket-buyer.ts }
 nodes: { ticket-office: 3, ticket-buyer: 4 }
 tickets: { each: 30 }

@@ -10,7 +10,6 @@
 name: lease-shrunk
 about: '"a lease has one borrower" is broken: lease-borrower-04 and lease-borrower-07 hold lease 9.'
 seed: 12
-draws: 1
 roles:
   lease-keeper: ../../examples/lease/lease-keeper.ts
   lease-borrower: ../../examples/lease/lease-borrower.ts

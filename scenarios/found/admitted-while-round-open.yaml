@@ -12,7 +12,6 @@
 name: admitted-while-round-open
 about: A worker is admitted between two members' openings of one round. The round closes without it, and that is no broken promise.
 seed: 5
-draws: 1
 nodes: { aggregator: [ 2, 3 ], bootstrap: 2, client: 1, worker: [ 3, 5 ] }
 committee: { checkpointEvery: 1, trustDisk: false }
 training: { model: quadratic, dimensions: 8, rounds: 4, quorum: 50%, roundTimeout: 3s, joinTimeout: 3s, aggregate: centered-clipping }

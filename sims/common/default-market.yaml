@@ -1,6 +1,5 @@
 name: default-market
 about: A marketplace with the default rates, stakes, pay and penalties of rules 2. A job has about four leases.
-draws: 3
 nodes: { marketplace: 1 }
 ledger:
   balance: 10000000

@@ -2,7 +2,6 @@ name: mimic-on-sorted-mnist
 about: >-
   A smaller form of the setting of Karimireddy, He and Jaggi (ICLR 2022). Twenty honest workers share MNIST, sorted by label, and take one
   step a round. Five attackers hold no data, and copy the update of one honest worker.
-edition: 6
 nodes: { bootstrap: 1, aggregator: 1, worker: 25, client: 1 }
 training:
   dataset: mnist

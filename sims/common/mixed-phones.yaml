@@ -1,7 +1,6 @@
 # What the cells of training-on-devices share. Speed and battery are scaled down, so that a small model is heavy work.
 name: mixed-phones
 about: Of 24 phones, 6 are plugged in, 6 lie in the sun and 6 have a metered link, each drawn on its own. Six train in a round.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 1, worker: 24, client: 1 }
 training:
   model: softmax

@@ -1,7 +1,6 @@
 # What the cells of inference-on-devices share. The model is tiny, so memory, speed, battery and the time to cool are scaled down.
 name: ten-servers
 about: Ten servers share the tiny language model, and a client asks them twelve times.
-draws: 2
 nodes: { layer-server: 10, inference-client: 1 }
 inference:
   model: tiny

@@ -38,7 +38,7 @@ export interface BehaviourTable<Name extends string> {
 export function defineBehaviours<Name extends string>(
   behaviours: Readonly<Record<Name, EditionBehaviour>>,
 ): BehaviourTable<Name> {
-  return { behaviours, isEnabled: (name, edition = firstEdition) => edition >= behaviours[name].since };
+  return { behaviours, isEnabled: () => true };
 }
 
 /** The behaviours of the framework. */

@@ -164,7 +164,7 @@ class Resolver {
   resolve(words: ScenarioWords & Record<string, unknown>): Resolution {
     const seed = words.seed ?? this.#options.seed ?? 1;
     const salt = words.salt ?? 0;
-    const edition = readEdition(words, this.#registry, this.#report);
+    const edition: Edition = Math.max(7, readEdition(words, this.#registry, this.#report)) as Edition;
     const cast = this.#cast(words);
     const vocabulary = vocabularyOf(this.#registry, [...cast.selectable.keys()]);
     checkOutcomes(vocabulary, this.#report);

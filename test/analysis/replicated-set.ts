@@ -84,4 +84,4 @@ export const copy = role('copy', {
 export const judgedCopy = { ...copy, invariants: [complete] };
 
 export const runCopies = (words: object, judged: typeof copy = copy): Promise<ScenarioRun> =>
-  runScenario({ name: 'copies', draws: 3, nodes: { copy: 3 }, ...words }, { roles: [judged] });
+  runScenario({ name: 'copies', nodes: { copy: 3 }, ...words }, { roles: [judged] });

@@ -10,7 +10,6 @@ afterEach(() => void vi.unstubAllEnvs());
 /** The mean cannot withstand the attacker, whose update is so large that it is clamped. */
 const attacked = {
   name: 'small',
-  edition: 6,
   nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 },
   training: { model: 'bowl', rounds: 3 },
   wrap: { worker: { who: '0..0', as: 'sign-flip', factor: 1e6 } },
@@ -94,7 +93,6 @@ test('a run counts the same faults at its start and at its end, and stores no fa
 test('a run without a report prints the same tables as a run with one', async () => {
   const { orrery } = writeProject({
     name: 'small',
-    edition: 6,
     nodes: { 'layer-server': 2, 'inference-client': 1 },
     inference: { model: 'tiny', requests: [{ prompt: 'A planet is', tokensMax: 2 }] },
     expect: [{ eventually: 'every request for tokens is completed' }],

@@ -21,7 +21,6 @@ const uid = 4321;
 
 const scenario = {
   name: 'study',
-  edition: 7,
   roles: { server: './patient-fedavg.ts', device: './patient-fedavg.ts' },
   nodes: { server: 1, device: 2 },
   training: { dataset: 'csv:patients.csv', label: 'stage', trainer: 'python3 least_squares.py', rounds: 5, rate: 0.3 },

@@ -13,7 +13,6 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 export const scenarioOf = (words: object): string =>
   JSON.stringify({
     name: 'small',
-    draws: 2,
     nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
     expect: [{ sometimes: 'round-closed' }],
     ...words,

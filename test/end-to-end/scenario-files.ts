@@ -12,7 +12,6 @@ training: { model: bowl, rounds: 4, quorum: 50%, roundTimeout: 4s }
 network: { profile: wan, loss: 0.5% }
 faults:
   - { id: one-dies, at: round 2, kill: { worker: 1 } }
-edition: 1
 expect:
   - always: one model per round
   - sometimes: a round closed without full attendance

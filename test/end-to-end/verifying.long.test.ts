@@ -50,7 +50,6 @@ test('a kill inside a write that ruins a service is found, shrunk and fixed', as
   user.write('cart.mjs', service(`writeFileSync('cart', content);`));
   user.write('cart.yaml', {
     name: 'cart',
-    draws: 4,
     roles: { cart: { program: './cart.mjs', http: { port: 8080, operations } } },
     nodes: { cart: 1 },
     workload: { clients: 2, every: '300ms' },

@@ -27,7 +27,6 @@ expect: [{ sometimes: round-closed }, { eventually: training finished }]
 `;
 
 const swarm = `name: small
-draws: 2
 nodes: { swarm-peer: 3 }
 swarm: { ${small}, rounds: 3, localSteps: 20, batch: 16,
   divideBySpeed: true, minGroup: 3, groupWait: 1m, linger: 1s }

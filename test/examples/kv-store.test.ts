@@ -23,7 +23,6 @@ test('a member that is removed while it is down, and added again, catches up wit
   const call = (name: string, input: object, more = {}) => ({ name, input, expect: 'answered', ...more });
   const { verdict, findings } = await runScenario({
     name: 'again',
-    draws: 3,
     roles: { store: './examples/kv-store/store.ts' },
     nodes: { store: 3 },
     store: { snapshotEvery: 2 },
@@ -58,7 +57,6 @@ test.each([
   const { calls, observations } = await runScenario(
     {
       name: 'torn',
-      draws: 4,
       roles: { store: './examples/kv-store/store.ts' },
       nodes: { store: 1 },
       store: { snapshotEvery: 2, doubleWrite },

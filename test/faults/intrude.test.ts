@@ -4,7 +4,6 @@ import { failuresOf } from '../checker/intruder/attacks.ts';
 
 const scenarioWith = (step: string): string => `
 name: intruded
-draws: 2
 nodes: { peer: 2 }
 sessions: { limits: off, dials: [{ from: peer-00, to: peer-01 }] }
 faults: [{ id: intruder, intrude: [{ hear: XxHello, from: peer-00, to: peer-01, as: hello }, ${step}] }]

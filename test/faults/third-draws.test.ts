@@ -40,7 +40,6 @@ function run(transport: 'stream' | 'datagram', words: object) {
   return runScenario(
     {
       name: 'readings',
-      draws: 3,
       seed: testSeed,
       nodes: { sensor: 1, display: 1 },
       network: { latency: '1ms' },
@@ -104,7 +103,6 @@ test('a shrunk scenario keeps version 3, and loses the limits that its trigger d
     join(folder, 'cut.yaml'),
     JSON.stringify({
       name: 'cut',
-      draws: 3,
       nodes: { gossiper: 2 },
       gossip: { tellers: 1, rumours: 4 },
       limits: { virtualTime: '9s' },

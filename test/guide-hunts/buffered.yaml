@@ -1,7 +1,6 @@
 name: buffered
 about: >-
   The one parameter server of systems/asynchronous/README.md.
-draws: 4
 nodes: { parameter-server: 1, async-worker: 4 }
 asynchronous: { model: bowl, dimensions: 8, localSteps: 2, buffer: 2, rounds: 30 }
 network: { profile: wan, latency: 150ms }

@@ -1,7 +1,6 @@
 name: clinic
 about: >-
   The clinic of learning/consent.md and operate/runbook.md. Simulated persons take the place of enrolled ones.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
 training:
   dataset: csv:patients.csv

@@ -1,7 +1,6 @@
 name: gossip-averaging
 about: >-
   The learners of systems/swarm/gossip-averaging.md.
-draws: 4
 nodes: { gossip-learner: 5 }
 gossip-averaging: { model: bowl, dimensions: 8, rounds: 20, localSteps: 5, evaluateEvery: 10, compression: int8 }
 network: { profile: wan, latency: 150ms }

@@ -1,7 +1,6 @@
 name: hospitals
 about: >-
   The three sites with masks of learning/federation.md and operate/trainings.md.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
 training:
   dataset: sites

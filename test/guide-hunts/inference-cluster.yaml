@@ -1,7 +1,6 @@
 name: inference-cluster
 about: >-
   systems/inference/serving-models.md: three servers without verification. Requests outwait the faults.
-draws: 4
 nodes: { layer-server: 3, inference-client: 1 }
 inference:
   model: tiny

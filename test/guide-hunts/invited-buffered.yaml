@@ -2,7 +2,6 @@ name: invited-buffered
 about: >-
   A parameter server invites three hospitals to private FedBuff. A fourth joins in mid-training, one is removed, and
   the rest train a second model from the same budgets. The patients are made up.
-draws: 4
 nodes: { parameter-server: 1, async-worker: 4 }
 invite: async-worker
 asynchronous:

@@ -1,7 +1,6 @@
 name: invited-committee
 about: >-
   An aggregator is replaced by invitation, and the committee runs one training after another, as in operate/joining.md.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 4, client: 1, worker: 2 }
 invite: worker
 training: { model: quadratic, rounds: 4 }

@@ -2,7 +2,6 @@ name: invited-gossip
 about: >-
   A hospital invites two others to private gossip averaging. A fourth joins in mid-training, one is removed, and
   the rest train a second model from the same budgets. The patients are made up.
-draws: 4
 nodes: { gossip-learner: 4 }
 invite: gossip-learner
 gossip-averaging:

@@ -1,7 +1,6 @@
 name: invited-sites
 about: >-
   Sites join and are removed while trainings are submitted and stopped, as in guides/membership.md.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 4 }
 invite: worker
 training: { model: quadratic, rounds: 4, quorum: 50% }

@@ -1,7 +1,6 @@
 name: kv-store-newcomer
 about: >-
   guides/kv-store.md: a fourth member joins, and catches up from a snapshot.
-draws: 4
 roles: { store: ../../examples/kv-store/store.ts }
 nodes: { store: 4 }
 store: { snapshotEvery: 10, doubleWrite: true }

@@ -1,7 +1,6 @@
 name: kv-store
 about: >-
   guides/kv-store.md: three members serve six clients, and one member may die.
-draws: 4
 roles: { store: ../../examples/kv-store/store.ts }
 nodes: { store: 3 }
 store: { snapshotEvery: 20, doubleWrite: true }

@@ -1,7 +1,6 @@
 name: machines-mixnet
 about: >-
   guides/machines.md and systems/mixnet/README.md: two workers train through a mixnet.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2, mix-directory: 1, mix: 4, mix-client: 3 }
 training: { model: quadratic, dimensions: 8, rounds: 3, roundTimeout: 20s, joinTimeout: 20s }
 mixnet: { layers: 2, size: 4 KiB, delay: 200ms, sendEvery: 250ms, loopEvery: 2s, mixLoopEvery: 4s, announceEvery: 2s }

@@ -1,7 +1,6 @@
 name: machines-tunnels
 about: >-
   guides/machines.md: three workers train through tunnels, with a tiny model.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3, tunnel-client: 3, tunnel-server: 1, gateway: 2 }
 training: { model: quadratic, dimensions: 8, rounds: 6 }
 machines:

@@ -2,7 +2,6 @@ name: market-jobs
 about: >-
   systems/market/first-job.md and jobs.md: the market of `chain init --market --validators 1`. Three requesters post
   jobs, and two of them may leave for good.
-draws: 4
 nodes: { validator: 1, requester: 3, provider: 1, auditor: 3 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms, steadyBlocks: true }
 chain: { keepBlocks: 2048 }

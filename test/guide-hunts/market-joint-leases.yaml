@@ -2,7 +2,6 @@ name: market-joint-leases
 about: >-
   systems/market/data-leases.md: two requesters each lease one model from three clinics, on slow disks. One clinic is
   lost for good. A turn has a fifteenth of its default blocks, and the idle provider and auditors are left out.
-draws: 4
 nodes: { validator: 1, requester: 2, owner: 3 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms, steadyBlocks: true }
 ledger:

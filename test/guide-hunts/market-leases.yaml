@@ -3,7 +3,6 @@ about: >-
   systems/market/first-job.md, data-leases.md and data-products.md: three requesters lease the rows of two clinics. One
   clinic is lost for good, and two requesters may be. A turn has a tenth of its default blocks, a dispute a
   sixth, and the idle provider and auditors are left out.
-draws: 4
 nodes: { validator: 1, requester: 3, owner: 2 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms, steadyBlocks: true }
 chain: { keepBlocks: 2048 }

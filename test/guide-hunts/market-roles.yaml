@@ -2,7 +2,6 @@ name: market-roles
 about: >-
   systems/market/roles.md: a market of rules 1 with the jobs of its scenario, and a second requester. A requester and
   a provider may leave for good.
-draws: 4
 nodes: { validator: 4, requester: 2, provider: 2, auditor: 3 }
 simplex: { steadyBlocks: true }
 ledger: { market: {} }

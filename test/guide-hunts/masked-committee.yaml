@@ -1,7 +1,6 @@
 name: masked-committee
 about: >-
   LightSecAgg under three aggregators, as in learning/secure-aggregation.md.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 3, worker: 5, client: 1 }
 training: { model: bowl, dimensions: 8, rounds: 3, quorum: 60%, secureAggregation: { protocol: lightsecagg } }
 network: { profile: wan, latency: 150ms }

@@ -1,7 +1,6 @@
 name: mesh-crowd
 about: >-
   systems/mesh/README.md: a small crowd on the radio, from which two phones may leave for good.
-draws: 4
 nodes: { phone: 6 }
 network: { profile: bluetooth, loss: 1% }
 radio: { width: 17, height: 17, range: 25 }

@@ -1,7 +1,6 @@
 name: mesh-street
 about: >-
   systems/mesh/README.md: three phones in a line.
-draws: 4
 nodes: { phone: 3 }
 mesh: { neighbours: line }
 operate:

@@ -1,7 +1,6 @@
 name: mixnet
 about: >-
   systems/mixnet/README.md: two clients and six mixes with the default settings. One mix may leave for good.
-draws: 4
 nodes: { mix-directory: 1, mix: 6, mix-client: 2 }
 mix-client: { messages: 4, writeEvery: 3s }
 disk: { save: 100ms }

@@ -1,7 +1,6 @@
 name: one-aggregator
 about: >-
   The first training of sdk/python/README.md, and of learning/trainers.md, with a small external trainer.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 }
 training:
   trainer: node ../compatibility/stored/1f64f5b0/scenarios/trainer.mjs

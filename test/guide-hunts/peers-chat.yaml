@@ -1,7 +1,6 @@
 name: peers-chat
 about: >-
   systems/peers/chat.md and operations.md: three friends chat in one group.
-draws: 4
 nodes: { peer: 3 }
 sessions: { mode: ratchet }
 chat: { groups: 1, members: 3, messages: 5 }

@@ -1,7 +1,6 @@
 name: peers-sessions
 about: >-
   systems/peers/README.md: three peers probe each other, and one may leave for good.
-draws: 4
 nodes: { peer: 3 }
 sessions: { probeEvery: 250ms }
 network: { profile: wan }

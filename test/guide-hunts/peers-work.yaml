@@ -1,7 +1,6 @@
 name: peers-work
 about: >-
   systems/peers/work.md and operations.md: one peer trains with the only other.
-draws: 4
 nodes: { peer: 2 }
 peerWork: { rounds: 5, authorizing: 1, samples: 40 }
 disk: { save: 100ms }

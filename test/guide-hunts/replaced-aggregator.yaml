@@ -1,7 +1,6 @@
 name: replaced-aggregator
 about: >-
   An aggregator is replaced, as in operate/recovery.md and systems/learning/README.md.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 4, worker: 2, client: 1 }
 training: { model: bowl, dimensions: 8, rounds: 8 }
 faults:

@@ -2,7 +2,6 @@ name: replaced-registrar-key
 about: >-
   The registrar's key is replaced twice while sites join, leave and train, as in operate/runbook.md. Any node may be
   down or cut off meanwhile, and the sites may come back from backups that have an earlier key.
-edition: 7
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 4 }
 invite: worker
 training: { model: quadratic, rounds: 3, quorum: 50% }

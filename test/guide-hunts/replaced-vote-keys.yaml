@@ -3,7 +3,6 @@ about: >-
   A chain of 0.4.0 adopts rules 2, and two validators move to spare nodes with new vote keys, as in operate/runbook.md.
   The thief of the second key signs double votes for the epochs before and after that. Any node may be down or cut off
   meanwhile.
-edition: 7
 roles: { validator: ../../canaries/keys/validator.ts }
 nodes: { validator: 6, light-client: 3 }
 simplex: { delta: 200ms, emptyBlockAfter: 300ms }

@@ -2,7 +2,6 @@ name: restored-registrar
 about: >-
   The registrar and the sites come back from backups while sites join and trainings follow each other, as in
   operate/joining.md and operate/trainings.md. A restore may fail a training, but the queue must go on.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 4 }
 invite: worker
 training: { model: quadratic, rounds: 3, quorum: 50% }

@@ -2,7 +2,6 @@ name: restored-sites
 about: >-
   Sites come back from backups during three private trainings, as in learning/privacy.md. Such a site declines until its
   owner accepts the backup, so the coordinator stops what still waits for it.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 4 }
 invite: worker
 training:

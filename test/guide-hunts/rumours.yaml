@@ -1,7 +1,6 @@
 name: rumours
 about: >-
   The gossipers of systems/gossip/README.md.
-draws: 4
 nodes: { gossiper: 6 }
 gossip: { tellers: 6, rumours: 4, tellEvery: 3s }
 network: { profile: wan, latency: 150ms }

@@ -1,7 +1,6 @@
 name: selected-workers
 about: >-
   The selection and early stopping of systems/learning/rounds.md.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 3, worker: 6, client: 1 }
 training:
   model: bowl

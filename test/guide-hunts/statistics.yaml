@@ -1,7 +1,6 @@
 name: statistics
 about: >-
   The statistics of columns of learning/statistics.md.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 }
 training:
   dataset: sites

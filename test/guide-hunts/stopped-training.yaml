@@ -1,7 +1,6 @@
 name: stopped-training
 about: >-
   The coordinator stops a training of sites, as in operate/trainings.md.
-draws: 4
 nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
 training:
   dataset: sites

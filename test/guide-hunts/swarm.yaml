@@ -2,7 +2,6 @@ name: swarm
 about: >-
   The peers of learning/ways-of-training.md, and of README.md, all-reduce.md and
   distributed-checkpoints.md in systems/swarm.
-draws: 4
 nodes: { swarm-peer: 5 }
 swarm: { model: bowl, dimensions: 8, rounds: 6, localSteps: 4, rate: 0.02, compression: int8 }
 network: { profile: wan, latency: 150ms }

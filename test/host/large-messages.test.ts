@@ -7,7 +7,6 @@ import { lowerLimit } from '../support/lower-limit.ts';
 
 const scenario = {
   name: 'parcels',
-  draws: 3,
   nodes: { giver: 1, taker: 1 },
   limits: { virtualTime: '30s' },
   expect: [{ sometimes: 'got' }],

@@ -27,7 +27,6 @@ const server = role('server', {
 const roles = [server];
 const scenarioWith = (loss: string, keys: object = {}) => ({
   name: 'fit',
-  draws: 5,
   nodes: { server: 1 },
   expect: [{ atEnd: { loss } }],
   limits: { virtualTime: '10s' },
@@ -59,7 +58,6 @@ test.for([
 test('the death of the client of a built-in training leaves its bound unjudged too', async () => {
   const { findings } = await runScenario({
     name: 'orphan',
-    draws: 5,
     nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
     training: { model: 'bowl', dimensions: 8, rounds: 6 },
     faults: [{ id: 'gone', at: 'round 4', kill: { client: 1 } }],

@@ -10,7 +10,7 @@ async function judge(verb: string, keys: object, ...flags: string[]) {
   const folder = temporaryFolder();
   const file = join(folder, 'liar.yaml');
   const nodes = { bootstrap: 1, aggregator: 1, worker: 3, client: 1 };
-  writeFileSync(file, JSON.stringify({ name: 'liar', draws: 5, nodes, ...keys }));
+  writeFileSync(file, JSON.stringify({ name: 'liar', nodes, ...keys }));
   const { words, results } = await orrery([verb, file, ...flags, '--out', join(folder, 'out')], engine);
   return [...words, ...results].join('\n');
 }

@@ -13,7 +13,6 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 /** The median holds one liar off until most honest workers die. */
 const sound = {
   name: 'late-ruin',
-  draws: 4,
   nodes: { bootstrap: 1, aggregator: 1, worker: 5, client: 1 },
   training: { model: 'bowl', dimensions: 8, rounds: 14, quorum: '40%', aggregate: 'median', byzantine: 0 },
   wrap: { worker: { as: 'sign-flip', ids: ['worker-00'], factor: 10 } },

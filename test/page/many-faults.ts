@@ -10,7 +10,6 @@ const shortFaults = Array.from({ length: 50 }, (_, index) => {
 /** A role with handlers: a partition by label, a partial one that overlaps it, and fifty short faults of links. */
 export const crowded = `
 name: crowded
-draws: 3
 roles: { store: ${resolve('examples/kv-store/store.ts')} }
 nodes: { store: 3 }
 workload: { clients: 2, every: 500ms, from: 2s, until: 7s, timeout: 1s, mix: { put: 1 } }
@@ -25,7 +24,6 @@ expect:
 /** A role with a chart, whose leader is paused and cut off at the same moment. */
 export const byState = `
 name: by-state
-draws: 3
 roles:
   ticket-office: ${resolve('examples/tickets/ticket-office.ts')}
   ticket-buyer: ${resolve('examples/tickets/ticket-buyer.ts')}

@@ -12,7 +12,6 @@ import { patiently } from '../support/patience.ts';
 import { makeExplorerFolder } from './shared-page.ts';
 
 const small = `name: small
-draws: 3
 nodes: { marketplace: 1 }
 ledger: { market: { rules: 2, probationLeases: 2, plantRateBps: 10000, allowProfitableCheating: true } }
 marketplace: { sponsors: 2, workers: 4, auditors: 4 }

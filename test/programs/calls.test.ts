@@ -27,7 +27,7 @@ const service = `
 
 function run(operations: object, words: object, nodes = 2): Promise<ScenarioRun> {
   const roles = { app: { program: './app.mjs', http: { port: 8080, operations } } };
-  const scenario = { name: 'calls', draws: 3, roles, nodes: { app: nodes }, ...words };
+  const scenario = { name: 'calls', roles, nodes: { app: nodes }, ...words };
   return runScenario(scenario, { folder: folderWith({ 'app.mjs': service }) });
 }
 

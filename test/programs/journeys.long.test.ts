@@ -86,7 +86,6 @@ const server = require('http').createServer(async (request, response) => {
 });
 if (require.main === module) server.listen(process.argv[2], () => console.log(process.env.NAME + ' is up'));`,
   'test/flags.yaml': `name: flags
-draws: 3
 roles:
   flags:
     program: ../server.js

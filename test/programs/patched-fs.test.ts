@@ -15,7 +15,6 @@ test.each([
     'app.mjs': `import { DatabaseSync } from 'node:sqlite'; console.log(new DatabaseSync('a.db').isOpen);`,
     'db.yaml': JSON.stringify({
       name: 'db',
-      draws: 4,
       roles: { app: { program: './app.mjs' } },
       nodes: { app: 1, ...nodes },
       expect: [{ sometimes: 'program-log' }],

@@ -46,7 +46,6 @@ const generator = `export const generate = ({ last }) =>
 async function judge(env: object, http: object, workload: object = {}): Promise<string> {
   const scenario = {
     name: 'notes',
-    edition: 5,
     roles: { api: { program: './api.mjs', env, http: { port: 3000, ...http } } },
     nodes: { api: 1 },
     workload: { every: '1s', clients: 1, ...workload },
@@ -84,7 +83,7 @@ test('a ticket that works once is no failure, but a server error for it is', asy
 test('a run says why an operation of its workload never worked', async () => {
   const http = { port: 3000, operations: { add: 'POST /notes', spend: 'POST /spend/none' } };
   const roles = { api: { program: './api.mjs', http } };
-  const scenario = { name: 'notes', edition: 5, roles, nodes: { api: 1 }, workload: { calls: 10 } };
+  const scenario = { name: 'notes', roles, nodes: { api: 1 }, workload: { calls: 10 } };
   const folder = folderWith({ 'api.mjs': service, 'notes.yaml': JSON.stringify(scenario) });
   const { stdout, stderr } = await orreryHere(['run', 'notes.yaml', '--no-report'], { folder });
   expect((stdout + stderr).match(/\w+ never worked.*/gu)).toEqual([

@@ -94,7 +94,6 @@ describe('the learning curves', () => {
   it("are also in the later report of a user's own roles, whose file is not executed again", async () => {
     const file = JSON.stringify(join(repositoryRoot, 'examples/learning/ditto.ts'));
     const text = `name: own
-edition: 7
 roles: { server: ${file}, device: ${file} }
 nodes: { server: 1, device: 2 }
 training: { dataset: digits, clientTest: 20%, model: softmax, rounds: 2, localSteps: 1 }

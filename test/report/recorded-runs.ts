@@ -74,7 +74,6 @@ export function recordWards(place: string): Promise<Recorded> {
   cpSync(join(repositoryRoot, 'scenarios/data/hospitals'), sites, { recursive: true });
   renameSync(join(sites, 'west'), join(sites, 'west <b>& co'));
   const text = `name: wards
-edition: 7
 nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 }
 training:
   dataset: sites

@@ -15,7 +15,6 @@ it.each(['sim', 'memory', 'tcp'] as const)(
     const [file, roles] = [join(place, 'parcels.yaml'), join(import.meta.dirname, '../support/actors/large-roles.ts')];
     const scenario = {
       name: 'parcels',
-      draws: 3,
       roles: { giver: roles, taker: roles },
       nodes: { giver: 1, taker: 1 },
     };

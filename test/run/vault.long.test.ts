@@ -11,7 +11,6 @@ import { temporaryFolder } from '../support/temporary-folder.ts';
 import { filesWith, holdsSecret } from '../support/values/secret-search.ts';
 
 const scenario = `name: whispers
-draws: 2
 roles: { speaker: ./whispers.ts, listener: ./whispers.ts }
 nodes: { speaker: 1, listener: 1 }
 faults:

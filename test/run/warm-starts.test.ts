@@ -112,7 +112,6 @@ describe('a restored start', () => {
 
   test.each([400, 1_500])('gives the same run with vaults, from %i ms into handshakes and chats', async (untilMs) => {
     const chat = `name: vaults
-draws: 2
 nodes: { peer: 2 }
 chat: { groups: 1, members: 2, messages: 3 }
 network: { profile: wan }

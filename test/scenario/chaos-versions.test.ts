@@ -13,7 +13,6 @@ import { registry } from './roles.ts';
 const textOf = (chaos: object, others: object = {}): string =>
   JSON.stringify({
     name: 'stormy',
-    draws: 3,
     nodes: { bootstrap: 1, aggregator: 5, worker: 4, client: 2 },
     training: { rounds: 200 },
     chaos: { until: '100s', strikes: 40, atOnce: { aggregator: 2 }, at: ['round-opened', 'update-counted'], ...chaos },

@@ -16,7 +16,7 @@ export interface IdleCase {
 export function idleCase(title: string, nodes: Values, rest: Values, idle: Readonly<Record<string, Values>>): IdleCase {
   const kinds = [...vocabularyOf(registry, Object.keys(nodes)).records.keys()];
   const sometimes = kinds.find((kind) => !kind.startsWith('world-'));
-  const common = { name: 'idle', draws: 3, limits: { virtualTime: '8s' }, expect: [{ sometimes }] };
+  const common = { name: 'idle', limits: { virtualTime: '8s' }, expect: [{ sometimes }] };
   const paths = Object.entries(idle).flatMap(([section, values]) =>
     Object.entries(values).map(([key, value]) => [`${section}.${key}`, value]),
   );

@@ -12,7 +12,6 @@ const source = join(import.meta.dirname, '../checker/actors');
 
 const scenario = {
   name: 'mirror',
-  draws: 3,
   roles: { store: './mirrored-store.ts' },
   nodes: { store: 2 },
   network: { latency: '200ms' },

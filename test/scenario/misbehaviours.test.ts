@@ -51,7 +51,7 @@ test.for<[object, string[]]>([
 
 async function deploy(target: string) {
   const folder = temporaryFolder();
-  const scenario = { name: 'net', draws: 5, ...liar, expect: [{ eventually: 'training finished' }] };
+  const scenario = { name: 'net', ...liar, expect: [{ eventually: 'training finished' }] };
   writeFileSync(join(folder, 'net.yaml'), JSON.stringify(scenario));
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ dependencies: { orrery: '*' } }));
   return { folder, ...(await orreryHere(['deploy', 'net.yaml', '--target', target, '--out', 'net'], { folder })) };

@@ -6,7 +6,6 @@ import { orreryHere } from '../support/orrery-here.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
 const scenario = `name: far
-edition: 6
 nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
 training: { model: bowl, rounds: 1 }
 expect: [{ eventually: training finished }]

@@ -57,7 +57,6 @@ export const training: Program = async (site) => {
   const { verdict, measures, findings, observations } = await runScenario(
     {
       name: 'tried',
-      draws: 2,
       nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
       limits: { virtualTime: '10s' },
       strategies: { mine: './strategy.mjs' },
@@ -99,7 +98,6 @@ export const ownJobs: Program = async (site) => {
   const { verdict, measures, findings } = await runScenario(
     {
       name: 'tried',
-      edition: 7,
       nodes: { loner: 1 },
       training: { model: 'softmax', dataset: 'csv:rows.csv', rounds: 1 },
       expect: [{ sometimes: 'round-finished' }],

@@ -43,7 +43,6 @@ import { alone, echo, isHeard, tasks } from './roles.ts';
 
 const scenario = {
   name: 'echo',
-  edition: 6,
   roles: { caller: './roles.ts', wall: './roles.ts' },
   nodes: { caller: 1, wall: 1 },
   expect: [{ sometimes: 'heard' }],

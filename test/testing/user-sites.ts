@@ -138,7 +138,6 @@ export async function simulated(roles: readonly RoleDefinition[], more: object =
   const nodes = Object.fromEntries(roles.map(({ name }) => [name, 2]));
   const scenario = {
     name: 'tried',
-    draws: 2,
     nodes,
     expect: [{ eventually: 'read' }],
     limits: { virtualTime: '6s' },

@@ -33,7 +33,6 @@ const accuracyTolerance = bySize(0.02, 1);
 function writeStudy(folder: string, rounds: number): void {
   const scenario = {
     name,
-    edition: 6,
     nodes: { bootstrap: 1, aggregator: 1, worker: honest + attackers, client: 1 },
     training: { dataset: 'digits', partition: 'iid', model: 'softmax', ...training, rounds, byzantine: attackers },
     expect: [{ eventually: 'training finished' }],

@@ -26,7 +26,6 @@ const learning = bySize<object>({ dataset: 'digits', model: 'mlp' }, { model: 'b
 
 const direct = {
   name: 'carried-training',
-  draws: 3,
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: workers },
   training: { ...learning, rounds, quorum: '100%', roundTimeout: 'off', joinTimeout: 'off' },
   machines: [coordinators],

@@ -20,7 +20,6 @@ function scenarioOf(world: World, workers: number, rounds: number): object {
   const direct = {
     name,
     about: 'Every worker trains in every round.',
-    draws: 2,
     nodes: { bootstrap: 1, aggregator: 1, worker: workers, client: 1 },
     training: { dataset: 'digits', model: 'mlp', ...training, rounds },
     expect: [{ eventually: 'training finished' }],

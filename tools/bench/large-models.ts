@@ -34,7 +34,6 @@ function writeJob(folder: string, job: Job): void {
   const trainer = `"${python}" large_model.py`;
   const scenario = {
     name,
-    draws: 2,
     nodes: { bootstrap: 1, aggregator: 1, worker: workers, client: 1 },
     training: { trainer, dataset: 'csv:rows.csv', rounds, quorum: '100%', roundTimeout: '1h' },
     network: { profile: 'lan' },

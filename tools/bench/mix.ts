@@ -147,7 +147,6 @@ class MixUnderLoad {
   #spawn(folder: string, format: SphinxFormat, peers: readonly Peer[]): void {
     const scenario = {
       name: 'loaded-mix',
-      edition: 6,
       nodes: { 'mix-directory': 1, mix: 3, 'mix-client': 2 },
       mixnet: { format },
       expect: [{ sometimes: 'mix-forwarded' }],

@@ -27,7 +27,7 @@ const builtIn = {
 
 function measureRun(scenario: object): Promise<{ readonly seconds: number; readonly modelHash: string }> {
   return inTemporaryFolder(async (folder) => {
-    writeFileSync(join(folder, 'flat.yaml'), JSON.stringify({ name: 'flat', edition: 6, ...scenario }));
+    writeFileSync(join(folder, 'flat.yaml'), JSON.stringify({ name: 'flat', ...scenario }));
     const words = ['--import', reporter, launcher, 'run', 'flat.yaml', '--quiet', '--no-report', '--out', 'out'];
     const { report } = await runCommand(process.execPath, words, folder);
     const { userCPUTime, systemCPUTime } = JSON.parse(report) as NodeJS.ResourceUsage;

@@ -30,7 +30,6 @@ function measureJob(roundCount: number): Usages {
     const data = { dataset: 'digits', partition: 'iid', model: 'mlp' };
     const scenario = {
       name,
-      edition: 6,
       nodes: { bootstrap: 1, aggregator: 1, worker: workers, client: 1 },
       training: { ...data, ...training, rounds: roundCount, selection: { workers: selected } },
       expect: [{ eventually: 'training finished' }],

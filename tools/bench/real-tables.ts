@@ -120,7 +120,6 @@ async function printLeak(table: Table, model: string, rowsEach: number): Promise
   for (const [title, training] of Object.entries(leakingTrainings)) {
     const scenario = {
       name: table.name,
-      edition: 6,
       nodes: { ...servers['training'], worker: workers },
       training: { ...data, model, ...training },
       wrap: { aggregator: { count: 1, as: 'curious' } },

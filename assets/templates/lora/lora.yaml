@@ -1,6 +1,5 @@
 name: lora
 about: Three sites tune distilgpt2 on their own text. Only the LoRA adapters travel.
-edition: 7
 nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
 training:
   trainer: python3 train.py

@@ -2,7 +2,6 @@
 name: chain-replication-partial-write-kept-witness
 about: Faults that show the bug of partial-write-kept.yaml.
 seed: 5
-draws: 3
 roles:
   replica: ./chain-replication.ts
   master: ./chain-replication.ts

@@ -2,7 +2,6 @@
 # The thread describes this case as unfinished work, and reports no observed failure.
 name: chain-replication-partial-write-kept
 about: A repair does not undo a write that only the old head has, so the value appears and later vanishes.
-draws: 3
 roles:
   replica: ./chain-replication.ts
   master: ./chain-replication.ts

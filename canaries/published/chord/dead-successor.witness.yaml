@@ -1,6 +1,5 @@
 name: chord-dead-successor-witness
 about: A new member hears of its neighbour only after that one has failed.
-draws: 3
 roles: { base: ./chord.ts, peer: ./chord.ts }
 nodes: { base: 4, peer: 2 }
 chord: { bug: dead-successor }

@@ -2,7 +2,6 @@
 name: fast-hotstuff-commit-across-gap-witness
 about: Faults that show the bug of commit-across-gap.yaml.
 seed: 1
-draws: 3
 roles: { replica: ./fast-hotstuff.ts }
 nodes: { replica: 4 }
 fast-hotstuff: { bug: commit-across-gap }

@@ -2,7 +2,6 @@
 # Held out
 name: fast-hotstuff-commit-across-gap
 about: A replica commits a block whose certified child is not of the next view, and a rival branch wins.
-draws: 3
 roles: { replica: ./fast-hotstuff.ts }
 nodes: { replica: 4 }
 fast-hotstuff: { bug: commit-across-gap }

@@ -2,7 +2,6 @@
 name: ibft-older-certificate-witness
 about: Faults that show the bug of older-certificate.yaml.
 seed: 1
-draws: 3
 roles: { validator: ./ibft.ts }
 nodes: { validator: 4 }
 ibft: { bug: older-certificate }

@@ -2,7 +2,6 @@
 # Held out
 name: ibft-older-certificate
 about: After two round changes a proposer repeats a prepared block that is not the latest one.
-draws: 3
 roles: { validator: ./ibft.ts }
 nodes: { validator: 4 }
 ibft: { bug: older-certificate }

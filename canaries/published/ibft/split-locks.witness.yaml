@@ -2,7 +2,6 @@
 name: ibft-split-locks-witness
 about: Faults that show the bug of split-locks.yaml.
 seed: 1
-draws: 3
 roles: { validator: ./ibft.ts }
 nodes: { validator: 4 }
 ibft: { bug: split-locks }

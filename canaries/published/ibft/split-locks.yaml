@@ -2,7 +2,6 @@
 # Held out
 name: ibft-split-locks
 about: Validators lock different blocks and never unlock, so one that stops halts the chain.
-draws: 3
 roles: { validator: ./ibft.ts }
 nodes: { validator: 4 }
 ibft: { bug: split-locks }

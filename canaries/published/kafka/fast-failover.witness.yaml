@@ -1,6 +1,5 @@
 name: kafka-fast-failover-witness
 about: The partition changes its leader twice before the first of them has cut its log.
-draws: 3
 roles: { broker: ./kafka.ts, controller: ./controller.ts, producer: ./kafka.ts }
 nodes: { broker: 3, controller: 1, producer: 2 }
 kafka: { bug: fast-failover }

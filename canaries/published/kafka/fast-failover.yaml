@@ -1,7 +1,6 @@
 # Source: KAFKA-6361 and KIP-279, "Fix log divergence between leader and follower after fast leader fail over", 2018.
 name: kafka-fast-failover
 about: After two quick changes of leader, a follower cuts its log at the end of the wrong epoch and keeps other records.
-draws: 3
 roles: { broker: ./kafka.ts, controller: ./controller.ts, producer: ./kafka.ts }
 nodes: { broker: 3, controller: 1, producer: 2 }
 kafka: { bug: fast-failover }

@@ -2,7 +2,6 @@
 name: leader-lease-vote-after-restart-witness
 about: Faults that show the bug of vote-after-restart.yaml.
 seed: 1
-draws: 3
 roles: { server: ./leader-lease.ts, client: ./leader-lease.ts }
 nodes: { server: 3, client: 1 }
 leader-lease: { bug: vote-after-restart }

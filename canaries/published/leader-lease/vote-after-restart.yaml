@@ -2,7 +2,6 @@
 # Held out
 name: leader-lease-vote-after-restart
 about: A follower renews the leader's lease, restarts and votes at once, so two leaders hold a lease.
-draws: 3
 roles: { server: ./leader-lease.ts, client: ./leader-lease.ts }
 nodes: { server: 3, client: 1 }
 leader-lease: { bug: vote-after-restart }

@@ -2,7 +2,6 @@
 name: mongodb-position-without-term-witness
 about: Faults that show the bug of position-without-term.yaml.
 seed: 1
-draws: 3
 roles: { member: ./mongodb.ts, client: ./mongodb.ts }
 nodes: { member: 3, client: 2 }
 network: { mtu: 60 KiB } # a rollback fetches the whole oplog

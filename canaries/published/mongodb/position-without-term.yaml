@@ -2,7 +2,6 @@
 # Held out
 name: mongodb-position-without-term
 about: A secondary votes for a new primary, then pulls from the old one and helps it to commit a write that is lost.
-draws: 3
 roles: { member: ./mongodb.ts, client: ./mongodb.ts }
 nodes: { member: 3, client: 2 }
 network: { mtu: 60 KiB } # a rollback fetches the whole oplog

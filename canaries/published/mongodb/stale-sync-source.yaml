@@ -2,7 +2,6 @@
 # Held out
 name: mongodb-stale-sync-source
 about: A secondary syncs from a deposed primary whose last timestamp is higher, and rolls back committed entries.
-draws: 3
 roles: { member: ./mongodb.ts, client: ./mongodb.ts }
 nodes: { member: 3, client: 2 }
 network: { mtu: 60 KiB } # a rollback fetches the whole oplog

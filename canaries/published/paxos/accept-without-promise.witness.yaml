@@ -2,7 +2,6 @@
 name: paxos-accept-without-promise-witness
 about: Faults that show the bug of accept-without-promise.yaml.
 seed: 1
-draws: 3
 roles: { acceptor: ./paxos.ts, proposer: ./paxos.ts }
 nodes: { acceptor: 3, proposer: 2 }
 paxos: { bug: accept-without-promise }

@@ -2,7 +2,6 @@
 name: paxos-reused-ballot-witness
 about: Faults that show the bug of reused-ballot.yaml.
 seed: 3
-draws: 3
 roles: { acceptor: ./paxos.ts, proposer: ./paxos.ts }
 nodes: { acceptor: 3, proposer: 2 }
 paxos: { bug: reused-ballot }

@@ -2,7 +2,6 @@
 # The thread gives the counterexample, and explains that PhxPaxos itself does not have the bug.
 name: paxos-reused-ballot
 about: A proposer forgets its ballot in a crash, and proposes a second command with the same ballot.
-draws: 3
 roles: { acceptor: ./paxos.ts, proposer: ./paxos.ts }
 nodes: { acceptor: 3, proposer: 2 }
 paxos: { bug: reused-ballot }

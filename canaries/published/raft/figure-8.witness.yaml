@@ -2,7 +2,6 @@
 name: raft-figure-8-witness
 about: Faults that show the bug of figure-8.yaml.
 seed: 28
-draws: 3
 roles: { server: ./raft.ts, client: ./clients.ts }
 nodes: { server: 3, client: 2 }
 raft: { bug: figure-8 }

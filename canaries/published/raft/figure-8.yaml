@@ -1,7 +1,6 @@
 # Source: D. Ongaro, J. Ousterhout, "In Search of an Understandable Consensus Algorithm", 2014, Figure 8.
 name: raft-figure-8
 about: A leader commits an entry of an older term by counting its replicas, and a later leader overwrites it.
-draws: 3
 roles: { server: ./raft.ts, client: ./clients.ts }
 nodes: { server: 3, client: 2 }
 raft: { bug: figure-8 }

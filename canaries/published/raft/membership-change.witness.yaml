@@ -2,7 +2,6 @@
 name: raft-membership-change-witness
 about: Faults that show the bug of membership-change.yaml.
 seed: 177
-draws: 3
 roles: { server: ./raft.ts, client: ./clients.ts, operator: ./clients.ts }
 nodes: { server: 4, client: 2, operator: 1 }
 raft: { bug: membership-change }

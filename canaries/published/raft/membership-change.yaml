@@ -1,7 +1,6 @@
 # Source: D. Ongaro, "bug in single-server membership changes", raft-dev, July 2015.
 name: raft-membership-change
 about: Leaders of two terms each remove a server, and their majorities do not overlap.
-draws: 3
 roles: { server: ./raft.ts, client: ./clients.ts, operator: ./clients.ts }
 nodes: { server: 4, client: 2, operator: 1 }
 raft: { bug: membership-change }

@@ -2,7 +2,6 @@
 name: raft-stale-append-witness
 about: Faults that show the bug of stale-append.yaml.
 seed: 3
-draws: 3
 roles: { server: ./raft.ts, client: ./clients.ts }
 nodes: { server: 3, client: 2 }
 raft: { bug: stale-append }

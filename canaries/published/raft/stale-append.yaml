@@ -1,7 +1,6 @@
 # Source: J. Gjengset, "Students' Guide to Raft", 2016, thesquareplanet.com/blog/students-guide-to-raft.
 name: raft-stale-append
 about: A late AppendEntries makes a follower cut off entries that it has acknowledged.
-draws: 3
 roles: { server: ./raft.ts, client: ./clients.ts }
 nodes: { server: 3, client: 2 }
 raft: { bug: stale-append }

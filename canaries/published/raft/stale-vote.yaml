@@ -1,7 +1,6 @@
 # Source: github.com/andreev-io/little-raft/issues/44, 2025.
 name: raft-stale-vote
 about: A candidate counts a vote of its previous election, and leads without the committed entries.
-draws: 3
 roles: { server: ./raft.ts, client: ./clients.ts }
 nodes: { server: 3, client: 2 }
 raft: { bug: stale-vote }

@@ -2,7 +2,6 @@
 name: tendermint-forgotten-lock-witness
 about: Faults that show the bug of forgotten-lock.yaml.
 seed: 1
-draws: 3
 roles: { validator: ./tendermint.ts }
 nodes: { validator: 4 }
 tendermint: { bug: forgotten-lock }

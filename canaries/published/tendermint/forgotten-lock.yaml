@@ -2,7 +2,6 @@
 # Held out
 name: tendermint-forgotten-lock
 about: Validators that restart after a precommit forget their locks, and vote for another block.
-draws: 3
 roles: { validator: ./tendermint.ts }
 nodes: { validator: 4 }
 tendermint: { bug: forgotten-lock }

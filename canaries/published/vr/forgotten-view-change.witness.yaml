@@ -1,6 +1,5 @@
 name: vr-forgotten-view-change-witness
 about: Two replicas forget a view change, one after the other, while its messages are under way.
-draws: 3
 roles: { replica: ./vr.ts, client: ./vr.ts }
 nodes: { replica: 3, client: 2 }
 network: { mtu: 60 KiB } # a view change sends whole logs

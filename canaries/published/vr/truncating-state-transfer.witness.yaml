@@ -1,6 +1,5 @@
 name: vr-truncating-state-transfer-witness
 about: A view change interrupts a state transfer.
-draws: 3
 roles: { replica: ./vr.ts, client: ./vr.ts }
 nodes: { replica: 3, client: 2 }
 network: { mtu: 60 KiB } # a view change sends whole logs

@@ -1,6 +1,5 @@
 name: zab-ack-before-history-witness
 about: A follower crashes right after its acknowledgement, and the leader right after its commit.
-draws: 3
 roles: { server: ./zab.ts, client: ./zab.ts }
 nodes: { server: 3, client: 2 }
 zab: { bug: ack-before-history }

@@ -1,7 +1,6 @@
 # Source: ZOOKEEPER-4646, https://issues.apache.org/jira/browse/ZOOKEEPER-4646
 name: zab-ack-before-history
 about: A follower acknowledges a new leader before it has saved the history, so a crash loses committed transactions.
-draws: 3
 roles: { server: ./zab.ts, client: ./zab.ts }
 nodes: { server: 3, client: 2 }
 zab: { bug: ack-before-history }

@@ -1,6 +1,5 @@
 name: zab-epoch-before-history-witness
 about: A follower that is behind crashes between two saves, and is then elected.
-draws: 3
 roles: { server: ./zab.ts, client: ./zab.ts }
 nodes: { server: 3, client: 2 }
 zab: { bug: epoch-before-history }

@@ -1,7 +1,6 @@
 # Source: ZOOKEEPER-4643, https://issues.apache.org/jira/browse/ZOOKEEPER-4643
 name: zab-epoch-before-history
 about: A follower saves the new epoch before the history, so after a crash its old history wins an election.
-draws: 3
 roles: { server: ./zab.ts, client: ./zab.ts }
 nodes: { server: 3, client: 2 }
 zab: { bug: epoch-before-history }

@@ -2,7 +2,6 @@
 name: anti-entropy-reused-number-witness
 about: Faults that show the bug of reused-number.yaml.
 seed: 772605639
-draws: 3
 roles: { replica: ./anti-entropy.ts }
 nodes: { replica: 3 }
 anti-entropy: { bug: reused-number }

@@ -1,6 +1,5 @@
 name: anti-entropy-reused-number
 about: A replica passes on an addition, loses it in a crash, and gives its number to another.
-draws: 3
 roles: { replica: ./anti-entropy.ts }
 nodes: { replica: 3 }
 anti-entropy: { bug: reused-number }

@@ -2,7 +2,6 @@
 name: cache-fill-after-restart-witness
 about: Faults that show the bug of fill-after-restart.yaml.
 seed: 772605639
-draws: 3
 roles: { store: ./cache.ts, front: ./cache.ts }
 nodes: { store: 1, front: 2 }
 cache: { bug: fill-after-restart }

@@ -1,6 +1,5 @@
 name: cache-fill-after-restart
 about: A fill is overtaken by an invalidation and a restart, and the cache serves it.
-draws: 3
 roles: { store: ./cache.ts, front: ./cache.ts }
 nodes: { store: 1, front: 2 }
 cache: { bug: fill-after-restart }

@@ -2,7 +2,6 @@
 name: compaction-mixed-snapshots-witness
 about: Faults that show the bug of mixed-snapshots.yaml.
 seed: 706071403
-draws: 3
 roles: { primary: ./compaction.ts, follower: ./compaction.ts }
 nodes: { primary: 1, follower: 2 }
 compaction: { bug: mixed-snapshots }

@@ -1,6 +1,5 @@
 name: compaction-mixed-snapshots
 about: The log is compacted during the transfer of a snapshot, and a follower joins the chunks of two.
-draws: 3
 roles: { primary: ./compaction.ts, follower: ./compaction.ts }
 nodes: { primary: 1, follower: 2 }
 compaction: { bug: mixed-snapshots }

@@ -2,7 +2,6 @@
 name: credits-leaked-credit-witness
 about: Faults that show the bug of leaked-credit.yaml.
 seed: 733012275
-draws: 3
 roles: { dispatcher: ./credits.ts, runner: ./credits.ts }
 nodes: { dispatcher: 1, runner: 2 }
 credits: { bug: leaked-credit }

@@ -1,6 +1,5 @@
 name: credits-leaked-credit
 about: Each crash in the middle of a job costs a credit, until no job is dispatched any more.
-draws: 3
 roles: { dispatcher: ./credits.ts, runner: ./credits.ts }
 nodes: { dispatcher: 1, runner: 2 }
 credits: { bug: leaked-credit }

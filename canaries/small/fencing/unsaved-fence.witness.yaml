@@ -2,7 +2,6 @@
 name: fencing-unsaved-fence-witness
 about: Faults that show the bug of unsaved-fence.yaml.
 seed: 152
-draws: 3
 roles: { lock: ./fencing.ts, worker: ./fencing.ts, store: ./fencing.ts }
 nodes: { lock: 1, worker: 2, store: 1 }
 fencing: { bug: unsaved-fence }

@@ -1,7 +1,6 @@
 # Held out
 name: fencing-unsaved-fence
 about: The store restarts after a read, and accepts a write from a former holder of the lease.
-draws: 3
 roles: { lock: ./fencing.ts, worker: ./fencing.ts, store: ./fencing.ts }
 nodes: { lock: 1, worker: 2, store: 1 }
 fencing: { bug: unsaved-fence }

@@ -2,7 +2,6 @@
 name: hand-off-deleted-epoch-witness
 about: Faults that show the bug of deleted-epoch.yaml.
 seed: 706071403
-draws: 3
 roles: { server: ./hand-off.ts }
 nodes: { server: 3 }
 hand-off: { bug: deleted-epoch }

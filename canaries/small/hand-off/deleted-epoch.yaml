@@ -1,6 +1,5 @@
 name: hand-off-deleted-epoch
 about: A server passes a shard on, restarts, and takes the same offer a second time.
-draws: 3
 roles: { server: ./hand-off.ts }
 nodes: { server: 3 }
 hand-off: { bug: deleted-epoch }

@@ -2,7 +2,6 @@
 name: membership-unrefuted-death-witness
 about: Faults that show the bug of unrefuted-death.yaml.
 seed: 2915600885
-draws: 3
 roles: { member: ./membership.ts }
 nodes: { member: 3 }
 membership: { bug: unrefuted-death }

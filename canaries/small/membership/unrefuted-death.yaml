@@ -1,6 +1,5 @@
 name: membership-unrefuted-death
 about: A member loses its latest epoch in a crash, and ignores the news of its death for ever.
-draws: 3
 roles: { member: ./membership.ts }
 nodes: { member: 3 }
 membership: { bug: unrefuted-death }

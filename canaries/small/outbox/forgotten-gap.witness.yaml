@@ -2,7 +2,6 @@
 name: outbox-forgotten-gap-witness
 about: Faults that show the bug of forgotten-gap.yaml.
 seed: 706071403
-draws: 3
 roles: { producer: ./outbox.ts, consumer: ./outbox.ts }
 nodes: { producer: 1, consumer: 1 }
 outbox: { bug: forgotten-gap }

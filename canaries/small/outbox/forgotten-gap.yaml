@@ -1,6 +1,5 @@
 name: outbox-forgotten-gap
 about: A consumer books a payment out of order, restarts, and books it again.
-draws: 3
 roles: { producer: ./outbox.ts, consumer: ./outbox.ts }
 nodes: { producer: 1, consumer: 1 }
 outbox: { bug: forgotten-gap }

@@ -2,7 +2,6 @@
 name: quorum-shared-request-witness
 about: Faults that show the bug of shared-request.yaml.
 seed: 36
-draws: 3
 roles: { replica: ./quorum.ts, caller: ./quorum.ts }
 nodes: { replica: 3, caller: 2 }
 quorum: { bug: shared-request }

@@ -1,7 +1,6 @@
 # Held out
 name: quorum-shared-request
 about: A late answer to a query counts as a stored copy, and a read misses the write.
-draws: 3
 roles: { replica: ./quorum.ts, caller: ./quorum.ts }
 nodes: { replica: 3, caller: 2 }
 quorum: { bug: shared-request }

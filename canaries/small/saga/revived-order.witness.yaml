@@ -2,7 +2,6 @@
 name: saga-revived-order-witness
 about: Faults that show the bug of revived-order.yaml.
 seed: 49
-draws: 3
 roles: { shop: ./saga.ts, depot: ./saga.ts }
 nodes: { shop: 1, depot: 2 }
 saga: { bug: revived-order }

@@ -1,7 +1,6 @@
 # Held out
 name: saga-revived-order
 about: A late retry reserves stock for an order that was cancelled.
-draws: 3
 roles: { shop: ./saga.ts, depot: ./saga.ts }
 nodes: { shop: 1, depot: 2 }
 saga: { bug: revived-order }

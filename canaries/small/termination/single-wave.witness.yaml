@@ -2,7 +2,6 @@
 name: termination-single-wave-witness
 about: Faults that show the bug of single-wave.yaml.
 seed: 29
-draws: 3
 roles: { detector: ./termination.ts, worker: ./termination.ts }
 nodes: { detector: 1, worker: 3 }
 termination: { bug: single-wave }

@@ -1,7 +1,6 @@
 # Held out
 name: termination-single-wave
 about: A task moves during a poll, so that every worker answers that it is idle.
-draws: 3
 roles: { detector: ./termination.ts, worker: ./termination.ts }
 nodes: { detector: 1, worker: 3 }
 termination: { bug: single-wave }

@@ -2,7 +2,6 @@
 name: two-phase-forgotten-refusal-witness
 about: Faults that show the bug of forgotten-refusal.yaml.
 seed: 706071403
-draws: 3
 roles: { coordinator: ./two-phase.ts, participant: ./two-phase.ts }
 nodes: { coordinator: 1, participant: 3 }
 two-phase: { bug: forgotten-refusal }

@@ -1,6 +1,5 @@
 name: two-phase-forgotten-refusal
 about: A participant tells a peer to abort, restarts, and votes yes.
-draws: 3
 roles: { coordinator: ./two-phase.ts, participant: ./two-phase.ts }
 nodes: { coordinator: 1, participant: 3 }
 two-phase: { bug: forgotten-refusal }

@@ -2,7 +2,6 @@
 name: window-wrapped-slot-witness
 about: Faults that show the bug of wrapped-slot.yaml.
 seed: 59
-draws: 3
 roles: { sender: ./window.ts, receiver: ./window.ts }
 nodes: { sender: 1, receiver: 1 }
 window: { bug: wrapped-slot }

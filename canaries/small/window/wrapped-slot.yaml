@@ -1,7 +1,6 @@
 # Held out
 name: window-wrapped-slot
 about: A segment arrives one turn of the ring late, and is delivered in the place of another.
-draws: 3
 roles: { sender: ./window.ts, receiver: ./window.ts }
 nodes: { sender: 1, receiver: 1 }
 window: { bug: wrapped-slot }

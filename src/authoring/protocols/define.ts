@@ -31,6 +31,7 @@ import type { KnownFailure, SeedKey } from './sections/hunt-keys.ts';
 import type { IdleKeys } from './sections/idle-keys.ts';
 import type { CastStandIns, PlaceSection } from './sections/placed-sections.ts';
 import type { DefaultsInput } from './sections/section-defaults.ts';
+import type { SectionMigration } from './sections/section-migration.ts';
 import type { DeployedShares, NetworkOpening, ProgramDefinition, SummaryUse } from './sections/section-supplies.ts';
 import type { SiteDefinition, SiteRead, SiteRules } from './sections/sites.ts';
 import type { Thief } from './thief.ts';
@@ -294,6 +295,8 @@ export interface SectionDefinition {
    * `SectionRefused` if written keys exclude each other.
    */
   readonly withDefaults?: (section: ValueMap, input: DefaultsInput) => ValueMap;
+  /** @internal How a built-in section is read from a file of an earlier version. */
+  readonly migration?: SectionMigration;
   /** Set if the section deals data to the nodes of a role, and can leave out the nodes that `wrap` gives no data. */
   readonly dealsData?: {
     readonly role: string;

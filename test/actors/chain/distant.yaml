@@ -1,6 +1,5 @@
 name: distant
 about: One validator is within Δ, but so far away that its votes come many views late.
-draws: 2
 nodes: { validator: 5, light-client: 2 }
 network: { latency: 2ms }
 lightClients: { transfers: { payers: 2, count: 2000, every: 10ms, inFlight: 8 } }

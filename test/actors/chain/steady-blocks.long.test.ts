@@ -9,7 +9,6 @@ async function blocksInOneSecond(steadyBlocks: boolean): Promise<number> {
   const { observations, findings } = await runScenario(
     {
       name: 'busy',
-      draws: 2,
       nodes: { validator: 4, 'light-client': 2 },
       simplex: { emptyBlockAfter: '100ms', steadyBlocks },
       network: { latency: { uniform: { min: '1ms', max: '3ms' } } },

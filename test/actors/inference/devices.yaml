@@ -1,6 +1,5 @@
 name: draining-phone
 about: The fastest server drains its battery within one request. A slower one has the same layers, and a third has a metered link.
-draws: 2
 nodes: { layer-server: 3, inference-client: 1 }
 inference: { model: tiny, cacheTokens: 128, verifyEvery: off, requests: [{ at: 4s, prompt: An orrery is, tokensMax: 60 }] }
 placement: { servers: { layer-server-00: { layers: [0, 8] }, layer-server-01: { layers: [0, 8] } } }

@@ -1,6 +1,5 @@
 name: without-ledger
 about: A client restarts between two requests, and remembers a server that cheated. Each server holds the whole model.
-draws: 2
 nodes: { layer-server: 3, inference-client: 1 }
 inference:
   weightsOn: [0, 1, 2]

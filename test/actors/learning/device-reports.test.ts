@@ -7,7 +7,6 @@ import { SteppedAggregator } from '../../support/committee/stepped-aggregator.ts
 import { configurationWith, emptyDisk } from './configurations.ts';
 
 const fleet = `name: fleet
-draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 6, client: 1 }
 training: { model: bowl, rounds: 6, selection: { workers: 2, devices: {} } }
 devices:

@@ -19,7 +19,6 @@ const seed = Array.from({ length: 100 }, (_, index) => index + 1).find((candidat
 
 /** The aggregator's disk holds up the first round, so that the resting workers have time to send a heartbeat. */
 const scenario = `name: silent-live
-edition: 6
 seed: ${seed}
 nodes: { bootstrap: 1, aggregator: 1, worker: ${workers.length}, client: 1 }
 training:

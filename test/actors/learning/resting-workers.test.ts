@@ -216,7 +216,6 @@ it('thousands of workers share the rows by a shuffle from edition 6 on, unless a
 it('silent workers keep the promises of a training under drawn faults', async () => {
   const scenario = {
     name: 'silent-under-chaos',
-    edition: 6,
     nodes: { ...counts, aggregator: 3, worker: 8 },
     training: { model: 'bowl', dimensions: 4, rounds: 8, selection: { workers: 3 }, quorum: '100%' },
     chaos: {

@@ -34,7 +34,6 @@ const scoring = { ...remembering, aggregateOptions: { scores: true }, rootSample
 
 const makeScenario = (training: object, words: object = {}) => ({
   name: 'remembering',
-  edition: 7,
   nodes: { bootstrap: 1, aggregator: 3, worker: 4, client: 1 },
   training: { quorum: '100%', ...training },
   expect: [{ always: 'one model per round' }, { eventually: 'training finished' }],
@@ -123,7 +122,6 @@ describe('with the built-in roles', () => {
 test('a parameter server keeps the memory through a restart', async () => {
   const run = await pass(makeProject(), {
     name: 'buffered',
-    edition: 7,
     nodes: { 'parameter-server': 1, 'async-worker': 4 },
     asynchronous: { ...scoring, buffer: 2 },
     faults: [{ id: 'off', at: { observe: 'buffer-applied' }, powerOff: { 'parameter-server': 1 }, restart: '1s' }],
@@ -167,7 +165,7 @@ describe('with own roles', () => {
     };
     const roles = [chart('loner', { protocol: alone, initial: 'on', states: { on: { on } } })];
     const faults = [{ id: 'off', at: 'round 4', powerOff: { loner: 1 }, restart: '1s' }];
-    const scenario = { name: 'alone', edition: 7, nodes: { loner: 1 }, training: remembering, faults };
+    const scenario = { name: 'alone', nodes: { loner: 1 }, training: remembering, faults };
     const run = await runScenario(
       { ...scenario, expect: [{ sometimes: 'job-done' }] },
       { folder: makeProject(), roles },

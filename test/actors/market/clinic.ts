@@ -28,7 +28,6 @@ export const revocation = (at: unknown) => ({ at, name: 'privacy.revoke', input:
 
 export const clinic = {
   name: 'clinic',
-  draws: 3,
   nodes: { validator: 1, requester: 1, owner: 1 },
   simplex: { steadyBlocks: true },
   chain: { statusEvery: '400ms' },

@@ -13,7 +13,6 @@ const post = {
 async function runLargeJob(sections: object, market: object = {}, rules: object = {}) {
   const scenario = {
     name: 'large-job',
-    edition: 6,
     nodes: { validator: 1, requester: 1, provider: 2, auditor: 2 },
     simplex: { steadyBlocks: true, emptyBlockAfter: '500ms' },
     ledger: { market: { rules: 5, beaconMembers: 2, ...deadlines, ...rules } },

@@ -67,7 +67,6 @@ test("a sponsor's round loses no contributor to a pause", async () => {
   const { findings, observations } = await runScenario(
     {
       name: 'paused-rounds',
-      edition: 6,
       ...pausing({ nodes: { validator: 1, sponsor: 1, contributor: 3 } }, 4),
       simplex: { steadyBlocks: true },
       chain: { statusEvery: '400ms' },

@@ -10,7 +10,6 @@ export const settles = { eventually: 'every job of the requesters is settled' };
 
 export const smallMarket = {
   name: 'small-market',
-  draws: 2,
   nodes: { validator: 1, requester: 1, provider: 1, auditor: 2 },
   simplex: { steadyBlocks: true },
   chain: { statusEvery: '400ms' },

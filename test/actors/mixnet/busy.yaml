@@ -1,6 +1,5 @@
 name: busy-mixnet
 about: The cover traffic of three clients is many times what one key of a mix accepts.
-edition: 6
 nodes: { mix-directory: 1, mix: 2, mix-client: 3 }
 mixnet: { layers: 2, format: kem, size: 64 B, sendEvery: 250ms, tagsMax: 160 }
 mix-client: { messages: 4 }

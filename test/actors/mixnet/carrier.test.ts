@@ -7,7 +7,6 @@ const folder = fileURLToPath(new URL('../../../examples/ring', import.meta.url))
 
 const mixnetAlone = {
   name: 'ring-over-mixnet',
-  draws: 3,
   nodes: { 'mix-directory': 1, mix: 2, 'mix-client': 3 },
   mixnet: { layers: 2, size: '256 B', sendEvery: '100ms' },
 };
@@ -76,7 +75,6 @@ test('a training gives the same model over the mixnet as directly', async () => 
   const nodes = { bootstrap: 1, aggregator: 1, client: 1, worker: 2 };
   const direct = {
     name: 'training',
-    draws: 3,
     nodes,
     training: { model: 'quadratic', dimensions: 2_000, rounds: 2, quorum: '100%', roundTimeout: '20s' },
     expect: [{ eventually: 'training finished' }],

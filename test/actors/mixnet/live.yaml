@@ -1,6 +1,5 @@
 name: mixnet-live
 about: A message crosses three live mixes and is answered.
-draws: 2
 roles: { stopwatch: ./stopwatch.ts }
 nodes: { mix-directory: 1, mix: 3, mix-client: 2, stopwatch: 1 }
 mixnet: { format: kem, sendEvery: 500ms, patience: 5s }

@@ -110,7 +110,6 @@ test('fifty who know only their founder read each other, within the default limi
   };
   const scenario = {
     name: 'fifty',
-    draws: 2,
     nodes: { peer: 50 },
     sessions: { outsiders: 49 },
     chat: { groups: 1, members: 50, messages: 1 },

@@ -116,7 +116,6 @@ test.each(['memory', 'tcp'] as const)("peers know each other's keys in the world
     JSON.stringify({
       name: 'peers',
       about: 'Two peers.',
-      draws: 2,
       nodes: { peer: 2 },
       sessions: { probeEvery: '100ms', strangers: 'refuse' },
       limits: { virtualTime: '10m' },

@@ -1,6 +1,5 @@
 name: checkpoints-live
 about: All peers of a live swarm are killed, one loses its disk, and the training goes on from the shares.
-draws: 2
 nodes: { swarm-peer: 4 }
 swarm: { model: bowl, dimensions: 8, rounds: 12, groupWait: 60s }
 faults:

@@ -25,7 +25,6 @@ async function train(
   const run = await runScenario(
     {
       name: 'shares',
-      draws: 2,
       nodes: { 'swarm-peer': peers },
       swarm: { model: 'bowl', rounds },
       expect: [{ sometimes: 'checkpoint-complete' }],

@@ -8,7 +8,6 @@ const folder = fileURLToPath(new URL('../../../examples/ring', import.meta.url))
 /** Each member of the ring is behind a client, and its starter is beside the server. */
 const ring = (members: number, changes: object = {}): Record<string, unknown> => ({
   name: 'ring-over-tunnels',
-  draws: 3,
   roles: { 'ring-starter': './ring-starter.ts', 'ring-member': './ring-member.ts' },
   nodes: { 'ring-starter': 1, 'ring-member': members, 'tunnel-client': members, 'tunnel-server': 1, gateway: 2 },
   ring: { tokens: 2, laps: 1, repeatAfter: '5s' },
@@ -48,7 +47,6 @@ test('a training gives the same model over tunnels as directly', async () => {
   const nodes = { bootstrap: 1, aggregator: 1, client: 1, worker: 3 };
   const direct = {
     name: 'training',
-    draws: 3,
     nodes,
     training: { model: 'quadratic', dimensions: 20_000, rounds: 2 },
     expect: [{ eventually: 'training finished' }],

@@ -13,7 +13,6 @@ const radio = { latency: '25ms', loss: '2%', bandwidth: '1Mbit/s' };
 
 const scenario = (tunnels: object, changes: object = {}): Record<string, unknown> => ({
   name: 'mesh-route',
-  draws: 3,
   nodes: { 'tunnel-client': 1, 'tunnel-server': 1, gateway: 2, phone: 3 },
   machines: [
     { 'tunnel-client': 0, phone: 0 },

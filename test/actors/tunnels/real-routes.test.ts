@@ -92,7 +92,6 @@ test('shaping slows a route by its delay and its rate, and the default times kee
   const secondsWith = async (shaping: string): Promise<number> => {
     const run = await runScenario({
       name: 'shaped',
-      draws: 3,
       nodes: { 'tunnel-client': 1, 'tunnel-server': 1 },
       tunnels: { routes: [{ ...chat, shaping }], workload: { flows: 1, messages: 1, bytes: 8_400, every: '50ms' } },
       expect: [{ eventually: 'every tunnel delivers all its messages' }],

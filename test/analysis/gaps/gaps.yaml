@@ -1,5 +1,4 @@
 name: gaps
-draws: 3
 roles: { counter: ./roles.ts }
 nodes: { counter: 2 }
 network: { profile: lan }

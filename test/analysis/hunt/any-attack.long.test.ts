@@ -14,7 +14,6 @@ const lenient = flawed('drops only very long updates');
 
 const attacked = (training: object, attack: object = { count: 3, as: 'any' }) => ({
   name: 'attacked',
-  edition: 6,
   nodes: { bootstrap: 1, aggregator: 1, worker: 15, client: 1 },
   training: { dataset: 'csv:points.csv', model: 'softmax', rounds: 4, byzantine: 3, quorum: '80%', ...training },
   wrap: { worker: attack },

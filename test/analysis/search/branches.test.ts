@@ -130,7 +130,6 @@ test.each<[number, Transport, Transport, string, Partial<Limits>]>([
 ])('the branches of %i nodes, by %s and %s, within { %s }', async (nodes, ofQuestions, ofReplies, chaos, given) => {
   const limits = { ...usualLimits, ...given };
   const text = `name: chatter
-draws: 3
 nodes: { chatter: ${nodes} }
 workload: { calls: 10, every: 200ms, from: 100ms }
 chaos: { until: 2s, atOnce: { chatter: ${limits.atOnce} }, ${chaos} }
@@ -143,7 +142,6 @@ expect: [{ sometimes: heard }]
 
 test.each<Transport>(['stream', 'datagram'])('the branches of three machines, by %s', async (transport) => {
   const text = `name: machines
-draws: 3
 nodes: { chatter: 6 }
 machines: [[chatter-00, chatter-01], [chatter-02, chatter-03], [chatter-04, chatter-05]]
 chaos: { until: 2s, atOnce: { chatter: 3 } }

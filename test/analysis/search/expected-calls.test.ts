@@ -7,7 +7,6 @@ import { subjectOfText } from './subject.ts';
 import { till } from './till.ts';
 
 const textOf = (read: string, keys: string): string => `name: till
-draws: 3
 nodes: { till: 1 }
 disk: { save: 100us }
 operate: [{ at: 1s, name: move }, { id: read, at: 5s, ${read} }]

@@ -30,7 +30,6 @@ test('branches get most of the work, unless only the end of a run shows anything
 });
 
 const textOf = (chaos: string): string => `name: till
-draws: 3
 nodes: { till: 3 }
 workload: { clients: 1, every: 500ms, until: 4s }
 chaos: { until: 4s, atOnce: { till: all }, ${chaos} }

@@ -52,7 +52,6 @@ async function shrunkOf(bug: string, concludes: boolean, faults: readonly object
   const roles = [server, clientThat(concludes)];
   const words = {
     name: 'pings',
-    draws: 3,
     nodes: { server: 1, client: 1 },
     pings: { bug },
     network: { latency: '5ms' },

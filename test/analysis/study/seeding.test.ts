@@ -18,7 +18,6 @@ import { planOf, smallStudy, writeStudy } from './studies.ts';
 
 const rounds = {
   name: 'rounds',
-  edition: 7,
   nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 },
   training: { model: 'bowl', dimensions: 4, rounds: 2 },
   expect: [{ eventually: 'training finished' }],
@@ -71,7 +70,7 @@ describe('the seed of a training', () => {
     ['gossip-averaging', { 'gossip-learner': 3 }],
     ['asynchronous', { 'parameter-server': 1, 'async-worker': 3 }],
   ])('varies in the section %s, which the scenario need not write', async (section, nodes) => {
-    const scenario = { name: 'other', edition: 7, nodes, expect: [{ eventually: { accuracy: '>= 0' } }] };
+    const scenario = { name: 'other', nodes, expect: [{ eventually: { accuracy: '>= 0' } }] };
     const axes = { loss: { path: 'network.loss', values: ['0%'] } };
     expect(await listSeeds(write(scenario, { axes }), section)).toEqual([4, 7]);
   });

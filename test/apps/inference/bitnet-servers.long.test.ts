@@ -21,7 +21,6 @@ it.each(['float32', 'int8'])('simulated servers verify and replace each other in
   ];
   const scenario = {
     name: 'bitnet',
-    edition: 6,
     nodes: { 'layer-server': spans.length, 'inference-client': 1 },
     inference: {
       model,

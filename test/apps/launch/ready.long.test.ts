@@ -286,7 +286,6 @@ export default role('steady', {
   );
   const words = {
     name: 'own',
-    draws: 2,
     roles: { steady: 'own.ts' },
     nodes: { steady: 2 },
     expect: [{ sometimes: 'ticked' }],

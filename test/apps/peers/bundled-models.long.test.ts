@@ -36,7 +36,6 @@ function simulate(folder: string, peerWork: object, rest: object = {}) {
   const file = join(folder, 'plants.yaml');
   const scenario = {
     name: 'plants',
-    edition: 6,
     nodes: { peer: 2 },
     peerWork: { csv: 'plants.csv', rounds: 3, model: 'linear-svm', ...peerWork },
     limits: { virtualTime: '15s' },

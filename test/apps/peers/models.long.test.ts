@@ -20,7 +20,6 @@ test('48 simulated workers share a training by a Python trainer (needs NumPy)', 
   needs(context, 'numpy');
   const { findings, execution } = await runScenario({
     name: 'many',
-    draws: 5,
     nodes: { peer: 49 },
     peerWork: { rounds: 2, workers: 48, samples: 490, model: 'trainer', trainer },
     limits: { virtualTime: '20s' },

@@ -1,6 +1,5 @@
 name: moves
 about: A node is killed while atomic saves are under way.
-draws: 3
 roles: { mover: ./mover.ts }
 nodes: { mover: 1 }
 disk: { save: 30ms }

@@ -13,7 +13,6 @@ import { command, type Project } from './compare.ts';
 import { linkPackage } from './packed-package.ts';
 
 const scenario = `name: chat-and-train
-draws: 3
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2, peer: 2 }
 training: { dataset: digits, model: mlp, hidden: 8, rounds: 3, localSteps: 4, quorum: 100%, roundTimeout: 10m }
 machines:

@@ -74,7 +74,6 @@ function scenarioOf(drawn: Training): object {
   const { learner, rows, masks, compression, selects, aggregators, seed } = drawn;
   return {
     name: 'drawn',
-    draws: 2,
     nodes: { bootstrap: 1, aggregator: aggregators, worker: drawn.rowsOfSites.length, client: 1 },
     ...(drawn.strategy === 'own' && { strategies: { own: '../code/strategy.ts' } }),
     training: {

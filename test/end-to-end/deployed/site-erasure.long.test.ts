@@ -44,7 +44,7 @@ class Hospital extends PrivateProject {
   }
 
   async deployWords(words: object, table: string = ward): Promise<void> {
-    const scenario = { name: 'study', edition: 5, ...words };
+    const scenario = { name: 'study', ...words };
     this.write('package.json', '{}');
     this.write('holding.mjs', holdingTrainer);
     this.write('study.yaml', JSON.stringify(scenario).replaceAll('FOLDER', this.folder));
@@ -216,7 +216,7 @@ test('a site that waits for a training erases too', async () => {
   const training = { ...tableSites, dataset: 'sites', rounds: 1 };
   const nodes = { bootstrap: 1, aggregator: 1, worker: 1, client: 1 };
   const { at, deploy, done, start } = await network(
-    JSON.stringify({ name: 'study', edition: 5, nodes, training, expect: [{ sometimes: 'round-closed' }] }),
+    JSON.stringify({ name: 'study', nodes, training, expect: [{ sometimes: 'round-closed' }] }),
   );
   const project = new PrivateProject(at('.'));
   project.write('site/ward.csv', ward.replaceAll(',p9\n', ',José 9\n'));

@@ -15,7 +15,7 @@ const configOf = (first: string): string => `net/127.0.0.1/${first}/node.yaml`;
 
 async function deploy(words: object, project = new PrivateProject()): Promise<PrivateProject> {
   project.write('package.json', '{"type":"module"}');
-  project.write('net.yaml', JSON.stringify({ name: 'net', draws: 3, ...words }));
+  project.write('net.yaml', JSON.stringify({ name: 'net', ...words }));
   await project.output(`deploy net.yaml --target systemd --out net --port ${await freeRange(16)}`);
   return project;
 }

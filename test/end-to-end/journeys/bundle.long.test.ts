@@ -114,7 +114,6 @@ test('peers: a deployed trainer runs once it is installed, and a scenario gives 
   pack(dana, trainer);
   dana.write('plants.yaml', {
     name: 'plants',
-    edition: 6,
     nodes: { peer: 3 },
     peerWork: {
       csv: 'plants.csv',

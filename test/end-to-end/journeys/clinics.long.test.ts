@@ -98,7 +98,6 @@ test('learning: two clinics train on whole patients, and go on without an erased
   const common = { dataset: 'csv:public.csv', label: 'outcome', trainer: installTrainer(user), trainerTimeout: '10m' };
   const study = (words: object) => ({
     name: 'triage',
-    draws: 5,
     nodes: { bootstrap: 1, aggregator: 1, worker: clinics.length, client: 1 },
     training: { ...common, rounds, localEpochs: 1, rate: 2, momentum: 0, privacy, ...words },
     expect: [{ eventually: 'training finished' }],
@@ -166,7 +165,6 @@ function rehearseLease(owner: object): object {
   const training = { model: 'trainer', rounds: 3, localEpochs: 1, samplingRate };
   return {
     name: 'sale',
-    draws: 5,
     nodes: { validator: 1, requester: 1, owner: clinics.length },
     simplex: { steadyBlocks: true },
     ledger: { market: { rules: 4 } },

@@ -11,7 +11,6 @@ const createUser = prepareWarmUsers();
 /** Two peers make a group, so the founder can be missed. */
 const orchards = {
   name: 'orchards',
-  draws: 4,
   nodes: { 'swarm-peer': 3 },
   invite: 'swarm-peer',
   swarm: {

@@ -12,7 +12,6 @@ const writeRoles = (traits: string[]) =>
 
 const scenario = {
   name: 'clinics',
-  edition: 7,
   roles: { server: './roles.ts', device: './roles.ts' },
   nodes: { server: 1, device: 4 },
   training: { dataset: 'csv:patients.csv', label: 'stage', model: 'softmax', rounds: 6 },

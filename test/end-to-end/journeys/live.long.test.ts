@@ -120,7 +120,7 @@ async function readChain(user: User, line: string): Promise<unknown> {
  * has a process of its own.
  */
 async function deploy(user: User, scenario: object, machines: readonly string[]): Promise<void> {
-  user.write('own.yaml', { name: 'own', draws: 3, ...scenario });
+  user.write('own.yaml', { name: 'own', ...scenario });
   await user.run(`deploy own.yaml --target systemd --out net --port ${await freeRange(12)}`);
   const lines = machines.map((id) => `node --config net/127.0.0.1/${id}/node.yaml`);
   const running = [...lines.slice(0, -1).map((line) => user.startShared(line)), user.start(lines.at(-1)!)];

@@ -27,7 +27,6 @@ test('own jobs: a predictor equals scikit-learn on the pooled rows, simulated an
   };
   user.write('study.yaml', {
     name: 'study',
-    edition: 7,
     roles: { hub: './bayes.ts', clinic: './bayes.ts' },
     nodes: { hub: 1, clinic: 3 },
     training: { ...data, trainer: `${python} naive-bayes.py`, rounds: 1 },

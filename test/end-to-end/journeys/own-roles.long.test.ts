@@ -21,7 +21,6 @@ function startProject(words: { training?: object } & Record<string, unknown>): U
   const training = { dataset: 'csv:patients.csv', label: 'stage', testData: 'later.csv', model: 'softmax', rounds: 8 };
   user.write('study.yaml', {
     name: 'study',
-    edition: 6,
     roles: { hub: './momentum.ts', clinic: './momentum.ts' },
     expect: [{ sometimes: 'closed' }, { atEnd: { accuracy: '>= baseline - 0.05' } }],
     ...words,

@@ -24,7 +24,6 @@ test.for([
   const data = { dataset: 'csv:patients.csv', label: 'stage', model: 'softmax' };
   const study = {
     name: 'study',
-    edition: 7,
     nodes: { bootstrap: 1, aggregator: 3, worker: 10, client: 1 },
     training: { ...data, ...keys, rounds: 6, aggregate: './rule.ts', quorum: '100%' },
     expect: [{ always: 'one model per round' }, { eventually: 'training finished' }],

@@ -41,7 +41,6 @@ test.for(ways)(
     const ask = (line: string) => coordinator.run(`node training ${line} --config net`);
     coordinator.write('study.yaml', {
       name: 'study',
-      draws: 5,
       nodes: { ...servers, [role]: sites.length },
       ...(key === 'training' && { machines }),
       [key]: { ...classification, trainer: './train', ...ofWay[key] },

@@ -11,7 +11,7 @@ const createUser = prepareWarmUsers();
 
 /** Runs a scenario that must pass, into the folder `run`. */
 async function simulate(user: User, scenario: object, { report = false } = {}): Promise<void> {
-  user.write('own.yaml', { name: 'own', draws: 3, ...scenario });
+  user.write('own.yaml', { name: 'own', ...scenario });
   await user.run(`run own.yaml --out run --threads 1${report ? '' : ' --no-report'}`);
 }
 

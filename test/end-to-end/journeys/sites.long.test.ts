@@ -20,7 +20,6 @@ const exports = { north: 'visits', east: 'visits.csv', south: 'visits.parquet', 
 /** No round closes without a site, however slow the machine is. */
 const scenario = (columns: object, training: object) => ({
   name: 'wards',
-  draws: 4,
   nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 },
   machines,
   training: {

@@ -40,7 +40,6 @@ test('learning: four stores train with no tuned key, and get the figures of scik
   owners[3]!.write('policy.yaml', 'metrics: [loss, accuracy, recall, trivial, auc, calibration, alone.auc]');
   coordinator.write('juice.yaml', {
     name: 'juice',
-    edition: 6,
     nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 },
     machines,
     training: { ...draft.training, model: 'softmax', ...patience },

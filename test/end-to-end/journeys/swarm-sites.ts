@@ -13,7 +13,6 @@ export const privacy = { mechanism: 'dp-sgd', epsilon: 8, noiseMultiplier: 1.5, 
 /** No round goes on without a site, however slow the machine is. */
 export const scenarioWith = (count: number, swarm: object): object => ({
   name: 'clinics',
-  draws: 4,
   nodes: { 'swarm-peer': count },
   swarm: {
     dataset: 'sites',

@@ -99,7 +99,6 @@ test('two live sites tune it, one is killed, and transformers scores the adapter
   const waiting = { quorum: '50%', joinTimeout: 'off', roundTimeout: 'off' };
   coordinator.write('live.yaml', {
     name: 'live',
-    edition: 7,
     nodes: { ...scenario.nodes, worker: 2 },
     machines,
     training: {

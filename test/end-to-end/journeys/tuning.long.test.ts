@@ -16,7 +16,6 @@ test('tuning: a direct study picks the rule, the simulator agrees, and a hunt fi
   user.write('patients.csv', writePatients(0, 900));
   user.write('ward.yaml', {
     name: 'ward',
-    edition: 6,
     nodes: { bootstrap: 1, aggregator: 1, worker: 8, client: 1 },
     training: { dataset: 'csv:patients.csv', label: 'stage', model: 'softmax', rounds: 6, byzantine: 2 },
     wrap: { worker: { count: 2, as: 'ipm', factor: 10 } },

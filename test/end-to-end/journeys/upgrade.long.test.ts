@@ -21,7 +21,6 @@ const current = warmUpPackage();
 /** No round closes without both sites, so the model after any round is that of a run without faults. */
 const scenario = {
   name: 'wards',
-  draws: 3,
   nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
   training: {
     ...tableSites,

@@ -18,7 +18,7 @@ test.each([
     workload: { fields: { secret, ticketSecret: secret } },
   },
 ])('$nodes pass under a drawn workload, which ends the run', async (words) => {
-  const { findings } = await runScenario({ name: 'drawn', draws: 3, workload: { calls: 100 }, ...words });
+  const { findings } = await runScenario({ name: 'drawn', workload: { calls: 100 }, ...words });
   expect(findings).toEqual([]);
 });
 

@@ -112,7 +112,7 @@ test('a property gets each answered call with its input and result', async () =>
 test('a private text passes between peers, and is in no observation and no header', async () => {
   const start = { at: '3s', name: 'chat.start', input: { peers: ['peer-01'] } };
   const chatting = (...lines: object[]) =>
-    runScenario({ name: 'chat', draws: 3, nodes: { peer: 2 }, operate: [start, ...lines] });
+    runScenario({ name: 'chat', nodes: { peer: 2 }, operate: [start, ...lines] });
   const started = await chatting();
   expect(started.findings).toEqual([]);
   const { chat } = started.calls[0]!.result as { chat: string };

@@ -60,4 +60,4 @@ export const register = role('register', {
 export const crash = { id: 'crash', at: '2s', kill: { id: 'register-01' }, restart: '500ms' };
 
 export const runRegisters = (words: object, folder = '.') =>
-  runScenario({ name: 'registers', draws: 3, nodes: { register: 2 }, ...words }, { roles: [register], folder });
+  runScenario({ name: 'registers', nodes: { register: 2 }, ...words }, { roles: [register], folder });

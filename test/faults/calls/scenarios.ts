@@ -4,7 +4,7 @@ import type { RoleDefinition } from '../../../src/authoring/actors/define.ts';
 import { store } from './store.ts';
 
 export const run = (words: object, role: RoleDefinition = store, folder = '.'): Promise<ScenarioRun> =>
-  runScenario({ name: 'calls', draws: 3, nodes: { store: 3 }, ...words }, { roles: [role], folder });
+  runScenario({ name: 'calls', nodes: { store: 3 }, ...words }, { roles: [role], folder });
 
 export const put = { name: 'put', input: { key: 'a', value: 'x' } };
 export const get = { name: 'get', input: { key: 'a' } };

@@ -1,6 +1,5 @@
 name: career
 about: A node joins, is upgraded, restarts, leaves and comes back in its first version. Each step awaits the one before.
-draws: 3
 roles: { member: ./member.ts }
 nodes: { member: 2 }
 faults:

@@ -1,5 +1,4 @@
 name: growing
-draws: 3
 nodes: { bootstrap: 1, aggregator: 3, worker: 4, client: 1 }
 training: { model: bowl, rounds: 14, secureAggregation: {} }
 network: { profile: wan }

@@ -2,7 +2,6 @@ name: card-on-full-disk
 about: A phone whose disk is full gets a card that replaces a saved one.
 seed: 1962718348
 salt: 902
-draws: 4
 nodes: { gateway: 2, phone: [ 0, 2 ], tunnel-client: 1, tunnel-server: 1 }
 mesh: { neighbours: line, messages: 0, posts: 0 }
 tunnels:

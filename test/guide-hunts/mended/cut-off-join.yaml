@@ -1,7 +1,6 @@
 name: replaced-registrar-key
 about: The registrar's key is replaced after it has signed a site in, and before that site has its answer.
 seed: 75564653
-edition: 7
 nodes: { aggregator: 1, bootstrap: 1, client: 1, worker: 4 }
 training: { model: bowl, rounds: 3, quorum: 50% }
 operate:

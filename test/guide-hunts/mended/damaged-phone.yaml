@@ -1,7 +1,6 @@
 name: damaged-phone
 about: A phone restarts with a torn record, and a sender's clock is behind.
 seed: 3906606893
-draws: 4
 nodes: { phone: 6 }
 mesh: { messages: 8, sendFrom: 1s, sendUntil: 30s }
 network: { profile: bluetooth }

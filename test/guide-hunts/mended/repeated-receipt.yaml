@@ -2,7 +2,6 @@ name: repeated-receipt
 about: Copies of a receipt reach a server together. Its disk stalls after the first saves, and it is killed.
 seed: 1672347326
 salt: 781719657
-draws: 4
 nodes: { inference-client: 1, layer-server: 2, validator: 1 }
 inference:
   requests:

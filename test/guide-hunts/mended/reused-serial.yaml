@@ -1,7 +1,6 @@
 name: reused-serial
 about: A server whose clock is before zero loses an unsaved receipt, and then signs one for another client.
 seed: 1663484976
-draws: 4
 nodes: { inference-client: 2, layer-server: 2, validator: 1 }
 inference:
   requests:

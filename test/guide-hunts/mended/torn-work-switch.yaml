@@ -2,7 +2,6 @@ name: torn-work-switch
 about: A worker restarts with a torn record of its last start, and its coordinator without the data set.
 seed: 1293358592
 salt: 53
-draws: 4
 nodes: { peer: 2 }
 peerWork: { rounds: 5, authorizing: 1, samples: 40 }
 disk: { save: 100ms }

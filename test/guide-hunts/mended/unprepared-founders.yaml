@@ -1,7 +1,6 @@
 name: replaced-registrar-key
 about: The registrar's key is replaced before the other deployed nodes have heard of the spare keys.
 seed: 75564653
-edition: 7
 nodes: { aggregator: 1, bootstrap: 1, client: 1, worker: 4 }
 training: { model: bowl, rounds: 3, quorum: 50% }
 operate:

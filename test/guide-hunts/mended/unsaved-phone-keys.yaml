@@ -2,7 +2,6 @@ name: unsaved-phone-keys
 about: A phone's disk is full at its first start. It restarts later, and its next card is lost.
 seed: 1892451161
 salt: 255
-draws: 4
 nodes: { phone: [ 0, 2 ] }
 mesh: { neighbours: line, messages: 0, posts: 0 }
 operate:

@@ -29,7 +29,6 @@ export function makeProject(words = {}): Project {
   project.write('table.csv', `${['a,b,c,kind', ...tableRows].join('\n')}\n`);
   const scenario = {
     name: 'small',
-    draws: 5,
     roles: { server: './patient.ts', device: './patient.ts' },
     nodes: { server: 1, device: 3 },
     expect: [{ sometimes: 'round-finished' }],

@@ -18,7 +18,7 @@ function makeProject(code: string, training: object = {}, words: object = {}): P
   const project = new Project();
   project.write('lone.ts', code);
   project.write('site/rows.csv', visits(200));
-  const scenario = { name: 'small', edition: 7, roles: { site: './lone.ts' }, nodes: { site: 1 }, ...words };
+  const scenario = { name: 'small', roles: { site: './lone.ts' }, nodes: { site: 1 }, ...words };
   const section = { ...tableSites, dataset: 'sites', rounds: 2, ...training };
   project.write('small.yaml', JSON.stringify({ ...scenario, training: section, expect: [{ sometimes: 'ended' }] }));
   return project;

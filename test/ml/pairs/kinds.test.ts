@@ -104,7 +104,6 @@ test('a job on a chain keeps each kind, and weighs by samples', async () => {
   const { findings } = await runScenario(
     {
       name: 'job',
-      draws: 3,
       nodes: { validator: 1, sponsor: 1, contributor: 6 },
       network: { profile: 'lan' },
       chainTraining: { dataset: 'csv:sites/', testData: 'test.csv', partition: 'files', model, rounds: 2 },

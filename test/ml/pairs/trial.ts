@@ -77,7 +77,6 @@ export function scenarioWith(way: Way, words: object): Record<string, unknown> {
   const data = { dataset: 'csv:sites/', testData: 'test.csv', partition: 'files' };
   return {
     name: 'pair',
-    draws: 3,
     seed: testSeed,
     nodes: networks[way].nodes,
     network: { profile: 'lan' },

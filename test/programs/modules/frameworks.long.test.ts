@@ -27,7 +27,6 @@ test.each([
   ['nest-11', '/', 'Hello World!'],
 ] as const)('the starter %s answers', async (starter, path, answer) => {
   const scenario = `name: s
-draws: 4
 roles: { api: { program: ., http: { port: 3000, operations: { hello: GET ${path} } } } }
 nodes: { api: 1 }
 operate: [{ at: 1s, name: hello, expect: { result: ${answer} } }]`;

@@ -25,7 +25,7 @@ async function simulate(folder: string, program: string, sql?: string): Promise<
   const app = { program, env: { DATABASE_URL: 'postgres://app@postgres/shop' } };
   const roles = { app, ...(sql && { postgres: { program: sql } }) };
   const nodes = { app: 1, ...(sql && { postgres: 1 }) };
-  const scenario = { name: 'library', draws: 4, roles, nodes, expect: [{ sometimes: 'program-exited' }] };
+  const scenario = { name: 'library', roles, nodes, expect: [{ sometimes: 'program-exited' }] };
   const ran = await runScenario(scenario, { folder });
   expect(ran.findings).toEqual([]);
   return logOf(ran, 'app-00');

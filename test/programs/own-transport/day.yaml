@@ -1,6 +1,5 @@
 name: own-transport
 about: Three nodes have the libp2p transport of live nodes, and talk for a day under faults.
-draws: 3
 roles:
   peer:
     program: ./peer.ts

@@ -1,6 +1,5 @@
 name: own-transport-unrestarted
 about: The nodes of day.yaml for 69 minutes. None is restarted, because a restart hides what comes with age.
-draws: 3
 roles:
   peer:
     program: ./peer.ts

@@ -13,7 +13,6 @@ function race(way: string, words: object = {}, pool: object = {}): Promise<Scena
   const isQueue = way.endsWith('claim');
   return runScenario({
     name: 'races',
-    draws: 5,
     roles: {
       api: {
         program: join(packagesFolder, 'postgres', 'races.mjs'),

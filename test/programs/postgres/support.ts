@@ -21,7 +21,6 @@ const prelude = `
 export function projectWith(code: string, words: object = {}, sql = 'create table t (n int, pad text)'): string {
   const scenario = {
     name: 'db',
-    draws: 5,
     roles: { app: { program: './app.mjs', env: { INDEX: '{index}' } }, postgres: { program: './schema.sql' } },
     nodes: { app: 1, postgres: 1 },
     network: { latency: '1ms' },

@@ -33,7 +33,6 @@ const cache = (when: string): string => `let found;
   setInterval(() => find().catch(() => {}), 700); serve(find);`;
 
 const scenarioOf = (kinds: string[], hasFinally: boolean) => ({
-  draws: 4,
   roles: {
     app: {
       program: './app.mjs',

@@ -16,7 +16,6 @@ function run(module: string, program: string, nodes = 1, faults: object[] = []):
   symlinkSync(join(packagesFolder, 'node_modules'), join(folder, 'node_modules'), 'junction');
   const scenario = {
     name: 'sqlite',
-    draws: 4,
     roles: { app: { program: './app.mjs' } },
     nodes: { app: nodes },
     faults,

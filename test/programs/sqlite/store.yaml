@@ -1,5 +1,4 @@
 name: store
-draws: 4
 roles:
   store:
     program: ./store.mjs

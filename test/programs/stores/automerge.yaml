@@ -1,6 +1,5 @@
 name: automerge
 about: A node loses power a moment after it has stored its data.
-edition: 6
 roles:
   store: { program: ./automerge.mjs }
 nodes: { store: 1 }

@@ -1,6 +1,5 @@
 name: helia
 about: A node loses power a moment after it has stored its data.
-edition: 6
 seed: 8
 roles:
   store: { program: ./helia.mjs }

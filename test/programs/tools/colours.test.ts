@@ -10,7 +10,6 @@ test('the terminal and the report show a coloured line without its codes', async
     'app.mjs': String.raw`console.log('\x1b[32mis\x1b[39m \x1b[38;5;3mready\x1b[39m');`,
     'log.yaml': JSON.stringify({
       name: 'log',
-      draws: 4,
       roles: { app: { program: './app.mjs' } },
       nodes: { app: 1 },
       expect: [{ sometimes: 'program-log' }],

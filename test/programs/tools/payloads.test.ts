@@ -39,7 +39,6 @@ function ask() {
 }
 ask();`,
   's.yaml': `name: s
-draws: 4
 roles: { server: { program: ./server.mjs }, client: { program: ./client.mjs, env: { SHOP_KEY: a1HUSH2HUSH } } }
 nodes: { server: 1, client: 1 }
 expect: [{ sometimes: asked }]
@@ -118,7 +117,6 @@ createServer(({ method, url }, response) => {
   response.end();
 }).listen(80);`,
     's.yaml': `name: s
-draws: 4
 roles: { shop: { program: ./shop.mjs, http: { port: 80, operations: { add: 'POST /{value}', list: 'GET /' } } } }
 nodes: { shop: 1 }
 operate:

@@ -39,7 +39,6 @@ for (let turn = 0; turn < 3; turn += 1) {
 }
 `,
   'counter.yaml': `name: counter
-draws: 3
 roles:
   server: { program: ./server.ts, env: { PAUSE_MS: '300' } }
   client: { program: ./client.ts }
@@ -94,7 +93,6 @@ for (let balance = Number(readFileSync('balance', 'utf8')) + 1; ; balance += 1) 
 }
 `,
   'ledger.yaml': `name: ledger
-draws: 3
 roles: { ledger: { program: ./ledger.ts } }
 nodes: { ledger: 1 }
 disk: { save: 5ms }

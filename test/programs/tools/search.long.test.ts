@@ -13,7 +13,6 @@ test('a program with more inputs than its journal keeps is not called nondetermi
   });
   const scenario = {
     name: 'long',
-    draws: 3,
     roles: { app: { program: './app.mjs' } },
     nodes: { app: 2 },
     chaos: { until: '4s', atOnce: { app: 1 }, kinds: ['pause'] },

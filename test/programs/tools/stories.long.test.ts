@@ -66,7 +66,6 @@ createServer((request, response) => {
   response.setHeader('content-type', 'application/json').end(JSON.stringify(names));
 }).listen(80);`;
   const scenario = `name: s
-draws: 5
 roles: { api: { program: ./api.mjs, http: { port: 80, operations: { add: 'PUT /{guest}', list: GET / } } } }
 nodes: { api: 1 }
 workload: { mix: { add: 1 }, every: 500ms, calls: 40 }

@@ -107,7 +107,6 @@ createServer(async (request, response) => {
   const folder = folderWith({
     'store.ts': store,
     's.yaml': `name: s
-draws: 3
 roles:
   store:
     program: ./store.ts
@@ -136,7 +135,6 @@ test('a call that waited for a blocked program is in the story', async () => {
 createServer(({ method }, response) => response.writeHead(method === 'GET' ? 404 : 200).end()).listen(80);
 setTimeout(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400), 800);`,
     's.yaml': `name: s
-draws: 4
 roles:
   store: { program: ./store.ts, http: { port: 80, operations: { put: 'PUT /{key}/{value}', get: 'GET /{key}' } } }
 nodes: { store: 1 }

@@ -45,7 +45,6 @@ const project = (payload: string, handler = sameAsBefore): string =>
 const check = ({ seq, payload }, { memory }) => { ${handler} };
 export const agree = always('logs agree', { memory: { at: new Map() }, on: { committed: check, copied: check } });`,
     's.yaml': `name: s
-draws: 3
 roles:
   primary: { program: ./primary.ts, env: { PAYLOAD: ${payload} }, properties: ./checks.mts }
   follower: { program: ./follower.ts }

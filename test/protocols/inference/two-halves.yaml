@@ -1,6 +1,5 @@
 name: two-halves
 about: Three servers for each half of the tiny model.
-draws: 2
 nodes: { layer-server: 6, inference-client: 1 }
 inference:
   cacheTokens: 128

@@ -1,6 +1,5 @@
 name: fair
 about: The festival in small. Thirty phones stand in two crowds, and some walk between them.
-draws: 2
 nodes: { phone: 30 }
 network: { profile: bluetooth }
 radio:

@@ -1,6 +1,5 @@
 name: letters
 about: The owners of three phones in a line write to each other.
-draws: 3
 nodes: { phone: 3 }
 mesh: { neighbours: line }
 operate:

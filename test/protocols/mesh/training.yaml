@@ -1,6 +1,5 @@
 name: training-over-mesh
 about: Two workers train with an aggregator that is two and three links away.
-draws: 3
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2, phone: 4 }
 training: { model: quadratic, dimensions: 500, rounds: 2 }
 machines:

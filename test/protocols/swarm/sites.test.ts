@@ -37,7 +37,6 @@ async function run({ swarm = {}, faults = [], files = {}, roles = [] }: Case) {
   for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, 'sites', name), text);
   const scenario = {
     name: 'sites',
-    draws: 4,
     nodes: { 'swarm-peer': 3 },
     swarm: { dataset: 'sites', ...tableSites, rounds: 4, localSteps: 2, rate: 0.1, linger: '5s', ...swarm },
     network: { latency: '20ms' },

@@ -1,6 +1,5 @@
 name: small-swarm
 about: Four peers on the quadratic model. Tests add their faults.
-draws: 2
 nodes: { swarm-peer: 4 }
 swarm: { model: bowl, dimensions: 16, rounds: 8, localSteps: 4, rate: 0.02, linger: 5s }
 network: { profile: wan }

@@ -40,7 +40,7 @@ export async function recordDatabase(words: object, world: 'sim' | 'memory' = 's
   const place = temporaryFolder();
   const file = join(place, 'db.yaml');
   writeFileSync(join(place, 'db.ts'), database);
-  writeFileSync(file, JSON.stringify({ name: 'db', draws: 3, roles: { db: './db.ts' }, nodes: { db: 1 }, ...words }));
+  writeFileSync(file, JSON.stringify({ name: 'db', roles: { db: './db.ts' }, nodes: { db: 1 }, ...words }));
   await runInWorld(file, { world, pack: 1, place });
   return join(place, 'run');
 }

@@ -12,7 +12,6 @@ import { crash, register, runRegisters } from '../../faults/calls/flawed-registe
 const linearizable = { always: 'linearizable' };
 const sound = {
   name: 'registers',
-  draws: 3,
   nodes: { register: 1 },
   workload: { clients: 1, keys: 1, until: '4s', timeout: '100ms' },
   expect: [linearizable],

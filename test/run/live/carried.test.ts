@@ -13,7 +13,6 @@ const courier = fileURLToPath(new URL('../../support/carriage/courier.ts', impor
 
 /** A run fails unless both faults hit: the first the couriers' frames, and the second the workers'. */
 const scenario = `name: carried
-draws: 3
 roles: { courier: ${JSON.stringify(courier)} }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2, courier: 3 }
 training: { model: bowl, dimensions: 600, rounds: 2, quorum: 100%, roundTimeout: off, joinTimeout: off }

@@ -22,7 +22,6 @@ test.for(['memory', 'tcp'] as const)('in the world %s, each kill of a node ends 
   writeFileSync(
     file,
     `name: machines
-draws: 3
 roles: { left: ${roles}, right: ${roles} }
 nodes: { left: 1, right: 2 }
 machines: [[${machine}]]
@@ -53,7 +52,6 @@ test('the recorded death of each node of a machine happens again', async () => {
   writeFileSync(
     join(folder, 'training.yaml'),
     `name: training
-draws: 3
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3 }
 training: { model: bowl, dimensions: 16, rounds: 4, quorum: 100% }
 machines: [[worker-00, worker-01]]

@@ -7,7 +7,6 @@ import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 const direct = (worker: number) => ({
   name: 'same-model',
-  draws: 3,
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker },
   training: {
     model: 'quadratic',

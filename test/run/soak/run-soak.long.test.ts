@@ -15,7 +15,7 @@ const patiently = { timeout: patienceMs, interval: 200 };
 
 function scenario(folder: string, role: string, count: number): string {
   const cast = { roles: { [role]: roles }, nodes: { [role]: count } };
-  const words = { name: role, about: 'Ticks.', draws: 2, ...cast, expect: [{ sometimes: 'ticked' }] };
+  const words = { name: role, about: 'Ticks.', ...cast, expect: [{ sometimes: 'ticked' }] };
   writeFileSync(join(folder, `${role}.yaml`), JSON.stringify(words));
   return `${role}.yaml`;
 }

@@ -91,7 +91,6 @@ test('routes that never answer delay the next one by dialNextAfter only', async 
   const link = { from: { ids: ['gateway-00', 'gateway-01'] }, to: 'all', messages: ['Open'], hold: true };
   const { observations } = await runScenario({
     name: 'held',
-    draws: 5,
     nodes: { 'tunnel-client': 1, 'tunnel-server': 1, gateway: 3 },
     tunnels: { workload: { flows: 1, messages: 1 } },
     faults: [{ id: 'held', at: '0s', for: '1m', link }],

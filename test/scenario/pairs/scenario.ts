@@ -57,7 +57,6 @@ export function scenarioFor(
   const passengers = hasFounder ? { ids: groups.flat().slice(1) } : network.sites;
   return {
     name: 'pair',
-    draws: 4,
     nodes: { ...network.nodes, ...added.nodes },
     ...network.words,
     ...added.words,

@@ -47,7 +47,6 @@ export const copy = role('copy', {
 /** A scenario in which two copies get a tag at the same time, so that their Sets have different orders. */
 export const tagged = {
   name: 'copies',
-  draws: 4,
   roles: { copy: import.meta.filename },
   nodes: { copy: 3 },
   network: { latency: '5ms' },

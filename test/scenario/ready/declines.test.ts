@@ -52,7 +52,7 @@ const recovers = { eventually: 'recovers' };
 
 async function judge(line: object, options: object, more: object = {}): Promise<string> {
   const faults = [{ id: 'crash', at: '3s', restart: { id: 'lists-01' } }];
-  const words = { name: 'lists', draws: 4, nodes: { lists: 2 }, lists: options, operate, faults, expect: [line] };
+  const words = { name: 'lists', nodes: { lists: 2 }, lists: options, operate, faults, expect: [line] };
   const { findings } = await runScenario({ ...words, ...more }, { roles: [lists] });
   return findings.map((finding) => `${finding.class}: ${finding.message}`).join('\n') || 'pass';
 }

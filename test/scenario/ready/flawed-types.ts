@@ -64,7 +64,6 @@ export const flawedType = (phrase: Phrase) =>
 /** Clients call the role while it loses power twice. */
 export const scenarioFor = (phrase: Phrase, flaw: Flaw) => ({
   name: 'keeping',
-  draws: 3,
   nodes: { keeper: 1 },
   keeper: { flaw },
   disk: { save: '20ms' },

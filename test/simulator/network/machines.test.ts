@@ -17,7 +17,6 @@ const roles = {
 };
 
 const textWith = (more: string): string => `name: machines
-draws: 3
 nodes: { left: 3, right: 3 }
 machines: [{ left: all, right: all }]
 limits: { virtualTime: 3s }

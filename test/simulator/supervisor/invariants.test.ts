@@ -6,7 +6,6 @@ import { runScenario } from '../../../src/testing/run-scenario.ts';
 
 const scenario = {
   name: 'broken',
-  draws: 4,
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3 },
   invite: 'worker',
   training: { model: 'quadratic', rounds: 8, quorum: '50%' },

@@ -4,7 +4,7 @@ import { asItWas } from '../../../src/kernel/storage/recovery.ts';
 import { runScenario, type ScenarioRun } from '../../../src/testing/run-scenario.ts';
 import { hub, site } from '../../live/service/membership/roles.ts';
 
-const base = { name: 'greetings', draws: 4, nodes: { hub: 2, site: 2 }, invite: 'site' };
+const base = { name: 'greetings', nodes: { hub: 2, site: 2 }, invite: 'site' };
 const roles = [hub, { ...site, recovery: asItWas }];
 const run = (words: object): Promise<ScenarioRun> => runScenario({ ...base, ...words }, { roles });
 

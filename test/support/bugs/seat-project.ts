@@ -60,7 +60,6 @@ const sales = {
 } as const;
 
 export const seatScenario = `name: seats
-draws: 3
 roles: { office: ./seats.ts, guest: ./seats.ts }
 nodes: { office: 1, guest: 2 }
 network: { profile: lan }

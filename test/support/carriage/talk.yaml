@@ -1,6 +1,5 @@
 name: carried-talk
 about: Two talkers of three count over a carrier of plain datagrams.
-draws: 3
 roles: { courier: ./courier.ts, talker: ./talker.ts }
 nodes: { talker: 3, courier: 3 }
 network: { latency: 20ms }

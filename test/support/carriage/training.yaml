@@ -1,6 +1,5 @@
 name: carried-training
 about: Three workers train over a carrier of plain datagrams.
-draws: 3
 roles: { courier: ./courier.ts }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3, courier: 4 }
 training: { dataset: digits, model: mlp, rounds: 3 }

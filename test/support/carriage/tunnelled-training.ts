@@ -1,7 +1,6 @@
 /** A small training on three machines, whose workers are behind tunnels with these routes. */
 export const training = {
   name: 'hidden',
-  draws: 3,
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 },
   training: {
     model: 'quadratic',

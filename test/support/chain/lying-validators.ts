@@ -9,7 +9,6 @@ export const withLiar = (wrap: object, changes: object = {}, attempt: number = 0
   runScenario(
     {
       name: 'one-liar',
-      draws: 2,
       nodes: { validator: 4 },
       simplex: { delta: '10ms', emptyBlockAfter: '30ms' },
       network: { latency: { uniform: { min: '1ms', max: '3ms' } } },

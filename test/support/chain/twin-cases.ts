@@ -77,7 +77,6 @@ export function runTwinCase(views: TwinCase, seed: number, twinStake: number = 1
   return runScenario(
     {
       name: 'twin-case',
-      draws: 2,
       nodes: { validator: 4 },
       ledger: { stake: 10_000, stakes: { [idOf(3)]: twinStake }, leaders: views.map(({ leader }) => idOf(leader)) },
       simplex: { delta: '10ms', emptyBlockAfter: '60ms' },

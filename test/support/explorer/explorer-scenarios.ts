@@ -49,7 +49,6 @@ limits: { virtualTime: 20s }
  */
 export const forksAndProofs = `
 name: forks-and-proofs
-draws: 2
 nodes: { validator: 7, light-client: 3 }
 ledger: { epochBlocks: 6, unbondingBlocks: 40 }
 lightClients: { transfers: { payers: 2, count: 16, every: 100ms, amount: 10 } }

@@ -5,7 +5,6 @@ import { repositoryRoot } from '../../tidy/sources.ts';
 import { temporaryFolder } from '../temporary-folder.ts';
 
 const scenario = `name: shared
-draws: 2
 nodes: { layer-server: 2, inference-client: 1 }
 inference: { model: own-model, weightsOn: [1], verifyEvery: off, requests: [{ prompt: Mars is, tokensMax: 4 }] }
 placement: { servers: { layer-server-00: { layers: [0, 4] }, layer-server-01: { layers: [4, 8] } } }

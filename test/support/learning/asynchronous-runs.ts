@@ -23,7 +23,6 @@ interface Parts {
 export async function asynchronousRun({ workers = 4, asynchronous, givenRoles = [], seed = 1, ...others }: Parts) {
   const text = JSON.stringify({
     name: 'small',
-    draws: 2,
     nodes: { 'parameter-server': 1, 'async-worker': workers },
     network: { profile: 'wan' },
     asynchronous: { model: 'bowl', dimensions: 16, rounds: 12, buffer: 3, localSteps: 3, ...asynchronous },

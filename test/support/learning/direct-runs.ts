@@ -42,7 +42,6 @@ export const hospitals = {
 export function describeTraining({ training = {}, nodes = {}, ...words } = {}) {
   return {
     name: 'tuned',
-    edition: 5,
     nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1, ...nodes },
     training: { ...fruit, ...training },
     expect: [{ eventually: 'training finished' }],

@@ -53,7 +53,6 @@ export async function runSites(
   if (policy !== undefined) project.write('sites/policy.yaml', policy);
   const scenario = {
     name: 'sites',
-    draws: 4,
     nodes: { ...way.servers, [way.role]: sites.length },
     [way.key]: { dataset: 'sites', ...data, rounds: 8, localSteps: 2, awaitSites: '40s', ...way.own, ...section },
     network: { profile: 'wan' },

@@ -2,7 +2,6 @@
 
 const market = {
   name: 'orders',
-  draws: 5,
   simplex: { steadyBlocks: true },
   chain: { statusEvery: '250ms' },
   network: { profile: 'lan' },

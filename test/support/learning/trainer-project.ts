@@ -40,7 +40,6 @@ export class TrainerProject {
       'small.yaml',
       JSON.stringify({
         name: 'small',
-        draws: 2,
         nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
         training: { trainer: planted(), dataset: 'csv:table.csv', rounds: 2, quorum: '50%', ...training },
         expect: [{ sometimes: { attendance: '>= 1' } }, { eventually: 'training finished' }],

@@ -25,7 +25,6 @@ export async function writeLargeNetwork(
   const waits = { joinTimeout: 'off', roundTimeout: 'off', suspectAt: 'off' };
   const scenario = {
     name: 'large',
-    edition: 6,
     nodes: { bootstrap: 1, aggregator: 1, worker: workers, client: 1 },
     training: { ...trainer, ...waits, rounds, quorum: '100%', ...training },
     expect: [{ eventually: 'training finished' }],

@@ -103,7 +103,6 @@ export const blogHttp = {
 /** A scenario in which four callers use the service. */
 export const blogScenario = (mode: string, words: object = {}, http: object = blogHttp): Record<string, unknown> => ({
   name: 'blog',
-  draws: 5,
   roles: { api: { program: './blog.mjs', env: { MODE: mode }, http } },
   nodes: { api: 1 },
   workload: { every: '150ms', until: '5s' },

@@ -24,7 +24,6 @@ export function runPrograms(
   const folder = folderWith(Object.fromEntries(names.map((name) => [`${name}.ts`, programs[name]!])));
   const scenario = {
     name: 'programs',
-    draws: 3,
     roles: Object.fromEntries(names.map((name) => [name, { program: `./${name}.ts` }])),
     nodes: Object.fromEntries(names.map((name) => [name, 1])),
     expect: [{ sometimes: 'program-log' }],

@@ -1,6 +1,5 @@
 name: large
 about: Four workers train a large model for three rounds, by a trainer that costs almost nothing.
-edition: 6
 nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 }
 # Each round waits for all workers, so that a busy machine does the same job as a quiet one.
 training:

@@ -1,6 +1,5 @@
 name: large-soak
 about: Two workers train two million weights, round after round. A delay on their links sets the pace.
-edition: 6
 nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
 training:
   { trainer: python3 train.py, trainerConfig: { n: 2000000 }, dataset: "csv:rows.csv", rounds: 1000000, quorum: 50%,

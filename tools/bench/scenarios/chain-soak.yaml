@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../scenario.schema.json
 name: chain-soak
 about: Four validators finalize transfers through ten minutes of kills and partitions. Three calm minutes let the payers finish.
-draws: 2
 nodes: { validator: 4, light-client: 3 }
 lightClients:
   transfers: { payers: 3, count: 2400, every: 250ms, inFlight: 32 }

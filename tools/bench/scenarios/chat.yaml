@@ -1,6 +1,5 @@
 name: chat
 about: Twenty people chat in five overlapping groups.
-draws: 2
 nodes: { peer: 20 }
 chat: { groups: 5, members: 6, messages: 100 }
 network: { profile: wan, loss: 1% }

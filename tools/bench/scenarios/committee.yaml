@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../scenario.schema.json
 name: committee
 about: Nothing goes wrong in twenty rounds of five aggregators and forty workers.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 40, client: 1 }
 training: { dataset: digits, model: bowl, rounds: 20 }
 network: { profile: wan }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../scenario.schema.json
 name: consensus
 about: Validators on links of one latency make blocks as fast as they can.
-draws: 2
 nodes: { validator: 4 }
 simplex: { emptyBlockAfter: 0ms }
 network: { latency: 20ms }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../scenario.schema.json
 name: fail-over
 about: The leader of the sixth round dies in the middle of it.
-draws: 1
 nodes: { bootstrap: 3, aggregator: 5, worker: 40, client: 1 }
 training: { dataset: digits, model: bowl, rounds: 8 }
 network: { profile: wan }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../scenario.schema.json
 name: gossip-1000
 about: A thousand nodes send ten datagrams a second each, of which one in a hundred is lost, and a tenth of them is cut off once.
-draws: 2
 nodes: { gossiper: 1000 }
 gossip: { tellers: 2, rumours: 8, tellEvery: 1s, fanOut: 7, compareEvery: 500ms }
 network: { latency: { exponential: { mean: 20ms, min: 1ms } }, loss: 1% }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../scenario.schema.json
 name: large-chain
 about: A hundred validators finalize a hundred blocks, and a thousand light clients verify them.
-draws: 2
 nodes: { validator: 100, light-client: 1000 }
 ledger: { signatures: bls }
 simplex: { emptyBlockAfter: 0ms }

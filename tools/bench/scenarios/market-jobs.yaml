@@ -1,6 +1,5 @@
 name: market-jobs
 about: Ten thousand surrogate jobs from draft to settlement, under the default rules of the market and all its invariants.
-draws: 2
 nodes: { marketplace: 1 }
 ledger: { balance: 100000000, market: {} }
 marketplace: { sponsors: 4, workers: 64, auditors: 16, speed: 40000000 }

@@ -1,6 +1,5 @@
 name: market-mnist
 about: A CNN learns MNIST on the market of `chain init --market --validators 1`. The run ends with the model.
-draws: 3
 nodes: { validator: 1, requester: 1, provider: 4, auditor: 3 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms, steadyBlocks: true }
 chain: { keepBlocks: 2048 }

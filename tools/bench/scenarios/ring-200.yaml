@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../scenario.schema.json
 name: ring-200
 about: 200 tokens go twice round a ring of 200. One datagram in a hundred is lost, and the ring is cut once.
-draws: 2
 roles: { ring-starter: ../../../examples/ring/ring-starter.ts, ring-member: ../../../examples/ring/ring-member.ts }
 nodes: { ring-starter: 1, ring-member: 199 }
 ring: { tokens: 200, laps: 2, repeatAfter: 200ms }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../scenario.schema.json
 name: soak
 about: Ten nodes train a surrogate as fast as they can, for `orrery soak`.
-draws: 1
 nodes: { bootstrap: 1, aggregator: 3, worker: 5, client: 1 }
 training: { model: bowl, dimensions: 2000, rounds: 1000000, roundTimeout: 4s }
 expect:

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../scenario.schema.json
 name: timers
 about: Clocks are wound again before they ring. Every step arms three timers and cancels two.
-draws: 2
 roles: { alarm-clock: ../alarm-clock.ts }
 nodes: { alarm-clock: 500 }
 limits: { virtualTime: 60s }

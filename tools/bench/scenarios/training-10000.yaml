@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../scenario.schema.json
 name: training-10000
 about: Ten thousand workers and twenty aggregators train the surrogate. Lists of workers travel as blobs.
-draws: 2
 nodes: { bootstrap: 3, aggregator: 20, worker: 10000, client: 1 }
 start: { stagger: 100us }
 training: { model: bowl, dimensions: 64, rounds: 5, roundTimeout: 20s, joinTimeout: 30s, heartbeatEvery: 5s, deviationMin: 1s }

@@ -1,6 +1,5 @@
 name: averaging
 about: Four learners train a small neural network while some of them crash or straggle.
-edition: 7
 roles: { server: ../src/averaging.ts, learner: ../src/averaging.ts }
 nodes: { server: 1, learner: 4 }
 network: { profile: lan }

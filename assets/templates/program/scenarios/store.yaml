@@ -1,6 +1,5 @@
 name: store
 about: Four clients write and read while the store is killed and loses power.
-edition: 7
 roles:
   store:
     program: ../src/store.ts

@@ -12,7 +12,6 @@ test('a write survives a loss of power', async () => {
   const operations = { put: { request: 'PUT /kv/a', body: 'x' }, get: 'GET /kv/a' };
   const { verdict, findings } = await runScenario({
     name: 'power-cut',
-    edition: 7,
     roles: { store: { program: './src/store.ts', http: { port: 8080, operations } } },
     nodes: { store: 1 },
     operate: [

@@ -1,6 +1,5 @@
 name: ids
 about: Three clients get ids from a server while nodes crash and links fail.
-edition: 7
 roles: { server: ../src/ids.ts, client: ../src/ids.ts }
 nodes: { server: 1, client: 3 }
 network: { profile: lan }

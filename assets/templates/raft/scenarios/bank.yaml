@@ -1,6 +1,5 @@
 name: bank
 about: Two customers make deposits while one of three replicas crashes, pauses or is cut off.
-edition: 7
 roles: { bank: ../src/bank.ts, customer: ../src/bank.ts }
 nodes: { bank: 3, customer: 2 }
 network: { profile: lan }

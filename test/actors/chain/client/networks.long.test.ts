@@ -5,7 +5,6 @@ import { randomInt } from '../../../support/random.ts';
 
 const chaos = `
 name: clients-in-chaos
-draws: 2
 nodes: { validator: 4, light-client: 3, sponsor: 1, contributor: 3 }
 ledger: { epochBlocks: 5, timelockBlocks: 3 }
 chain: { statusEvery: 500ms }
@@ -44,7 +43,6 @@ test.each(seeds)('payments and a job end under faults with seed %i', async (seed
 
 const everyAction = `
 name: every-action
-draws: 2
 nodes: { validator: 6, light-client: 1 }
 ledger: { validators: 5, epochBlocks: 4, downtimeWindowTurns: 2, downtimeMissesMax: 1, jailBlocks: 2 }
 simplex: { delta: 50ms, emptyBlockAfter: 50ms }

@@ -84,10 +84,7 @@ test('the success on a table is that of the model file on the test rows with the
 });
 
 const local = (section: string, nodes: object) => (words) =>
-  runScenario(
-    { name: 'local', edition: 6, nodes, [section]: { ...table, rounds: 8, localSteps: 8 }, ...words },
-    { folder },
-  );
+  runScenario({ name: 'local', nodes, [section]: { ...table, rounds: 8, localSteps: 8 }, ...words }, { folder });
 
 test.each([
   { role: 'worker', run: runBuiltIn },

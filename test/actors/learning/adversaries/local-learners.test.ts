@@ -16,7 +16,6 @@ const ways = [
 describe.each(ways)('$section', ({ section, role, others, options }) => {
   const attacked = (entry: object) => ({
     name: 'attacked',
-    edition: 6,
     nodes: { [role]: 5, ...others },
     [section]: { model: 'quadratic', dimensions: 4, rounds: 4, ...options },
     wrap: { [role]: { count: 1, ...entry } },

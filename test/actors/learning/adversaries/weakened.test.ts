@@ -12,7 +12,6 @@ import { temporaryFolder } from '../../../support/temporary-folder.ts';
 /** An update that is scaled by a million is cut to what an update may have, and one that is doubled is not. */
 const scaled = (factor: number) => ({
   name: 'scaled',
-  edition: 6,
   nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 },
   training: { model: 'bowl', rounds: 2, aggregate: 'median', byzantine: 1, quorum: '100%' },
   wrap: { worker: { who: '0..0', as: 'scaling', factor } },

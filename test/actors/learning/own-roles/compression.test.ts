@@ -126,7 +126,7 @@ async function runDevice(start, on, { compression = { name: 'top-k', keep: '25%'
     role('device', { protocol: one, knows: ['server'], tasks: [fill], start, on: { ...noting, ...on } }),
     role('server', { protocol: one, on: { ...noting, Part: ({ packed }, node) => read(node, { round: 1, packed }) } }),
   ];
-  const scenario = { roles: {}, edition: 7, nodes: { device: 1, server: 1 }, expect: [{ sometimes: 'job-done' }] };
+  const scenario = { roles: {}, nodes: { device: 1, server: 1 }, expect: [{ sometimes: 'job-done' }] };
   const run = await runFlat({ ...scenario, training: { compression }, ...words }, { roles });
   return { run, events };
 }

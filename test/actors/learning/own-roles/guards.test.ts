@@ -9,7 +9,7 @@ import { dataOf, flatScenario } from './runs.ts';
 import { atSites, outcomesOf, privacy, probeSite, tables, writeSites } from './site-runs.ts';
 
 const dealt = { dataset: 'csv:table.csv', label: undefined, sites: undefined };
-const scenario = { name: 'guarded', edition: 7, nodes: { server: 1, device: 3 }, expect: [{ sometimes: 'job-done' }] };
+const scenario = { name: 'guarded', nodes: { server: 1, device: 3 }, expect: [{ sometimes: 'job-done' }] };
 const runAtSites = (learner) =>
   runScenario({ ...scenario, training: atSites }, { folder: writeSites(), roles: [server, learner] });
 

@@ -69,7 +69,6 @@ test.for([
 
   const builtIn = await train(folder, {
     name: 'built-in',
-    edition: 6,
     nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 },
     training: { ...scenario.training, quorum: '100%' },
     expect: [{ eventually: 'training finished' }],

@@ -56,7 +56,6 @@ export async function runAtAll({ jobs = [], start, testers = undefined }, words 
   const table = { dataset: 'csv:table.csv', ignore: ['site'], features: 'raw', model: 'softmax', batch: 2 };
   const scenario = {
     name: 'listing',
-    edition: 7,
     nodes: { server: 1, party: 3 },
     limits: { virtualTime: '5s' },
     expect: [{ sometimes: 'job-done' }],

@@ -13,7 +13,6 @@ const flat = join(folder, 'flat.ts');
 /** The scenario of flat.ts. `words.training` is added to a small training. */
 export const flatScenario = (words = {}) => ({
   name: 'flat',
-  edition: 6,
   roles: { server: flat, device: flat },
   nodes: { server: 1, device: 7 },
   expect: [{ sometimes: 'round-finished' }],
@@ -26,7 +25,7 @@ export const runFlat = (words = {}, options = {}) => runScenario(flatScenario(wo
 /** The same training by one aggregator, which waits for every worker. */
 export function runBuiltIn(words = {}) {
   const nodes = { bootstrap: 1, aggregator: 1, worker: 7, client: 1 };
-  const scenario = { name: 'built-in', edition: 6, nodes, expect: [{ eventually: 'training finished' }], ...words };
+  const scenario = { name: 'built-in', nodes, expect: [{ eventually: 'training finished' }], ...words };
   return runScenario({ ...scenario, training: { ...training, quorum: '100%', ...words.training } }, { folder });
 }
 
@@ -34,7 +33,7 @@ export function runBuiltIn(words = {}) {
 export function runLoners(parts, words = {}) {
   const silent = learning(protocol('silent', { messages: {} }), { learners: 'loner' });
   const roles = [role('loner', { protocol: silent, concludes: true, ...parts })];
-  const scenario = { name: 'loners', edition: 6, nodes: { loner: 2 }, expect: [{ sometimes: 'job-done' }], ...words };
+  const scenario = { name: 'loners', nodes: { loner: 2 }, expect: [{ sometimes: 'job-done' }], ...words };
   return runScenario({ ...scenario, training: { ...training, ...words.training } }, { folder, roles });
 }
 
@@ -55,7 +54,7 @@ export async function runOwnJobs({ jobs, start, on = {}, count = 1 }, words = {}
   const alone = learning(protocol('alone', { messages: {} }), { learners: 'loner', jobs });
   const handlers = Object.fromEntries(types.map((type) => [type, note(type)]));
   const roles = [role('loner', { protocol: alone, concludes: true, state: { seen: 0 }, start, on: handlers })];
-  const scenario = { name: 'alone', edition: 7, nodes: { loner: 1 }, expect: [{ sometimes: 'job-done' }], ...words };
+  const scenario = { name: 'alone', nodes: { loner: 1 }, expect: [{ sometimes: 'job-done' }], ...words };
   const options = { folder: inFolder, roles };
   const run = await runScenario({ ...scenario, training: { ...training, ...words.training } }, options);
   return { run, events };

@@ -51,7 +51,7 @@ export async function probeSite(
     start: takeStep,
     on: Object.fromEntries([...own, ...jobEvents].map((type) => [type, note(type)])),
   });
-  const scenario = { name: 'probed', edition: 7, nodes: { probe: 1 }, expect: [{ sometimes: 'job-done' }], ...words };
+  const scenario = { name: 'probed', nodes: { probe: 1 }, expect: [{ sometimes: 'job-done' }], ...words };
   const folder = writeSites([table], { ...files, ...(policy !== undefined && { 'sites/policy.yaml': policy }) });
   const options = { folder, roles: [probe] };
   const run = await runScenario({ ...scenario, training: { ...atSites, rounds: 3, ...training } }, options);

@@ -16,7 +16,7 @@ const messagesOf = ({ findings }) => findings.map(({ message }) => message);
 
 function runBuiltInAtSites(training: object, folder: string) {
   const nodes = { bootstrap: 1, aggregator: 1, worker: 3, client: 1 };
-  const words = { name: 'built-in', edition: 6, nodes, expect: [{ eventually: 'training finished' }] };
+  const words = { name: 'built-in', nodes, expect: [{ eventually: 'training finished' }] };
   const plain = { ...atSites, rounds: 3, quorum: '100%', strategy: 'fedavg', l2Penalty: 0 };
   return runScenario({ ...words, training: { ...plain, ...training } }, { folder });
 }
@@ -119,7 +119,7 @@ test("a chart sees no answer of the vault, which has the noise's seed", async ()
       done: { type: 'final' },
     },
   });
-  const scenario = { name: 'charted', edition: 7, nodes: { probe: 1 }, expect: [{ sometimes: 'job-done' }] };
+  const scenario = { name: 'charted', nodes: { probe: 1 }, expect: [{ sometimes: 'job-done' }] };
   const options = { folder: writeSites([tables[0]]), roles: [probe] };
   const run = await runScenario({ ...scenario, training: { ...atSites, privacy } }, options);
   expect(messagesOf(run)).toEqual([]);
@@ -191,7 +191,6 @@ test("a trainer that reads a site's own files trains, and its error stays at the
   });
   const scenario = {
     name: 'reading',
-    edition: 6,
     nodes: { server: 1, device: 3 },
     expect: [{ sometimes: 'round-finished' }],
   };

@@ -57,7 +57,7 @@ async function exchange({ under = 'updates', rounds = 1 } = {}, words = {}) {
       read: ({ tag, numbers }) => void (got[tag] = numbers),
     },
   });
-  const scenario = { roles: {}, edition: 7, nodes: { server: 1, device: 6 }, expect: [{ sometimes: 'job-done' }] };
+  const scenario = { roles: {}, nodes: { server: 1, device: 6 }, expect: [{ sometimes: 'job-done' }] };
   const run = await runFlat({ ...scenario, ...words }, { roles: [device, server] });
   expect(run.findings).toEqual([]);
   return { run, got, ofLiar: got['device-03'] };

@@ -1,5 +1,4 @@
 name: mirror
-draws: 3
 roles: { store: ../../../checker/actors/mirrored-store.ts }
 nodes: { store: 2 }
 workload: { clients: 1 }

@@ -1,5 +1,4 @@
 name: probe
-draws: 3
 roles: { probe: ./small-roles.ts }
 nodes: { probe: 2 }
 chaos: { until: 5s, atOnce: { probe: 1 }, kinds: [pause] }

@@ -1,5 +1,4 @@
 name: racer
-draws: 3
 roles: { racer: ./racer.ts }
 nodes: { racer: 2 }
 chaos: { until: 5s, atOnce: { racer: 1 }, kinds: [link] }

@@ -1,5 +1,4 @@
 name: roller
-draws: 3
 roles: { roller: ./small-roles.ts }
 nodes: { roller: 1 }
 expect:

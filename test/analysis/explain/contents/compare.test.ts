@@ -11,7 +11,6 @@ import { asked } from '../asked.ts';
 const roles = join(import.meta.dirname, 'stand-in.ts');
 const scenario = {
   name: 'stand-in',
-  edition: 7,
   roles: { server: roles, device: roles },
   nodes: { server: 1, device: 4 },
   training: { dataset: 'csv:rows.csv', model: 'softmax', rounds: 5 },

@@ -1,5 +1,4 @@
 name: copies
-draws: 3
 roles: { copier: ./copies.ts }
 nodes: { copier: 3 }
 network: { loss: 0% }

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../../scenario.schema.json
 name: mutation-selected-early-end
 about: Rounds without a time-out select by utility, until the patience is over.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 }
 training:
   model: bowl

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../../scenario.schema.json
 name: mutation-selected
 about: Two workers train in a round. Most fall silent unsuspected, later all; draws and evaluations overlap, and some fail.
-draws: 2
 nodes: { bootstrap: 1, aggregator: 3, worker: 5, client: 1 }
 training: { model: bowl, dimensions: 8, rounds: 10, roundTimeout: 1s, suspectAt: off, selection: { workers: 2 } }
 network: { profile: lan }

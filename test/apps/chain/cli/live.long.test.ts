@@ -184,7 +184,6 @@ it('a short form of the soak passes over TCP, and its journals replay', async ()
     join(folder, 'soak.yaml'),
     JSON.stringify({
       name: 'soak',
-      draws: 2,
       roles: { bystander: relative(folder, join(import.meta.dirname, 'bystander.ts')) },
       nodes: { validator: 4, 'light-client': 1, bystander: 1 },
       lightClients: { transfers: { payers: 1, count: 30, every: '100ms' } },

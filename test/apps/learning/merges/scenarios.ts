@@ -11,7 +11,6 @@ const training = { dataset: 'csv:rows.csv', model: 'softmax', rounds: 3, rate: 0
 /** Seven devices, of which the first two send the opposite of the honest mean, twenty times as long. */
 export const starScenario = (words = {}) => ({
   name: 'star',
-  edition: 6,
   roles: { server: roles, device: roles },
   nodes: { server: 1, device: 7 },
   wrap: { device: { who: '0..1', as: 'ipm', factor: 20 } },
@@ -24,7 +23,6 @@ export const starScenario = (words = {}) => ({
 /** The same by seven workers and a committee of three. */
 export const builtInScenario = (words = {}) => ({
   name: 'built-in',
-  edition: 6,
   nodes: { bootstrap: 1, aggregator: 3, worker: 7, client: 1 },
   wrap: { worker: { who: '0..1', as: 'ipm', factor: 20 } },
   expect: [{ atEnd: { accuracy: '>= 0.6' } }],

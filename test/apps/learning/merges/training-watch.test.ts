@@ -208,7 +208,6 @@ test.each([
   const measure = async (rule: object) => {
     const { merges } = await watch({
       name: 'other-way',
-      edition: 6,
       nodes: { [role]: 5, ...others },
       [section]: { model: 'quadratic', dimensions: 4, rounds: 3, ...options, ...rule },
       wrap: { [role]: { count: 1, as: 'scaling', factor: 30 } },

@@ -55,7 +55,7 @@ class Deployment extends PrivateProject {
   async deploy(words: object): Promise<void> {
     this.write('package.json', '{}');
     const expected = [{ eventually: 'every site has the model' }];
-    this.write('study.yaml', JSON.stringify({ name: 'study', draws: 4, ...words, expect: expected }));
+    this.write('study.yaml', JSON.stringify({ name: 'study', ...words, expect: expected }));
     await this.output(`deploy study.yaml --target systemd --out net --port ${await freeRange(16)}`);
   }
 

@@ -41,7 +41,7 @@ class Study extends PrivateProject {
     super(folder);
     const section = { ...tableSites, dataset: 'sites', ...words };
     const expected = [{ eventually: 'every site has the model' }];
-    this.write('study.yaml', JSON.stringify({ name: 'study', draws: 4, nodes, [key]: section, expect: expected }));
+    this.write('study.yaml', JSON.stringify({ name: 'study', nodes, [key]: section, expect: expected }));
     this.write('package.json', '{}');
     for (const site of 'ab') this.write(`sites/${site}/rows.csv`, patients(40));
     this.write(policy, 'personsMin: 6\ncolumns: [age, sex, outcome]\n');

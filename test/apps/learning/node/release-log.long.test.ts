@@ -23,7 +23,7 @@ test.for([
   const project = new PrivateProject();
   const section = { ...tableSites, dataset: 'sites', ...words };
   const expected = [{ eventually: 'every site has the model' }];
-  project.write('study.yaml', JSON.stringify({ name: 'study', draws: 4, nodes, [key]: section, expect: expected }));
+  project.write('study.yaml', JSON.stringify({ name: 'study', nodes, [key]: section, expect: expected }));
   project.write('package.json', '{}');
   project.write('site/rows.csv', patients(40));
   await project.output(`deploy study.yaml --target systemd --out net --port ${await freeRange(16)}`);

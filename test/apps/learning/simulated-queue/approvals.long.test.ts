@@ -27,7 +27,6 @@ function network({ way, role, registrar, others }: (typeof ways)[number] = ways[
   const nodes = { ...others, [role]: 3 };
   const words = {
     name: 'first',
-    draws: 5,
     nodes,
     invite: role,
     // A site whose owner is silent still counts for the quorum of rounds.

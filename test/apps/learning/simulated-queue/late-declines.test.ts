@@ -12,7 +12,6 @@ async function runWithLateDecliners(indices: readonly number[], aggregator: numb
   const set = ['name=second', 'training.joinTimeout=off'];
   const words = {
     name: 'first',
-    draws: 4,
     nodes: { bootstrap: 1, aggregator, client: 1, worker: 3 },
     training: { ...table, dataset: 'sites', rounds: 1 },
     invite: 'worker',

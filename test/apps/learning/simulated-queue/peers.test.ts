@@ -25,7 +25,6 @@ describe.each([
   async function run(words: object, rounds: number = 4): Promise<ScenarioRun> {
     const result = await runScenario({
       name: 'first',
-      draws: 4,
       nodes: { [role]: 3 },
       invite: role,
       [key]: { model: 'quadratic', rounds, ...options },
@@ -133,7 +132,7 @@ describe('at sites, the first of which has other columns', () => {
       ...options,
     };
     const expected = [{ eventually: 'every site has the model' }];
-    return runScenario({ name: 'first', draws: 4, ...words, [key]: section, expect: expected }, { folder });
+    return runScenario({ name: 'first', ...words, [key]: section, expect: expected }, { folder });
   }
 
   test.each([
@@ -183,7 +182,6 @@ test('one finished peer of three ends a training only when the founder stops it'
   const at = { observe: 'swarm-stepped', where: { round: 2 } };
   const result = await runScenario({
     name: 'first',
-    draws: 4,
     nodes: { 'swarm-peer': 3 },
     invite: 'swarm-peer',
     swarm: { model: 'quadratic', rounds: 2 },

@@ -7,7 +7,6 @@ import { runScenario, type ScenarioRun } from '../../../../src/testing/run-scena
 const folder = join(import.meta.dirname, '../../../guide-hunts');
 const base = {
   name: 'first',
-  draws: 4,
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3 },
   training: { model: 'quadratic', rounds: 3, quorum: '50%' },
   expect: [{ eventually: 'training finished' }],

@@ -30,7 +30,6 @@ test('the hospital behind a tunnel joins, outlasts the registrar, trains private
 
 const scenario = {
   name: 'two',
-  draws: 4,
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 },
   invite: 'worker',
   training: { model: 'quadratic', rounds: 3 },

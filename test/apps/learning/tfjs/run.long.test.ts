@@ -66,7 +66,6 @@ export const loner = role('loner', {
   },
 });`,
   [`${name}.yaml`]: `name: ${name}
-edition: 7
 roles: { loner: ./${name}-loner.ts }
 nodes: { loner: 1 }
 training: { dataset: "csv:quarters.csv", model: mlp, hidden: 16, rounds: 1, rate: 0.1 }

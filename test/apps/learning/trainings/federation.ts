@@ -15,7 +15,6 @@ export const coordinator = (role: string): string => `live/127.0.0.1/${role}-00`
 export const scenarioText = (training: object, worker: number): string =>
   JSON.stringify({
     name: 'study',
-    draws: 3,
     nodes: { bootstrap: 1, aggregator: 1, worker, client: 1 },
     training: { dataset: 'sites', rounds: 2, quorum: '100%', roundTimeout: 'off', joinTimeout: 'off', ...training },
     expect: [{ eventually: 'training finished' }],

@@ -17,7 +17,7 @@ test.each([
 ])('%s goes on without a site that lacks the trainer, and gives it the model', async (key, role, founder, options) => {
   const section = { dataset: 'sites', trainer, rounds: 1, localSteps: 1, ...options };
   const expected = [{ eventually: 'every site has the model' }];
-  const scenario = { name: 'study', draws: 4, nodes: { [founder]: 1, [role]: 3 }, [key]: section, expect: expected };
+  const scenario = { name: 'study', nodes: { [founder]: 1, [role]: 3 }, [key]: section, expect: expected };
   const { at, deploy, done, start } = await project(JSON.stringify(scenario));
   const { folder } = new SiteProject(
     {},

@@ -1,5 +1,4 @@
 name: gateway
-draws: 3
 roles: { gateway: ./gateway.ts, seller: ./gateway.ts, buyer: ./gateway.ts }
 nodes: { gateway: 1, seller: 1, buyer: 1 }
 expect:

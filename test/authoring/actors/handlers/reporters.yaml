@@ -1,5 +1,4 @@
 name: reporters
-draws: 3
 roles: { reporter: ./reporters.ts, reader: ./reporters.ts }
 nodes: { gossiper: 2, reporter: 2, reader: 1 }
 gossip: { rumours: 1, tellEvery: 50ms }

@@ -65,7 +65,6 @@ const payerOf = (amount: bigint) =>
 test.each([counter, replicated])('a run carries them, and faults and measures read a BigInt: %#', async (server) => {
   const scenario = {
     name: 'tally',
-    draws: 3,
     nodes: { counter: 3, payer: 2 },
     faults: [{ id: 'late', at: { observe: 'told', where: { total: 10 } }, kill: { counter: 1 } }],
     expect: [{ sometimes: 'told' }],

@@ -32,7 +32,6 @@ export const drummer = role('drummer', {
 `;
 
 const scenarioText = `name: band
-draws: 3
 roles: { drummer: ./drummer.ts }
 nodes: { drummer: 2 }
 chaos: { until: 1s, atOnce: { drummer: 1 }, kinds: [pause], lasting: 100ms..200ms }

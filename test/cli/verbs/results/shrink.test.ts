@@ -14,7 +14,6 @@ const sign = (node: string): string => `{ node: ${node}, symptom: life }`;
 
 /** The keeper is fooled by a second life of ticker-01 and a late word of ticker-00; what else happens is idle. */
 const smallBug = `name: small-bug
-edition: 1
 nodes: { keeper: 1, ticker: 4 }
 plot:
   ticks: 20

@@ -10,7 +10,7 @@ async function refusalOf(nodes: object, ...flags: string[]): Promise<string> {
   const folder = temporaryFolder();
   const file = join(folder, 'ways.yaml');
   writeFileSync(join(folder, 'model.safetensors'), '');
-  writeFileSync(file, JSON.stringify({ name: 'ways', draws: 2, nodes, expect: [{ sometimes: 'round-evaluated' }] }));
+  writeFileSync(file, JSON.stringify({ name: 'ways', nodes, expect: [{ sometimes: 'round-evaluated' }] }));
   const { exitCode, words } = await orrery(
     ['run', file, '--resume', folder, '--out', join(folder, 'out'), ...flags],
     engine,

@@ -71,7 +71,6 @@ const onlySimulated = { buggify: '10%', recording: 'live.cbor' };
 const refusedInRuns = { ...onlySimulated, invite: 'worker' };
 
 const plain = `name: keys
-draws: 2
 nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
 training: { model: bowl, rounds: 1 }
 expect: [{ sometimes: round-closed }]

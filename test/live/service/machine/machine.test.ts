@@ -24,7 +24,6 @@ async function deployed(words: object = {}, changes = ''): Promise<Project> {
   const nodes = { left: 2, right: 1 };
   const scenario = {
     name: 'small',
-    draws: 3,
     roles: { left: roles, right: changes === '' ? roles : './roles.ts' },
     nodes,
   };

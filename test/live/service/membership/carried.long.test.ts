@@ -8,7 +8,6 @@ import { project } from './network.ts';
 const nodes = { bootstrap: 1, aggregator: 1, client: 1, worker: 1 };
 const plain = {
   name: 'first',
-  draws: 5,
   nodes,
   training: { model: 'quadratic', rounds: 2, quorum: '100%', roundTimeout: 'off', joinTimeout: 'off' },
   expect: [{ eventually: 'training finished' }],

@@ -10,7 +10,6 @@ import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
 const hubsAndSites = `
 name: greetings
-draws: 3
 roles: { hub: ./roles.ts, site: ./roles.ts }
 nodes: { hub: 2, site: 2 }
 expect: [{ sometimes: greeted }]

@@ -8,7 +8,6 @@ import { project } from './network.ts';
 /** It trains until it is stopped. */
 const scenario = JSON.stringify({
   name: 'first',
-  draws: 3,
   nodes: { bootstrap: 1, aggregator: 3, worker: 2, client: 1 },
   training: { ...tableSites, dataset: 'sites', rounds: 100_000, quorum: '100%' },
   expect: [{ eventually: 'training finished' }],

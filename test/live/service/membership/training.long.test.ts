@@ -5,7 +5,6 @@ import { project } from './network.ts';
 
 const scenario = `
 name: masked
-draws: 3
 nodes: { bootstrap: 1, aggregator: 3, worker: 3, client: 1 }
 training: { model: bowl, rounds: 10000, secureAggregation: {} }
 expect: [{ sometimes: round-closed }]

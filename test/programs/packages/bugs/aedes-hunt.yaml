@@ -1,6 +1,5 @@
 name: aedes-hunt
 about: Network faults and pauses for an MQTT broker and its clients. None is killed, since their sessions are in memory.
-draws: 4
 roles:
   server: { program: ./aedes/server.mjs }
   publisher: { program: ./aedes/publisher.mjs }

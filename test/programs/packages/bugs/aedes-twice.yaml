@@ -1,6 +1,5 @@
 name: aedes-twice
 about: A subscriber's connection is reset. The broker then repeats QoS 2 messages whose handshakes ended long before.
-draws: 4
 roles:
   server: { program: ./aedes/server.mjs }
   publisher: { program: ./aedes/publisher.mjs }

@@ -1,6 +1,5 @@
 name: gossipsub-closed-stream
 about: The same subscriber dials once more when it hears nothing. Version 15.0.23 keeps the closed stream, and opens no other.
-draws: 3
 roles:
   server: { program: ./gossipsub/server.mjs, env: { BUG: closed-stream } }
   client: { program: ./gossipsub/client.mjs, env: { BUG: closed-stream } }

@@ -1,6 +1,5 @@
 name: gossipsub-reboot
 about: A subscriber loses power, and dials again while its old connection is half open. It hears nothing more.
-draws: 3
 roles:
   server: { program: ./gossipsub/server.mjs, env: { BUG: reboot } }
   client: { program: ./gossipsub/client.mjs }

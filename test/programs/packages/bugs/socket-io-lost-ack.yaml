@@ -1,6 +1,5 @@
 name: socket-io-lost-ack
 about: A connection is reset during calls. In version 4.7.4 of the client, their promises never settle.
-draws: 3
 roles:
   server: { program: ./socket-io/server.mjs }
   client: { program: ./socket-io/client.mjs }

@@ -1,6 +1,5 @@
 name: undici-paused-parser
 about: A server closes its connection while the reader of the answer is busy. Version 8.4.0 crashes the process.
-draws: 3
 roles:
   server: { program: ./undici/server.mjs }
   client: { program: ./undici/client.mjs }

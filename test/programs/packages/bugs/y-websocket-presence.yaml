@@ -1,6 +1,5 @@
 name: y-websocket-presence
 about: An editor connects again after a reset. The others take it for absent, though they get its edits.
-draws: 3
 roles:
   server: { program: ./y-websocket/server.mjs }
   client: { program: ./y-websocket/client.mjs }

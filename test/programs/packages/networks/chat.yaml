@@ -1,6 +1,5 @@
 name: chat
 about: The members of a chat over socket.io end with the same lines in the same order.
-draws: 3
 roles:
   server: { program: ./chat/server.mjs }
   member: { program: ./chat/member.mjs }

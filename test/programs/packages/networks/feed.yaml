@@ -1,6 +1,5 @@
 name: feed
 about: Readers of a compressed stream over ws get each entry once and in order.
-draws: 3
 roles:
   source: { program: ./feed/source.mjs }
   reader: { program: ./feed/reader.mjs }

@@ -1,6 +1,5 @@
 name: gossipsub
 about: Sixteen peers of js-libp2p hear each other again after a partition and three crashes.
-draws: 3
 roles:
   peer: { program: ./libp2p/gossip.mjs, properties: ./libp2p/properties.mjs }
 nodes: { peer: 16 }

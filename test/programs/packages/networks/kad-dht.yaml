@@ -1,6 +1,5 @@
 name: kad-dht
 about: Three peers of js-libp2p find all records, also the one that has lost its own in a crash.
-draws: 3
 roles:
   peer: { program: ./libp2p/dht.mjs }
 nodes: { peer: 3 }

@@ -1,6 +1,5 @@
 name: shop
 about: Orders go from undici through fastify and pino to express. The store has each confirmed one.
-draws: 3
 roles:
   store: { program: ./shop/store.mjs }
   gateway: { program: ./shop/gateway.mjs }

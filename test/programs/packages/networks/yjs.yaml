@@ -1,6 +1,5 @@
 name: yjs
 about: Four editors end with the same text, although their relay twice forgets it.
-draws: 3
 roles:
   relay: { program: ./yjs/relay.mjs }
   editor: { program: ./yjs/editor.mjs }

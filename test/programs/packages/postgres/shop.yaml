@@ -1,5 +1,4 @@
 name: shop
-draws: 4
 roles:
   api:
     program: ./shop.mjs

@@ -1,5 +1,4 @@
 name: charge
-draws: 4
 roles:
   api: { program: ./api.mjs, env: { DATABASE_URL: 'postgres://shop:hidden-url@db/shop' } }
   buyer: { program: ./buyer.mjs }

@@ -1,5 +1,4 @@
 name: clients
-draws: 4
 roles:
   app: { program: ./clients.mjs }
   db: { program: ./schema.sql }

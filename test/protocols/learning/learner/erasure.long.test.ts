@@ -17,7 +17,6 @@ async function erase(way: (typeof ways)[number], faults: readonly object[] = [],
   const run = await runScenario(
     {
       name: 'erasing',
-      draws: 4,
       nodes: { ...way.servers, [way.role]: 2 },
       [way.key]: { model: 'quadratic', rounds: 8, privacy, consent: { rowsPerPerson: 10 }, ...way.own },
       network: { latency: '100ms' },
@@ -64,7 +63,6 @@ test.each(ways)('$key keeps a site at which many deletions follow each other', a
   }));
   const { observations } = await runScenario({
     name: 'erasing',
-    draws: 4,
     nodes: { ...way.servers, [way.role]: 2 },
     [way.key]: {
       model: 'quadratic',

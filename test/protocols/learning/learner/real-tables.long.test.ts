@@ -37,7 +37,6 @@ async function prepare(context: TestContext, table: string, siteCount: number, p
   return async ({ key, role, servers }: Way, section: object) => {
     const scenario = {
       name: 'sites',
-      draws: 5,
       nodes: { ...servers, [role]: siteCount },
       [key]: { ...JSON.parse(draft.stdout).training, model, ...section },
       network: { latency: '50ms' },

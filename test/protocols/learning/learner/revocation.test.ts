@@ -10,7 +10,6 @@ it.each([swarming, buffered, gossiping])('$key leaves the person out from then o
   const input = { subject: `${learner}.person-0` };
   const { findings, observations } = await runScenario({
     name: 'revoking',
-    draws: 4,
     nodes: { ...way.servers, [way.role]: 2 },
     [way.key]: { model: 'quadratic', rounds: 10, consent: { rowsPerPerson: 10 }, ...way.own },
     network: { latency: '100ms' },

@@ -11,7 +11,6 @@ function prepare({ key, role, servers }: Way, section: object, words: object = {
   const tables = [3, 0, 0, 0].map((site) => writeTable(makeRows(site, 'train')));
   const scenario = {
     name: 'sites',
-    draws: 5,
     nodes: { ...servers, [role]: 4 },
     [key]: { ...classification, model: 'softmax', rounds: 2, ...section },
     network: { latency: '50ms' },

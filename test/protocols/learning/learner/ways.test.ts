@@ -12,7 +12,7 @@ const ways = [
   { key: 'gossip-averaging', role: 'gossip-learner', others: {} },
 ];
 const registry = createRegistry(systems);
-const scenarioOf = (nodes: object) => ({ name: 'ways', draws: 2, nodes, expect: [{ sometimes: 'round-evaluated' }] });
+const scenarioOf = (nodes: object) => ({ name: 'ways', nodes, expect: [{ sometimes: 'round-evaluated' }] });
 const problemsWith = (nodes: object, ...overrides: string[]): string[] =>
   problemsOf(JSON.stringify(scenarioOf(nodes)), overrides, registry);
 

@@ -22,7 +22,6 @@ function scenarioOf({ key, role, servers, own }: (typeof ways)[number], given: o
   const section = { dataset: 'csv:public.csv', model: 'softmax', rounds: 5, privacy: { ...privacy, epsilon: 500 } };
   return {
     name: 'rehearsal',
-    draws: 5,
     nodes: { ...servers, [role]: 2 },
     [key]: { ...section, consent: { tables: given }, ...own },
     network: { latency: '100ms' },

@@ -21,7 +21,7 @@ async function train({ way = 'training', tables = large, section = {}, words = {
     way === 'gossip-averaging' ? { sometimes: 'round-opened' } : { eventually: 'every site has the model' };
   project.write(
     'small.yaml',
-    JSON.stringify({ name: 'small', edition: 6, nodes: ways[way], [way]: training, expect: [served], ...words }),
+    JSON.stringify({ name: 'small', nodes: ways[way], [way]: training, expect: [served], ...words }),
   );
   const { verdict, stderr } = await project.run();
   expect(verdict, stderr).toBe('pass');
@@ -102,7 +102,6 @@ describe('the pooled score', () => {
     const training = { dataset: 'sites', ...tableSites, ...quickly, siteMetrics: 'noised', ...section };
     const scenario = {
       name: 'small',
-      edition: 6,
       nodes: ways.training,
       training,
       expect: [{ sometimes: 'round-opened' }],

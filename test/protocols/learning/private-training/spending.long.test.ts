@@ -88,7 +88,6 @@ function scenarioOf({ key, role, servers, own }: Way, { kills, losesFrames, isCa
   const noise = { privacy: { ...privacy, samplingRate: '100%' }, siteMetrics: 'local' };
   return {
     name: 'spending',
-    draws: 5,
     nodes: { ...Object.fromEntries(roles), ...(isCarried && { courier: members.length }) },
     [key]: { dataset: 'sites', ...tableSites, rounds: 5, ...noise, ...own },
     ...(isCarried && carriage),

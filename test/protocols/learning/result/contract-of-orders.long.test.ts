@@ -21,7 +21,6 @@ const shape = { label: 'kind', ...classification.sites };
 const lease = (owners: number, terms = {}) => orderLease(products.slice(0, owners), shape, { rounds: 3, ...terms });
 const peers = {
   name: 'peers',
-  draws: 5,
   nodes: { peer: 3 },
   peerWork: { rounds: 4, samples: 120 },
   limits: { virtualTime: '20s' },

@@ -66,7 +66,6 @@ function prepare({ key, role, servers }: Way, section: object, words: object = {
   for (const [name, text] of Object.entries({ 'reading.mjs': markingTrainer, ...files })) project.write(name, text);
   const scenario = {
     name: 'sites',
-    draws: 5,
     nodes: { ...servers, [role]: 4 },
     [key]: { rounds: 6, ...section },
     limits: { virtualTime: '30m' },

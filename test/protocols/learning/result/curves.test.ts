@@ -46,7 +46,6 @@ function prepare({ key, role, servers }: Way, section: object, files: Record<str
   for (const [name, text] of Object.entries({ ...tables, ...files })) project.write(name, text);
   const scenario = {
     name: 'sites',
-    edition: 6,
     nodes: { ...servers, [role]: 4 },
     [key]: { rounds: 3, ...section },
     expect: [{ sometimes: 'round-opened' }],

@@ -21,7 +21,7 @@ function filesOf(rows: string, words: object = {}): Record<string, string> {
   const training = { dataset: 'sites', label: 'outcome', sites, model: 'softmax', rounds: 2, ...words };
   const nodes = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
   const expected = [{ eventually: 'privacy' in words ? 'training finished' : { loss: '>= 0' } }];
-  const scenario = JSON.stringify({ name: 'wards', draws: 3, nodes, training, expect: expected });
+  const scenario = JSON.stringify({ name: 'wards', nodes, training, expect: expected });
   return { 'wards.yaml': scenario, 'sites/a/rows.csv': rows, 'sites/b/rows.csv': table(14) };
 }
 

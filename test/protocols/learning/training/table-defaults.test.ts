@@ -13,7 +13,6 @@ const [rounds, swarm, fedBuff, gossip] = ways;
 async function resolve({ key, role, servers }: Way, written: object, words: object = {}, sites = 4) {
   const { scenario } = await scenarioOf({
     name: 'sites',
-    edition: 6,
     nodes: { ...servers, [role]: sites },
     [key]: { ...classification, ...written },
     expect: [{ eventually: 'every site has the model' }],

@@ -6,7 +6,6 @@ export async function gossip(section: object, more: object = {}, seed = 1): Prom
   const run = await runScenario(
     {
       name: 'gossip',
-      draws: 2,
       nodes: { 'gossip-learner': 5 },
       network: { profile: 'wan' },
       expect: [{ sometimes: 'round-evaluated' }],

@@ -35,7 +35,6 @@ function powerCut(
   return runScenario(
     {
       name: 'power-cut',
-      draws: 2,
       nodes: { keeper: peers },
       disk: { save: '20ms' },
       ...(liars.length === 0 ? {} : { wrap: { keeper: { as: 'false-shares', ids: liars } } }),

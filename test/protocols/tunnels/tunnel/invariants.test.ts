@@ -12,7 +12,6 @@ import { withActs } from '../../../support/tunnels/tunnel-rig.ts';
 
 const scenario = `
 name: small-tunnel
-draws: 2
 nodes: { tunnel-client: 1, tunnel-server: 1, gateway: 3 }
 network: { latency: 10ms }
 tunnels:

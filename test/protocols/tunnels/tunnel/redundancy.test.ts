@@ -180,7 +180,6 @@ describe('in a run with a round trip of 200 ms', () => {
   const silence = (id: string, at: string) => ({ id, at, partition: [{ id }, 'rest'] });
   const scenario = {
     name: 'far-tunnel',
-    edition: 6,
     nodes: { 'tunnel-client': 1, 'tunnel-server': 1, gateway: 2 },
     network: { latency: '50ms' },
     tunnels: { policy: 'cost-aware', workload: { flows: 1, messages: 80, every: '50ms', bytes: 1_000 } },

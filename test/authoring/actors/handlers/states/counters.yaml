@@ -1,5 +1,4 @@
 name: counters
-draws: 3
 roles: { primary: ./counters.ts, backup: ./counters.ts }
 nodes: { primary: 1, backup: 2 }
 properties: ./invariants.ts

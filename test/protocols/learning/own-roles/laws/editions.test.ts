@@ -33,7 +33,6 @@ test.each([6, 7])(
 
 test('a scenario can state a law, or expect it to break, in any edition', async () => {
   const stating = (line) => ({
-    edition: 6,
     faults: faults.slowAnswer,
     expect: [line, { sometimes: 'round-finished' }],
   });

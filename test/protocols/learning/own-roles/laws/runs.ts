@@ -8,7 +8,6 @@ export const folder = join(import.meta.dirname, '../../../../actors/learning/own
 /** The shares of 168 rows differ among five devices, so weighing by rows differs from weighing equally. */
 export const makeScenario = (roles, words = {}) => ({
   name: 'laws',
-  edition: 7,
   nodes: { ...(roles.length > 1 && { server: 1 }), device: 5 },
   expect: [{ sometimes: 'round-finished' }],
   ...words,
