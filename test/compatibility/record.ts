@@ -1,10 +1,9 @@
 /**
- * `node test/compatibility/record.ts CHECKOUT lists|files|pins`: records a release by running the code of its checkout.
+ * `node test/compatibility/record.ts CHECKOUT lists|files`: records a release by running the code of its checkout.
  *
  * `lists` writes what the release offers into promised.json. `files` runs the project stored/COMMIT, and packs what the
  * release wrote into an archive there. A Flower project needs `flwr` in the Python that ORRERY_PYTHON names,
  * and a trainer needs its packages in the `python` on the PATH.
- * `pins` pins the scenarios in the folder `editions` that have no pin yet.
  */
 import { execFileSync } from 'node:child_process';
 import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,13 +12,10 @@ import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { gzipSync } from 'node:zlib';
 import type * as Cli from '../../src/cli/main.ts';
-import type * as Testing from '../../src/testing/run-scenario.ts';
 import { freeRange } from '../support/ports.ts';
 import { python } from '../support/python.ts';
-import { pinnedLines, pinnedText } from '../support/simulations/pinned-traces.ts';
 import type * as Answers from './answers.ts';
 import { portCount, projectMark } from './deployments.ts';
-import { editionPinsFile, editionsFolder, formatPin, listEditionScenarios } from './edition-pins.ts';
 import { jsonAnswers, type Printed } from './json-answers.ts';
 import { archiveName, copyProject, storedFolder } from './projects.ts';
 import { writePromises } from './promises.ts';
@@ -29,8 +25,8 @@ import { Release } from './release.ts';
 import { shipped } from './shipped.ts';
 
 const [given, part] = process.argv.slice(2);
-if (given === undefined || (part !== 'lists' && part !== 'files' && part !== 'pins')) {
-  process.stderr.write('Expected: node test/compatibility/record.ts CHECKOUT lists|files|pins\n');
+if (given === undefined || (part !== 'lists' && part !== 'files')) {
+  process.stderr.write('Expected: node test/compatibility/record.ts CHECKOUT lists|files\n');
   process.exit(2);
 }
 const checkout = resolve(given);
@@ -89,17 +85,6 @@ async function recordFiles(folder: string): Promise<void> {
   writeFileSync(join(project, archiveName), pack(globSync([...archived]).toSorted(), folder));
 }
 
-async function recordPins(): Promise<void> {
-  const { runScenario } = await load<typeof Testing>('src/testing/run-scenario.ts');
-  const pins = new Map(pinnedLines(editionPinsFile));
-  for (const name of listEditionScenarios().filter((one) => !pins.has(one))) {
-    const run = await runScenario(join(editionsFolder, name));
-    if (run.verdict !== 'pass') throw new Error(`${name} does not pass: ${run.findings[0]?.message}`);
-    pins.set(name, { line: formatPin(name, run), reason: `made by commit ${commit}` });
-  }
-  writeFileSync(editionPinsFile, pinnedText(pins));
-}
-
 /**
  * Makes an archive that says nothing of this machine. It leaves out the units of systemd and the shares of nodes, which
  * name this machine's paths. stored/2926bbf9/shares has the shares without those paths.
@@ -119,7 +104,7 @@ function pack(paths: readonly string[], folder: string): Buffer {
 const scratch = mkdtempSync(join(tmpdir(), 'orrery-record-'));
 process.chdir(scratch);
 try {
-  await { lists: recordLists, files: recordFiles, pins: recordPins }[part](scratch);
+  await { lists: recordLists, files: recordFiles }[part](scratch);
 } finally {
   process.chdir(checkout);
   rmSync(scratch, { recursive: true, force: true });
