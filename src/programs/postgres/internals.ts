@@ -36,7 +36,6 @@ const offsets = {
   list: { length: 4, elements: 12 },
   table: { oid: 16, mode: 24 },
   process: { waitStatus: 16 },
-  sequence: { last: 16 },
   hash: { keySize: 16, entrySize: 20 },
 };
 /** Static variables, which PGlite does not export. To find one, give it a known value and search the memory. */
@@ -126,12 +125,6 @@ export class Internals {
     const table = this.call('hash_create', 'Portal hash', firstEntries, options, textKeysFlags);
     this.call('free', options);
     return new Uint8Array(Uint32Array.of(table).buffer);
-  }
-
-  /** A text that changes with each `nextval`. */
-  get latestNextval(): string {
-    const entry = this.#read(variables.sequences.address);
-    return `${entry} ${this.#read(entry + offsets.sequence.last)}`;
   }
 
   get hasCursors(): boolean {

@@ -16,7 +16,7 @@ export interface Outcome extends Pick<Attempt, 'sleepUs' | 'wait' | 'limit'> {
 }
 
 /** The message Sync. */
-export const sync = encodeMessage(request.sync);
+const sync = encodeMessage(request.sync);
 
 /** Whether a message starts a statement. */
 export const executes = (message: Buffer): boolean =>
@@ -37,20 +37,16 @@ export function rollBack(backend: Backend): void {
   backend.send(Buffer.concat([rollback, sync, rollback]));
 }
 
-/** A `serial` backend is the main one before edition 5. It has no hooks. */
-type Kind = 'main' | 'copy' | 'serial';
-
 /** The main backend or a copy, and the attempt that runs in it. */
 export class Runner {
   current: Attempt | undefined;
   readonly #backend: Backend;
-  readonly #kind: Kind;
+  readonly #isCopy: boolean;
 
-  constructor(backend: Backend, sessions: ReadonlySet<Session>, kind: Kind) {
+  constructor(backend: Backend, sessions: ReadonlySet<Session>, kind: 'main' | 'copy') {
     this.#backend = backend;
-    this.#kind = kind;
+    this.#isCopy = kind === 'copy';
     replaceFunctions(backend, sessions, () => this.current!);
-    if (kind === 'serial') return;
     hideOtherSessions(backend, sessions, () => this.current!);
     watchTransactions(backend, sessions, () => this.current);
   }
@@ -58,22 +54,20 @@ export class Runner {
   /** Runs a batch of the session that has entered the backend, and records what becomes of its transaction. */
   attempt(session: Session, batch: readonly Buffer[], given: Partial<Attempt>): Attempt & Outcome {
     const backend = this.#backend;
-    const isSerial = this.#kind === 'serial';
     const { isOpen, canPark } = session.transaction;
     const attempt: Attempt = {
       session,
       waitedUs: 0,
       sleepUs: 0,
       canUndo: false,
-      isOnCopy: this.#kind === 'copy',
+      isOnCopy: this.#isCopy,
       isRehearsal: false,
       needsMainBackend: false,
       namesSetConfig: batch.some((message) => /^\s*select\b[^]*\bset_config\b/i.test(session.sqlOf(message))),
       nestedStatements: new Set(),
-      nextTransactionId: isSerial ? 0 : backend.internals.nextTransactionId,
+      nextTransactionId: backend.internals.nextTransactionId,
       ...given,
     };
-    session.isWatched = !isSerial;
     session.listBlockers = undefined;
     this.current = attempt;
     const replies = batch.flatMap((message) => session.send(backend, message));
@@ -86,8 +80,7 @@ export class Runner {
     const isPreparation = !batch.some(executes) && !replies.some(isError);
     if (isIdleAfter(isPreparation && !isOpen ? backend.send(sync) : replies)) {
       session.becomeIdle(!replies.some(isError));
-    } else if (isSerial) session.transaction.isOpen = true;
-    else inspectTransaction(backend, attempt, has(replies, reply.ready) || (isPreparation && canPark));
+    } else inspectTransaction(backend, attempt, has(replies, reply.ready) || (isPreparation && canPark));
     return { ...attempt, replies: replies.map((one) => (isError(one) ? (attempt.error ?? one) : one)) };
   }
 }

@@ -110,7 +110,7 @@ export class Scheduler {
     const isFree = this.#database.holder === undefined;
     const isQueued = ({ queuedUs, isDeferred }: Turn): boolean => isDeferred ?? (!isFree && queuedUs !== undefined);
     if (![...this.#turns.values()].some(isQueued)) this.#endWait();
-    if (this.#database.world.interleaves) this.#reportBlock();
+    this.#reportBlock();
 
     if (isFree && this.#isDueElseWake(this.#checkpointUs)) {
       this.#checkpointUs = Infinity;
@@ -153,8 +153,7 @@ export class Scheduler {
 
     const blockers = this.#listBlockers(turn);
     if (lock !== undefined && blockers.length > 0 && !this.#isDueElseWake(lock.sinceUs + lock.timeoutUs)) {
-      const { interleaves } = this.#database.world;
-      for (const blocker of blockers) if (interleaves && blocker.session.transaction.isOpen) shortenKeepAlive(blocker);
+      for (const blocker of blockers) if (blocker.session.transaction.isOpen) shortenKeepAlive(blocker);
       return false;
     }
 
@@ -182,7 +181,7 @@ export class Scheduler {
    */
   #findPrecedingOwner(client: Client): Client | undefined {
     const owners = this.clients.filter(({ session }) => session.transaction.locks.length > 0);
-    if (!this.#database.world.interleaves || owners.includes(client)) return undefined;
+    if (owners.includes(client)) return undefined;
     for (const owner of owners) shortenKeepAlive(owner);
     return owners.find(({ batches, idleSinceUs, lockedSinceUs }) => {
       const idleUs = batches.length > 0 ? Infinity : idleSinceUs + readsPassAfterUs;
@@ -200,7 +199,7 @@ export class Scheduler {
     this.#idleSinceUs = clock.monoUs + outcome.sleepUs;
     client.connection.setKeepAlive(usualKeepAlive);
     if (this.#database.mayCommitLazily) this.#checkpointUs = Math.min(this.#checkpointUs, clock.monoUs + lazyCommitUs);
-    if (this.#database.world.interleaves) for (const other of this.#turns.values()) other.wasOffered = false;
+    for (const other of this.#turns.values()) other.wasOffered = false;
 
     if (outcome.isDeferred === true) {
       this.#turns.set(client, { queuedUs: turn.queuedUs ?? clock.monoUs, isDeferred: true });

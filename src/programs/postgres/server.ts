@@ -1,6 +1,5 @@
 /** The process of a PostgreSQL node. Like the postmaster, it listens, and starts the database again after a PANIC. */
 import { InvariantViolation } from '../../kernel/assert.ts';
-import { isEnabled } from '../../kernel/editions.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { Connection } from '../machine/connection.ts';
 import type { Machine } from '../machine/machine.ts';
@@ -63,7 +62,6 @@ export class PostgresServer implements StockServer {
   #start(): Scheduler {
     const machine = this.#machine;
     const world: World = {
-      interleaves: isEnabled('transactionsInterleave', machine.identity.draws),
       advise: (text) => machine.advise(text),
       wallUs: () => machine.clock.stampWallUs(),
       randomBytes: (count) => machine.random('postgres').bytes(count),

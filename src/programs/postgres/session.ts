@@ -40,8 +40,6 @@ export class Session {
   /** Each advisory lock of the session, once for each time that it was taken. */
   locks: Lock[] = [];
   transaction = new Transaction();
-  /** Whether hooks keep that record. Otherwise it follows the tags of replies. */
-  isWatched = false;
   /** Set while it waits for a lock. */
   listBlockers: (() => Session[]) | undefined;
   /** The names with a dot that it has ever set, such as `app.tenant`. */
@@ -206,11 +204,6 @@ export class Session {
     if (tag === 'DEALLOCATE') this.statements.delete(name);
     if (tag === 'DEALLOCATE ALL' || tag === 'DISCARD ALL') this.statements.clear();
     if (tag === 'DISCARD ALL') this.locks = [];
-    if (this.isWatched) return;
-
-    this.transaction.noteListening(text, 1);
-    if (tag === 'COMMIT') this.endTransaction(true);
-    if (tag === 'ROLLBACK' && !/\bto\b/iu.test(text)) this.endTransaction(false);
   }
 
   /** Releases the locks of the transaction. After an error, that happens before the client's ROLLBACK. */

@@ -32,17 +32,8 @@ const differences = [
   [/\bpg_(?:locks|stat_activity)\b/i, 'pg_locks and pg_stat_activity show no other connections, and no advisory locks'],
   [/\bcollate\s+(?:pg_catalog\.)?"en_US/i, 'the collation en_US sorts by code point here: use COLLATE "unicode"'],
 ] as const;
-const differencesWithoutInterleaving = [
-  [/\bcurrent_(?:database|catalog)\b/i, 'the database takes the name that its clients use only with edition: 5'],
-  [
-    /\b(?:currval|lastval|setseed|temp(?:orary)?\s+table|with\s+hold|current_setting|pg_listening_channels)\b/i,
-    'connections share currval, seeds, temporary tables, cursors and names of settings and channels: write edition: 5',
-  ],
-  [icuPattern, 'ICU collations ignore their language and options here'],
-] as const;
 
 /** How the answer to a statement may differ from that of real PostgreSQL. */
-export function listDifferences(statement: string, interleaves: boolean): string[] {
-  const known = interleaves ? differences : [...differences, ...differencesWithoutInterleaving];
-  return known.filter(([pattern]) => pattern.test(statement)).map(([, text]) => text);
+export function listDifferences(statement: string): string[] {
+  return differences.filter(([pattern]) => pattern.test(statement)).map(([, text]) => text);
 }
