@@ -7,20 +7,10 @@ import { readFileSync, statSync } from 'node:fs';
 import * as Schema from 'effect/Schema';
 import { parseJson } from '../../kernel/values/plain-values.ts';
 import { programLimits } from '../limits.ts';
-import { isImage, type Bundle } from '../program.ts';
 import { digestOfBundle, type FoundBundle } from './cache.ts';
 
-/** A bundle gets the lowest format that holds it, so that earlier releases open what they can run. */
-const formats = { script: 1, image: 2, shell: 3, fileActions: 4 };
-
-function chooseFormat(bundle: Bundle): number {
-  if (!isImage(bundle)) return formats.script;
-  const starts = [bundle.start, ...(bundle.steps ?? [])];
-  if (starts.some(({ actions, expandedFiles }) => actions ?? expandedFiles)) return formats.fileActions;
-  const { folder, args, env, envFiles } = bundle.start;
-  const hasVariables = [...args, ...Object.values(env), ...envFiles].some((text) => text.includes('\0'));
-  return hasVariables || folder !== undefined || bundle.steps !== undefined ? formats.shell : formats.image;
-}
+/** The format that is written. Each earlier format is a subset of it, and is read in the same way. */
+const format = 4;
 
 const Head = Schema.Struct({
   orrery: Schema.Literal('program'),
@@ -54,7 +44,6 @@ export type StoredBundle = FoundBundle & { readonly source: string };
  */
 export function storedBytesOf({ bundle, texts, source }: StoredBundle): Uint8Array | undefined {
   const body = JSON.stringify({ bundle, texts });
-  const format = chooseFormat(bundle);
   const head: typeof Head.Type = { orrery: 'program', format, source, sha256: hash('sha256', body, 'hex') };
   const bytes = Buffer.from(`${JSON.stringify(head)}\n${body}\n`);
   return bytes.length > programLimits.storedBundleBytesMax ? undefined : bytes;
@@ -74,8 +63,8 @@ export function readStoredBundle(path: string): StoredBundle | string {
     .split(/[\r\n]+/u);
   const head = parseJson(first);
   const written = Number((head as { format?: unknown } | null | undefined)?.format);
-  if (written > formats.fileActions) {
-    return `was written by a later Orrery, in format ${written}, and this one reads format ${formats.fileActions}: upgrade Orrery`;
+  if (written > format) {
+    return `was written by a later Orrery, in format ${written}, and this one reads format ${format}: upgrade Orrery`;
   }
   if (!Schema.is(Head)(head)) return `is not a program that Orrery has stored: ${advice}`;
   const isWhole = rest.length === 0 && hash('sha256', second.trim(), 'hex') === head.sha256;
