@@ -81,13 +81,13 @@ export class Processes {
     return this.#kept.get(self)?.find(({ digest }) => digest === journal.digest);
   }
 
-  #make({ self, incarnation, known, draws, journal }: Incarnation): Kept {
+  #make({ self, incarnation, known, journal }: Incarnation): Kept {
     if (!isWhole(journal)) {
       const inputs = `over ${programLimits.journalBytesMax / 2 ** 20} MiB of inputs since its start`;
       const words = `${self} has had ${inputs}, so no checkpoint of it can be restored: shorten the run`;
       throw new InvariantViolation(words, { node: self, limit: 'journal' });
     }
-    const node = new ProgramNode(this.#program, { self, incarnation, known, draws }, this.#wakeEvent);
+    const node = new ProgramNode(this.#program, { self, incarnation, known }, this.#wakeEvent);
     const kept = { digest: undefined, node };
     const all = [kept, ...(this.#kept.get(self) ?? [])];
     for (const old of all.splice(programLimits.processesOfNodeMax)) old.node.dispose();
@@ -101,8 +101,7 @@ export class Processes {
  * Starts an empty journal's digest with the machine's identity, so that equal inputs to different machines get
  * different digests.
  */
-function begun({ self, incarnation, known, draws, journal }: Incarnation): Journal {
+function begun({ self, incarnation, known, journal }: Incarnation): Journal {
   if (journal.digest !== '') return journal;
-  const identity = [self, incarnation, known, ...(draws === undefined ? [] : [draws])];
-  return { ...journal, digest: hash('sha256', encode(identity), 'base64') };
+  return { ...journal, digest: hash('sha256', encode([self, incarnation, known]), 'base64') };
 }

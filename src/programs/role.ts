@@ -3,7 +3,6 @@ import { timerId } from '../authoring/actors/alarms.ts';
 import { act, defineRole, roleSetup, type IssuedCommand, type RoleDefinition } from '../authoring/actors/define.ts';
 import { splitInvariants } from '../authoring/actors/handlers/property.ts';
 import type { InputEvent, Stamp, StartInput } from '../kernel/contract.ts';
-import type { Edition } from '../kernel/editions.ts';
 import type { Property } from '../kernel/properties.ts';
 import { asItWas } from '../kernel/storage/recovery.ts';
 import { showProgramLog } from '../platform/user-logs.ts';
@@ -26,7 +25,6 @@ type ProgramContext = {
   readonly self: string;
   readonly incarnation: number;
   readonly known: KnownNodes;
-  readonly draws?: Edition;
   readonly journal: Journal;
   readonly hasExited?: true;
   readonly processSummary: Summary;
@@ -51,7 +49,6 @@ const postgresLimits = {
   unexplored:
     'races inside transactions after their first write or row lock, within one statement, or above READ COMMITTED; ' +
     'deadlocks of transactions; serialization failures',
-  unexploredWithoutInterleaving: 'races inside transactions, since PostgreSQL ran one at a time: write "edition: 5"',
 };
 
 function firstContext({ self, incarnation, config }: StartInput): ProgramContext {
@@ -59,7 +56,6 @@ function firstContext({ self, incarnation, config }: StartInput): ProgramContext
     self,
     incarnation,
     known: config['known'] as KnownNodes,
-    ...('draws' in config && { draws: config['draws'] as Edition }),
     journal: emptyJournal,
     processSummary: firstSummary,
   };

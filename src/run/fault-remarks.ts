@@ -3,7 +3,6 @@
  * earlier, or why a trigger never fired.
  */
 import type { Finding } from '../judge/verdict.ts';
-import { isEnabled } from '../kernel/editions.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { toSecondsText, type Micros } from '../kernel/time.ts';
 import { warnOnce } from '../kernel/user-code/user-calls.ts';
@@ -15,25 +14,11 @@ const interruptionsToldMax = 3;
 export function withCorruptionRemark(
   finding: Finding,
   corruptions: ReadonlyMap<string, Micros> | undefined,
-  { faults, draws }: ResolvedScenario,
+  { faults }: ResolvedScenario,
 ): Finding {
-  const earlier = faults.filter(({ id }) => (corruptions?.get(id) ?? Infinity) <= finding.at);
-  if (earlier.length === 0) return finding;
-  const remark =
-    !isEnabled('chaosAltersNoDatagram', draws) && earlier.some(({ drawn }) => drawn)
-      ? '(after chaos corrupted a datagram; with "edition: 3" it corrupts none)'
-      : '(after a fault corrupted a datagram)';
+  if (!faults.some(({ id }) => (corruptions?.get(id) ?? Infinity) <= finding.at)) return finding;
   // Failures without a property are grouped by their first line, so that line stays as it is.
-  return withRemark(finding, `${finding.property === '' ? '\n' : ' '}${remark}`);
-}
-
-/** Before edition 5, callers keep no cookies unless they are told to. */
-export function withCookieRemark(finding: Finding, { draws }: ResolvedScenario): Finding {
-  const isRefused =
-    !isEnabled('callersKeepCookies', draws) &&
-    /\(status 40[13]\)/u.test(JSON.stringify([finding.message, finding.facts.at(-1)]));
-  const remark = '\n(warning: callers keep cookies only with "edition: 5", or if `http.cookies` is true)';
-  return isRefused ? withRemark(finding, remark) : finding;
+  return withRemark(finding, `${finding.property === '' ? '\n' : ' '}(after a fault corrupted a datagram)`);
 }
 
 /** Says where the latest kills before a failure fell inside file calls. `interruptions` has the time of each. */

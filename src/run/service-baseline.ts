@@ -11,7 +11,6 @@ import type { HostedOperation } from '../authoring/actors/role-definition.ts';
 import { isClientError, isLoginFailure, isRateLimited, readStatus } from '../authoring/protocols/http-callers.ts';
 import { withErrorAsDecline } from '../faults/calls/expected-ends.ts';
 import { calledKind, endedKind, isFinalCall, operationsOf, type CallEnd, type CallPlan } from '../faults/calls/plan.ts';
-import { isEnabled } from '../kernel/editions.ts';
 import { observing } from '../kernel/properties.ts';
 import { printable } from '../kernel/text/plain-words.ts';
 import { microsPerMs, microsPerSecond, type Micros } from '../kernel/time.ts';
@@ -54,11 +53,10 @@ export function findServiceLearner(scenario: ResolvedScenario, { roles }: Regist
   const line = { eventually: 'recovers' };
   const added = scenario.expect.length === 0 ? { expect: [line] } : { 'expect.+': line };
   const service = { scenario, plan, operations, hasProbes: isExpected || isAdded, settings: isAdded ? added : {} };
-  const isAdjustable = isEnabled('slowServicesGetLowLatency', scenario.draws) && programs.length > 1;
   return {
     settings: service.settings,
     watches: [calledKind, endedKind, limitedKind, 'world-probed', 'world-fault-hit'],
-    ...(isAdjustable && { adjust: fitLatency }),
+    ...(programs.length > 1 && { adjust: fitLatency }),
     learn: (run) => learn(service, run),
   };
 }

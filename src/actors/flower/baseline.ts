@@ -6,7 +6,6 @@ import type {
   ObservedBaseline,
   ObservedRun,
 } from '../../authoring/actors/baseline-learner.ts';
-import { isEnabled } from '../../kernel/editions.ts';
 import { observing } from '../../kernel/properties.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import { dimensions, writeQuantity } from '../../kernel/text/units.ts';
@@ -25,10 +24,8 @@ const waitFactor = 4;
 const fittedShareMax = 0.7;
 const minuteUs = 60 * microsPerSecond;
 
-/** A hunt states this limit, since `chaos` turns it off as a default (`withProjectDefaults`). */
+/** A hunt states this limit, because a scenario with roles of its own does not get the defaults of a project. */
 const stallSettings = { 'limits.stalledAfter': 'certain' };
-const earlierEditionNote =
-  'With "edition: 6", the hunt would also vary flower.seed and the order of replies, and accept the known failures of Flower.';
 
 const writeDuration = (us: Micros): string => writeQuantity(us, dimensions.duration);
 
@@ -186,11 +183,10 @@ function learn(run: ObservedBaseline): LearnedSettings | 'failed' {
   const chaos = fitChaos(run, rounds.length);
   const rules = learnRules(run);
   const kills = planServerKills(run);
-  const isWidened = isEnabled('projectHuntsVary', run.edition);
-  const widened = isWidened ? widenHunt(run) : { settings: {}, notes: [earlierEditionNote] };
+  const widened = widenHunt(run);
   return {
     settings: { ...chaos.settings, ...kills.settings, ...widened.settings, ...stallSettings },
-    criteria: { ...rules.settings, ...(isWidened && { 'flower.knownFailures': true }) },
+    criteria: { ...rules.settings, 'flower.knownFailures': true },
     notes: [...chaos.notes, ...kills.notes, ...widened.notes, ...rules.notes],
     rounds,
   };

@@ -23,11 +23,6 @@ export interface ObservedBaseline extends ObservedRun {
   readonly otherRuns?: readonly (readonly Observation[])[];
   readonly virtualUs: Micros;
   readonly virtualTimeMaxUs: Micros;
-  /**
-   * The edition that the hunt follows; the first edition if left out. A project that names no edition follows the
-   * newest.
-   */
-  readonly edition?: number;
 }
 
 /** Settings, and the sentences that tell the user of them. */
@@ -52,7 +47,7 @@ export interface BaselineLearner {
   readonly watches: readonly string[];
   /** The most runs that the learner reads, each with a different seed; 1 if left out. */
   readonly runs?: number;
-  /** Whether what the learner learns changes no verdict. If so, hunts before edition 5 use the learner too. */
+  /** Whether what the learner learns changes no verdict. */
   readonly onlyWarns?: boolean;
   /** Corrects a default that did not fit a run, which is then repeated. `orrery run` calls this too. */
   readonly adjust?: (run: ObservedRun) => Adjustment | undefined;

@@ -207,8 +207,6 @@ export interface RoleJudging {
   readonly staysForCalls?: (config: ValueMap) => boolean;
   /** The behaviour that no simulated run of this role can show, as a noun phrase. Verdicts state it. */
   readonly unexplored?: string;
-  /** @internal Replaces `unexplored` in an edition without `transactionsInterleave`. */
-  readonly unexploredWithoutInterleaving?: string;
 }
 
 /** The faults and adversaries that a scenario may aim at a role. */

@@ -40,8 +40,6 @@ export type CallerReport = {
 /** What the driver of calls knows of an operation of a service. */
 export interface HttpTraits {
   readonly method: string;
-  /** Whether `http` has `cookies: true`, a login, `keep` or `share`. Callers then have sessions in every edition. */
-  readonly hasSessions: boolean;
   readonly hasSignUp: boolean;
   readonly hasLogIn: boolean;
   /** The inputs that come from earlier answers. */

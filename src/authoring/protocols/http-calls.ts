@@ -67,10 +67,7 @@ export const httpWords = Schema.Struct({
   port: described(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 })), 'Where the program listens.'),
   headers: described(optional(Headers), 'Headers of all requests.'),
   failure: described(optional(Failure), 'The `failure` of all operations that have none of their own.'),
-  cookies: described(
-    optional(Schema.Boolean),
-    'Whether each caller keeps its cookies; by default from edition 5 on, or with signUp, logIn, keep or share.',
-  ),
+  cookies: described(optional(Schema.Boolean), 'Whether each caller keeps its cookies; true by default.'),
   signUp: described(
     optional(loginWords),
     'A request, or a list of them, that each caller makes before its first call.',
@@ -140,12 +137,13 @@ const listOperations = (http: HttpOptions): HttpOperation[] =>
 const listKept = (operations: readonly Partial<HttpOperation>[]): string[] =>
   operations.flatMap((one) => Object.keys(keptBy(one)));
 
-const hasSessions = (http: HttpOptions): boolean =>
+/** Whether `http` tells callers apart. If not, `{caller}` is an input like any other. */
+const distinguishesCallers = (http: HttpOptions): boolean =>
   http.cookies === true || loginParts.some((part) => part in http) || listKept(listOperations(http)).length > 0;
 
 /** The names of which a caller has one value: `caller`, what its login keeps, and what is kept for authorization. */
 export function listTokens(http: HttpOptions): string[] {
-  if (!hasSessions(http)) return [];
+  if (!distinguishesCallers(http)) return [];
   const operations = listOperations(http);
   const authorizations = operations
     .flatMap(({ headers = {} }) => Object.entries(headers))
@@ -165,7 +163,6 @@ export function traitsOf(http: HttpOptions, operation: HttpOperation): HttpTrait
     .sort();
   return {
     method,
-    hasSessions: hasSessions(http),
     hasSignUp: 'signUp' in http,
     hasLogIn: 'logIn' in http,
     needs,

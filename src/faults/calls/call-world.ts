@@ -23,8 +23,6 @@ export interface CallWorld {
   /** When a fault last began or ended, or a node started. It is now or later while such a change is pending. */
   lastChangeAt(): Micros;
   roleOf(node: NodeId): RoleDefinition;
-  /** The edition under which a program's node runs. */
-  drawsOf?(node: NodeId): number;
   /** Gives a valid input to a node that is up. The world calls `answered`, at once or later. */
   deliver(node: NodeId, operation: OwnerOperation): void;
   /** With `invite`, these take the operations of stewards, also for a node that is down, and end them. */

@@ -12,7 +12,6 @@ import {
   type CallerSession,
 } from '../../authoring/protocols/http-callers.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { isEnabled } from '../../kernel/editions.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { CallWorld } from './call-world.ts';
 import { pickOf } from './drawn-values.ts';
@@ -58,14 +57,9 @@ export class Callers {
     this.#world = world;
   }
 
-  /**
-   * How an operation uses sessions and ids. It is undefined unless the operation belongs to a service with simulated
-   * users.
-   */
+  /** How an operation uses sessions and ids. It is undefined unless the operation belongs to an HTTP service. */
   traitsOf({ node, name }: Pick<NextCall, 'node' | 'name'>): HttpTraits | undefined {
-    const http = operationOf(this.#world.roleOf(node), name)?.http;
-    if (http === undefined || http.hasSessions) return http;
-    return isEnabled('callersKeepCookies', this.#world.drawsOf?.(node)) ? http : undefined;
+    return operationOf(this.#world.roleOf(node), name)?.http;
   }
 
   #keyOf(node: NodeId, caller: string): string {

@@ -76,9 +76,8 @@ function processMethods(runtime: Runtime): object {
   };
 }
 
-/** Processor time is a clock too, on which a program may wait. Before edition 4 it stays at 0. */
+/** Processor time is a clock too, on which a program may wait. */
 function readProcessorTime({ machine: { clock } }: Runtime, into: Float64Array): void {
-  if (!clock.countsAllWork) return;
   clock.spend(1);
   into.set([clock.busyUs, 0]);
 }

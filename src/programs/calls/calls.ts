@@ -1,11 +1,6 @@
 /** Serves the calls of a scenario by requests to a program. */
 import { sessionField, type CallerReport, type CallerSession } from '../../authoring/protocols/http-callers.ts';
-import {
-  listPlaceholders,
-  operationIn,
-  type HttpOperation,
-  type HttpOptions,
-} from '../../authoring/protocols/http-calls.ts';
+import { operationIn, type HttpOperation, type HttpOptions } from '../../authoring/protocols/http-calls.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { programLimits } from '../limits.ts';
 import type { Machine } from '../machine/machine.ts';
@@ -53,11 +48,9 @@ export class Calls {
   begin(id: string, name: string, input: ValueMap): void {
     const operation = operationIn(this.#http, name);
     const session = input[sessionField] as CallerSession | undefined;
+    // The model checker keeps no sessions.
     if (session === undefined) {
-      return this.#exchange({ operation, input }, undefined, ({ outcome, answer }) => {
-        const isAbsent = answer?.status === 404 && 'result' in outcome && this.#mustExist(operation);
-        this.#end(id, isAbsent ? { ...outcome, report: { isAbsent } } : outcome);
-      });
+      return this.#exchange({ operation, input }, undefined, ({ outcome }) => this.#end(id, outcome));
     }
 
     const user = new UserCall(this.#http, id, session);
@@ -67,14 +60,6 @@ export class Calls {
       else this.#exchange(next.value, user, (reply) => resume(exchanges.next(reply)));
     };
     resume(exchanges.next());
-  }
-
-  /** Whether a path is fixed, and no operation could create it. Before edition 5, only such a 404 is reported. */
-  #mustExist(operation: HttpOperation): boolean {
-    const onlyReads = Object.keys(this.#http.operations).every(
-      (name) => operationIn(this.#http, name).method === 'GET',
-    );
-    return onlyReads && listPlaceholders(operation).length === 0 && !isStated(operation, 404);
   }
 
   #exchange({ operation, input }: Exchange, user: Call['user'], done: Call['done']): void {

@@ -1,6 +1,6 @@
 /**
  * Advice for a program that looks for a server which the scenario lacks. It is shown beside the log and with a crash.
- * It is no line of the log, because that would change the traces of existing scenarios.
+ * It is no line of the log, so it is not part of the trace.
  */
 import { absentServers, adviseOnAbsentServer } from '../../kernel/user-code/program-chart.ts';
 

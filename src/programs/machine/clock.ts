@@ -18,8 +18,6 @@ export class Clock {
   monoUs: Micros = 0;
   /** All the time that the process has spent. */
   busyUs: Micros = 0;
-  /** Whether every synchronous file call takes time, and short waits add up over steps, as from edition 4 on. */
-  readonly countsAllWork: boolean;
   readonly #block: () => void;
   /** The busy time for which the world has not yet been made to wait. */
   #aheadUs: Micros = 0;
@@ -28,15 +26,14 @@ export class Clock {
   readonly #alarms: Alarm[] = [];
 
   /** `block` is called just before the clock moves on by busy time that the world must wait for. */
-  constructor(countsAllWork: boolean, block: () => void) {
-    this.countsAllWork = countsAllWork;
+  constructor(block: () => void) {
     this.#block = block;
   }
 
   set({ at, mono }: Stamp, atLeastUs: Micros): void {
     this.#wallOffsetUs = at - mono;
     this.monoUs = Math.max(this.monoUs, mono, atLeastUs);
-    this.#aheadUs = this.countsAllWork ? Math.min(this.#aheadUs, this.monoUs - mono) : 0;
+    this.#aheadUs = Math.min(this.#aheadUs, this.monoUs - mono);
   }
 
   /** Lets time pass in which the process does not return to its event loop. */

@@ -6,7 +6,6 @@
  */
 import type { InputEvent, Stamp } from '../../kernel/contract.ts';
 import { expand } from '../../kernel/draws.ts';
-import { isEnabled, type Edition } from '../../kernel/editions.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { StepCommand } from '../../kernel/step.ts';
 import { interruptedKind } from '../../kernel/storage/saves.ts';
@@ -31,8 +30,6 @@ export interface MachineIdentity {
   readonly self: NodeId;
   readonly incarnation: number;
   readonly known: KnownNodes;
-  /** The scenario's version of draws. It is left out before version 4, since those are alike for a program. */
-  readonly draws?: Edition | undefined;
 }
 
 export type MachineInput = InputEvent & Stamp;
@@ -71,7 +68,7 @@ export class Machine {
 
   constructor(identity: MachineIdentity, wakeEvent: string, files: BundleFiles = {}) {
     this.identity = identity;
-    this.clock = new Clock(isEnabled('blockingTakesTime', identity.draws), () => {
+    this.clock = new Clock(() => {
       this.block();
       this.#mustWait = true;
     });

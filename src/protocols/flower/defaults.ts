@@ -1,10 +1,12 @@
 /** The keys of a scenario that a Flower project gets where its user writes none. */
 
-/** A wait for a message's default TTL of 12 hours is no stall, so only the end of a day stops a run. */
+/**
+ * A wait for a message's default TTL of 12 hours is no stall, so a run stops only after a day, or once nothing can
+ * change any more.
+ */
 export const projectDefaults = {
-  edition: 4,
   nodes: { superlink: 1, supernode: 4 },
-  limits: { virtualTime: '24h', stalledAfter: 'off' },
+  limits: { virtualTime: '24h', stalledAfter: 'certain' },
   expect: [{ eventually: 'the ServerApp ends' }],
 } as const;
 

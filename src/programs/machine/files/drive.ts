@@ -123,11 +123,10 @@ export class Drive {
     const bytesBefore = this.#volume?.movedBytes ?? 0;
     const { result, synced } = this.#perform(work);
     const movedBytes = (this.#volume?.movedBytes ?? 0) - bytesBefore;
-    if (clock.countsAllWork) clock.spend(syncCallUs + Math.floor(movedBytes / bytesPerUs));
+    clock.spend(syncCallUs + Math.floor(movedBytes / bytesPerUs));
     if (synced === undefined) return result;
 
-    if (clock.countsAllWork) machine.block();
-    else machine.flush();
+    machine.block();
     machine.issue(saveAll([], blockingTicket));
     // Not `spend`, because the blocking save already makes the world wait.
     clock.monoUs += this.state.saveUs;

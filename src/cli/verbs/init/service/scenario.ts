@@ -1,7 +1,6 @@
 /** Drafts the scenario of an existing service. */
 import { basename } from 'node:path';
 import { Document, isMap, isPair, visit } from 'yaml';
-import { newestEdition } from '../../../../kernel/editions.ts';
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import { findOpenApi, OpenApi, type Part } from './openapi.ts';
 import { OperationDrafter, toCamelCase } from './operations.ts';
@@ -116,7 +115,6 @@ export function draftService(project: Project): ServiceDraft {
   };
   const text = writeYaml({
     name,
-    edition: newestEdition,
     roles: { api, ...(schema && { postgres: { program: schema } }) },
     nodes: { api: 1, ...(hasDatabase && { postgres: 1 }) },
     ...(hasDatabase && { network: { latency: '1ms' } }),
