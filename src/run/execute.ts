@@ -41,7 +41,7 @@ import type { WaitingNode } from '../simulator/watching/chart-states.ts';
 import type { Witness } from '../simulator/watching/recorder.ts';
 import type { SimWorldOptions, WireForm } from '../simulator/world-options.ts';
 import { SimWorld, type AdvanceResult, type RunningWorld } from '../simulator/world.ts';
-import { withCookieRemark, withCorruptionRemark, withInterruptionRemark } from './fault-remarks.ts';
+import { withCorruptionRemark, withInterruptionRemark } from './fault-remarks.ts';
 import { JudgedRun, type FinishedRun, type JudgedRunPorts } from './judged-run.ts';
 import { requireMemory } from './machine-memory.ts';
 import type { RunRecorder, RunWatch } from './recorder.ts';
@@ -288,7 +288,7 @@ class RunningScenario {
     });
     const remarked = (finding: Finding): Finding =>
       withInterruptionRemark(
-        withCorruptionRemark(withCookieRemark(finding, this.#scenario), counters.corruptions, this.#scenario),
+        withCorruptionRemark(finding, counters.corruptions, this.#scenario),
         counters.interruptions,
       );
     const { mergeWatch } = this.#ports;

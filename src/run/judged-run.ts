@@ -195,10 +195,7 @@ export class JudgedRun {
     this.#faultIds = new Set(scenario.faults.map(({ id }) => id));
     this.#awaitsNodes = prepared.specifications.some((node) => isAwaited(node, scenario.calls !== undefined));
     this.#triggerFields = new TriggerFields(scenario);
-    const interleaves = isEnabled('transactionsInterleave', scenario.draws);
-    const unexplored = [...vocabulary.roles.values()].flatMap(
-      (role) => (interleaves ? undefined : role.unexploredWithoutInterleaving) ?? role.unexplored ?? [],
-    );
+    const unexplored = [...vocabulary.roles.values()].flatMap((role) => role.unexplored ?? []);
     const sectionNotes = Object.entries(scenario.sections).flatMap(
       ([key, section]) => registry.sections.get(key)?.unexplored?.describe(section) ?? [],
     );

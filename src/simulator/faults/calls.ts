@@ -122,10 +122,6 @@ export class SimCalls implements CallWorld, WorldExtension {
     return this.#parts.nodes.get(node)!.hosted.role;
   }
 
-  drawsOf(node: NodeId): number {
-    return Number(this.#parts.nodes.get(node)!.hosted.config['draws'] ?? 1);
-  }
-
   deliver(id: NodeId, operation: OwnerOperation): void {
     const { nodes, intake, chance } = this.#parts;
     const node = nodes.get(id)!;
