@@ -13,7 +13,7 @@ const storedFolder = join(repositoryRoot, 'test/compatibility/stored/drawn-tenso
 
 class DrawnProject extends TrainerProject {
   constructor(script: string, training: object = {}) {
-    super({ trainer: `"${python}" ${script}`, dataset: 'numpy:rows.npz', quorum: '100%', ...training }, { draws: 6 });
+    super({ trainer: `"${python}" ${script}`, dataset: 'numpy:rows.npz', quorum: '100%', ...training });
     cpSync(join(import.meta.dirname, 'drawn'), this.folder, { recursive: true });
     cpSync(storedFolder, this.folder, { recursive: true });
     this.python('make_rows.py');

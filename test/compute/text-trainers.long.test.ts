@@ -45,7 +45,7 @@ class TextProject extends SiteProject {
   constructor(context: TestContext, training: object, words: object = {}) {
     needs(context, 'numpy');
     const nodes = { bootstrap: 1, aggregator: 1, worker: 3, client: 1 };
-    super({ trainer: `"${python}" train.py`, ...training }, [], { nodes, draws: undefined, edition: 7, ...words });
+    super({ trainer: `"${python}" train.py`, ...training }, [], { nodes, ...words });
     this.write('train.py', trainer);
     this.write('reviews.jsonl', asJsonLines(reviews));
     const [x, y, z] = Object.values(Object.groupBy(reviews, ({ cinema }) => cinema));

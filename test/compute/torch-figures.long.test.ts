@@ -10,7 +10,7 @@ import { needs, python } from '../support/python.ts';
 const twoClasses = { ...classification, sites: { ...classification.sites, classes: ['low', 'high'] } };
 
 /** No weight moves, so both models end with those of the first training. */
-async function compareWithBuiltIn(section: object, outputs: number, edition: number, serving: string) {
+async function compareWithBuiltIn(section: object, outputs: number, serving: string) {
   const project = new SiteProject({}, []);
   for (const site of [0, 1]) {
     for (const part of ['train', 'test'] as const) {
@@ -22,7 +22,6 @@ async function compareWithBuiltIn(section: object, outputs: number, edition: num
     const nodes = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
     const scenario = {
       name: 'twins',
-      edition,
       nodes,
       training: { ...section, ...words },
       expect: [{ sometimes: 'round-opened' }],
@@ -62,15 +61,14 @@ function listNumbers(value: unknown, path = ''): [string, number][] {
 }
 
 test.for([
-  ['three classes', classification, 3, 5, 'lambda job: linear()', '/classes/2/recall'],
-  ['a regression', regression, 1, 5, 'lambda job: linear()', '/trivial/accuracy'],
-  ['two classes', twoClasses, 2, 6, 'lambda job: linear()', '/auc'],
-  ['one output', twoClasses, 2, 6, 'lambda job: single()', '/auc'],
+  ['three classes', classification, 3, 'lambda job: linear()', '/classes/2/recall'],
+  ['a regression', regression, 1, 'lambda job: linear()', '/trivial/accuracy'],
+  ['two classes', twoClasses, 2, 'lambda job: linear()', '/auc'],
+  ['one output', twoClasses, 2, 'lambda job: single()', '/auc'],
   [
     'a last sigmoid',
     twoClasses,
     2,
-    6,
     'lambda job: nn.Sequential(single(), nn.Sigmoid()), evaluate=evaluate_probabilities',
     '/auc',
   ],
@@ -78,13 +76,12 @@ test.for([
     'a last softmax',
     twoClasses,
     2,
-    6,
     'lambda job: nn.Sequential(linear(), nn.Softmax(1)), evaluate=evaluate_probabilities',
     '/auc',
   ],
-] as const)('with %s (needs PyTorch)', async ([, section, outputs, edition, serving, needed], context) => {
+] as const)('with %s (needs PyTorch)', async ([, section, outputs, serving, needed], context) => {
   needs(context, 'torch');
-  const [builtIn, ofTorch] = await compareWithBuiltIn(section, outputs, edition, serving);
+  const [builtIn, ofTorch] = await compareWithBuiltIn(section, outputs, serving);
   expect(builtIn!.map(([path]) => path)).toContain(needed);
   expect(Object.fromEntries(ofTorch!)).toEqual(
     Object.fromEntries(builtIn!.map(([path, value]) => [path, expect.closeTo(value, 4)])),

@@ -9,7 +9,7 @@ import { loadProgram } from '../../src/programs/load.ts';
 import { ProgramNode } from '../../src/programs/program-node.ts';
 import { exitKind, logKind } from '../../src/programs/protocol.ts';
 
-const identity = { self: 'alone-00', incarnation: 0, known: { alone: ['alone-00'] }, draws: 4 } as const;
+const identity = { self: 'alone-00', incarnation: 0, known: { alone: ['alone-00'] } } as const;
 const saveUs = 1_000;
 const runUsMax = 3_600_000_000;
 

@@ -26,7 +26,7 @@ const files = {
 };
 
 function fileOf(role: string, rest = 'expect: [{ sometimes: program-log }]', nodes = '1'): string {
-  const text = `name: s\ndraws: 3\nroles:\n  app: ${role}\nnodes: { app: ${nodes} }\n${rest}\nlimits: { virtualTime: 9s }\n`;
+  const text = `name: s\nroles:\n  app: ${role}\nnodes: { app: ${nodes} }\n${rest}\nlimits: { virtualTime: 9s }\n`;
   return join(folderWith({ ...files, 's.yaml': text }), 's.yaml');
 }
 

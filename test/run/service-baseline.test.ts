@@ -4,10 +4,7 @@ import { findServiceLearner } from '../../src/run/service-baseline.ts';
 import { runScenario } from '../../src/testing/run-scenario.ts';
 import { folderWith } from '../support/programs/programs.ts';
 
-test.each([
-  [4, undefined],
-  [5, { 'network.latency': '1ms' }],
-])('a slow service gets a low latency from edition 5 on: edition %i sets %j', async (edition, settings) => {
+test('a slow service of several programs gets a low latency', async () => {
   const folder = folderWith({
     'api.mjs': "import { createServer } from 'node:http'; createServer(() => {}).listen(3000);",
     'store.mjs': '',
@@ -16,9 +13,9 @@ test.each([
     api: { program: './api.mjs', http: { port: 3000, operations: { read: 'GET /' } } },
     store: { program: './store.mjs' },
   };
-  const words = { name: 'slow', edition, roles, nodes: { api: 1, store: 1 }, workload: { calls: 2, timeout: '1s' } };
+  const words = { name: 'slow', roles, nodes: { api: 1, store: 1 }, workload: { calls: 2, timeout: '1s' } };
   const { scenario, registry, observations } = await runScenario(words, { folder });
 
   const adjustment = findServiceLearner(scenario, registry)!.adjust?.({ observations, isWritten: () => false });
-  expect(adjustment?.settings).toEqual(settings);
+  expect(adjustment?.settings).toEqual({ 'network.latency': '1ms' });
 });

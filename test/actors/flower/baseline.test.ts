@@ -12,7 +12,7 @@ const observers = { supernode: 'flower-pulled' };
 const nodes = ['supernode-00', 'supernode-01', 'supernode-02'];
 
 /** Learns from a run of three nodes, of which the first was asked for a model, and `asked` trained. */
-function learn({ asked = 3, edition = 6, written = [] }) {
+function learn({ asked = 3, written = [] }) {
   const pulled = (node, type) => ({ kind: 'flower-pulled', node, data: { round: 1, type } });
   const observations = [
     ...nodes.map((node) => ({ kind: 'flower-node-started', node, data: {} })),
@@ -20,16 +20,12 @@ function learn({ asked = 3, edition = 6, written = [] }) {
     ...nodes.slice(0, asked).map((node) => pulled(node, 'train')),
     ...nodes.map((node) => pulled(node, 'evaluate')),
   ];
-  const run = { observations, edition, failed: [], virtualUs: 1e8, virtualTimeMaxUs: 1e10 };
+  const run = { observations, failed: [], virtualUs: 1e8, virtualTimeMaxUs: 1e10 };
   return flowerLearner.learn({ ...run, sections: { flower: {} }, isWritten: (path) => written.includes(path) });
 }
 
-test('the newest hunt varies both seeds and accepts the known failures, and edition 5 keeps its hunt', () => {
+test('a hunt varies both seeds and accepts the known failures', () => {
   expect(learn({})).toMatchObject({ settings: { vary }, criteria: { 'flower.knownFailures': true } });
-
-  const { settings, criteria, notes } = learn({ edition: 5, asked: 2 });
-  expect(Object.keys({ ...settings, ...criteria })).toEqual(['chaos.until', 'chaos.singles', 'limits.stalledAfter']);
-  expect(notes.join()).toContain('With "edition: 6"');
 });
 
 test.for([

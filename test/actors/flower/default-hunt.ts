@@ -4,7 +4,6 @@ import { assert } from 'vitest';
 import { flowerLearner } from '../../../src/actors/flower/baseline.ts';
 import { planFromBaseline } from '../../../src/analysis/hunt/baseline.ts';
 import { planScenario, type Planned } from '../../../src/analysis/hunt/plan.ts';
-import { newestEdition } from '../../../src/kernel/editions.ts';
 import { trialEnd, TrialRunner } from '../../../src/run/trial.ts';
 import { resolverOfSeeds } from '../../../src/scenario/resolve.ts';
 import { systemsOnDemand } from '../../../src/scenario/systems-on-demand.ts';
@@ -43,7 +42,7 @@ function planProject(project: string, overrides: readonly string[], tell: (note:
   const isWritten = (path: string): boolean =>
     overrides.some((override) => override.startsWith(`${path}=`) || override === `${path.split('.')[0]}=false`);
   const options = { secondsMax: 600, signal: new AbortController().signal, tell, onProgress() {} };
-  return planFromBaseline({ learner: flowerLearner, isWritten, plan, edition: newestEdition }, options);
+  return planFromBaseline({ learner: flowerLearner, isWritten, plan }, options);
 }
 
 /** Stops at a failure that is sought. */

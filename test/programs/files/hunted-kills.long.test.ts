@@ -13,9 +13,8 @@ const programOf = (recover: string, store: string): string => `import fs from 'n
   console.log('up');
   setInterval(() => { const text = String(Date.now()); ${store}; }, 700);`;
 
-const scenarioOf = (draws: number, kinds: string[]) => ({
+const scenarioOf = (kinds: string[]) => ({
   name: 'store',
-  draws,
   roles: { app: { program: './app.mjs' } },
   nodes: { app: 1 },
   chaos: { until: '4s', atOnce: { app: 1 }, strikes: '1..3', lasting: '100ms..200ms', kinds },
@@ -30,7 +29,7 @@ async function firstFailureOfSeeds(
   seeds: number,
 ): Promise<string | undefined> {
   for (let seed = firstSeed; seed < firstSeed + seeds; seed += 1) {
-    const { verdict, findings } = await runScenario(scenarioOf(4, kinds), { folder, seed });
+    const { verdict, findings } = await runScenario(scenarioOf(kinds), { folder, seed });
     if (verdict !== 'pass') return findings[0]!.message;
   }
   return undefined;
@@ -39,7 +38,7 @@ async function firstFailureOfSeeds(
 const append = `const body = JSON.stringify(text.repeat(250)); fs.appendFileSync('log', '\\n' + sumOf(body) + ' ' + body)`;
 const entries = `read('log', '').split('\\n').slice(1).map((line) => line.split(' '))`;
 
-// The draws of an edition never change, so `seed`, the first that shows the bug, spares the runs before it.
+// `seed` is the first that shows the bug, which spares the runs before it.
 describe.each([
   {
     bug: 'a write over the only copy',
@@ -71,10 +70,10 @@ describe.each([
     twin: programOf(`if (JSON.parse(read('a')) > 0) replace('a', read('a'))`, `replace('a', text)`),
   },
 ])('$bug', ({ seed, set = {}, planted, twin }) => {
-  test('is found by its seed, and by a guided hunt under earlier draws too', async () => {
+  test('is found by its seed, and by a guided hunt too', async () => {
     const folder = folderWith({ 'app.mjs': planted });
     expect(await firstFailureOfSeeds(folder, ['kill'], seed, 1)).toContain('app-00 was stopped');
-    const search = await searchScenario(scenarioOf(3, ['kill']), { folder, set, runs: 400 });
+    const search = await searchScenario(scenarioOf(['kill']), { folder, set, runs: 400 });
     expect(search.hunt).toBe('found');
   });
 
@@ -82,7 +81,7 @@ describe.each([
     const [folder, kinds] = [folderWith({ 'app.mjs': twin }), ['kill', 'powerOff']];
     expect(await firstFailureOfSeeds(folder, ['kill'], seed, 1)).toBeUndefined();
     expect(await firstFailureOfSeeds(folder, kinds, 1, 8)).toBeUndefined();
-    expect(await searchScenario(scenarioOf(4, kinds), { folder, set, runs: 20 })).toMatchObject({
+    expect(await searchScenario(scenarioOf(kinds), { folder, set, runs: 20 })).toMatchObject({
       hunt: 'clean',
     });
   });

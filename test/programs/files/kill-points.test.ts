@@ -104,32 +104,28 @@ test.each([1, 99])('the node is back when faults heal, with the point %i', async
   expect(secondsOf(result, 'world-restored')).toEqual([1]);
 });
 
-test.each([3, 4])(
-  'chaos of version %i keeps its bounds, and waits for writes only from version 4 on',
-  async (draws) => {
-    const chaos = { until: '20s', atOnce: { app: 1 }, strikes: 60, lasting: '100ms..200ms', kinds: ['kill'] };
-    const words = {
-      name: 'a',
-      draws,
-      roles: { app: { program: './app.mjs' } },
-      nodes: { app: 3 },
-      chaos,
-      expect: [{ sometimes: 'program-log' }],
-    };
-    const file = join(folderWith({ 'app.mjs': '', 'a.yaml': JSON.stringify(words) }), 'a.yaml');
+test('chaos keeps its bounds, also for kills that wait for a write', async () => {
+  const chaos = { until: '20s', atOnce: { app: 1 }, strikes: 60, lasting: '100ms..200ms', kinds: ['kill'] };
+  const words = {
+    name: 'a',
+    roles: { app: { program: './app.mjs' } },
+    nodes: { app: 3 },
+    chaos,
+    expect: [{ sometimes: 'program-log' }],
+  };
+  const file = join(folderWith({ 'app.mjs': '', 'a.yaml': JSON.stringify(words) }), 'a.yaml');
 
-    const loaded = await loadScenario({ file, overrides: [], systems: [] });
-    const faults = (loaded.kind === 'refused' ? [] : loaded.scenario.faults) as TimedFault[];
+  const loaded = await loadScenario({ file, overrides: [], systems: [] });
+  const faults = (loaded.kind === 'refused' ? [] : loaded.scenario.faults) as TimedFault[];
 
-    expect(faults.length).toBeGreaterThan(20);
-    expect(faults.some(({ effect }) => waitsForWrite(effect))).toBe(draws === 4);
-    expect(Math.max(...faults.map(endOfFault))).toBeLessThanOrEqual(20_000_000);
-    for (const { trigger, effect } of faults) {
-      const inForce = faults.filter((other) => other.trigger.atUs <= trigger.atUs && trigger.atUs < endOfFault(other));
-      for (const other of inForce) expect(selectionsOf(other.effect)).toEqual(selectionsOf(effect));
-    }
-  },
-);
+  expect(faults.length).toBeGreaterThan(20);
+  expect(faults.some(({ effect }) => waitsForWrite(effect))).toBe(true);
+  expect(Math.max(...faults.map(endOfFault))).toBeLessThanOrEqual(20_000_000);
+  for (const { trigger, effect } of faults) {
+    const inForce = faults.filter((other) => other.trigger.atUs <= trigger.atUs && trigger.atUs < endOfFault(other));
+    for (const other of inForce) expect(selectionsOf(other.effect)).toEqual(selectionsOf(effect));
+  }
+});
 
 test('inWrite is refused where it would do nothing', async () => {
   const pause = { at: '1s', for: '1s', pause: { app: 1 }, inWrite: 1 };

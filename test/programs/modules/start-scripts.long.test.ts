@@ -59,8 +59,7 @@ function makeProject(start: string, files: Files = {}, fields: object = {}): str
 }
 
 const printedBy = async (program: string): Promise<string> => (await printedAlone(program)).join(' ');
-const runRole = (app: object, words: object = {}) =>
-  runPrograms({}, { draws: 4, roles: { app }, nodes: { app: 1 }, ...words });
+const runRole = (app: object, words: object = {}) => runPrograms({}, { roles: { app }, nodes: { app: 1 }, ...words });
 
 test.each([
   'MODE=x node a 1 && npm run go -- --port "2 3" && npm run do:a word',
@@ -243,13 +242,13 @@ test("a kept image follows PM2's settings, and holds only the chosen variables",
 });
 
 test.each([
-  ['node a', 2, 'a.js|-'],
-  ['node a && node b', 3, 'a.js|- b.js|-'],
-  ['npm start -w apps/api', 3, 'api.js|-'],
-  ['node a ${PORT:-1}', 3, 'a.js|1|-'],
-])('%s is stored in format %i', async (start, format, printed) => {
+  ['node a', 'a.js|-'],
+  ['node a && node b', 'a.js|- b.js|-'],
+  ['npm start -w apps/api', 'api.js|-'],
+  ['node a ${PORT:-1}', 'a.js|1|-'],
+])('%s runs from its stored bundle', async (start, printed) => {
   const stored = await storeBundle(makeProject(start));
-  expect(readFileSync(stored, 'utf8')).toContain(`"format":${format}`);
+  expect(readFileSync(stored, 'utf8')).toContain('"format":4');
   expect(await printedBy(stored)).toBe(printed);
 });
 

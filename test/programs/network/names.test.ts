@@ -56,7 +56,7 @@ describe('the fault dns', () => {
   });
 
   test('hits only if a name is looked up, even if the program crashes of it', async () => {
-    const words = { draws: 4, ...faultsOf({ error: 'EAI_AGAIN' }, '1s') };
+    const words = faultsOf({ error: 'EAI_AGAIN' }, '1s');
     expect((await runNetwork({ app: '', db }, words)).verdict).toBe('vacuous');
 
     const { findings, observations } = await runNetwork({ app: `await fetch('http://db');`, db }, words);

@@ -12,10 +12,9 @@ const program = join(packagesFolder, 'postgres', 'conformance.mjs');
 
 beforeAll(installPackages);
 
-async function simulate(seed: number, url: string, draws = 5): Promise<string[]> {
+async function simulate(seed: number, url: string): Promise<string[]> {
   const result = await runScenario({
     name: 'conformance',
-    draws,
     seed,
     roles: { app: { program, env: { DATABASE_URL: url } } },
     nodes: { app: 1, postgres: 1 },
@@ -25,8 +24,8 @@ async function simulate(seed: number, url: string, draws = 5): Promise<string[]>
   return logOf(result, 'app-00').filter((line) => !line.startsWith('orrery:'));
 }
 
-test('the output depends on neither seed, address nor draws', async () => {
-  const plain = await simulate(2, 'postgresql://postgres@postgres-00:5432/postgres', 4);
+test('the output depends on neither seed nor address', async () => {
+  const plain = await simulate(2, 'postgresql://postgres@postgres-00:5432/postgres');
   expect(plain.at(-1)).toBe('done');
   expect(await simulate(3, 'postgres://app:secret@postgres/shop?sslmode=verify-full')).toEqual(plain);
 });

@@ -38,7 +38,7 @@ test.skipIf(postgresMissing !== undefined)('real dumps load, and survive a resta
     ['pg_dump', '--use-set-session-authorization', '--inserts'],
     ['pg_dumpall'],
   ]) {
-    const result = await run(code, { draws: 5, faults }, runPostgresProgram(program!, [...flags, '-d', url]));
+    const result = await run(code, { faults }, runPostgresProgram(program!, [...flags, '-d', url]));
     expect(logOf(result, 'app-00').filter(Boolean), `${program} ${flags}`).toEqual([
       '3,shop',
       'first,my-shop',

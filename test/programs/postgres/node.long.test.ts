@@ -173,12 +173,8 @@ describe('an open transaction', () => {
 test.each([
   ['two databases', `await a.query(''); await (await connect({ database: 'other' })).query('')`],
   ['temporary tables', `for (const one of [a, b]) await one.query('create temp table x ()')`],
-  [
-    'a wait for an advisory lock',
-    `for (const sql of ['select pg_advisory_lock(1)']) { await a.query(sql); await b.query('begin; table t'); await b.query(sql); }`,
-  ],
 ])('%s: what cannot be kept apart is refused by name', async (what, code) => {
-  const { findings } = await run(`const [a, b] = [await connect(), await connect()]; ${code}`, { draws: 4 });
+  const { findings } = await run(`const [a, b] = [await connect(), await connect()]; ${code}`);
   expect(findings[0]!.message).toContain(`Orrery does not simulate ${what}`);
 });
 

@@ -9,12 +9,12 @@ import { runProbe } from './run-probes.ts';
 import { run } from './support.ts';
 
 /** The wrong results of probes, and the findings of their run. */
-async function simulate(probes: readonly string[], draws = 5): Promise<string[]> {
+async function simulate(probes: readonly string[]): Promise<string[]> {
   const code = `import { runProbe } from ${JSON.stringify(join(import.meta.dirname, 'run-probes.ts'))};
     for (const probe of ${JSON.stringify(probes)}) {
       for (const line of await runProbe(probe, () => connect({ query_timeout: 5000 }))) console.log(line);
     }`;
-  const result = await run(code, { draws }, '');
+  const result = await run(code, {}, '');
   const limits = result.observations
     .filter(({ kind }) => kind === 'program-limited')
     .map(({ data }) => String(data['reason']));
@@ -31,12 +31,6 @@ test('transactions interleave, and keep their state', async () => {
 
 test.each(Object.entries(refusedProbes))('refused by name: %s', async (words, probe) => {
   expect((await simulate([probe])).join()).toContain(words);
-});
-
-test('an earlier draws refuses only the currval of another connection', async () => {
-  const probe = (other: string): string => `a: select nextval('s')\nb: ${other}\na: update t set n = currval('s')`;
-  expect(await simulate([probe('table t')], 4)).toEqual([]);
-  expect((await simulate([probe("select nextval('s')")], 4)).join()).toContain('does not simulate currval');
 });
 
 test('a wrong result is noticed', async () => {

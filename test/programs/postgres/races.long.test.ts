@@ -70,9 +70,3 @@ test.each(sound)('%s passes under chaos', async (way) => {
   const words = { workload, seed: 1 + sound.indexOf(way), chaos: { until: '3s', atOnce: { api: 1, postgres: 1 } } };
   expect(describeRun(await race(way, words, { query_timeout: 3_000, connectionTimeoutMillis: 3_000 }))).toBe('pass: ');
 });
-
-test('an earlier draws keeps one transaction at a time, and says so', async () => {
-  const { verdict, execution } = await race('lost-update', { draws: 4 });
-  expect(verdict).toBe('pass');
-  expect(String(execution.evidence.unexplored)).toContain('write "edition: 5"');
-});

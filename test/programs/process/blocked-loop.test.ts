@@ -18,16 +18,16 @@ const timedLog = ({ observations }: ScenarioRun): string[] =>
   );
 
 test.each([
-  ['block(50)', 3],
-  ['spin(Date.now)', 3],
-  ['spin(() => performance.now())', 3],
-  ['spin(() => Number(process.hrtime.bigint()) / 1e6)', 3],
-  ['spin(() => process.uptime() * 1e3)', 3],
-  ['spin(() => process.cpuUsage().user / 1e3)', 4],
-  ['for (let n = 0; n < 5000; n += 1) fs.existsSync(".")', 4],
-])('%s delays later output and timers, with draws %i', async (wait, draws) => {
+  'block(50)',
+  'spin(Date.now)',
+  'spin(() => performance.now())',
+  'spin(() => Number(process.hrtime.bigint()) / 1e6)',
+  'spin(() => process.uptime() * 1e3)',
+  'spin(() => process.cpuUsage().user / 1e3)',
+  'for (let n = 0; n < 5000; n += 1) fs.existsSync(".")',
+])('%s delays later output and timers', async (wait) => {
   const app = `${prelude} setTimeout(() => console.log('timer'), 10); console.log('before'); ${wait}; console.log('after');`;
-  expect(timedLog(await runPrograms({ app }, { draws }))).toEqual(['0 before', '5 after', '5 timer']);
+  expect(timedLog(await runPrograms({ app }))).toEqual(['0 before', '5 after', '5 timer']);
 });
 
 test('a kill while the loop is blocked discards what would have followed', async () => {

@@ -17,7 +17,7 @@ const recovering = {
 
 function run(app: string, words: object = {}, restart: unknown = 'on-failure', db?: string): Promise<ScenarioRun> {
   const roles = { app: { program: './app.ts', restart, http }, ...(db && { db: { program: './db.ts' } }) };
-  return runPrograms({ app: prelude + app, ...(db && { db: prelude + db }) }, { draws: 4, roles, ...words });
+  return runPrograms({ app: prelude + app, ...(db && { db: prelude + db }) }, { roles, ...words });
 }
 
 const dataOf = ({ observations }: ScenarioRun, wanted: string, field: string): unknown[] =>

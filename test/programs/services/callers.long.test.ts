@@ -39,13 +39,11 @@ test('shared ids reach other callers', async () => {
 });
 
 test.for([
-  [5, {}, 'pass'],
-  [5, { cookies: false }, 'fail'],
-  [4, { cookies: true }, 'pass'],
-  [4, {}, 'fail'],
-] as const)('written calls share cookies: draws %s with %j gives %s', async ([draws, keys, verdict]) => {
+  [{}, 'pass'],
+  [{ cookies: false }, 'fail'],
+] as const)('written calls share cookies: %j gives %s', async ([keys, verdict]) => {
   const operations = { join: { request: 'POST /users', body: { name: 'ann' } }, list: 'GET /posts' };
-  const words = { draws, workload: [], expect: [], operate: [{ name: 'join' }, { name: 'list', expect: 'answered' }] };
+  const words = { workload: [], expect: [], operate: [{ name: 'join' }, { name: 'list', expect: 'answered' }] };
   expect((await run('cookie', words, { port: 3000, operations, ...keys })).verdict).toBe(verdict);
 });
 
@@ -142,17 +140,16 @@ const keyedCalls = {
 };
 
 test.for([
-  ['lock', 'written', 4, 'fail'],
-  ['lock', 'written', 5, 'fail'],
-  ['lock', 'drawn', 5, 'fail'],
-  ['no lock', 'written', 5, 'pass'],
-  ['one call', 'written', 5, 'pass'],
-  ['one call', 'drawn', 5, 'pass'],
-  ['one value', 'drawn', 5, 'pass'],
-] as const)('a key with %s after a kill: %s calls under draws %i give %s', async ([MODE, calls, draws, verdict]) => {
+  ['lock', 'written', 'fail'],
+  ['lock', 'drawn', 'fail'],
+  ['no lock', 'written', 'pass'],
+  ['one call', 'written', 'pass'],
+  ['one call', 'drawn', 'pass'],
+  ['one value', 'drawn', 'pass'],
+] as const)('a key with %s after a kill: %s calls give %s', async ([MODE, calls, verdict]) => {
   const http = { port: 3000, operations: { work: 'POST /{key}/{value}' } };
   const roles = { api: { program: './keyed.cjs', env: { MODE }, http } };
-  const scenario = blogScenario('', { draws, roles, ...killed, ...keyedCalls[calls] });
+  const scenario = blogScenario('', { roles, ...killed, ...keyedCalls[calls] });
   const result = await runScenario(scenario, { folder: folderWith({ 'keyed.cjs': keyed }) });
   expect(result.verdict, findingsOf(result)).toBe(verdict);
   expect(findingsOf(result).includes('does not serve work')).toBe(verdict === 'fail');

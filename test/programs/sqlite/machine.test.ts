@@ -12,7 +12,7 @@ const prelude = `import fs from 'node:fs'; import { DatabaseSync } from 'node:sq
 `;
 
 const run = (program: string, faults: object[] = [], seed = 1): Promise<ScenarioRun> =>
-  runPrograms({ app: prelude + program }, { draws: 4, faults }, { seed });
+  runPrograms({ app: prelude + program }, { faults }, { seed });
 const linesOf = async (...given: Parameters<typeof run>): Promise<string[]> => logOf(await run(...given), 'app-00');
 
 function runWithFiles(folder: string, files: string[]): Promise<ScenarioRun> {

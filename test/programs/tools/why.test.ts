@@ -14,7 +14,7 @@ async function storyOf(files: Readonly<Record<string, string>>): Promise<string[
     .map((name) => `${name}: { program: ./${name}.ts${files[`${name}.ts`]!.includes("'seen'") ? checks : ''} }`)
     .join(', ');
   const nodes = names.map((name) => `${name}: 1`).join(', ');
-  const text = `name: s\ndraws: 3\nroles: { ${roles} }\nnodes: { ${nodes} }\nlimits: { virtualTime: 3s }\nexpect: [{ sometimes: program-log }]`;
+  const text = `name: s\nroles: { ${roles} }\nnodes: { ${nodes} }\nlimits: { virtualTime: 3s }\nexpect: [{ sometimes: program-log }]`;
   const folder = folderWith({ ...files, 's.yaml': text, 'checks.mts': checksText });
   await orreryHere(['run', 's.yaml', '--no-report', '--out', 'run'], { folder });
   const { exitCode, stdout, stderr } = await orreryHere(['why', 'run', '--json'], { folder });

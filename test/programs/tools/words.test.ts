@@ -83,7 +83,7 @@ if (Date.now() % 60_000 > 500 && (await readFile('wal', 'utf8')) === '') throw n
 await file.write('entry');
 await file.datasync();
 `;
-  const text = `name: s\ndraws: 3\nroles: { main: { program: ./main.ts } }\nnodes: { main: 1 }\ndisk: { save: 200ms }
+  const text = `name: s\nroles: { main: { program: ./main.ts } }\nnodes: { main: 1 }\ndisk: { save: 200ms }
 faults: [{ id: off, at: 300ms, powerOff: { main: 1 }, restart: 500ms }]\nexpect: [{ sometimes: program-exited }]`;
   const story = await outputOf(folderWith({ 'main.ts': main, 's.yaml': text }), 'why', 's.yaml');
   expect(story).toContain('calls fdatasync at main.ts:6 (still pending)');
@@ -97,7 +97,7 @@ await (await open('wal', 'a')).sync();
 console.log('{"kind":"ready"}');
 if (process.env.N === '0') fetch('http://main-01/x').then(() => console.log('{"kind":"done"}'));
 `;
-  const text = `name: s\ndraws: 3\nroles: { main: { program: ./main.ts, env: { N: '{index}' } } }\nnodes: { main: 3 }
+  const text = `name: s\nroles: { main: { program: ./main.ts, env: { N: '{index}' } } }\nnodes: { main: 3 }
 expect: [{ eventually: done }]\nlimits: { virtualTime: 20s }`;
   const story = await outputOf(folderWith({ 'main.ts': main, 's.yaml': text }), 'why', 's.yaml');
   expect(story).toMatch(/main-00 last ran at \S+ s, when a timer or I\/O was due/u);
