@@ -46,7 +46,7 @@ async function build() {
 
 /**
  * Copies the examples. Node reads no TypeScript inside node_modules, so an example that is run in place is loaded from
- * `compiled` (src/scenario/roles/moved-modules.ts).
+ * `compiled` (src/scenario/roles/orrery-imports.ts).
  */
 async function buildExamples(folder, compiled) {
   const { transform } = await import('esbuild');

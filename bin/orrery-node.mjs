@@ -12,8 +12,8 @@ runNode([...listCheckoutFlags(), ...process.argv.slice(2)]);
 
 /** A checkout that was never built has no dist, so these flags resolve a script's `orrery/…` to the sources. */
 function listCheckoutFlags() {
-  const resolver = new URL('../src/scenario/roles/moved-modules.ts', import.meta.url);
+  const resolver = new URL('../src/scenario/roles/orrery-imports.ts', import.meta.url);
   if (existsSync(new URL('../dist', import.meta.url)) || !existsSync(resolver)) return [];
-  const code = `import { findMovedModules } from ${JSON.stringify(resolver.href)}; findMovedModules();`;
+  const code = `import { resolveOrreryImports } from ${JSON.stringify(resolver.href)}; resolveOrreryImports();`;
   return [`--import=data:text/javascript,${encodeURIComponent(code)}`];
 }

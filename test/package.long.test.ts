@@ -30,9 +30,7 @@ const installed = join(project, 'node_modules', 'orrery');
 
 /** A role of somebody's own, written against the package's public paths. */
 const role = `
-import { act, defineRole, record, roleSetup } from 'orrery/actors/define';
-import { satisfied } from 'orrery/kernel/properties';
-import { defineProtocol } from 'orrery/protocols/define';
+import { act, defineProtocol, defineRole, observe, roleSetup, satisfied } from 'orrery';
 
 const ticked = { name: 'a clock ticked', kind: 'sometimes' as const, watches: ['tick'], start: () => null, observe: () => satisfied };
 const protocol = defineProtocol({
@@ -41,7 +39,7 @@ const protocol = defineProtocol({
 });
 type Context = { readonly ticks: number };
 const tick = act<Context, { type: string }>(({ context }) => ({
-  context: { ticks: context.ticks + 1 }, commands: [record('tick', { ticks: context.ticks + 1 })],
+  context: { ticks: context.ticks + 1 }, commands: [observe('tick', { ticks: context.ticks + 1 })],
 }));
 export default defineRole({
   name: 'ticker', about: 'Ticks three times.', protocols: [protocol], knows: [], tasks: [], concludes: true,
@@ -70,11 +68,11 @@ expect:
 const propertyTest = `
 import * as fc from 'fast-check';
 import { actorHarness, assertScenario, checkLinearizable, historyOf, runScenario, valuesOf } from 'orrery/testing';
-import { CountSchema } from 'orrery/protocols/define';
+import { Count } from 'orrery';
 import ticker from './ticker.ts';
 
 fc.configureGlobal({ seed: ${testSeed} });
-fc.assert(fc.property(valuesOf(CountSchema), (seed) => actorHarness(ticker, { seed }).pass(10_000).finished));
+fc.assert(fc.property(valuesOf(Count), (seed) => actorHarness(ticker, { seed }).pass(10_000).finished));
 await assertScenario({ scenario: 'ticking.yaml', faults: { kinds: ['pause'], nodes: ['ticker-00'], untilMs: 500 } }, { numRuns: 3 });
 const run = await runScenario('ticking.yaml', { roles: [ticker] });
 const history = historyOf(run.observations, ({ kind, node }) =>
@@ -164,13 +162,13 @@ describe('the packed package', () => {
   });
 
   test('gives every promised value to `import` and to `require`', () => {
-    writeFileSync(join(project, 'promised.mjs'), promisedValuesProgram(join(installed, 'dist'), '.js'));
+    writeFileSync(join(project, 'promised.mjs'), promisedValuesProgram(join(installed, 'dist')));
     expect(plainNode("import './promised.mjs';")).toMatchObject({ stderr: '', status: 0 });
   });
 
-  test.each(['kernel/step', 'protocols/chain/simplex/rules', 'scenario/load'])('keeps %s private', (module) => {
+  test.each(['kernel/time', 'protocols/chain/simplex/rules', 'scenario/load'])('keeps %s private', (module) => {
     expect(existsSync(join(installed, 'dist', `${module}.js`))).toBe(true);
-    expect(plainNode(`import 'orrery/${module}';`).stderr).toContain('ERR_MODULE_NOT_FOUND');
+    expect(plainNode(`import 'orrery/${module}';`).stderr).toContain('ERR_PACKAGE_PATH_NOT_EXPORTED');
   });
 
   test('has the types for all promised names, for the examples of its API, and for files of earlier users', () => {
@@ -237,8 +235,8 @@ describe('the packed package', () => {
     expect(status, stdout + stderr).toBe(0);
   });
 
-  test('embeds one copy of a module, by `require` and `import`, under present and former paths', () => {
-    const script = "import('orrery').then(({ act }) => console.log(act === require('orrery/actors/define').act))";
+  test('embeds one copy of a module, by `require` and `import`', () => {
+    const script = "import('orrery').then(({ act }) => console.log(act === require('orrery').act))";
     const cwd = writeEmbeddingProject(project, 'commonjs');
     writeFileSync(join(cwd, 'both.cjs'), script);
     for (const words of [['both.cjs'], [tsx, 'both.cjs']]) {

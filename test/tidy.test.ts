@@ -24,6 +24,7 @@ import { checkWords } from './tidy/word-rules.ts';
 const readText = (path: string) => readFileSync(join(repositoryRoot, path), 'utf8');
 const manifestText = readText('package.json');
 const manifest = JSON.parse(manifestText) as Manifest;
+const entries = [...entrySources.values()].map((address) => address.slice(address.lastIndexOf('/src/') + 1));
 const textFindings: Finding[] = [];
 const sources = new Map<string, ParsedSource>();
 for (const source of readSources()) {
@@ -74,7 +75,6 @@ test.each(browserEntries)('nothing behind %s needs Node', (entry) => {
 });
 
 test('only the entry point orrery/tfjs brings the types of TensorFlow.js into a project', () => {
-  const entries = [...entrySources.values()].map((address) => address.slice(address.lastIndexOf('/src/') + 1));
   const others = entries.filter((entry) => entry !== 'src/tfjs.ts');
   expectNone(others.flatMap((entry) => findTfjsTypesBehind(sources, entry)));
   expect(findTfjsTypesBehind(sources, 'src/tfjs.ts')).not.toEqual([]);
@@ -110,15 +110,9 @@ test('files have telling names, and hold no marker of unfinished work, path of o
 
 test('every file of src is reached from the command line, and every file of the page from its beginning', () => {
   const testing = [...sources.keys()].filter((path) => path.startsWith('src/testing/'));
-  const adapters = readText('src/former-paths.txt').match(/src\/former\/\S+\.ts/gu)!;
-  const models = ['src/checker.ts', 'src/ml.ts', 'src/tfjs.ts', 'src/protocols.ts', 'src/live.ts', ...adapters];
-  // What roles of others import, and lists of what ships.
-  const roles = ['src/index.ts', 'src/apps/launch/node-client.ts', 'src/actors/registry.ts'];
-  // What pages of others import, likewise.
-  const pages = ['src/browser/simulator.ts', 'src/browser/worker.ts'];
-  expectNone(
-    findDeadFiles(sources, ['src/cli/main.ts', 'page/main.tsx', ...testing, ...models, ...roles, ...pages], 'src/'),
-  );
+  // The registry has the lists of what ships.
+  const roots = ['src/cli/main.ts', 'page/main.tsx', 'src/actors/registry.ts', ...testing, ...entries];
+  expectNone(findDeadFiles(sources, roots, 'src/'));
   expectNone(
     findDeadFiles(
       sources,

@@ -5,7 +5,7 @@
  * counts its lease by time since it asked. With the bug, it compares the end that it was told with its own wall
  * clock, which may have been set back.
  */
-import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, send } from '../../src/authoring/actors/define.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../src/kernel/properties.ts';
@@ -71,7 +71,7 @@ export default defineRole({
         return {
           context: { lease: granted, freeFromUs: mono + leaseUs + marginUs, waiting: null },
           commands: [
-            record('lease-granted', { lease: granted }),
+            observe('lease-granted', { lease: granted }),
             send(waiting.node, { kind: 'LeaseGranted', attempt: waiting.attempt, lease: granted, until: at + leaseUs }),
           ],
         };

@@ -1,5 +1,5 @@
 /** Asks for the lease, uses it as long as it believes that it holds it, asks again. See arbiter.ts. */
-import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, isPlanted, nodesOf } from '../stage.ts';
 import { leaseProtocol, leaseUs } from './arbiter.ts';
 
@@ -41,7 +41,7 @@ export default defineRole({
       everyMs: 100,
       act({ planted, arbiter, attempt, askedUs, lease, until, ticks }, { at, mono }) {
         const isHeld = lease > 0 && (planted ? at < until : mono - askedUs < leaseUs);
-        if (isHeld) return { context: { ticks: ticks + 1 }, commands: [record('lease-used', { lease })] };
+        if (isHeld) return { context: { ticks: ticks + 1 }, commands: [observe('lease-used', { lease })] };
         if (ticks % askEveryTicks !== 0) return { context: { ticks: ticks + 1, lease: 0 } };
         return {
           context: { ticks: ticks + 1, lease: 0, attempt: attempt + 1, askedUs: mono },

@@ -3,7 +3,7 @@
  *
  * A box remembers which ballots it has. With the bug, it counts every ballot that arrives.
  */
-import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, send } from '../../src/authoring/actors/define.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
 import { always, chartOf, isPlanted, sometimes, switchOf } from '../stage.ts';
@@ -61,7 +61,7 @@ export default defineRole({
       if (!planted && taken.includes(name)) return { commands: [answer] };
       return {
         context: { taken: [...taken, name] },
-        commands: [record('ballot-counted', { voter: from, ballot }), answer],
+        commands: [observe('ballot-counted', { voter: from, ballot }), answer],
       };
     },
   }),

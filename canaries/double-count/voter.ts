@@ -1,5 +1,5 @@
 /** Casts eight ballots, one after another, each until it is taken. See box.ts. */
-import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { ballotProtocol } from './box.ts';
 
@@ -21,7 +21,7 @@ export default defineRole({
     tick: {
       everyMs: 500,
       act({ box, ballot, attempt }) {
-        const repeated = attempt === 0 ? [] : [record('ballot-repeated', { ballot })];
+        const repeated = attempt === 0 ? [] : [observe('ballot-repeated', { ballot })];
         return {
           context: { attempt: attempt + 1 },
           commands: [...repeated, send(box, { kind: 'BallotCast', ballot, attempt })],

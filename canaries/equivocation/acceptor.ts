@@ -4,7 +4,7 @@
  * Acceptors tell each other what they were told, and accept what a majority of them heard. With the bug, each
  * accepts what it was told first.
  */
-import { defineRole, record, send, type IssuedCommand } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, send, type IssuedCommand } from '../../src/authoring/actors/define.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
@@ -61,7 +61,7 @@ function note({ self, others, told, accepted }: Context, who: NodeId, round: num
     who === self ? others.map((node) => send(node, { kind: 'ValueEchoed', round, value })) : [];
   const supporters = Object.values(heard).filter((one) => one === value).length;
   const isAccepted = !accepted.includes(round) && supporters * 2 > others.length + 1;
-  if (isAccepted) commands.push(record('value-accepted', { round, value }));
+  if (isAccepted) commands.push(observe('value-accepted', { round, value }));
   return {
     context: { told: { ...told, [name]: heard }, accepted: isAccepted ? [...accepted, round] : accepted },
     commands,
@@ -92,7 +92,7 @@ export default defineRole({
       if (context.accepted.includes(round)) return {};
       return {
         context: { accepted: [...context.accepted, round] },
-        commands: [record('value-accepted', { round, value })],
+        commands: [observe('value-accepted', { round, value })],
       };
     },
   }),

@@ -3,7 +3,7 @@
  *
  * A till compares what a writer has seen with what there is (compare and set). With the bug, it does not look.
  */
-import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, send } from '../../src/authoring/actors/define.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
 import { always, chartOf, isPlanted, sometimes, switchOf } from '../stage.ts';
@@ -62,10 +62,10 @@ export default defineRole({
       if (type !== 'TotalWritten') return {};
       const accepted = planted || message['seen'] === total;
       const answer = send(from, { kind: 'WriteAnswered', attempt: message['attempt']!, accepted: accepted ? 1 : 0 });
-      if (!accepted) return { commands: [record('write-refused', {}), answer] };
+      if (!accepted) return { commands: [observe('write-refused', {}), answer] };
       return {
         context: { total: message['total']! },
-        commands: [record('till-written', { total: message['total']! }), answer],
+        commands: [observe('till-written', { total: message['total']! }), answer],
       };
     },
   }),

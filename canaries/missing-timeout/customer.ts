@@ -1,5 +1,5 @@
 /** Places twenty orders, each after the one before was served. See counter.ts. */
-import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, isPlanted, nodesOf } from '../stage.ts';
 import { counterProtocol } from './counter.ts';
 
@@ -34,7 +34,7 @@ export default defineRole({
       const isLast = order === orders;
       return {
         context: { order: order + 1, attempt: 0, waitedTicks: 0 },
-        commands: isLast ? [record('customer-served', {})] : [],
+        commands: isLast ? [observe('customer-served', {})] : [],
       };
     },
     tick: {
@@ -44,7 +44,7 @@ export default defineRole({
         if (isWaiting) return { context: { waitedTicks: waitedTicks + 1 } };
         return {
           context: { attempt: attempt + 1, waitedTicks: 0 },
-          commands: [record('order-placed', { order }), send(counter, { kind: 'OrderPlaced', order, attempt })],
+          commands: [observe('order-placed', { order }), send(counter, { kind: 'OrderPlaced', order, attempt })],
         };
       },
     },

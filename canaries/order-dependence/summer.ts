@@ -5,7 +5,7 @@
  * A summer adds in the order of ids when it has everything. With the bug, it adds at once.
  */
 import * as Schema from 'effect/Schema';
-import { defineRole, record } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe } from '../../src/authoring/actors/define.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { compareText } from '../../src/kernel/ids.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
@@ -67,7 +67,7 @@ export default defineRole({
       const names = planted ? Object.keys(all) : Object.keys(all).sort(compareText);
       return {
         context: { numbers: all },
-        commands: [record('sum-told', { sum: names.reduce((sum, name) => sum + all[name]!, 0) })],
+        commands: [observe('sum-told', { sum: names.reduce((sum, name) => sum + all[name]!, 0) })],
       };
     },
     done: ({ expected, numbers }) => Object.keys(numbers).length === expected,

@@ -3,7 +3,7 @@
  *
  * A total is a whole number below 2^53. With the bug, `| 0` cuts it to 32 bits.
  */
-import { defineRole, record } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe } from '../../src/authoring/actors/define.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
 import { always, chartOf, isPlanted, sometimes, switchOf } from '../stage.ts';
@@ -49,7 +49,7 @@ export default defineRole({
       if (type !== 'AmountUsed') return {};
       const sum = total + message['amount']!;
       const next = planted ? sum | 0 : sum;
-      return { context: { total: next }, commands: [record('amount-metered', { total: next })] };
+      return { context: { total: next }, commands: [observe('amount-metered', { total: next })] };
     },
   }),
 });

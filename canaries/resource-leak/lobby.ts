@@ -3,7 +3,7 @@
  *
  * A lobby has one entry a guest. With the bug, it has one a visit, and forgets a visit only when it is told.
  */
-import { defineRole, record } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe } from '../../src/authoring/actors/define.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { factOf, satisfied, violated } from '../../src/kernel/properties.ts';
 import { always, chartOf, isPlanted, nodesOf, sometimes, switchOf } from '../stage.ts';
@@ -52,7 +52,7 @@ export default defineRole({
       const others = held.filter((one) => one !== entry);
       if (type === 'LobbyLeft') return { context: { held: others } };
       const now = [...others, entry];
-      return { context: { held: now }, commands: [record('lobby-entered', { held: now.length, guests })] };
+      return { context: { held: now }, commands: [observe('lobby-entered', { held: now.length, guests })] };
     },
   }),
 });

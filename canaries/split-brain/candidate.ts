@@ -3,7 +3,7 @@
  *
  * A leader needs the votes of a majority. With the bug, silence counts as consent.
  */
-import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, send } from '../../src/authoring/actors/define.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import { uniform } from '../../src/kernel/draws.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
@@ -92,7 +92,7 @@ export default defineRole({
       return {
         context: { votes: votes + 1, ...(isMajority ? { standing: 'leader' } : {}) },
         commands: isMajority
-          ? [record('term-led', { term }), ...toAll(others, { kind: 'TermLed', term, beat: 0 })]
+          ? [observe('term-led', { term }), ...toAll(others, { kind: 'TermLed', term, beat: 0 })]
           : [],
       };
     },
@@ -106,7 +106,10 @@ export default defineRole({
         if (!isSilent) return { context: { silentTicks: silentTicks + 1, beats: beats + 1 } };
         if (planted && standing === 'candidate') {
           const told = toAll(others, { kind: 'TermLed', term, beat: 0 });
-          return { context: { standing: 'leader', silentTicks: 0 }, commands: [record('term-led', { term }), ...told] };
+          return {
+            context: { standing: 'leader', silentTicks: 0 },
+            commands: [observe('term-led', { term }), ...told],
+          };
         }
         return {
           context: { term: term + 1, votes: 0, standing: 'candidate', silentTicks: 0, beats: beats + 1 },

@@ -4,7 +4,7 @@
  * Each write is acknowledged when its record is saved; a full snapshot is saved every fifth write.
  * A mirror that starts reads snapshot and records. With the bug, it reads only the snapshot.
  */
-import { defineRole, record, save, send } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, save, send } from '../../src/authoring/actors/define.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../src/kernel/properties.ts';
@@ -80,7 +80,7 @@ export default defineRole({
           const opened = planted ? picture : Math.max(picture, newest);
           return {
             context: { version: opened },
-            commands: restarted ? [record('mirror-restarted', { version: opened })] : [],
+            commands: restarted ? [observe('mirror-restarted', { version: opened })] : [],
           };
         }
         case 'VersionPut': {

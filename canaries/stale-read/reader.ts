@@ -1,5 +1,5 @@
 /** Writes a version, reads it back, twenty times. See mirror.ts. */
-import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { mirrorProtocol } from './mirror.ts';
 
@@ -18,10 +18,10 @@ export default defineRole({
     start: (input) => ({ mirror: nodesOf(input, 'mirror')[0]!, kept: 0, question: 0 }),
     hear({ kept, question }, { type, message }) {
       if (type === 'VersionKept' && message['version'] === kept + 1) {
-        return { context: { kept: kept + 1 }, commands: [record('write-acknowledged', { version: kept + 1 })] };
+        return { context: { kept: kept + 1 }, commands: [observe('write-acknowledged', { version: kept + 1 })] };
       }
       if (type !== 'VersionTold' || message['question'] !== question) return {};
-      return { commands: [record('value-read', { version: message['version']! })] };
+      return { commands: [observe('value-read', { version: message['version']! })] };
     },
     tick: {
       everyMs: 300,

@@ -1,5 +1,5 @@
 /** Asks twelve questions, one after another. See desk.ts. */
-import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, isPlanted, nodesOf } from '../stage.ts';
 import { deskProtocol } from './desk.ts';
 
@@ -45,8 +45,8 @@ export default defineRole({
           send(desk, { kind: 'QuestionAsked', question, copy }),
         );
         const told = [
-          record('question-asked', { question, copies }),
-          ...(tries > 0 ? [record('question-repeated', { question })] : []),
+          observe('question-asked', { question, copies }),
+          ...(tries > 0 ? [observe('question-repeated', { question })] : []),
         ];
         return { context: { tries: tries + 1, ticks: ticks + 1 }, commands: [...told, ...asked] };
       },

@@ -1,5 +1,5 @@
 /** Gives forty deposits, one after another, each until it is kept. See safe.ts. */
-import { defineRole, record, send } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, send } from '../../src/authoring/actors/define.ts';
 import { chartOf, nodesOf } from '../stage.ts';
 import { safeProtocol } from './safe.ts';
 
@@ -18,7 +18,7 @@ export default defineRole({
     start: (input) => ({ safe: nodesOf(input, 'safe')[0]!, deposit: 1 }),
     hear: ({ deposit }, { type, message }) =>
       type === 'DepositKept' && message['deposit'] === deposit
-        ? { context: { deposit: deposit + 1 }, commands: [record('deposit-acknowledged', { deposit })] }
+        ? { context: { deposit: deposit + 1 }, commands: [observe('deposit-acknowledged', { deposit })] }
         : {},
     tick: { everyMs: 120, act: ({ safe, deposit }) => ({ commands: [send(safe, { kind: 'DepositGiven', deposit })] }) },
     done: ({ deposit }) => deposit > deposits,

@@ -4,7 +4,7 @@
  * A safe says that it has a deposit when its record is saved. With the bug, it says so at once, and a crash in
  * between loses the deposit.
  */
-import { defineRole, record, save, send } from '../../src/authoring/actors/define.ts';
+import { defineRole, observe, save, send } from '../../src/authoring/actors/define.ts';
 import { CountSchema, defineMessage, defineProtocol } from '../../src/authoring/protocols/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { factOf, irrelevant, satisfied, violated } from '../../src/kernel/properties.ts';
@@ -67,7 +67,7 @@ export default defineRole({
         case 'restored': {
           const deposits = Object.keys(records).map(deposited);
           return {
-            commands: [record('safe-opened', { deposits }), ...(restarted ? [record('safe-reopened', {})] : [])],
+            commands: [observe('safe-opened', { deposits }), ...(restarted ? [observe('safe-reopened', {})] : [])],
           };
         }
         case 'DepositGiven': {

@@ -56,7 +56,7 @@ describe('the client, by property', () => {
         for (const answer of answers) {
           const awaited = answer['life'] === 0 && answer['request'] === client.context['request'] && !client.finished;
           client.hear('counter-00', answer);
-          expect(client.recorded.some(({ kind }) => kind === 'increment-answered')).toBe(awaited);
+          expect(client.observed.some(({ kind }) => kind === 'increment-answered')).toBe(awaited);
         }
       }),
     );

@@ -18,8 +18,6 @@ import { roleFileDigest } from './roles/role-files.ts';
 
 const sourceRoot = fileURLToPath(new URL('..', import.meta.url));
 const packageRoot = fileURLToPath(new URL('../..', import.meta.url));
-/** The package's modules for former import paths have no code of their own, and listing them would slow each start. */
-const forwardersFolder = join(sourceRoot, 'former-paths', sep);
 
 let codeDigest: Uint8Array | undefined;
 
@@ -38,7 +36,6 @@ function digestOfCode(): Uint8Array {
 
 /** `folder` ends with a separator. */
 function codeFilesIn(folder: string): string[] {
-  if (folder === forwardersFolder) return [];
   return readdirSync(folder, { withFileTypes: true }).flatMap((entry) => {
     if (entry.isDirectory()) return codeFilesIn(folder + entry.name + sep);
     return /\.[jt]s$/u.test(entry.name) ? [folder + entry.name] : [];

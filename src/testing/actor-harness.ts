@@ -361,11 +361,6 @@ export class ActorHarness {
     );
   }
 
-  /** The former name of `observed`. */
-  get recorded(): readonly Pick<RecordCommand, 'kind' | 'data'>[] {
-    return this.observed;
-  }
-
   /** Reasons that the actor itself gave for rejections at the latest input. */
   get rejected(): readonly string[] {
     return this.#asked.commands.flatMap((command) => (command.type === 'reject' ? [command.reason] : []));

@@ -10,7 +10,7 @@ export const archiveName = 'written.tar.gz';
 function readExports(checkout: string): object {
   const { exports } = JSON.parse(readFileSync(join(checkout, 'package.json'), 'utf8'));
   const sources = JSON.stringify(exports).replaceAll(/dist\/([^"]+)\.js"/gu, 'source/$1.ts"');
-  return { ...JSON.parse(sources), './*': './source/*.ts' };
+  return JSON.parse(sources);
 }
 
 /** Copies the packages that a manifest needs. A link would put the checkout's path into the image of a program. */

@@ -14,24 +14,22 @@ import { createProgram } from '../../src/cli/program.ts';
 import { controlDescription } from '../../src/live/node/control/description.ts';
 import { nodeKeyNames, variableOf } from '../../src/live/service/configuration/node-keys.ts';
 import { workOf } from '../../src/live/service/control/work.ts';
-import { formerPaths } from '../../src/scenario/former-paths.ts';
 import { scenarioJsonSchema } from '../../src/scenario/json-schema.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
-import { entryPoints } from '../../src/scenario/roles/moved-modules.ts';
+import { entryPoints } from '../../src/scenario/roles/orrery-imports.ts';
 import { exitCodes } from '../../src/terminal/exit-codes.ts';
 import type { Surroundings } from '../../src/terminal/surroundings.ts';
 import { nameOfReference, type Body, type OpenApi } from '../../tools/contracts/descriptions.ts';
-import { exportsOf, formerExports } from './exported-names.ts';
 import { keysOfSchema, type JsonSchema } from './keys.ts';
+import { exportsOf } from './module-exports.ts';
 
 const root = fileURLToPath(new URL('../..', import.meta.url));
 
 /** By import path: the names that it exports, types among them. */
 export function importPaths(): Record<string, string[]> {
-  return Object.fromEntries([
-    ...Array.from(entryPoints(), ([path, module]) => [path, [...exportsOf(module).keys()].sort()]),
-    ...Array.from(formerPaths(), ([path, former]) => [path, [...formerExports(former).keys()].sort()]),
-  ]);
+  return Object.fromEntries(
+    Array.from(entryPoints(), ([path, module]) => [path, [...exportsOf(module).keys()].sort()]),
+  );
 }
 
 /** Keys and words of scenario, study and node files. */

@@ -3,7 +3,7 @@ import {
   act,
   compute,
   defineRole,
-  record,
+  observe,
   roleSetup,
   save,
   send,
@@ -38,14 +38,14 @@ export interface Handwriting {
 const beginWith = ({ read }: Handwriting) =>
   act<Context, Event>(({ event }) => {
     if (event.type !== 'restored') return {};
-    if (event.damaged.includes('note')) return { commands: [record('note-failed', { reason: 'damaged' })] };
+    if (event.damaged.includes('note')) return { commands: [observe('note-failed', { reason: 'damaged' })] };
     const note = read(event.records['note']);
-    return note === undefined ? {} : { context: { number: note }, commands: [record('courier-returned', { note })] };
+    return note === undefined ? {} : { context: { number: note }, commands: [observe('courier-returned', { note })] };
   });
 
 /** The next parcel, or the wish to hear how many there are. */
 const goOn = act<Context, Event>(({ context: { depot, number, count, underWay, attempt, wall }, event }) => {
-  const clock = event.at < wall ? [record('clock-read', { wentBack: true })] : [];
+  const clock = event.at < wall ? [observe('clock-read', { wentBack: true })] : [];
   if (number >= count && underWay > 0) return {};
   if (number >= count) {
     const asked = send(depot, { kind: 'ClosingAsked', attempt: attempt + 1 });
@@ -66,7 +66,7 @@ const hearWith = ({ write }: Handwriting) =>
       case 'computeFailed':
         return {
           context: { underWay: context.underWay - 1 },
-          commands: [record('packing-failed', { reason: event.reason })],
+          commands: [observe('packing-failed', { reason: event.reason })],
         };
       case 'saved': {
         const number = Number(event.ticket.slice('note '.length));
@@ -77,12 +77,12 @@ const hearWith = ({ write }: Handwriting) =>
       case 'saveFailed':
         return {
           context: { underWay: context.underWay - 1 },
-          commands: [record('note-failed', { reason: event.reason })],
+          commands: [observe('note-failed', { reason: event.reason })],
         };
       case 'linkUp':
-        return { commands: [record('link-changed', { up: true })] };
+        return { commands: [observe('link-changed', { up: true })] };
       case 'linkDown':
-        return { commands: [record('link-changed', { up: false, reason: event.reason })] };
+        return { commands: [observe('link-changed', { up: false, reason: event.reason })] };
       case 'DepotClosed':
         return { context: { closed: true } };
       default:
@@ -90,7 +90,7 @@ const hearWith = ({ write }: Handwriting) =>
     }
   });
 
-const complain = act<Context, Event>(() => ({ commands: [record('alarm-rang', {})] }));
+const complain = act<Context, Event>(() => ({ commands: [observe('alarm-rang', {})] }));
 
 /** A build of the courier. */
 export const courierOf = (handwriting: Handwriting): RoleDefinition =>

@@ -1,5 +1,5 @@
 /** Counts what couriers bring. The story is in parcels.ts. */
-import { act, defineRole, record, roleSetup, send, type RoleEvent } from '../../src/authoring/actors/define.ts';
+import { act, defineRole, observe, roleSetup, send, type RoleEvent } from '../../src/authoring/actors/define.ts';
 import { parcelsProtocol, type ClosingAsked, type ParcelHanded } from './parcels.ts';
 
 type Context = { readonly count: number; readonly parcels: readonly number[]; readonly closed: boolean };
@@ -10,11 +10,11 @@ const hear = act<Context, RoleEvent<ParcelHanded | ClosingAsked>>(({ context: { 
     const known = parcels.includes(number) ? parcels : [...parcels, number];
     return {
       context: { parcels: known },
-      commands: [record('parcel-received', { number, life: `${event.from}#${life}` })],
+      commands: [observe('parcel-received', { number, life: `${event.from}#${life}` })],
     };
   }
   if (event.type !== 'ClosingAsked') return {};
-  const counted = closed ? [] : [record('depot-closed', { received: parcels.length, expected: count })];
+  const counted = closed ? [] : [observe('depot-closed', { received: parcels.length, expected: count })];
   return {
     context: { closed: true },
     commands: [...counted, send(event.from, { kind: 'DepotClosed', attempt: event.message.attempt })],

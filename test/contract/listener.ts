@@ -1,9 +1,9 @@
 /** Writes down what it hears. The story is in cries.ts. */
-import { act, defineRole, record, roleSetup, type RoleEvent } from '../../src/authoring/actors/define.ts';
+import { act, defineRole, observe, roleSetup, type RoleEvent } from '../../src/authoring/actors/define.ts';
 import { criesProtocol, type Cried } from './cries.ts';
 
 const hear = act<object, RoleEvent<Cried>>(({ event }) =>
-  event.type === 'Cried' ? { commands: [record('cry-heard', { number: event.message.number })] } : {},
+  event.type === 'Cried' ? { commands: [observe('cry-heard', { number: event.message.number })] } : {},
 );
 
 export default defineRole({

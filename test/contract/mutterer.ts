@@ -1,5 +1,5 @@
 /** Talks to itself. The story is in mutters.ts. */
-import { act, defineRole, record, roleSetup, send, type RoleEvent } from '../../src/authoring/actors/define.ts';
+import { act, defineRole, observe, roleSetup, send, type RoleEvent } from '../../src/authoring/actors/define.ts';
 import type { NodeId } from '../../src/kernel/ids.ts';
 import { firstWords, muttersProtocol, secondWords, type Muttered } from './mutters.ts';
 
@@ -21,7 +21,7 @@ const hear = act<Context, RoleEvent<Muttered>>(({ context: { self, first }, even
 });
 
 const conclude = act<Context, RoleEvent<Muttered>>(({ context: { first } }) => ({
-  commands: [record('mutters-heard', { first })],
+  commands: [observe('mutters-heard', { first })],
 }));
 
 export default defineRole({

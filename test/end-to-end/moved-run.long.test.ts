@@ -24,13 +24,13 @@ expect: [{ sometimes: something was said }]
 `,
   'roles/counting.ts': `
 import { readFileSync } from 'node:fs';
-import { act, defineRole, record, roleSetup } from 'orrery/actors/define';
+import { act, defineRole, observe, roleSetup } from 'orrery';
 import { not } from 'xstate';
 import { promise, said } from './promises.ts';
 import words from '../words.json' with { type: 'json' };
 
 const enough = Number(readFileSync(new URL('../enough.txt', import.meta.url), 'utf8'));
-const say = act(({ context }) => ({ context: { said: context.said + 1 }, commands: [record('said', { number: context.said + 1 })] }));
+const say = act(({ context }) => ({ context: { said: context.said + 1 }, commands: [observe('said', { number: context.said + 1 })] }));
 
 export default defineRole({
   name: 'counting', about: words.about, protocols: [], knows: [], tasks: [],
@@ -51,7 +51,7 @@ export default defineRole({
 });
 `,
   'roles/promises.ts': `
-import { satisfied, violated } from 'orrery/kernel/properties';
+import { satisfied, violated } from 'orrery';
 export const said = { name: 'something was said', kind: 'sometimes', watches: ['said'], start: () => null, observe: () => satisfied };
 export const promise = {
   name: 'nobody counts beyond three', kind: 'always', watches: ['said'], start: () => null,
@@ -64,16 +64,11 @@ export const promise = {
 
 /** Writes the project, with Orrery installed as it would be. */
 function writeProject(folder: string): void {
-  const modules = { 'actors/define': 'authoring/actors/define.ts', 'kernel/properties': 'kernel/properties.ts' };
-  const installed = Object.entries(modules).map(([name, path]) => [
-    `node_modules/orrery/${name}.js`,
-    `export * from '${source(path)}';`,
-  ]);
-  const manifest = [
-    'node_modules/orrery/package.json',
-    '{ "name": "orrery", "type": "module", "exports": { "./*": "./*.js" } }',
-  ];
-  for (const [name, text] of [...Object.entries(project), ...installed, manifest] as [string, string][]) {
+  const installed = {
+    'node_modules/orrery/index.js': `export * from '${source('index.ts')}';`,
+    'node_modules/orrery/package.json': '{ "name": "orrery", "type": "module", "exports": "./index.js" }',
+  };
+  for (const [name, text] of Object.entries({ ...project, ...installed })) {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
     writeFileSync(join(folder, name), text);
   }

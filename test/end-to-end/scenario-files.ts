@@ -34,11 +34,11 @@ export function writeCountingRole(folder: string, number: string, before = '', e
   writeFileSync(
     join(folder, 'counting.ts'),
     `
-import { act, defineRole, record, roleSetup } from '${source('authoring/actors/define.ts')}';
+import { act, defineRole, observe, roleSetup } from '${source('authoring/actors/define.ts')}';
 import { satisfied } from '${source('kernel/properties.ts')}';
 
 ${before}
-const say = act(({ context }) => ({ context: { said: context.said + 1 }, commands: [record('said', { number: ${number} })] }));
+const say = act(({ context }) => ({ context: { said: context.said + 1 }, commands: [observe('said', { number: ${number} })] }));
 const somethingWasSaid = { name: 'something was said', kind: 'sometimes', watches: ['said'], start: () => null, observe: () => satisfied };
 
 export default defineRole({

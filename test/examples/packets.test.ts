@@ -5,9 +5,9 @@ import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { repositoryRoot } from '../tidy/sources.ts';
 
-// The scripts import former paths. The package has a file for each, but a checkout generates some while it loads them.
-const hooks = new URL('../../src/scenario/roles/moved-modules.ts', import.meta.url);
-const preload = `data:text/javascript,${encodeURIComponent(`(await import(${JSON.stringify(hooks)})).findMovedModules()`)}`;
+// A checkout has no dist, so this hook leads the scripts' imports to the sources.
+const hooks = new URL('../../src/scenario/roles/orrery-imports.ts', import.meta.url);
+const preload = `data:text/javascript,${encodeURIComponent(`(await import(${JSON.stringify(hooks)})).resolveOrreryImports()`)}`;
 
 it.each(['systems/mixnet/sphinx', 'systems/tunnels/htx'])('docs/%s.md', (page) => {
   const [, script, said] = /```js\n(.*?); \/\/ ([^\n]*)\n```/su.exec(

@@ -3,7 +3,7 @@ import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { builtInModel, type BuiltInModelName } from 'orrery/checker';
 import { expect, test } from 'vitest';
-import { entryPoints, exportOfOrrery } from '../../src/scenario/roles/moved-modules.ts';
+import { entryPoints, exportOfOrrery } from '../../src/scenario/roles/orrery-imports.ts';
 import { entrySources } from '../support/releases/entry-sources.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 
@@ -30,10 +30,8 @@ test('examples and templates import only entry points', () => {
   expect(otherImports('{examples,assets/templates}/**/*.{ts,md}')).toEqual({});
 });
 
-test('the manual imports only entry points, except where it shows a packet format as a library', () => {
-  // No entry point offers these two. Their former paths are promised, and packets.test.ts runs both scripts.
-  const libraries = ['docs/systems/mixnet/sphinx.md', 'docs/systems/tunnels/htx.md'];
-  expect(Object.keys(otherImports('{*,docs/**/*}.md')).toSorted()).toEqual(libraries);
+test('the manual imports only entry points', () => {
+  expect(otherImports('{*,docs/**/*}.md')).toEqual({});
 });
 
 test('the type check knows the entry points of the package, and no other path', () => {

@@ -4,7 +4,7 @@
  */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { compute, record, reject, save, send, type IssuedCommand } from '../../src/authoring/actors/define.ts';
+import { compute, observe, reject, save, send, type IssuedCommand } from '../../src/authoring/actors/define.ts';
 import { actorOf } from '../../src/host/actor.ts';
 import { Fold } from '../../src/host/fold.ts';
 import type { HostedCommand } from '../../src/host/stepper/stepper.ts';
@@ -32,7 +32,7 @@ const everything = [
   page(1),
   save('page', 1, 'a'),
   compute('test/read', 'page 1', {}),
-  record('told', {}),
+  observe('told', {}),
   reject('late'),
 ];
 
@@ -140,7 +140,7 @@ describe('what an adversary says', () => {
       page(9),
       act('said it twice'),
       everything[2],
-      record('told', {}),
+      observe('told', {}),
       reject('late'),
     ]);
   });
@@ -159,11 +159,11 @@ describe('what an adversary says', () => {
       planted<{ heard: number; said: number }>({
         start: () => ({ heard: 0, said: 0 }),
         hear: (memory) => ({ memory: { ...memory, heard: memory.heard + 1 } }),
-        speak: (memory) => ({ memory: { ...memory, said: memory.said + 1 }, say: [record('said', memory)] }),
+        speak: (memory) => ({ memory: { ...memory, said: memory.said + 1 }, say: [observe('said', memory)] }),
       }),
     );
     expect(wrapped.tell(telling(page(1), page(2), page(3))).commands).toEqual(
-      [0, 1, 2].map((said) => record('said', { heard: 1, said })),
+      [0, 1, 2].map((said) => observe('said', { heard: 1, said })),
     );
     expect(wrapped.memory).toEqual({ heard: 1, said: 3 });
   });
@@ -318,7 +318,7 @@ const busy = planted<{ heard: number; noticed: number }>({
   tap: 'allHonest',
   overhears: ['PageSent'],
   hear: (memory, { copy }) => ({ memory: { ...memory, heard: memory.heard + 1 + copy } }),
-  speak: (memory, command, copy) => ({ say: [command, record('spoke', { ...memory, copy })] }),
+  speak: (memory, command, copy) => ({ say: [command, observe('spoke', { ...memory, copy })] }),
   notice: ({ heard: before, noticed }) => ({
     memory: { heard: before, noticed: noticed + 1 },
     give: [{ copy: noticed % 2, event: telling(page(3)) }],

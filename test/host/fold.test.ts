@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { record } from '../../src/authoring/actors/define.ts';
+import { observe } from '../../src/authoring/actors/define.ts';
 import { Fold } from '../../src/host/fold.ts';
 import { decode, encode } from '../../src/kernel/codec.ts';
 import { inputOf, reactingRole } from '../support/actors/planted-role.ts';
@@ -8,7 +8,7 @@ import { encodeCommands, foldIncarnation } from './folding.ts';
 const counter = reactingRole(
   ({ context }) => {
     const count = (context['count'] as number) + 1;
-    return { context: { count }, commands: [record('counted', { count })] };
+    return { context: { count }, commands: [observe('counted', { count })] };
   },
   { count: 0 },
 );
@@ -23,8 +23,8 @@ describe('a fold', () => {
     const steps = [...foldIncarnation(counter, journal)];
     expect(steps.map(({ commands }) => commands)).toEqual([
       [],
-      [record('counted', { count: 1 })],
-      [record('counted', { count: 2 })],
+      [observe('counted', { count: 1 })],
+      [observe('counted', { count: 2 })],
     ]);
     expect(steps.map(({ snapshot }) => contextOf(snapshot))).toEqual([{ count: 0 }, { count: 1 }, { count: 2 }]);
   });
@@ -45,7 +45,7 @@ describe('a fold', () => {
   });
 
   it('writes commands as canonical bytes', () => {
-    expect(encodeCommands([record('counted', { count: 1 })])).toEqual(
+    expect(encodeCommands([observe('counted', { count: 1 })])).toEqual(
       encode([{ type: 'record', kind: 'counted', data: { count: 1 } }]),
     );
   });

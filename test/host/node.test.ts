@@ -3,7 +3,7 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import {
   act,
   compute,
-  record,
+  observe,
   reject,
   roleSetup,
   save,
@@ -109,7 +109,7 @@ beforeEach(() => {
 describe('a hosted node', () => {
   it('carries commands out in their order, and shows each to the observer first', () => {
     startedClerk().handle(
-      tell(page(1), save('page', 1), compute('test/read', 'page 1', {}), record('told', {}), reject('late')),
+      tell(page(1), save('page', 1), compute('test/read', 'page 1', {}), observe('told', {}), reject('late')),
     );
     expect(asked).toEqual([
       ['command', 'send', 0],
@@ -126,7 +126,7 @@ describe('a hosted node', () => {
 
   it('stops carrying out when a record stopped the node itself', () => {
     stopOnRecord = true;
-    startedClerk().handle(tell(record('fatal', {}), page(1), record('never', {})));
+    startedClerk().handle(tell(observe('fatal', {}), page(1), observe('never', {})));
     expect(asked).toEqual([['record', 'fatal']]);
   });
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { record } from '../../src/authoring/actors/define.ts';
+import { observe } from '../../src/authoring/actors/define.ts';
 import { actorOf, type ActorStep } from '../../src/host/actor.ts';
 import { stepTwice } from '../../src/host/purity.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
@@ -33,7 +33,7 @@ describe('a role that is no fold', () => {
   const names = { node: 'keeper-01', role: 'keeper', event: 'Go' };
 
   it('is found when it counts in a variable of its module', () => {
-    const violation = violationOf(() => ({ commands: [record('counted', { count: (counterOfTheModule += 1) })] }));
+    const violation = violationOf(() => ({ commands: [observe('counted', { count: (counterOfTheModule += 1) })] }));
     expect(violation.context).toEqual({ ...names, api: 'state outside the snapshot' });
     expect(violation.message).toContain('(node keeper-01, role keeper, event Go)');
   });
@@ -60,12 +60,12 @@ describe('a role that is a fold', () => {
     const { state, commands }: ActorStep = tryTwice(
       ({ context }) => {
         const count = (context['count'] as number) + 1;
-        return { context: { count }, commands: [record('counted', { count })] };
+        return { context: { count }, commands: [observe('counted', { count })] };
       },
       { count: 0 },
     );
     expect((state as { context?: unknown }).context).toEqual({ count: 1 });
-    expect(commands).toEqual([record('counted', { count: 1 })]);
+    expect(commands).toEqual([observe('counted', { count: 1 })]);
   });
 
   it('passes in its first step, which has no snapshot before it', () => {

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { log, sendTo, setup, spawnChild, fromCallback, type AnyStateMachine } from 'xstate';
-import { act, raise, record, roleSetup, send, type RoleEvent } from '../../src/authoring/actors/define.ts';
+import { act, observe, raise, roleSetup, send, type RoleEvent } from '../../src/authoring/actors/define.ts';
 import { persistSnapshot, reviveSnapshot, startStep, step } from '../../src/host/step.ts';
 import { InvariantViolation } from '../../src/kernel/assert.ts';
 import { encode } from '../../src/kernel/codec.ts';
@@ -28,7 +28,7 @@ const waiter = roleSetup<Context, Event>()
             actions: [
               act(({ context }) => ({
                 context: { count: context.count + 1 },
-                commands: [record('one', {}), record('two', {})],
+                commands: [observe('one', {}), observe('two', {})],
               })),
               raise(() => ({ type: 'again' })),
             ],
@@ -36,9 +36,11 @@ const waiter = roleSetup<Context, Event>()
         },
       },
       waiting: {
-        entry: act<Context, Event>(({ context }) => ({ commands: [record('entered', { count: context.count })] })),
+        entry: act<Context, Event>(({ context }) => ({ commands: [observe('entered', { count: context.count })] })),
         on: {
-          again: { actions: act(({ event }) => ({ commands: [record('again', { at: event.at, dice: event.dice })] })) },
+          again: {
+            actions: act(({ event }) => ({ commands: [observe('again', { at: event.at, dice: event.dice })] })),
+          },
           Go: 'idle',
         },
         after: { retry: { target: 'waiting', reenter: true } },
@@ -80,17 +82,17 @@ describe('what xstate 5.33.3 hands to a host', () => {
     type: 'xstate.raise',
     params: { event: { type: retryTimer }, id: retryTimer, delay },
   });
-  const entered = { type: 'orrery.act', params: { commands: [record('entered', { count: 1 })] } };
+  const entered = { type: 'orrery.act', params: { commands: [observe('entered', { count: 1 })] } };
 
   it('keeps its shapes and their order', () => {
     const again = { type: 'again', ...stamp };
     expect(rawActions(waiter, [{ type: 'Go' }, { type: retryTimer }, { type: 'Go' }])).toEqual([
       [
-        { type: 'orrery.act', params: { commands: [record('one', {}), record('two', {})] } },
+        { type: 'orrery.act', params: { commands: [observe('one', {}), observe('two', {})] } },
         { type: 'xstate.raise', params: { event: again, id: undefined, delay: undefined } },
         entered,
         timerRaise(2.5),
-        { type: 'orrery.act', params: { commands: [record('again', { at: stamp.at, dice: stamp.dice })] } },
+        { type: 'orrery.act', params: { commands: [observe('again', { at: stamp.at, dice: stamp.dice })] } },
       ],
       [{ type: 'xstate.cancel', params: { sendId: retryTimer } }, entered, timerRaise(2.5)],
       [{ type: 'xstate.cancel', params: { sendId: retryTimer } }],
@@ -102,11 +104,11 @@ describe('a step', () => {
   it('gives commands in the order of the chart: actions, entry, timer, and what was raised', () => {
     const { commands } = step(waiterRole, 'planted-00', startedSnapshot(waiterRole), go);
     expect(commands).toEqual([
-      record('one', {}),
-      record('two', {}),
-      record('entered', { count: 1 }),
+      observe('one', {}),
+      observe('two', {}),
+      observe('entered', { count: 1 }),
       { type: 'arm', id: retryTimer, delayUs: 2_500, event: retryTimer },
-      record('again', { at: stamp.at, dice: stamp.dice }),
+      observe('again', { at: stamp.at, dice: stamp.dice }),
     ]);
   });
 
@@ -130,12 +132,12 @@ describe('a step', () => {
       roleSetup<{ self: string }, RoleEvent>().createMachine({
         context: ({ input }) => ({ self: input.self }),
         entry: act<{ self: string }, RoleEvent>(({ context }) => ({
-          commands: [record('born', { self: context.self })],
+          commands: [observe('born', { self: context.self })],
         })),
       }),
     );
     const { commands } = startStep(role, { self: 'planted-07', incarnation: 0, config: {}, ...stamp });
-    expect(commands).toEqual([record('born', { self: 'planted-07' })]);
+    expect(commands).toEqual([observe('born', { self: 'planted-07' })]);
   });
 
   it('takes nothing more after a final state', () => {
@@ -193,7 +195,7 @@ describe('what a step refuses', () => {
 
   it('more commands than one step may issue', () => {
     const flood = (count: number) =>
-      reactingRole(() => ({ commands: Array.from({ length: count }, () => record('flood', {})) }));
+      reactingRole(() => ({ commands: Array.from({ length: count }, () => observe('flood', {})) }));
     const most = flood(limits.commandsPerStepMax);
     expect(step(most, 'planted-00', startedSnapshot(most), go).commands).toHaveLength(limits.commandsPerStepMax);
     const tooMany = flood(limits.commandsPerStepMax + 1);

@@ -1,6 +1,5 @@
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { isWellFormed } from '../../src/former/well-formed.ts';
 import { decode, decodeToShow, encode, type Value, type ValueMap } from '../../src/kernel/codec.ts';
 import { concatBytes, equalBytes, fromHex, toHex } from '../../src/kernel/encoding/bytes.ts';
 import { compareKeys } from '../../src/kernel/encoding/key-orders.ts';
@@ -134,12 +133,10 @@ function withoutMinusZero(value: Value): Value {
 }
 
 describe('a value', () => {
-  it('comes back as it was, and its bytes are well-formed', () => {
+  it('comes back as it was', () => {
     fc.assert(
       fc.property(anyValue, (value) => {
-        const bytes = encode(value);
-        expect(isWellFormed(bytes)).toBe(true);
-        expect(decode(bytes)).toEqual(withoutMinusZero(value));
+        expect(decode(encode(value))).toEqual(withoutMinusZero(value));
       }),
     );
   });

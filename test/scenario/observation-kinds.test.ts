@@ -36,7 +36,7 @@ async function end({
   writeFileSync(
     join(folder, 'keeper.ts'),
     `
-import { act, defineRole, record, roleSetup } from ${source('authoring/actors/define.ts')};
+import { act, defineRole, observe, roleSetup } from ${source('authoring/actors/define.ts')};
 import { satisfied, violated } from ${source('kernel/properties.ts')};
 ${before}
 const promise = {
@@ -49,7 +49,7 @@ export default defineRole({
   machine: roleSetup().createMachine({
     initial: 'starting',
     states: {
-      starting: { on: { restored: { target: 'done', actions: act(() => ({ commands: [record(${records}, {})] })) } } },
+      starting: { on: { restored: { target: 'done', actions: act(() => ({ commands: [observe(${records}, {})] })) } } },
       done: { type: 'final' },
     },
   }),

@@ -4,7 +4,7 @@ import { worker } from '../../src/actors/learning/worker.ts';
 import {
   act,
   compute,
-  record,
+  observe,
   roleSetup,
   save,
   send,
@@ -27,7 +27,7 @@ describe('an actor in the hands of a test', () => {
     expect(actor.self).toBe(client);
     expect(actor.isIn('waiting')).toBe(true);
     expect(actor.sent).toEqual([{ to: 'counter-00', message: asked(1) }]);
-    expect(actor.recorded).toEqual([{ kind: 'increment-asked', data: { life: 0, request: 1 } }]);
+    expect(actor.observed).toEqual([{ kind: 'increment-asked', data: { life: 0, request: 1 } }]);
   });
 
   it('is configured as a scenario would', () => {
@@ -67,7 +67,7 @@ describe('an actor in the hands of a test', () => {
 
   it('lets timers fire by name, and by time in their order', () => {
     const actor = startClient();
-    expect(actor.fire('repeatAfter').recorded).toEqual([{ kind: 'increment-repeated', data: { life: 0, request: 1 } }]);
+    expect(actor.fire('repeatAfter').observed).toEqual([{ kind: 'increment-repeated', data: { life: 0, request: 1 } }]);
     expect(actor.pass(299).commands).toEqual([]);
     expect(actor.pass(601).sent).toHaveLength(3);
     expect(() => actor.fire('lunch')).toThrow(/0 armed timers are called "lunch"; armed are .*repeatAfter/u);
@@ -113,9 +113,9 @@ describe('an actor in the hands of a test', () => {
         idle: {
           on: {
             linkUp: { actions: issue(() => [compute('sum', 'k', [1, 2]), save('a', 1), send('b-00', asked(1))]) },
-            computed: { actions: issue(({ result }) => [record('sum', { is: result as number })]) },
-            computeFailed: { actions: issue(({ key }) => [record('failed', { key: key as string })]) },
-            linkDown: { actions: issue(() => [record('outside', { count: (outside += 1) })]) },
+            computed: { actions: issue(({ result }) => [observe('sum', { is: result as number })]) },
+            computeFailed: { actions: issue(({ key }) => [observe('failed', { key: key as string })]) },
+            linkDown: { actions: issue(() => [observe('outside', { count: (outside += 1) })]) },
           },
         },
       },
@@ -125,9 +125,9 @@ describe('an actor in the hands of a test', () => {
       peer: 'b-00',
     });
     expect(actor.commands.map(({ type }) => type)).toEqual(['compute', 'save', 'send']);
-    expect(actor.computed('sum', 3).recorded).toEqual([{ kind: 'sum', data: { is: 3 } }]);
+    expect(actor.computed('sum', 3).observed).toEqual([{ kind: 'sum', data: { is: 3 } }]);
     actor.tell({ type: 'linkUp', peer: 'b-00' });
-    expect(actor.computeFailed('sum', 'tired').recorded).toEqual([{ kind: 'failed', data: { key: 'k' } }]);
+    expect(actor.computeFailed('sum', 'tired').observed).toEqual([{ kind: 'failed', data: { key: 'k' } }]);
     expect(() => actor.tell({ type: 'linkDown', peer: 'b-00', reason: 'gone' })).toThrow(
       /keeps state outside its snapshot/u,
     );

@@ -48,9 +48,7 @@ it('the framework names no role, message, observation, promise, measure or adver
     ].filter((name) => !otherwiseUsed.has(name)),
   );
   expect(names.size).toBeGreaterThan(100);
-  // Former folders had names such as `client`.
-  const lists = new Set([...registryFiles, 'src/scenario/former-paths.ts']);
-  const files = frameworkFiles.filter((file) => /\.tsx?$/u.test(file) && !lists.has(file));
+  const files = frameworkFiles.filter((file) => /\.tsx?$/u.test(file) && !registryFiles.includes(file));
   // A simulated machine has the client of TLS, and /dev/zero.
   const isOfMachine = (file: string, word: string): boolean =>
     file.startsWith('src/programs/') && (word === 'client' || word === 'zero');

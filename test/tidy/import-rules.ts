@@ -36,10 +36,6 @@ export function checkImports(source: ParsedSource, dependencies: ReadonlySet<str
 function checkDirection({ path }: ParsedSource, { specifier, line }: ImportFact, target: string): Finding[] {
   const from = folderOf(path);
   const to = folderOf(target);
-  if (to === 'src/former' && from !== to && from !== 'test') {
-    const what = `${target} serves only earlier programs`;
-    return [{ file: path, line, what, instead: 'import the code that it adapts' }];
-  }
   const findings: Finding[] = [];
   const leavesFramework = isFramework(path) && target.startsWith('src/') && !isFramework(target);
   if (leavesFramework && registryFiles.includes(path)) return findings;

@@ -57,10 +57,6 @@ const planted: readonly (readonly [path: string, text: string, said: RegExp])[] 
   ['src/host/a.ts', "import { x } from '../actors/new/x.ts';", /the framework imports src\/actors\/new/u],
   ['src/cli/a.ts', "import { x } from '../apps/chain/x.ts';", /the framework imports src\/apps/u],
   ['src/testing/a.ts', "import { x } from '../index.ts';", /the framework imports src\/index\.ts/u],
-  // Adapters for earlier programs.
-  ['src/index.ts', "export { x } from './former/x.ts';", /src\/former\/x\.ts serves only earlier programs/u],
-  ['src/apps/a.ts', "import type { X } from '../former/x.ts';", /serves only earlier programs/u],
-  ['tools/a.ts', "import { x } from '../src/former/x.ts';", /serves only earlier programs/u],
   // Second copies of a mechanism.
   ['src/ml/a.ts', 'const x = new WebAssembly.Instance(y);', /second use of WebAssembly\.Instance.*web-assembly/u],
   ['src/cli/a.ts', "import { rename as move } from 'node:fs/promises';", /second use of rename.*whole-file/u],

@@ -34,7 +34,7 @@ const filesWithOneCast: Readonly<Record<string, string>> = {
 
 /** A cast repeats the shape of an observation where the compiler cannot compare it with its declaration. */
 function checkCasts({ path, constructs }: Pick<ParsedSource, 'path' | 'constructs'>): Finding[] {
-  if (!path.startsWith('src/') || path.startsWith('src/former/')) return [];
+  if (!path.startsWith('src/')) return [];
   const instead = "declare the kind in its protocol's observations.ts, and use `observing` of kernel/properties.ts";
   return constructs
     .filter(({ name }) => name === 'data as')

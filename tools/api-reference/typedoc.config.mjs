@@ -3,15 +3,15 @@ import { readFileSync } from 'node:fs';
 import { load } from './plugin.mjs';
 
 const { paths } = JSON.parse(readFileSync(new URL('../../tsconfig.json', import.meta.url), 'utf8')).compilerOptions;
-// The worker exports nothing.
-const { 'orrery/browser/worker': _, ...documented } = paths;
+// The worker exports nothing, and the pages of the systems describe the modules that they offer as libraries.
+const documented = Object.values(paths)
+  .map(([source]) => `../../${source}`)
+  .filter((source) => readFileSync(new URL(source, import.meta.url), 'utf8').includes('@module'));
 
 export default {
   name: 'API',
   // A name is documented in the first module that has it, and `orrery` repeats some of `orrery/ml`.
-  entryPoints: Object.values(documented)
-    .map(([source]) => `../../${source}`)
-    .toReversed(),
+  entryPoints: documented.toReversed(),
   out: '../../docs/reference/api',
   plugin: ['typedoc-plugin-markdown', load],
   readme: 'introduction.md',

@@ -4,7 +4,7 @@
  * Every step leaves its state and enters it again, which cancels two timers and arms three. It sends
  * nothing, so a run of it is the price of timers alone.
  */
-import { act, defineRole, record, roleSetup, type RoleEvent } from '../../src/authoring/actors/define.ts';
+import { act, defineRole, observe, roleSetup, type RoleEvent } from '../../src/authoring/actors/define.ts';
 import { uniform } from '../../src/kernel/draws.ts';
 import { satisfied, type Property } from '../../src/kernel/properties.ts';
 
@@ -25,7 +25,7 @@ const wind = act<AlarmContext, RoleEvent>(({ context }) => ({ context: { wound: 
 
 const ring = act<AlarmContext, RoleEvent>(({ context }) => ({
   context: { rung: context.rung + 1 },
-  commands: [record('alarm-rang', { times: context.rung + 1 })],
+  commands: [observe('alarm-rang', { times: context.rung + 1 })],
 }));
 
 const machine = roleSetup<AlarmContext, RoleEvent>()

@@ -1,7 +1,7 @@
 /** The examples that benchmarks run. They import `orrery` by name, which needs the hook before they are loaded. */
-import { findMovedModules } from '../../src/scenario/roles/moved-modules.ts';
+import { resolveOrreryImports } from '../../src/scenario/roles/orrery-imports.ts';
 
-findMovedModules();
+resolveOrreryImports();
 
 export const { default: paxos } = await import('../../examples/paxos.ts');
 export const { default: twoPhaseCommit } = await import('../../examples/two-phase-commit.ts');

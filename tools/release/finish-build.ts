@@ -1,18 +1,17 @@
 /**
- * The last step of build.mjs: bundles libraries and pages, checks licences, writes SBOM, notices and forwarding
- * modules, removes private declarations, and gives the packed files fixed modes.
+ * The last step of build.mjs: bundles libraries and pages, checks licences, writes SBOM, notices and the modules
+ * for `require`, removes private declarations, and gives the packed files fixed modes.
  */
 import { chmodSync, globSync, mkdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buildPage } from '../../page/build.ts';
-import { formerPaths, forwarderOf } from '../../src/scenario/former-paths.ts';
-import { entryPoints } from '../../src/scenario/roles/moved-modules.ts';
+import { entryPoints } from '../../src/scenario/roles/orrery-imports.ts';
 import { moduleRecorder, noticesOf, packageOfModule, type Bundled } from './bundled.ts';
 import { pruneDeclarations } from './declarations.ts';
-import { writeForwarders } from './forwarders.ts';
 import { isBundled, librariesFolder, writeLibraries } from './libraries.ts';
 import { licenceProblems } from './licences.ts';
 import { installedIn, readLock, type Lock } from './lock.ts';
+import { writeRequireModules } from './require-modules.ts';
 import { sbomOf } from './sbom.ts';
 
 const pages = { 'dist/page': '', 'dist/pages/peer': 'peer', 'dist/pages/chat': 'chat', 'dist/pages/live': 'live' };
@@ -61,8 +60,7 @@ if (problems.length > 0) {
 } else {
   writeFileSync(join('dist', 'sbom.cdx.json'), sbomOf(lock, bundled));
   writeFileSync(join('dist', 'THIRD-PARTY-NOTICES.txt'), noticesOf('.', lock, bundled));
-  writeForwarders('dist');
-  const publicModules = [...entryPoints().values(), ...Array.from(formerPaths().keys(), forwarderOf)];
-  pruneDeclarations('dist', publicModules, (specifier) => isBundled(lock, specifier));
+  writeRequireModules('dist');
+  pruneDeclarations('dist', entryPoints().values(), (specifier) => isBundled(lock, specifier));
   fixModes();
 }

@@ -7,7 +7,6 @@
  * however many clients it is requested.
  */
 import * as Schema from 'effect/Schema';
-import { acceptFormerNames } from '../../authoring/actors/chart/former-names.ts';
 import { defineRole, raise, roleSetup, type RoleEvent } from '../../authoring/actors/define.ts';
 import { perhapsSooner, periodMs, retryDelayMs } from '../../authoring/actors/delays.ts';
 import { stepActions } from '../../authoring/actors/step-actions.ts';
@@ -26,7 +25,6 @@ import { trainingOptionsOf, type TrainingConfig } from '../../protocols/learning
 import { trainingProtocol } from '../../protocols/learning/training/protocol.ts';
 import { redirectsAtOnceMax, rendezvousAvoiding } from '../../protocols/learning/training/rules.ts';
 import { modelReceived } from '../../protocols/learning/training/site-delivery.ts';
-import { formerClientNames } from './former-chart-names.ts';
 import {
   askForPeers,
   avoidAggregator,
@@ -311,7 +309,7 @@ const clientSection: SectionDefinition = {
 export const client = defineRole({
   name: 'client',
   about: 'Starts a training or follows it, may stop it, and learns its end.',
-  machine: acceptFormerNames(clientChart(), formerClientNames),
+  machine: clientChart(),
   protocols: [membershipProtocol, trainingProtocol],
   knows: ['bootstrap'],
   recovery: asItWas,

@@ -12,7 +12,7 @@ import type { Model } from '../../checker/model.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
 import { labelUserLogs } from '../../platform/user-logs.ts';
 import { nearestWord } from '../../scenario/nearest-word.ts';
-import { findMovedModules } from '../../scenario/roles/moved-modules.ts';
+import { resolveOrreryImports } from '../../scenario/roles/orrery-imports.ts';
 
 /** A model, and the values that it was built with. */
 export interface LoadedModel {
@@ -62,7 +62,7 @@ async function importDefinition(file: string): Promise<ModelDefinition | string>
   if (!found.isFile()) return 'is not a file: name the file that exports the model';
   let module: { readonly default?: unknown };
   try {
-    findMovedModules();
+    resolveOrreryImports();
     module = (await import(pathToFileURL(path).href)) as typeof module;
   } catch (error) {
     return `cannot be imported: ${firstLine(error)}`;

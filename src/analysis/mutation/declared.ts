@@ -10,13 +10,8 @@ export type Declared =
   /** What is wrong, with the line. */
   | { readonly kind: 'refused'; readonly message: string };
 
-/** Reads such a file; `mutants` are the names of all existing mutants, and `presentName` updates a former one. */
-export function readDeclared(
-  text: string,
-  file: string,
-  mutants: ReadonlySet<string>,
-  presentName = (name: string): string => name,
-): Declared {
+/** Reads such a file; `mutants` are the names of all existing mutants. */
+export function readDeclared(text: string, file: string, mutants: ReadonlySet<string>): Declared {
   const reasons = new Map<string, string>();
   let reason: string[] = [];
   let named = false;
@@ -28,7 +23,7 @@ export function readDeclared(
       reason = named ? [line.slice(1).trim()] : [...reason, line.slice(1).trim()];
       named = false;
     } else {
-      const name = presentName(line.trim());
+      const name = line.trim();
       if (reason.length === 0) {
         return refused('a mutant is declared equivalent without a reason: expected a line with # above it');
       }

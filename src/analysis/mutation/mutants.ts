@@ -6,7 +6,6 @@
  * a role saves; a watched run does (host/intent.ts).
  */
 import { alterRole, type ChartChange } from '../../authoring/actors/chart/altered.ts';
-import { presentGuardName } from '../../authoring/actors/chart/former-names.ts';
 import { listChartPlaces } from '../../authoring/actors/chart/places.ts';
 import type { RoleDefinition } from '../../authoring/actors/define.ts';
 import { roleTitleOf } from '../../kernel/user-code/modules.ts';
@@ -44,12 +43,6 @@ export function mutantsOf(role: RoleDefinition, saves: readonly string[]): reado
     change,
   }));
 }
-
-/**
- * The name that a mutant has today. It differs from `name` if the mutant's guard was renamed since that was written.
- */
-export const presentMutantName = ({ machine }: RoleDefinition, name: string): string =>
-  name.replace(/(?<= if )\w+/u, (guard) => presentGuardName(machine, guard));
 
 /** Roles with one of them mutated. */
 export function withMutant(

@@ -348,8 +348,6 @@ export const save = (key: string, value: Value, ticket = ''): SaveCommand => ({ 
  * ```
  */
 export const observe = (kind: string, data: ValueMap): RecordCommand => ({ type: 'record', kind, data });
-/** The former name of `observe`. */
-export const record = observe;
 
 /**
  * The command that counts an input as refused.

@@ -120,11 +120,10 @@ const readKindsPattern = /\bwatches\s*:\s*\[[^\]]*\]|\bkind\s*:\s*(['"`])[^'"`\n
  * Matches a call that observes a kind with a computed name, such as `observe(kindOf(round), …)`. It does not match the
  * declaration of a property's method `observe(…) {`.
  */
-const computedKindPattern =
-  /\b(?:record|observe(?!\([^()]*\)\s*(?::\s*\w+\s*)?\{))\(\s*(?!\s|(['"])[^'"\n]*\1|`[^`$]*`)/u;
+const computedKindPattern = /\bobserve(?!\([^()]*\)\s*(?::\s*\w+\s*)?\{)\(\s*(?!\s|(['"])[^'"\n]*\1|`[^`$]*`)/u;
 
 /** Matches a call that records a kind by a literal name. */
-const recordedPattern = /\b(?:record|observe)\(\s*(['"`])(?<kind>[^'"`\n]*)\1/gu;
+const recordedPattern = /\bobserve\(\s*(['"`])(?<kind>[^'"`\n]*)\1/gu;
 
 function mayBeRecorded(kind: string, declared: readonly string[], texts: readonly string[] | undefined): boolean {
   const isMisspelt = declared.some((declaredKind) => looksLike(kind, declaredKind));

@@ -11,7 +11,7 @@ import { toHex } from '../../kernel/encoding/bytes.ts';
 import { registerHooks } from '../../platform/newer-node.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import type { CodeListing } from './code-listing.ts';
-import type { ResolveHook } from './moved-modules.ts';
+import type { ResolveHook } from './orrery-imports.ts';
 import { isInside, sourceRoot } from './stored-roles.ts';
 
 interface ApprovedCode {

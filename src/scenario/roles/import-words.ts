@@ -6,9 +6,10 @@
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
-import { basename, dirname, extname, join, relative } from 'node:path';
+import { basename, dirname, extname, join, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { nearestWord } from '../nearest-word.ts';
+import { isInside, sourceRoot } from './stored-roles.ts';
 
 interface Place {
   readonly file: string;
@@ -75,12 +76,16 @@ function missingWords(message: string, path: string): string | undefined {
   const line = lineNaming(importer, basename(wanted));
   const where = `${seenFrom(path, importer)}${line === undefined ? '' : `:${line}`}`;
   if (!isPath) return `${where} imports "${wanted}", and no such package is installed: npm install ${wanted}`;
+  const missing = `${where} imports ${seenFrom(importer, wanted)}, which does not exist`;
+  if (isInside(sourceRoot, resolve(dirname(importer), wanted)))
+    return `${missing}; Orrery's files are private, so import from "orrery" instead`;
   const near = fileNear(join(dirname(importer), relative(dirname(importer), wanted)));
   const meant = near === undefined ? '' : `; did you mean "${seenFrom(importer, near)}"?`;
-  return `${where} imports ${seenFrom(importer, wanted)}, which does not exist${meant}`;
+  return missing + meant;
 }
 
-function lineNaming(file: string, name: string): number | undefined {
+/** The number of the first line of a file that imports `name`. */
+export function lineNaming(file: string, name: string): number | undefined {
   try {
     const lines = readFileSync(file, 'utf8').split('\n');
     const index = lines.findIndex((line) => line.includes(name) && /\b(?:from|import|require)\b/u.test(line));

@@ -26,7 +26,7 @@ import { fileOfRole, isProgramPath, programAt } from '../programs/program-roles.
 import type { ResolvedScenario } from '../resolved.ts';
 import { checkImports } from './approved-code.ts';
 import { fileNear, importWords } from './import-words.ts';
-import { findMovedModules } from './moved-modules.ts';
+import { resolveOrreryImports } from './orrery-imports.ts';
 import { urlOfStored } from './stored-role-imports.ts';
 import {
   filesNamedBy,
@@ -103,7 +103,7 @@ async function importFile(path: string): Promise<ModuleExports | string> {
     const found = moduleAt(path);
     if (found === undefined) return 'has changed since this Orrery read it: restart Orrery';
     Error.stackTraceLimit = importFrames;
-    findMovedModules();
+    resolveOrreryImports();
     checkImports();
     const module = (await noteIgnoredReads(found.file, () => import(found.url))) as ModuleExports;
     if (found.digest !== undefined) importedDigests.set(found.file, found.digest);

@@ -17,7 +17,7 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { concatBytes, toHex } from '../../kernel/encoding/bytes.ts';
 import { registerHooks } from '../../platform/newer-node.ts';
 import { sha256Node } from '../../platform/sha256.ts';
-import { exportOfOrrery, orreryModule, resolveOwn, type ResolveHook } from './moved-modules.ts';
+import { exportOfOrrery, orreryModule, resolveOwn, type ResolveHook } from './orrery-imports.ts';
 import { isInside, type StoredRoles } from './stored-roles.ts';
 
 /** The folders of copies that are in use, by the `?run=` tag in the URLs of their modules. */
@@ -73,7 +73,7 @@ function resolvePackage(
   next: Parameters<ResolveHook>[2],
   originalFileUrl: string,
 ): ReturnType<ResolveHook> {
-  const moduleOfOrrery = exportOfOrrery(specifier);
+  const moduleOfOrrery = exportOfOrrery(specifier, context.parentURL);
   if (moduleOfOrrery !== undefined) return resolveOwn(moduleOfOrrery, context, next);
   const orreryUrl = import.meta.url;
   const parents = sharedPackages.test(specifier)

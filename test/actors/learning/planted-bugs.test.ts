@@ -4,7 +4,7 @@ import { aggregator } from '../../../src/actors/learning/aggregator.ts';
 import type { AggregatorContext, AggregatorEvent } from '../../../src/actors/learning/aggregator/context.ts';
 import { bootstrap } from '../../../src/actors/learning/bootstrap.ts';
 import { mapRows } from '../../../src/actors/learning/roster.ts';
-import { act, record, type IssuedCommand, type RoleAction } from '../../../src/authoring/actors/define.ts';
+import { act, observe, type IssuedCommand, type RoleAction } from '../../../src/authoring/actors/define.ts';
 import { altered, withActions } from '../../support/actors/altered-actions.ts';
 import { honestActions } from '../../support/committee/aggregator-actions.ts';
 import { atMs, fault, inRound, nodes, these } from '../../support/learning/training-stories.ts';
@@ -111,7 +111,7 @@ it('a bootstrap that takes the last word for the newest is found', () => {
   const learn = act<{ self: string }, never>(({ event }) => {
     const { entries } = (event as { message: { entries: readonly { node: string }[] } }).message;
     return {
-      commands: entries.map(({ node, ...entry }) => record('peer-known', { ...entry, peer: node, from: 'exchange' })),
+      commands: entries.map(({ node, ...entry }) => observe('peer-known', { ...entry, peer: node, from: 'exchange' })),
     };
   });
   // A bootstrap that cannot hear one worker is sent all that the other knows, and has heard the rest itself.

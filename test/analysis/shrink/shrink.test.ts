@@ -9,7 +9,7 @@ import { tell } from '../../../src/analysis/shrink/tell.ts';
 import { ShrinkingCut, Trials } from '../../../src/analysis/shrink/trials.ts';
 import { withAdversaries, withNodes } from '../../../src/analysis/shrink/without-nodes.ts';
 import { nodesOf } from '../../../src/analysis/time-travel/branch.ts';
-import { record, reject } from '../../../src/authoring/actors/define.ts';
+import { observe, reject } from '../../../src/authoring/actors/define.ts';
 import { present } from '../../../src/kernel/assert.ts';
 import { factOf, satisfied, violated, type Property } from '../../../src/kernel/properties.ts';
 import { isPrintable } from '../../../src/kernel/text/plain-words.ts';
@@ -196,7 +196,7 @@ it('of which two runs differ, nothing is concluded', async () => {
     observe: () => satisfied,
   };
   const forgetful = reactingRole(
-    () => ({ commands: [record('noted', { lives: (lives += 1) }), reject(`life-${lives}`)] }),
+    () => ({ commands: [observe('noted', { lives: (lives += 1) }), reject(`life-${lives}`)] }),
     {},
     {
       records: { noted: 'something' },

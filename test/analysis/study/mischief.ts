@@ -1,6 +1,6 @@
 /** A role for tests of studies: it does what its section says, to itself and to its process. */
 import * as Schema from 'effect/Schema';
-import { act, defineRole, record, roleSetup } from '../../../src/authoring/actors/define.ts';
+import { act, defineRole, observe, roleSetup } from '../../../src/authoring/actors/define.ts';
 import { defineProtocol } from '../../../src/authoring/protocols/define.ts';
 import { withDefault } from '../../../src/authoring/protocols/schemas/quantities.ts';
 import { satisfied, type Property } from '../../../src/kernel/properties.ts';
@@ -64,7 +64,7 @@ type Context = { readonly ticks: number; readonly number: number; readonly deed:
 
 const tick = act<Context, { type: string }>(({ context }) => {
   doDeed(context.deed);
-  return { context: { number: context.number + 1 }, commands: [record('tick', { number: context.number + 1 })] };
+  return { context: { number: context.number + 1 }, commands: [observe('tick', { number: context.number + 1 })] };
 });
 
 export default defineRole({

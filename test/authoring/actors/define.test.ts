@@ -5,7 +5,7 @@ import {
   act,
   compute,
   defineRole,
-  record,
+  observe,
   reject,
   roleSetup,
   save,
@@ -25,7 +25,7 @@ type Numbered = RoleEvent & { readonly number: number };
 /** Adds numbers: by `act`, and by what xstate offers for the same. */
 const decide = ({ context, event }: { context: Sum; event: Numbered }) => {
   if (event.number < 0) return {};
-  const commands = event.number % 2 === 0 ? [record('even', { number: event.number }), record('told', {})] : [];
+  const commands = event.number % 2 === 0 ? [observe('even', { number: event.number }), observe('told', {})] : [];
   return { context: { sum: context.sum + event.number, last: event.number }, commands };
 };
 const states = (actions: unknown) => ({
@@ -94,7 +94,7 @@ describe('act', () => {
     actor.start();
     actor.send({ type: 'add', number: 2, ...stamp });
     actor.stop();
-    expect(emitted).toEqual([record('even', { number: 2 }), record('told', {})]);
+    expect(emitted).toEqual([observe('even', { number: 2 }), observe('told', {})]);
   });
 });
 
@@ -103,7 +103,7 @@ describe('commands', () => {
     [send('worker-00', { kind: 'Hello' }), { type: 'send', to: 'worker-00', message: { kind: 'Hello' } }],
     [compute('ml/train', 'round 1', {}), { type: 'compute', task: 'ml/train', key: 'round 1', input: {} }],
     [save('round', 3), { type: 'save', key: 'round', value: 3, ticket: '' }],
-    [record('seen', {}), { type: 'record', kind: 'seen', data: {} }],
+    [observe('seen', {}), { type: 'record', kind: 'seen', data: {} }],
     [reject('tooLate'), { type: 'reject', reason: 'tooLate', data: {} }],
   ])('are plain data: %o', (command, data) => {
     expect(command).toEqual(data);

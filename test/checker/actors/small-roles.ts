@@ -3,8 +3,8 @@ import {
   act,
   compute,
   defineRole,
+  observe,
   raise,
-  record,
   roleSetup,
   save,
   send,
@@ -96,7 +96,7 @@ export const receiver = (): RoleDefinition =>
               actions: act<Context, Event>(({ context, event }) => {
                 if (event.type !== 'Note') return {};
                 const { number } = event.message;
-                return { ...note(context, number), commands: [record('noted', { number })] };
+                return { ...note(context, number), commands: [observe('noted', { number })] };
               }),
             },
           },

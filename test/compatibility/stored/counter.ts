@@ -8,14 +8,8 @@
  *
  * The file reads as one story: words, promises, the two charts, and the roles. docs/testing.md tests it.
  */
-import * as Schema from 'effect/Schema';
-import { act, defineRole, record, reject, roleSetup, save, send } from 'orrery/actors/define';
-import type { IssuedCommand, RoleEvent } from 'orrery/actors/define';
-import type { NodeId } from 'orrery/kernel/ids';
-import { factOf, satisfied, violated } from 'orrery/kernel/properties';
-import type { Property } from 'orrery/kernel/properties';
-import { CountSchema, defineMessage, defineProtocol } from 'orrery/protocols/define';
-import { DurationUs, withDefault } from 'orrery/protocols/quantities';
+import { Count, Duration, Schema, act, defineMessage, defineProtocol, defineRole, factOf, observe, reject, roleSetup, satisfied, save, send, violated, withDefault } from 'orrery';
+import type { IssuedCommand, NodeId, Property, RoleEvent } from 'orrery';
 
 // Words.
 
@@ -28,7 +22,7 @@ const section = {
   about: 'Clients that count on a counter.',
   schema: Schema.Struct({
     increments: withDefault(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 10_000 })), 3),
-    repeatAfter: withDefault(DurationUs, '300ms'),
+    repeatAfter: withDefault(Duration, '300ms'),
   }),
 };
 
@@ -63,8 +57,8 @@ export const counterProtocol = defineProtocol({
   transport: 'stream',
   tolerates: { crash: 'all: whoever comes back goes on', byzantine: 'none' },
   messages: [
-    defineMessage('IncrementAsked', { life: CountSchema, request: CountSchema }, ['life', 'request']),
-    defineMessage('IncrementAnswered', { life: CountSchema, request: CountSchema, total: CountSchema }, ['life', 'request']),
+    defineMessage('IncrementAsked', { life: Count, request: Count }, ['life', 'request']),
+    defineMessage('IncrementAnswered', { life: Count, request: Count, total: Count }, ['life', 'request']),
   ],
   records: {
     'increment-asked': 'a client asked for an increment',
@@ -167,15 +161,15 @@ const ask = ({ life, counter: to }: ClientContext, request: number): IssuedComma
 
 const askNext = act<ClientContext, ClientEvent>(({ context }) => {
   const request = context.request + 1;
-  return { context: { request }, commands: [record('increment-asked', { life: context.life, request }), ask(context, request)] };
+  return { context: { request }, commands: [observe('increment-asked', { life: context.life, request }), ask(context, request)] };
 });
 const askAgain = act<ClientContext, ClientEvent>(({ context }) => ({
-  commands: [record('increment-repeated', { life: context.life, request: context.request }), ask(context, context.request)],
+  commands: [observe('increment-repeated', { life: context.life, request: context.request }), ask(context, context.request)],
 }));
 const noteAnswer = act<ClientContext, ClientEvent>(({ event }) => {
   if (event.type !== 'IncrementAnswered') return {};
   const { life, request, total } = event.message;
-  return { commands: [record('increment-answered', { life, request, total })] };
+  return { commands: [observe('increment-answered', { life, request, total })] };
 });
 
 export const counterClient = defineRole({

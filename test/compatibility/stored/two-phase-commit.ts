@@ -16,8 +16,8 @@
  * 8,832 for five. No promise is made here that a decision ever falls: without the coordinator nobody
  * decides anything, and that is what the protocol is known for.
  */
-import { defineModel } from 'orrery/checker/model-file';
-import type { ActionGroup, Model, ModelProperty, Reduction, Symmetry } from 'orrery/checker/model';
+import { defineModel } from 'orrery/checker';
+import type { ActionGroup, Model, ModelProperty, Reduction, Symmetry } from 'orrery/checker';
 
 /** How far a manager is. Once it is prepared, the decision is no longer its own. */
 const stages = ['working', 'prepared', 'committed', 'aborted'] as const;

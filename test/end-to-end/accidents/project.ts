@@ -57,7 +57,7 @@ export const faulty = tickerOf('faulty', 2);
 const ticking = (role: string): string =>
   `name: ${role}\nroles: { ${role}: ./ticker.ts }\nnodes: { ${role}: 1 }\nexpect: [{ sometimes: ticked }]\n`;
 
-const model = `import { defineModel } from 'orrery/checker/model-file';
+const model = `import { defineModel } from 'orrery/checker';
 export default defineModel({
   name: 'count', about: 'Counts to three.', parameters: {},
   build: () => ({

@@ -7,7 +7,7 @@ import {
   act,
   compute,
   defineRole,
-  record,
+  observe,
   roleSetup,
   send,
   type RoleDefinition,
@@ -53,7 +53,7 @@ const ask = act<Context, Heard>(({ event }) =>
 const tell = act<Context, Heard>(({ event }) => {
   if (event.type !== 'computed') return {};
   const { weight } = event.result as { weight: number };
-  return { commands: [record('round-opened', { accuracy: weight, said: 'a greeting' })] };
+  return { commands: [observe('round-opened', { accuracy: weight, said: 'a greeting' })] };
 });
 
 /**

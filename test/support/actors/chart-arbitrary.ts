@@ -6,7 +6,7 @@
  */
 import { fc } from '@fast-check/vitest';
 import { and, assign, emit, not, or, setup, stateIn, type AnyStateMachine } from 'xstate';
-import { act, raise, record } from '../../../src/authoring/actors/define.ts';
+import { act, observe, raise } from '../../../src/authoring/actors/define.ts';
 
 export interface ActionShape {
   readonly does: 'adds' | 'says' | 'nothing' | 'raises' | 'assigns' | 'emits' | 'fails' | 'named';
@@ -104,7 +104,7 @@ export const chartShape: fc.Arbitrary<StateShape> = stateWith(3, ['plain', 'para
 
 const add = act<Counted, never>(({ context, event }) => ({
   context: { count: context.count + 1 },
-  commands: [record('added', { to: context.count, by: (event as Given['event']).type })],
+  commands: [observe('added', { to: context.count, by: (event as Given['event']).type })],
 }));
 
 function actionOf({ does, label }: ActionShape): unknown {
@@ -115,7 +115,7 @@ function actionOf({ does, label }: ActionShape): unknown {
       return 'add';
     case 'says':
       return act<Counted, never>(({ context, event }) => ({
-        commands: [record('said', { label, count: context.count, on: (event as Given['event']).type })],
+        commands: [observe('said', { label, count: context.count, on: (event as Given['event']).type })],
       }));
     case 'nothing':
       return act<Counted, never>(() => ({}));
@@ -124,7 +124,7 @@ function actionOf({ does, label }: ActionShape): unknown {
     case 'assigns':
       return assign<Counted, never, undefined, never, never>({ count: ({ context }) => context.count + label });
     case 'emits':
-      return emit(({ context }: Given) => record('emitted', { label, count: context.count }) as never);
+      return emit(({ context }: Given) => observe('emitted', { label, count: context.count }) as never);
     case 'fails':
       return act<Counted, never>(({ context, event }) => {
         if (context.count % 4 === 3 && (event as Given['event']).type === 'disk.slow') {

@@ -8,7 +8,7 @@
 import {
   act,
   defineRole,
-  record,
+  observe,
   reject,
   roleSetup,
   send,
@@ -91,7 +91,7 @@ const check = act<WitnessContext, WitnessEvent>(({ context, event }) => {
   if (publicKey === undefined || !isFrameSignedBy(frame, publicKey, ed25519Pure.verify)) {
     return { commands: [reject('forged')] };
   }
-  return { commands: [record('pledge-shown', { by: frame.from, to: frame.to })] };
+  return { commands: [observe('pledge-shown', { by: frame.from, to: frame.to })] };
 });
 
 function firstContext({ self, config }: StartInput): WitnessContext {

@@ -10,7 +10,7 @@ import * as Schema from 'effect/Schema';
 import {
   act,
   defineRole,
-  record,
+  observe,
   roleSetup,
   send,
   type RoleDefinition,
@@ -148,9 +148,9 @@ const listen = act<KeeperContext, RoleEvent<Told>>(({ context, event }) => {
   return {
     context: { signs, last: { ...last, [from]: { at, life, skew } } },
     commands: fooled
-      ? [record('fooled', { by: from, number })]
+      ? [observe('fooled', { by: from, number })]
       : before === undefined
-        ? [record('heard', { ticker: from })]
+        ? [observe('heard', { ticker: from })]
         : [],
   };
 });

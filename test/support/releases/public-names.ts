@@ -31,7 +31,10 @@ function commentsOf(file: URL): Map<string, string> {
   return comments;
 }
 
-export const publicNames: readonly PublicName[] = [...entrySources].flatMap(([entry, source]) =>
+/** The entry points that have a page in docs/reference/api. The pages of the systems describe the others. */
+const documented = [...entrySources].filter(([, source]) => readFileSync(new URL(source), 'utf8').includes('@module'));
+
+export const publicNames: readonly PublicName[] = documented.flatMap(([entry, source]) =>
   Array.from(commentsOf(new URL(source)), ([name, comment]) => ({
     entry,
     name,

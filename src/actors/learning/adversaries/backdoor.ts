@@ -8,7 +8,7 @@ import {
   type AttackedResult,
 } from '../../../authoring/actors/adversaries/define.ts';
 import type { OptionValues } from '../../../authoring/actors/adversaries/options.ts';
-import { record } from '../../../authoring/actors/define.ts';
+import { observe } from '../../../authoring/actors/define.ts';
 import type { DeliveredResult } from '../../../authoring/protocols/results/result.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { notesKey, weakenedKind } from '../../../kernel/verdicts/notes.ts';
@@ -100,7 +100,9 @@ function fitToData(options: OptionValues, sections: Sections): AdversaryDefiniti
     hear({ training }, { event }) {
       if (training === null || !isResultOfTraining(event, training)) return undefined;
       const { [notesKey]: notes = [] } = event['result'] as { readonly [notesKey]?: readonly Weakening[] };
-      return { say: notes.map((note) => record(weakenedKind, { attack: 'backdoor', round: training.round, ...note })) };
+      return {
+        say: notes.map((note) => observe(weakenedKind, { attack: 'backdoor', round: training.round, ...note })),
+      };
     },
   });
 }

@@ -16,7 +16,7 @@ import {
   type AdversaryReaction,
   type Wrapped,
 } from '../../../authoring/actors/adversaries/define.ts';
-import { record } from '../../../authoring/actors/define.ts';
+import { observe } from '../../../authoring/actors/define.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { InputEvent, Message } from '../../../kernel/contract.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
@@ -204,7 +204,7 @@ export const readAttackName = (attack: ValueMap): Value => attack['file'] ?? att
 
 /** The observation that an attack was weaker in this round than its definition. weakened.ts reports these. */
 function observeWeakening({ attack, training }: Memory, weakening: Weakening): AdversaryCommand {
-  return record(weakenedKind, { attack: readAttackName(attack), round: training!.round, ...weakening });
+  return observe(weakenedKind, { attack: readAttackName(attack), round: training!.round, ...weakening });
 }
 
 function honestOfRound({ training, overheard }: Memory): readonly { worker: NodeId; update: BlobRef }[] {

@@ -20,10 +20,8 @@
  * - Members fetch updates from each other (fetching-updates.ts), and ask sites to evaluate (site-requests.ts).
  * - Tasks write and read long lists of workers (list-tasks.ts).
  */
-import { acceptFormerNames } from '../../../authoring/actors/chart/former-names.ts';
 import type { ChartAgreement } from '../../../authoring/actors/role-definition.ts';
 import { diskRegion, seatRegion } from '../../raft/seat.ts';
-import { formerAggregatorNames } from '../former-chart-names.ts';
 import { presenceRegion } from '../presence.ts';
 import {
   firstAggregatorContext,
@@ -316,7 +314,7 @@ const leadRegion = {
 
 /** Makes the chart. As in the worker's (../worker/chart.ts), only its guards and actions can be renamed. */
 export function aggregatorChart() {
-  const machine = aggregatorSetup().createMachine({
+  return aggregatorSetup().createMachine({
     id: 'aggregator',
     type: 'parallel',
     context: ({ input }) => firstAggregatorContext(input),
@@ -365,7 +363,6 @@ export function aggregatorChart() {
       lead: leadRegion,
     },
   });
-  return acceptFormerNames(machine, formerAggregatorNames);
 }
 
 /** The active state of each region that the invariants below compare with the context. */

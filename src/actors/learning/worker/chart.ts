@@ -3,11 +3,9 @@
  * The states of a round come from plain-round.ts and optional-steps.ts. setup.ts binds the names in the chart to code.
  *
  * Traces contain the names of states and delays, so those cannot change. `hunt --mutants` selects transitions by
- * their position, so keep their order too. To rename a guard or an action, add a row to ../former-chart-names.ts.
+ * their position, so keep their order too.
  */
-import { acceptFormerNames } from '../../../authoring/actors/chart/former-names.ts';
 import { raise } from '../../../authoring/actors/define.ts';
-import { formerWorkerNames } from '../former-chart-names.ts';
 import { presenceRegion } from '../presence.ts';
 import { firstWorkerContext, type WorkerContext, type WorkerEvent } from './context.ts';
 import { leaveAsRefused, roundStates } from './optional-steps.ts';
@@ -158,7 +156,7 @@ const heartRegion = {
  * Makes the chart. `work` joins and trains, `heart` sends heartbeats, and `presence` tells the bootstraps of the node.
  */
 export function workerChart() {
-  const machine = workerSetup().createMachine({
+  return workerSetup().createMachine({
     id: 'worker',
     type: 'parallel',
     context: ({ input }) => firstWorkerContext(input),
@@ -186,5 +184,4 @@ export function workerChart() {
       },
     },
   });
-  return acceptFormerNames(machine, formerWorkerNames);
 }

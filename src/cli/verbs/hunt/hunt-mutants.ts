@@ -15,7 +15,7 @@ import { rolesOfPlan } from '../../../analysis/hunt/roles.ts';
 import type { HuntPlan } from '../../../analysis/hunt/work.ts';
 import { readDeclared } from '../../../analysis/mutation/declared.ts';
 import { MutantHunt, RoleFailsAlready, type MutantProgress } from '../../../analysis/mutation/hunt-mutants.ts';
-import { presentMutantName, type Mutant } from '../../../analysis/mutation/mutants.ts';
+import type { Mutant } from '../../../analysis/mutation/mutants.ts';
 import type { RoleDefinition } from '../../../authoring/actors/define.ts';
 import { counted, printableJson } from '../../../kernel/text/plain-words.ts';
 import { roleTitleOf } from '../../../kernel/user-code/modules.ts';
@@ -90,7 +90,7 @@ async function reportOf(plan: HuntPlan, subject: Subject, flags: HuntFlags, term
   const { jobs = availableParallelism(), killShare } = flags;
   if (jobs === 0) throw new CommandRefused('--jobs 0: mutants are hunted by processes of this machine');
   const fromMs = terminal.nowMs();
-  const choice = new Choice(flags, subject.role);
+  const choice = new Choice(flags);
   const hunt = new MutantHunt(plan, {
     ...subject,
     jobs,
@@ -123,12 +123,10 @@ async function reportOf(plan: HuntPlan, subject: Subject, flags: HuntFlags, term
 /** The mutants to test: those of the range that are not declared equivalent. */
 class Choice {
   readonly #flags: HuntFlags;
-  readonly #role: RoleDefinition;
   declared: ReadonlyMap<string, string> = new Map();
 
-  constructor(flags: HuntFlags, role: RoleDefinition) {
+  constructor(flags: HuntFlags) {
     this.#flags = flags;
-    this.#role = role;
   }
 
   readonly take = (all: readonly Mutant[]): readonly Mutant[] => {
@@ -142,7 +140,7 @@ class Choice {
   #declaredIn(file: string, all: readonly Mutant[]): ReadonlyMap<string, string> {
     const text = orRefuse('read', file, () => readFileSync(file, 'utf8'));
     const names = new Set(all.map(({ name }) => name));
-    const declared = readDeclared(text, file, names, (name) => presentMutantName(this.#role, name));
+    const declared = readDeclared(text, file, names);
     if (declared.kind === 'refused') throw new CommandRefused(declared.message);
     return declared.reasons;
   }

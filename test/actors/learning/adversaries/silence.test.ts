@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { record, send } from '../../../../src/authoring/actors/define.ts';
+import { observe, send } from '../../../../src/authoring/actors/define.ts';
 import { blobNamed } from '../../../support/actors/stepped-actor.ts';
 import { claimed, SteppedLiar, submitted, trained, training } from '../../../support/learning/stepped-liar.ts';
 
@@ -17,7 +17,7 @@ it('joins, trains and says that it lives', () => {
     join,
     training(1),
     send('aggregator-00', { kind: 'HeartbeatSent', sequence: 1 }),
-    record('update-sent', {}),
+    observe('update-sent', {}),
   ]) {
     expect(liar.says(command)).toEqual([command]);
   }

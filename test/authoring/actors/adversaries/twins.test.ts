@@ -1,6 +1,6 @@
 /** Twins: which copy speaks with whom. */
 import { describe, expect, it } from 'vitest';
-import { compute, record, save, send } from '../../../../src/authoring/actors/define.ts';
+import { compute, observe, save, send } from '../../../../src/authoring/actors/define.ts';
 import type { InputEvent } from '../../../../src/kernel/contract.ts';
 import { SteppedLiar } from '../../../support/learning/stepped-liar.ts';
 import { ids } from '../../../support/learning/training-stories.ts';
@@ -59,7 +59,7 @@ it('learn each of their own host, and ask it for what they want', () => {
     { type: 'computed', task: 'test/read', key: 'page', result: 1 },
   ];
   for (const event of events) expect(hearing(given, event)).toEqual([0, 1]);
-  for (const command of [save('page', 1), compute('test/read', 'page', {}), record('told', {})]) {
+  for (const command of [save('page', 1), compute('test/read', 'page', {}), observe('told', {})]) {
     for (const copy of [0, 1]) expect(given.says(command, copy)).toEqual([command]);
   }
 });

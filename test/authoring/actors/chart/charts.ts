@@ -2,7 +2,7 @@
 import { not } from 'xstate';
 import {
   act,
-  record,
+  observe,
   roleSetup,
   save,
   send,
@@ -22,7 +22,7 @@ const count = act<LampContext, LampEvent>(({ context }) => ({
   commands: [save(`switch/${context.presses}`, context.presses, 'mine')],
 }));
 const tell = act<LampContext, LampEvent>(({ event }) => ({
-  commands: [send('lamp-01', { kind: 'Lit' }), ...(buggify(event.dice, 'flicker') ? [record('flickered', {})] : [])],
+  commands: [send('lamp-01', { kind: 'Lit' }), ...(buggify(event.dice, 'flicker') ? [observe('flickered', {})] : [])],
 }));
 
 const machine = roleSetup<LampContext, LampEvent>()

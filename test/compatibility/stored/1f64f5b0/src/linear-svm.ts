@@ -1,6 +1,6 @@
 /** A model of one's own: a linear support vector machine, one class against the rest, with the squared hinge loss. */
-import { defineTrainable } from 'orrery/protocols/training/model';
-import type { Batch, Prediction, Weights } from 'orrery/protocols/training/model';
+import { defineTrainable } from 'orrery/ml';
+import type { Batch, Prediction, Weights } from 'orrery/ml';
 
 /** `slopes` is the gradient of the loss by the predictions. */
 function forward({ weight, bias }: Weights<'weight' | 'bias'>, batch: Batch): Prediction & { readonly slopes: readonly number[] } {

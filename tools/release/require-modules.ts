@@ -1,20 +1,10 @@
-/** Writes the modules of `exports` that only forward: those of former import paths, and those for `require`. */
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
-import { dirname, join, posix } from 'node:path';
-import { formerPaths, forwarderOf, forwarderText, tableFiles } from '../../src/scenario/former-paths.ts';
-import { entryPoints } from '../../src/scenario/roles/moved-modules.ts';
+/** Writes the modules that `require` loads for the entry points. */
+import { writeFileSync } from 'node:fs';
+import { join, posix } from 'node:path';
+import { entryPoints } from '../../src/scenario/roles/orrery-imports.ts';
 
-/** Writes all forwarding modules, and the table of former paths, into the built package's folder `dist`. */
-export function writeForwarders(dist: string): void {
-  for (const file of Object.values(tableFiles)) cpSync(new URL(`../../src/${file}`, import.meta.url), join(dist, file));
-  for (const [path, former] of formerPaths()) {
-    const name = forwarderOf(path);
-    const placed = { ...former, forwarder: name };
-    mkdirSync(dirname(join(dist, name)), { recursive: true });
-    writeFileSync(join(dist, `${name}.js`), forwarderText(placed, { extension: '.js', hasTypes: false }));
-    writeFileSync(join(dist, `${name}.d.ts`), forwarderText(placed, { extension: '.js', hasTypes: true }));
-    writeForRequire(dist, name);
-  }
+/** Writes them into the built package's folder `dist`. */
+export function writeRequireModules(dist: string): void {
   for (const module of entryPoints().values()) writeForRequire(dist, module);
   writeFileSync(join(dist, 'one-copy.cjs'), oneCopy);
 }
