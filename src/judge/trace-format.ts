@@ -8,19 +8,22 @@
  *
  * A record: u32 length of what follows | u8 kind | u64 at (µs) | u64 sequence | u32 node | value.
  *
- * Format 3 differs from format 2 in naming things by number. The arrival and the fate of a frame carry the sequence
- * number of the record that sent the frame, in place of their own. Some values are also shorter (`expanded`).
+ * The writer makes format 3, and the reader also reads format 2. Format 3 names things by number: the arrival and the
+ * fate of a frame carry the sequence number of the record that sent the frame, in place of their own. Some values are
+ * also shorter (`expanded`).
  *
  * In both formats, a value may refer to large parts of earlier records in its segment (kernel/encoding/shared-parts),
- * and a record may end its segment early (`endsSegmentBit`). Readers that predate these two features refuse such a
- * record.
+ * and a record may end its segment early (`endsSegmentBit`).
  */
 import { decode, encode, type Value, type ValueMap } from '../kernel/codec.ts';
 import { equalBytes } from '../kernel/encoding/bytes.ts';
 import type { NodeId } from '../kernel/ids.ts';
 
-/** A run of edition 1 is written in format 2, so that it keeps its hash. Later editions use format 3. */
+/** The formats that can be read. */
 export type TraceFormat = 2 | 3;
+
+/** The format that is written. */
+const writtenFormat: TraceFormat = 3;
 
 /** Records that are hashed together; the last segment of a trace may be shorter. */
 export const recordsPerSegment = 4_096;
@@ -28,15 +31,8 @@ export const recordsPerSegment = 4_096;
 /** Added to the length of a record that ends its segment early, so that a segment of large values fits into memory. */
 export const endsSegmentBit = 0x8000_0000;
 
-/**
- * Whether a writer ends the segment early after a record. Earlier releases had no records that share parts, and read no
- * record above 16 MiB. A record that they could write ends only a segment of 1 GiB, so that their runs keep their
- * hashes.
- */
-export function endsSegment(recordBytes: number, segmentBytes: number, shares: boolean): boolean {
-  if (segmentBytes < 128 * 1_048_576) return false;
-  return recordBytes > (shares ? 131_072 : 16 * 1_048_576) || segmentBytes >= 1_024 * 1_048_576;
-}
+/** The writer ends a segment early after the record with which it reaches this size. */
+export const segmentBytesEnough = 128 * 1_048_576;
 
 /** Record kinds. Trace files contain these numbers, so none may ever get a second meaning. */
 export const recordKinds = Object.freeze({
@@ -129,9 +125,9 @@ const magic = Uint8Array.of(0x6f, 0x72, 0x72, 0x74, 0x72, 0x61, 0x63, 0x65); // 
 export const preambleBytes = magic.length + 4;
 
 /** Canonical bytes of a header; the hash chain begins with their SHA-256. */
-export function encodeHeader(header: TraceHeader, chain: ChainName, format: TraceFormat = 2): Uint8Array {
+export function encodeHeader(header: TraceHeader, chain: ChainName): Uint8Array {
   const { scenario, seed, nodes, data } = header;
-  return encode({ format, chain, scenario, seed, nodes, data });
+  return encode({ format: writtenFormat, chain, scenario, seed, nodes, data });
 }
 
 /** The bytes of a trace file before its first record. */

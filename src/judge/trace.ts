@@ -19,15 +19,14 @@ import type { Sha256 } from '../kernel/storage/blobs.ts';
 import type { Micros } from '../kernel/time.ts';
 import {
   encodeHeader,
-  endsSegment,
   endsSegmentBit,
   fileHead,
   recordKinds,
   recordOffsets,
   recordsPerSegment,
+  segmentBytesEnough,
   type ChainName,
   type RecordKind,
-  type TraceFormat,
   type TraceHeader,
 } from './trace-format.ts';
 
@@ -46,8 +45,6 @@ export interface TraceSegment {
 
 export interface TraceWriterOptions {
   readonly header: TraceHeader;
-  /** 2 by default. */
-  readonly format?: TraceFormat | undefined;
   readonly sha256: Sha256;
   /**
    * With `fingerprint` the same chains are made with a hash of 128 bits that is not cryptographic. Such a trace is
@@ -105,7 +102,7 @@ class SegmentChain {
     this.name = name;
     this.#digest = options.digest === 'fingerprint' ? murmur128 : options.sha256;
     this.#onSegment = options.onSegment;
-    this.#headerHash = this.#digest(encodeHeader(options.header, name, options.format));
+    this.#headerHash = this.#digest(encodeHeader(options.header, name));
     this.#hash = this.#headerHash;
     this.#bareHash = this.#digest(noBytes);
   }
@@ -138,11 +135,11 @@ class SegmentChain {
   }
 
   /** Ends the record. */
-  close(shares: boolean): void {
-    if (shares && this.#records.end - this.#end > partBytesMin) this.#share();
+  close(): void {
+    if (this.#records.end - this.#end > partBytesMin) this.#share();
     const { numbers, end } = this.#records;
     const length = end - this.#end - kindAt;
-    const endsEarly = endsSegment(length, end, shares);
+    const endsEarly = end >= segmentBytesEnough;
     numbers.setUint32(this.#end, endsEarly ? length + endsSegmentBit : length, true);
     this.#end = end;
     this.#count += 1;
@@ -226,7 +223,6 @@ class SegmentChain {
 
 /** Takes a run's records in order and hashes them. */
 export class TraceWriter {
-  readonly format: TraceFormat;
   readonly kinds = recordKinds;
   readonly #header: TraceHeader;
   readonly #trace: SegmentChain;
@@ -236,7 +232,6 @@ export class TraceWriter {
   #finished = false;
 
   constructor(options: TraceWriterOptions) {
-    this.format = options.format ?? 2;
     this.#header = options.header;
     this.#trace = new SegmentChain('trace', options);
     this.#observations = new SegmentChain('observations', options);
@@ -249,7 +244,7 @@ export class TraceWriter {
 
   /** The first bytes of a chain's file, before its segments. */
   fileHead(chain: ChainName): Uint8Array {
-    return fileHead(encodeHeader(this.#header, chain, this.format));
+    return fileHead(encodeHeader(this.#header, chain));
   }
 
   /** The records of a chain that are in no finished segment yet, as one segment; undefined where there are none. */
@@ -265,7 +260,7 @@ export class TraceWriter {
    */
   open(kind: RecordKind, at: Micros, node: number, frame?: number): CanonicalWriter {
     if (this.#finished) throw new InvariantViolation('a finished trace takes no more records');
-    const sequence = frame !== undefined && this.format === 3 ? frame : this.#trace.count;
+    const sequence = frame ?? this.#trace.count;
     const isObservation = (this.#isObservation = kind === observationKind);
     return (isObservation ? this.#observations : this.#trace).open(
       kind,
@@ -275,9 +270,9 @@ export class TraceWriter {
     );
   }
 
-  /** Ends the record that `open` began. With `shares`, large parts that the segment has are not repeated. */
-  close(shares = false): void {
-    (this.#isObservation ? this.#observations : this.#trace).close(shares);
+  /** Ends the record that `open` began. Large parts that the segment already has are not repeated. */
+  close(): void {
+    (this.#isObservation ? this.#observations : this.#trace).close();
   }
 
   /** Adds a record from its canonical bytes, which may change after the call. */

@@ -17,7 +17,6 @@ import type { TraceHeader } from '../judge/trace-format.ts';
 import { TraceWriter, type TraceHashes, type TraceWriterOptions } from '../judge/trace.ts';
 import type { Finding } from '../judge/verdict.ts';
 import type { Value } from '../kernel/codec.ts';
-import { isEnabled } from '../kernel/editions.ts';
 import { inIdOrder } from '../kernel/ids.ts';
 import type { Observation } from '../kernel/properties.ts';
 import type { BlobStore, Sha256 } from '../kernel/storage/blobs.ts';
@@ -166,7 +165,6 @@ export class JudgedRun {
     this.#ports = ports;
     this.#writer = new TraceWriter({
       header: headerOf(withoutUnexploredKeys(scenario, registry), prepared),
-      format: isEnabled('thirdTraceFormat', scenario.draws) ? 3 : 2,
       sha256,
       digest: ports.digest,
       ...(recorder === undefined ? {} : { onSegment: (segment) => recorder.appendSegment(segment) }),
@@ -483,7 +481,7 @@ function withoutUnexploredKeys(scenario: ResolvedScenario, registry: Registry): 
 
 function headerOf(scenario: ResolvedScenario, { specifications, data }: Prepared): TraceHeader {
   // Paths differ between the scenario's own file and the resolved one; a role's name and a recording's digest are
-  // enough. The stall limit does not affect the events of a run. Runs from before `siteRules` keep their traces.
+  // enough. The stall limit does not affect the events of a run.
   const {
     world: _,
     recording: __,
@@ -491,7 +489,6 @@ function headerOf(scenario: ResolvedScenario, { specifications, data }: Prepared
     stalledAfterUs: ____,
     stallsWhenCertain: _certain,
     programFolder: _____,
-    siteRules: _rules,
     lines: _lines,
     roles,
     ...rest

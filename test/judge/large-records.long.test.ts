@@ -11,7 +11,7 @@ const valueAt = (index: number): Buffer => Buffer.alloc(20 * 1_048_576, index >>
 function write(writer: TraceWriter, from: number, to: number): TraceWriter {
   for (let index = from; index < to; index += 1) {
     writer.open(recordKinds.commands, index, 0).value(valueAt(index));
-    writer.close(true);
+    writer.close();
   }
   return writer;
 }
@@ -27,21 +27,4 @@ it('a segment ends once it is large, and readers and checkpoints agree with the 
   expect(reader.index()).toMatchObject({ hash: hashes.trace, segments: [{ records: 13 }, { records: 3 }] });
   const intact = [...reader.records()].map(({ value, at }) => value instanceof Uint8Array && valueAt(at).equals(value));
   expect(intact).toEqual(Array(16).fill(true));
-});
-
-it('large records that commit 1f64f5b0 could write stay in one segment, with the hash that it gave them', () => {
-  const segments: Uint8Array[] = [];
-  const writer = new TraceWriter({
-    header: smallHeader,
-    sha256: sha256Node,
-    onSegment: ({ bytes }) => segments.push(bytes),
-  });
-  for (let index = 0; index < 36; index += 1) {
-    writer.open(recordKinds.input, index, 0).value(new Uint8Array(4 * 1_048_576));
-    writer.close();
-  }
-  const hash = '8361757078c7eaa22cfd04672c0c87a2fe19ae2bd8db80b1c4eea601642505fe';
-  expect(writer.finish().trace).toBe(hash);
-  const reader = readerOf(Buffer.concat([writer.fileHead('trace'), ...segments]));
-  expect(reader.index()).toMatchObject({ hash, segments: [{ records: 36 }] });
 });

@@ -1,8 +1,9 @@
 /** Trace format 3 says what format 2 says, and a fingerprint tells apart what a trace does. */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, test } from 'vitest';
-import { recordKinds, recordsPerSegment } from '../../src/judge/trace-format.ts';
+import { fileHead, recordKinds, recordsPerSegment } from '../../src/judge/trace-format.ts';
 import { TraceWriter, type TraceWriterOptions } from '../../src/judge/trace.ts';
+import { encode } from '../../src/kernel/codec.ts';
 import { concatBytes, toHex } from '../../src/kernel/encoding/bytes.ts';
 import { sha256Node } from '../../src/platform/sha256.ts';
 import { posted, speech, upTo } from '../support/actors/puppet.ts';
@@ -41,12 +42,27 @@ const run = (options: Partial<TraceWriterOptions>, seed: number, loss = 0.2, las
     }),
   );
 
+/** A stored trace of format 2, which has the same layout of records, but names no frames and abbreviates no values. */
+function inFormat2(records: readonly PlainRecord[]) {
+  const { bytes } = written({}, all(records));
+  const head = fileHead(encode({ ...smallHeader, nodes: [a, b], format: 2, chain: 'trace' }));
+  return { bytes, records: () => [...readerOf(concatBytes(head, bytes)).records()] };
+}
+
 describe('format 3', () => {
   test('is read as the same records as format 2, in fewer bytes, and leads from each arrival to its sending', () => {
     fc.assert(
       fc.property(fc.nat(), (seed) => {
-        const [two, three] = [run({ format: 2 }, seed), run({ format: 3 }, seed)];
+        const three = run({}, seed);
         const records = three.records();
+        const two = inFormat2(
+          records.map(({ kind, at, node, value }) => ({
+            kind: recordKinds[kind],
+            at,
+            node: [a, b].indexOf(node),
+            value,
+          })),
+        );
         expect(records.map((record) => ({ ...record, frame: undefined }))).toEqual(two.records());
         expect(three.bytes.length).toBeLessThan(two.bytes.length);
         const arrivals = records.filter(({ kind, value }) => kind === 'input' && (value as unknown[]).length > 4);
@@ -65,7 +81,7 @@ describe('format 3', () => {
   test('has these bytes for good', () => {
     const arrival = { kind: recordKinds.input, at: 9, node: 1, value: [9, 9, 2, 0, {}], frame: 0 };
     const { bytes } = written(
-      { format: 3 },
+      {},
       all([{ kind: recordKinds.commands, at: 5, node: 0, value: ['send', 1, {}] }, arrival]),
     );
     const lines = [
@@ -76,9 +92,9 @@ describe('format 3', () => {
   });
 
   test.each(['vaultAct', 'sealedMessage'] as const)('has room for a %s, and format 2 has none', (name) => {
-    const write = all([{ kind: recordKinds[name], at: 1, node: 0, value: { handle: 'session' } }]);
-    expect(written({ format: 3 }, write).records()).toMatchObject([{ kind: name, value: { handle: 'session' } }]);
-    expect(written({ format: 2 }, write).records).toThrow('has a kind that does not belong there');
+    const records = [{ kind: recordKinds[name], at: 1, node: 0, value: { handle: 'session' } }];
+    expect(written({}, all(records)).records()).toMatchObject([{ kind: name, value: { handle: 'session' } }]);
+    expect(inFormat2(records).records).toThrow('has a kind that does not belong there');
   });
 
   test.each([
@@ -86,9 +102,7 @@ describe('format 3', () => {
     [{ value: ['cancel'] }, 'names a peer or a timer'],
     [{ value: null, frame: 1 }, 'out of order'],
   ])('refuses the record %j', (record, words) => {
-    expect(written({ format: 3 }, all([{ kind: recordKinds.commands, at: 1, node: 0, ...record }])).records).toThrow(
-      words,
-    );
+    expect(written({}, all([{ kind: recordKinds.commands, at: 1, node: 0, ...record }])).records).toThrow(words);
   });
 });
 

@@ -29,7 +29,7 @@ const goldenTrace = [
   '6f72727472616365',
   '58000000',
   'a66464617461a166646967697473646e6f6e6564736565640765636861696e657472616365656e6f64657382',
-  '6772696e672d30306772696e672d303166666f726d617402687363656e6172696fa1646e616d656474696e79',
+  '6772696e672d30306772696e672d303166666f726d617403687363656e6172696fa1646e616d656474696e79',
   '21000000010000000000000000000000000000000000000000a16474797065657374617274',
   '2c00000002000000000000000001000000000000000000000081a262746f6772696e672d303164747970656473656e64',
   '1f0000000301000000000100000200000000000000ffffffff6964656c697665726564',
@@ -40,21 +40,27 @@ const goldenObservations = [
   '6f72727472616365',
   '5f000000',
   'a66464617461a166646967697473646e6f6e6564736565640765636861696e6c6f62736572766174696f6e73656e6f',
-  '646573826772696e672d30306772696e672d303166666f726d617402687363656e6172696fa1646e616d656474696e79',
+  '646573826772696e672d30306772696e672d303166666f726d617403687363656e6172696fa1646e616d656474696e79',
   '2d000000050000000000000000010000000000000000000000a26464617461a1636c617001646b696e6466706173736564',
 ];
 
 describe('the format, frozen', () => {
-  // These bytes are format 2. Other bytes need a new format number.
+  // These bytes are format 3. Other bytes need a new format number.
   it('gives the golden bytes and hashes', () => {
     const { files, hashes } = writeTrace(tiny);
     expect(toHex(files.trace)).toBe(goldenTrace.join(''));
     expect(toHex(files.observations)).toBe(goldenObservations.join(''));
     expect(hashes).toEqual({
-      trace: '57ddf953cd43bb2ac482422221d48e6ed415ead6e605dac5dc0392f185b7906e',
-      observations: 'c6d0f2265038252432e68c788e1d827c50a7b37054e23f4bbbc6dd34b4f0236b',
+      trace: '1657c32d49e9086493dda538110d9f4a55ebf42f49ee7af5530d7188bbcec7d4',
+      observations: '62670aa1bcda6e25e8724d65b173dfcb541bdedb874a24f5493c624abd545bc3',
       records: 4,
     });
+  });
+
+  it('reads the same records in format 2, with the hash that they had there', () => {
+    const stored = readerOf(Buffer.from(goldenTrace.join('').replace('666f726d617403', '666f726d617402'), 'hex'));
+    expect([...stored.records()]).toEqual([...readerOf(writeTrace(tiny).files.trace).records()]);
+    expect(stored.index().hash).toBe('57ddf953cd43bb2ac482422221d48e6ed415ead6e605dac5dc0392f185b7906e');
   });
 
   it('hashes alike with noble and with node:crypto', () => {

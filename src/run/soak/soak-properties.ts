@@ -105,7 +105,7 @@ export async function readHistory(request: HistoryRequest): Promise<NetworkHisto
     if (isWork(observation)) work.get(observation.kind)?.add(Math.max(0, observation.at - begunAt));
   };
   const header = { scenario: scenario.name, seed: scenario.seed, nodes: [...cast.keys()], data: {} };
-  const trace = new TraceWriter({ header, format: 3, sha256: sha256Node });
+  const trace = new TraceWriter({ header, sha256: sha256Node });
   // Journals that are still being written agree with each other only up to a common time.
   const endAt = begunAt + durationUs;
   const events: InjectorEvent[] = [];

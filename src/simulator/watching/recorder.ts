@@ -12,18 +12,10 @@ import type { ChartSnapshot, HostedCommand } from '../../host/stepper/stepper.ts
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import { NameTable } from '../../kernel/collections/name-table.ts';
 import type { Input, InputEvent, Stamp } from '../../kernel/contract.ts';
-import {
-  encodedText,
-  major,
-  putEncoded,
-  putHead,
-  putNumber,
-  type EncodedText,
-} from '../../kernel/encoding/canonical-items.ts';
+import { encodedText, major, putHead, putNumber, type EncodedText } from '../../kernel/encoding/canonical-items.ts';
 import type { CanonicalWriter } from '../../kernel/encoding/canonical-writer.ts';
 import type { ShortHash } from '../../kernel/hashing/short-hash.ts';
 import type { NodeId } from '../../kernel/ids.ts';
-import { limits } from '../../kernel/limits.ts';
 import type { Observation } from '../../kernel/properties.ts';
 import { holdsOnlyConstants, interruptedKind } from '../../kernel/storage/saves.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -45,8 +37,6 @@ export interface TraceKinds {
 /** Takes the records of a trace: the judge's TraceWriter. */
 export interface TraceSink {
   readonly kinds: TraceKinds;
-  /** Format 3 names peers by their indexes, and timers once (judge/trace-format). */
-  readonly format: 2 | 3;
   /** The number that the next trace record gets. */
   readonly sequence: number;
   /**
@@ -54,11 +44,8 @@ export interface TraceSink {
    * frame.
    */
   open(kind: number, at: Micros, node: number, frame?: number): CanonicalWriter;
-  /**
-   * Ends the record. With `shares`, it may refer to large parts of earlier records instead of repeating them. That
-   * changes the trace's hash, so `shares` is set only where it leaves the hashes of released traces as they are.
-   */
-  close(shares?: boolean): void;
+  /** Ends the record. */
+  close(): void;
   /** Set if the sink only counts records. The recorder then encodes only the values that may turn out to be invalid. */
   readonly discards?: boolean;
 }
@@ -132,7 +119,6 @@ const sendVerb = encodedText('send')!;
 const armVerb = encodedText('arm')!;
 const cancelVerb = encodedText('cancel')!;
 const arrayOf = major.array;
-const { frameBytesMax } = limits;
 
 class RunningCounters implements Counters {
   inputs = 0;
@@ -157,8 +143,6 @@ export class Recorder {
   readonly #trace: TraceSink;
   readonly #witness: Witness | undefined;
   readonly #nodes = new Map<NodeId, RecordedNode>();
-  /** The encoded node ids by index, for format 2. Undefined in format 3, which names peers by their indexes. */
-  readonly #ids: readonly (EncodedText | undefined)[] | undefined;
   /** Whether the watcher wants inputs as objects too. */
   readonly #showsInputs: boolean;
   readonly #keepsSignatures: boolean;
@@ -167,8 +151,6 @@ export class Recorder {
   readonly counters = new RunningCounters();
   /** The trace number of the latest input: what its step does is caused by it. */
   #lastInput = 0;
-  /** Whether an operation has been called, which no run of earlier versions did (`TraceSink.close`). */
-  #hasCalls = false;
 
   constructor(
     watcher: Watcher,
@@ -183,7 +165,6 @@ export class Recorder {
     this.#showsInputs = watcher.journal !== undefined || watcher.witness !== undefined;
     this.#keepsSignatures = signatures === 'kept';
     for (const { id, role } of nodes) this.#nodes.set(id, { id, index: this.#nodes.size, role });
-    this.#ids = watcher.trace.format === 2 ? nodes.map(({ id }) => encodedText(id)) : undefined;
     this.#clock = clock;
   }
 
@@ -220,8 +201,7 @@ export class Recorder {
       this.counters.messages += 1;
       this.#writeMessageHead(record, input, frame?.sender).written(bytes);
     }
-    const shares = bytes === undefined ? type === 'operation' : bytes.length > frameBytesMax;
-    const sequence = this.#closeInput(node, type, cause, shares);
+    const sequence = this.#closeInput(node, type, cause);
     if (this.#showsInputs) this.#show(node, input, cause);
     return sequence;
   }
@@ -245,15 +225,15 @@ export class Recorder {
       );
     }
     this.counters.messages += 1;
-    const sequence = this.#closeInput(node, frame.kind, frame.cause, frame.bytes.length > frameBytesMax);
+    const sequence = this.#closeInput(node, frame.kind, frame.cause);
     const { at, mono, dice } = stamp;
     if (this.#showsInputs) this.#show(node, { at, mono, dice, event: messageEvent(frame, signed) }, frame.cause);
     return sequence;
   }
 
-  #closeInput({ id }: RecordedNode, type: string, cause: number | null, shares: boolean): number {
+  #closeInput({ id }: RecordedNode, type: string, cause: number | null): number {
     const { sequence } = this.#trace;
-    this.#trace.close(shares);
+    this.#trace.close();
     this.counters.inputs += 1;
     this.#lastInput = sequence;
     this.#watcher.causes?.note(sequence, this.#clock.now, id, type, cause);
@@ -283,10 +263,9 @@ export class Recorder {
     return this.#keepsSignatures ? record.spelledOut(signed.signature) : record;
   }
 
+  /** Writes a peer as its index, or as its id if it is no node of the run. */
   #putPeer(record: CanonicalWriter, at: number, id: NodeId, index: number): number {
-    if (index >= 0 && this.#ids === undefined) return putHead(record.numbers, at, 0, index);
-    const encoded = index < 0 ? undefined : this.#ids![index];
-    return encoded === undefined ? record.putText(at, id) : putEncoded(record.numbers, at, encoded);
+    return index >= 0 ? putHead(record.numbers, at, 0, index) : record.putText(at, id);
   }
 
   /** Records any command but an observation. A frame gets its number here. */
@@ -296,11 +275,7 @@ export class Recorder {
     const record = trace.open(trace.kinds.commands, this.#clock.now, index);
     if (frame === undefined) this.#writeOtherCommand(record, command, generation);
     else this.#writeSend(record, frame);
-    trace.close(
-      frame === undefined
-        ? command.type === 'save' || (this.#hasCalls && command.type === 'answer')
-        : frame.bulkBytes !== undefined,
-    );
+    trace.close();
   }
 
   #writeSend(record: CanonicalWriter, frame: Frame): void {
@@ -319,18 +294,17 @@ export class Recorder {
   }
 
   #writeOtherCommand(record: CanonicalWriter, command: HostedCommand, generation: number): void {
-    const isShort = this.#ids === undefined;
     const { type } = command;
     if (this.#discards && (type === 'arm' || type === 'cancel' || (type === 'save' && holdsOnlyConstants(command)))) {
       return;
     }
     if (type === 'arm') {
       const { id, delayUs, event } = command;
-      const hasEvent = !isShort || event !== id;
+      const hasEvent = event !== id;
       const at = record.putText(putVerb(record, hasEvent ? 5 : 4, armVerb), id);
       record.endAt(putNumber(record.numbers, putNumber(record.numbers, at, generation), delayUs));
       if (hasEvent) record.text(event);
-    } else if (type === 'cancel' && isShort) {
+    } else if (type === 'cancel') {
       record.end = record.putText(putVerb(record, 2, cancelVerb), command.id);
     } else {
       record.value(tracedCommand(command));
@@ -403,9 +377,8 @@ export class Recorder {
     // A discarded trace encodes data only to validate it, and that of the world's own observations is valid already.
     if (!this.#discards || hash !== undefined || !kind.startsWith('world-')) record.array(2).text(kind).value(data);
     if (hash !== undefined) record.feed(hash, before);
-    if (kind === 'world-operation-called') this.#hasCalls = true;
     if (kind === interruptedKind) this.counters.interruptions.set(`${id} was stopped ${String(data['where'])}`, at);
-    this.#trace.close(this.#hasCalls);
+    this.#trace.close();
     const observation = { sequence: this.#lastInput, at, node: id, role, honest, kind, data };
     this.#witness?.observed(observation);
     this.#watcher.observe(observation);
@@ -426,7 +399,6 @@ export class Recorder {
       rejected: table(rejected),
       faultHits: table(faultHits),
       lastInput: this.#lastInput,
-      hasCalls: this.#hasCalls,
       corruptions: table(this.counters.corruptions),
       interruptions: table(this.counters.interruptions),
     };
@@ -435,21 +407,16 @@ export class Recorder {
   load(saved: Value): void {
     type Table = { name: string; count: number }[];
     const state = saved as unknown as Record<'inputs' | 'messages' | 'lastInput', number> &
-      Record<'bytesByKind' | 'rejected' | 'faultHits', Table> & {
-        corruptions?: Table;
-        interruptions?: Table;
-        hasCalls?: boolean;
-      };
+      Record<'bytesByKind' | 'rejected' | 'faultHits' | 'corruptions' | 'interruptions', Table>;
     this.counters.inputs = state.inputs;
     this.counters.messages = state.messages;
     this.counters.charged = new NameTable();
     for (const { name, count } of state.bytesByKind) this.counters.charge(name, count);
     for (const table of ['rejected', 'faultHits', 'corruptions', 'interruptions'] as const) {
       this.counters[table].clear();
-      for (const { name, count } of state[table] ?? []) this.counters[table].set(name, count);
+      for (const { name, count } of state[table]) this.counters[table].set(name, count);
     }
     this.#lastInput = state.lastInput;
-    this.#hasCalls = state.hasCalls === true;
   }
 }
 

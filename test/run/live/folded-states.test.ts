@@ -55,7 +55,7 @@ function countViolations(
   ]);
   const invariants = [single.overStates!.among(nodes.map((id) => ({ id, role: 'holder' })))];
   const evaluation = new Evaluation({ invariants, expectations: [], faults: [] });
-  const trace = new TraceWriter({ header: { scenario: '', seed: 1, nodes, data: {} }, format: 3, sha256: sha256Node });
+  const trace = new TraceWriter({ header: { scenario: '', seed: 1, nodes, data: {} }, sha256: sha256Node });
 
   new ToldRun(
     { trace, observe: (one) => evaluation.observe(one), watches: (kind) => evaluation.watches(kind) },

@@ -17,7 +17,7 @@ import type { Fault, FaultEffect, Reseed, Selection, Trigger } from '../../../sr
 import type { NodeSpecification } from '../../../src/host/node.ts';
 import type { SignerPort } from '../../../src/host/ports.ts';
 import type { TaskRunner } from '../../../src/host/task-runner.ts';
-import { recordKinds } from '../../../src/judge/trace-format.ts';
+import { expanded, recordKinds, type RecordKindName } from '../../../src/judge/trace-format.ts';
 import type { TraceRecord } from '../../../src/judge/trace-reader.ts';
 import { TraceWriter, type TraceHashes } from '../../../src/judge/trace.ts';
 import { decode, type Value, type ValueMap } from '../../../src/kernel/codec.ts';
@@ -192,7 +192,6 @@ export class SimulatedRun {
     const value = new CanonicalWriter();
     let opened = { kind: 0, at: 0, node: 0 };
     const trace: Watcher['trace'] = {
-      format: 2,
       kinds: recordKinds,
       get sequence() {
         return writer.sequence;
@@ -205,7 +204,7 @@ export class SimulatedRun {
       close: () => {
         const { kind, at, node } = opened;
         if (kind === recordKinds.input) {
-          this.inputRecords.push({ node: this.#ids[node]!, value: decode(value.view().slice())! });
+          this.inputRecords.push({ node: this.#ids[node]!, value: this.#read('input', value.view()) });
         }
         if (kind === recordKinds.commands) this.#noteCommand(at, this.#ids[node]!, value.view());
         writer.append(kind as 1, at, node, value.view());
@@ -223,8 +222,13 @@ export class SimulatedRun {
     };
   }
 
+  /** The value of a record, as a reader of the trace gets it. */
+  #read(kind: RecordKindName, bytes: Uint8Array): Value {
+    return expanded(kind, decode(bytes.slice())!, this.#ids)!;
+  }
+
   #noteCommand(atUs: number, from: NodeId, bytes: Uint8Array): void {
-    const command = decode(bytes);
+    const command = this.#read('commands', bytes);
     this.commands.push({ sequence: this.#writer.sequence, atUs, node: from, command });
     if (!Array.isArray(command) || command[0] !== 'send') return;
     const [, to, message] = command as [string, NodeId, Message];
