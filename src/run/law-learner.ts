@@ -17,7 +17,6 @@ export function findLawLearner(scenario: ResolvedScenario, registry: Registry): 
     settings: { [path]: laws.valueWhileLearning(setting) },
     watches: laws.watches,
     runs,
-    onlyWarns: !laws.failRunsIn(scenario.draws),
     learn({ observations, otherRuns = [], failed, virtualUs }) {
       // Any other failure is left to the runs of the hunt, as in a scenario without laws.
       if (failed.some((name) => isLaw(name) && !setting.stated.has(name))) return 'failed';

@@ -32,8 +32,6 @@ export interface BaselineOptions {
 export interface BaselineSubject {
   readonly learner: BaselineLearner;
   readonly isWritten: (path: string) => boolean;
-  /** See `ObservedBaseline`. */
-  readonly edition?: number;
   /** Plans the scenario with further overrides, and with the time limits that suit a run of `wallSeconds`. */
   readonly plan: (overrides: readonly string[], wallSeconds?: number) => Promise<Planned>;
 }
@@ -52,8 +50,6 @@ export async function planFromBaseline(subject: BaselineSubject, options: Baseli
     // Each run of the hunt reports a refused section.
     if (error instanceof SectionRefused) return await subject.plan([], 0);
     if (!(error instanceof RunAborted)) throw error;
-    // The hunt can do without what would only have given warnings.
-    if (subject.learner.onlyWarns === true) return await subject.plan([], 0);
     const abort = { ...error.abort, message: maskText(error.abort.message) };
     const faultless = await planWithoutFaults(subject, []);
     return { ...faultless, scenario: { ...faultless.scenario, failedBaseline: abortedFigures(abort, 0) } };
@@ -108,7 +104,7 @@ function listUnknownFindings({ scenario: { knownFailures = [] } }: Planned, exec
 /** Throws `RunAborted` and `SectionRefused`. */
 async function observeBaseline(
   planned: Planned,
-  { learner, isWritten, edition }: BaselineSubject,
+  { learner, isWritten }: BaselineSubject,
   { secondsMax, signal: interrupted, onProgress }: BaselineOptions,
 ): Promise<{ execution: Execution; run: ObservedBaseline }> {
   const { scenario, registry, files } = planned.subject;
@@ -137,5 +133,5 @@ async function observeBaseline(
   const { observations } = watch;
   const { virtualUs } = execution;
   const run = { observations, otherRuns, sections, isWritten, failed, virtualUs, virtualTimeMaxUs };
-  return { execution, run: { ...run, ...(edition !== undefined && { edition }) } };
+  return { execution, run };
 }

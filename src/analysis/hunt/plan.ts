@@ -9,7 +9,6 @@ import type { ProjectKind, SystemDefinition } from '../../authoring/actors/syste
 import type { Finding } from '../../judge/verdict.ts';
 import { assert } from '../../kernel/assert.ts';
 import { encode, type ValueMap } from '../../kernel/codec.ts';
-import { firstEdition, isEnabled } from '../../kernel/editions.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { compareText } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
@@ -18,7 +17,6 @@ import { findLearner, isDecided } from '../../run/baseline.ts';
 import { findLawLearner } from '../../run/law-learner.ts';
 import { chaosKindsDefault } from '../../scenario/chaos/words.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
-import { readProjectEdition, withEditionAsDraws, withOneEdition } from '../../scenario/edition-key.ts';
 import { findAnyAttack } from '../../scenario/faults/attack-ladder.ts';
 import { faultKind } from '../../scenario/faults/fault-kinds.ts';
 import { codeId } from '../../scenario/identity.ts';
@@ -96,7 +94,7 @@ export interface HuntedWorstCase {
    * Whether the hunt's attackers exploit the flaw that the search found, or why not. It is `none` if the search found
    * no flaw.
    */
-  readonly played: 'found' | 'notInEdition' | 'notUsable' | 'none';
+  readonly played: 'found' | 'notUsable' | 'none';
 }
 
 type Refused = { readonly kind: 'refused'; readonly problems: readonly Problem[] };
@@ -177,7 +175,6 @@ async function searchAndLearn(first: Planned, request: HuntRequest): Promise<Pla
   const planPath = [...entry.path, 'plan'];
   const plan = typeof found === 'string' || nodeAt(root, planPath) !== undefined ? undefined : found.aimedPlan;
   if (plan === undefined) return learnUnplayed('none');
-  if (!isEnabled('attackersPlayParts', scenario.draws)) return learnUnplayed('notInEdition');
 
   const playing = { ...request, overrides: [...request.overrides, `${planPath.join('.')}=${JSON.stringify(plan)}`] };
   const replanned = await planScenario(file, playing, text, { runSeconds: fitRunSeconds(request), files });
@@ -194,7 +191,7 @@ async function searchAndLearn(first: Planned, request: HuntRequest): Promise<Pla
 /** Plans a scenario again with what its baseline run shows, if it has a learner. */
 async function learnScenario(first: Planned, request: HuntRequest): Promise<Planned> {
   const { scenario, registry, files } = first.subject;
-  const { file, name } = first.scenario;
+  const { file } = first.scenario;
   const learner = findLearner(scenario, registry) ?? findLawLearner(scenario, registry);
   if (learner === undefined || request.baseline === undefined) return first;
 
@@ -214,20 +211,10 @@ async function learnScenario(first: Planned, request: HuntRequest): Promise<Plan
       scenario: { ...replanned.scenario, givenOverrides: request.overrides },
     };
   };
-  // A project that names no edition is hunted by the rules of the latest edition.
-  const edition = first.scenario.isProject
-    ? readProjectEdition(withOneEdition(first.writtenRoot, registry), registry)
-    : (scenario.draws ?? firstEdition);
-  if (learner.onlyWarns !== true && !isEnabled('huntsLearnFromBaseline', edition)) {
-    request.baseline.tell(
-      `With "edition: 5", the hunt of ${name} would learn from a run without faults, and judge more.`,
-    );
-    return plan([], 0);
-  }
 
   const { planFromBaseline } = await import('./baseline.ts');
   const secondsMax = findBaselineSecondsMax(request);
-  return planFromBaseline({ learner, isWritten, plan, edition }, { ...request.baseline, secondsMax });
+  return planFromBaseline({ learner, isWritten, plan }, { ...request.baseline, secondsMax });
 }
 
 /** What a baseline run changes in a plan, and the data files that were read for that run. */
@@ -282,12 +269,11 @@ export async function planScenario(
   const wholeText = kind ? addWords(read.text, file, projectKeys) : read.text;
   const opened = openScenario(wholeText, file, overrides);
   if (opened.kind === 'refused') return opened;
-  const root = withProjectDefaults(withOneEdition(opened.root, registry), registry);
+  const root = withProjectDefaults(opened.root, registry);
   const keyedAssumed = assumeForProject(written.root, kind, request.runSeconds, keyedCallShare);
   const keyedOverrides = overrides.toSpliced(request.overrides.length, assumed.length, ...keyedAssumed);
   const keyed = kind && openScenario(wholeText, file, keyedOverrides);
-  const keyedRoot =
-    keyed?.kind === 'opened' ? withProjectDefaults(withOneEdition(keyed.root, registry), registry) : root;
+  const keyedRoot = keyed?.kind === 'opened' ? withProjectDefaults(keyed.root, registry) : root;
   const digests = Object.fromEntries([...data.files].map(([name, bytes]) => [name, toHex(sha256Node(bytes))]));
   const roleFiles = roleFilesOf(scenario, file);
   const knownFailures = listKnownFailures(loaded);
@@ -317,7 +303,7 @@ export async function planScenario(
  * The values under which a hunt stores its results. The list of known failures is left out, because it changes no run.
  */
 function toKeyed(root: SourceNode, registry: Registry): SourceNode {
-  return withoutKey(withEditionAsDraws(root, registry), youngerKey('knownFailures', registry));
+  return withoutKey(root, youngerKey('knownFailures', registry));
 }
 
 function findUnhuntable({ scenario: { world, recording }, place }: LoadedScenario): Problem | undefined {

@@ -35,7 +35,6 @@ export function makeWorstCaseJson(hunted: HuntedWorstCase | undefined): Record<s
 
 const playedWords: Readonly<Record<HuntedWorstCase['played'], readonly string[]>> = {
   found: ['The attack worst-case plays this flaw, aimed against the honest mean.'],
-  notInEdition: ['With "edition: 7", the hunt would also play this flaw, aimed against the honest mean.'],
   notUsable: [
     'The attack worst-case cannot play this flaw here, because these attackers do not see the honest updates.',
   ],

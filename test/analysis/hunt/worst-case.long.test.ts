@@ -1,4 +1,4 @@
-/** What a hunt with `as: any` says of a rule's worst case, in each edition and each kind of hunt. */
+/** What a hunt with `as: any` says of a rule's worst case, in each kind of hunt. */
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -6,12 +6,11 @@ import { parse } from 'yaml';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
-function writeProject(edition: number, training: object, entry: object, expectations: object[]): string {
+function writeProject(training: object, entry: object, expectations: object[]): string {
   const folder = temporaryFolder();
   copyFileSync(join(import.meta.dirname, '../../actors/learning/own-roles/rows.csv'), join(folder, 'rows.csv'));
   const scenario = {
     name: 'attacked',
-    edition,
     nodes: { bootstrap: 1, aggregator: 1, worker: 7, client: 1 },
     training: { dataset: 'csv:rows.csv', model: 'softmax', rounds: 3, ...training },
     wrap: { worker: { count: 2, as: 'any', ...entry } },
@@ -21,8 +20,8 @@ function writeProject(edition: number, training: object, entry: object, expectat
   return folder;
 }
 
-async function hunt(edition: number, training: object, flags: string[], entry = {}) {
-  const folder = writeProject(edition, training, entry, [{ eventually: 'training finished' }]);
+async function hunt(training: object, flags: string[], entry = {}) {
+  const folder = writeProject(training, entry, [{ eventually: 'training finished' }]);
   const { stdout } = await orreryHere(['hunt', 'attacked.yaml', ...flags, '--jobs', '1', '--out', 'out'], { folder });
   const read = (name: string) => readFileSync(join(folder, 'out', name), 'utf8');
   return { text: stdout.replaceAll(/\s+/gu, ' '), json: JSON.parse(read('hunt.json')), page: read('report.html') };
@@ -33,7 +32,7 @@ const oneSeed = ['--seeds', '1'];
 test.each([[oneSeed], [['--search', 'guided', '--runs', '1']]])(
   'the summary, the result line, the JSON and the page of %j have the same κ',
   async (flags) => {
-    const { text, json, page } = await hunt(7, { aggregate: 'median', byzantine: 2 }, flags);
+    const { text, json, page } = await hunt({ aggregate: 'median', byzantine: 2 }, flags);
     expect(json.kappa).toBeGreaterThan(0.6);
     expect(json.kappa).toBeLessThan(11);
     expect(text).toContain(` kappa=${json.kappa} `);
@@ -41,18 +40,15 @@ test.each([[oneSeed], [['--search', 'guided', '--runs', '1']]])(
   },
 );
 
-test.each([
-  [6, 'With "edition: 7", the hunt would also play this flaw'],
-  [7, 'The attack worst-case plays this flaw'],
-])('a hunt of edition %i states that dnc has no bound', async (edition, sentence) => {
-  const { text, json } = await hunt(edition, { aggregate: 'dnc', byzantine: 2 }, oneSeed);
+test('a hunt states that dnc has no bound', async () => {
+  const { text, json } = await hunt({ aggregate: 'dnc', byzantine: 2 }, oneSeed);
   expect([json.kappa, / kappa=(\S+)/u.exec(text)[1]]).toEqual(['unbounded', 'unbounded']);
-  expect(text).toContain(sentence);
+  expect(text).toContain('The attack worst-case plays this flaw');
   expect(text).toContain('The rule is not robust, though: its κ is unbounded');
 });
 
 test('a rule that is bounded by a length gets the number of its real rounds', async () => {
-  const { text, json } = await hunt(7, { aggregate: 'average', preAggregate: 'arc', byzantine: 2 }, oneSeed);
+  const { text, json } = await hunt({ aggregate: 'average', preAggregate: 'arc', byzantine: 2 }, oneSeed);
   const { boundedBy, realKappa, drawnKappa } = json.scenarios[0].worstCase;
   expect([boundedBy, json.kappa]).toEqual(['length', realKappa]);
   expect(drawnKappa).toBeGreaterThan(100 * realKappa);
@@ -60,14 +56,14 @@ test('a rule that is bounded by a length gets the number of its real rounds', as
 });
 
 test('a hunt with one named attack makes no search', async () => {
-  const { text, json } = await hunt(7, {}, oneSeed, { as: 'zero' });
+  const { text, json } = await hunt({}, oneSeed, { as: 'zero' });
   expect([text.includes('kappa='), json.kappa]).toEqual([false, undefined]);
 });
 
 test('shrinking shortens the moves of a plan, and drops the parts that no attacker plays', async () => {
   const parts = [2, 1].map((attackers) => ({ attackers, start: 'mean', along: { mean: -300 * attackers } }));
   const entry = { count: 3, as: 'worst-case', plan: { placement: 'first', parts } };
-  const folder = writeProject(7, {}, entry, [{ atEnd: { accuracy: '>= 0.5' } }]);
+  const folder = writeProject({}, entry, [{ atEnd: { accuracy: '>= 0.5' } }]);
   await orreryHere(['shrink', 'attacked.yaml', '--out', 'small.yaml'], { folder });
   const { plan } = parse(readFileSync(join(folder, 'small.yaml'), 'utf8')).wrap.worker;
   expect(plan.parts).toEqual([{ attackers: 1, start: 'mean', along: { mean: expect.any(Number) } }]);

@@ -4,8 +4,8 @@
  * A find holds all values of its scenario, so it says nothing about the same file with other values, such as another
  * `--set`. Finds and corpora therefore carry a *key*: a digest of those values, which the code of roles is no part of.
  */
-import { existsSync, lstatSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
-import { dirname, join, relative, sep } from 'node:path';
+import { lstatSync, mkdirSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 import { failureShape } from '../../../judge/failure-shape.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { messageLine } from '../../../kernel/node/timer-names.ts';
@@ -14,12 +14,12 @@ import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { shellWord } from '../../../platform/user-shell.ts';
 import { createFile } from '../../../platform/whole-file.ts';
 import { withRolesSeenFrom } from '../../../scenario/load.ts';
-import { plainValue } from '../../../scenario/text/source.ts';
 import { slugOf } from '../../shrink/slug.ts';
 import { tell } from '../../shrink/tell.ts';
 import type { Planned } from '../plan.ts';
 import { keyOf } from './keys.ts';
 import type { LaneFind } from './lane-messages.ts';
+import { makeValuesKeys, type ValuesKeys } from './values-keys.ts';
 
 /** A file of an earlier search. */
 export interface EarlierFind {
@@ -40,13 +40,6 @@ const originLine =
   /# Found by a guided hunt of (?<name>\S+) with seed (?<seed>\d+) \(key (?<key>\w+)-(?<causeKey>\w+)\)\./u;
 const originBytesMax = 8_192;
 
-function valuesKeyOf({ scenario, subject, keyedRoot = subject.root }: Planned, folder: string): string {
-  const values = Object.entries(plainValue(keyedRoot) ?? {}).filter(([key]) => key !== 'about');
-  // The paths of role files are relative, so equal paths in another folder name other files.
-  const place = scenario.roleFiles.length === 0 ? [] : relative(folder, dirname(scenario.file)).split(sep);
-  return keyOf([values, place]);
-}
-
 function filesIn(folder: string): string[] {
   const entries = orRefuse('read', folder, () => readdirSync(folder, { withFileTypes: true }));
   return entries
@@ -61,7 +54,7 @@ export class SearchFolder {
   readonly #foundFolder: string;
   readonly #planned: Planned;
   readonly #seed: number;
-  readonly #key: string;
+  readonly #keys: ValuesKeys;
 
   /** Makes the folders, so that a path that cannot be written is refused before the search. */
   constructor(path: string, planned: Planned, seed: number) {
@@ -70,11 +63,11 @@ export class SearchFolder {
     this.#foundFolder = join(path, 'found');
     this.#planned = planned;
     this.#seed = seed;
-    this.#key = valuesKeyOf(planned, path);
+    this.#keys = makeValuesKeys(planned, path);
     for (const folder of [this.#foundFolder, this.corpusFolder]) {
       orRefuse('write', folder, () => mkdirSync(folder, { recursive: true }));
     }
-    for (const lane of this.lanesWithCorpus()) refuseForeignFile(this.#corpusPath(lane), corpusKind);
+    for (const corpus of this.#findCorpora().values()) refuseForeignFile(corpus, corpusKind);
   }
 
   /** The finds of scenarios with this name. */
@@ -84,9 +77,9 @@ export class SearchFolder {
       const path = join(this.#foundFolder, file);
       // An editor may have saved it as UTF-16, which pads ASCII with zeros.
       const head = readHead(path, originBytesMax).toString().replaceAll('\0', '');
-      const { name, seed, key, causeKey = '' } = originLine.exec(head)?.groups ?? {};
+      const { name, seed, key = '', causeKey = '' } = originLine.exec(head)?.groups ?? {};
       if (name !== this.#planned.scenario.name) return [];
-      return [{ path, seed: Number(seed), isCurrent: key === this.#key, causeKey }];
+      return [{ path, seed: Number(seed), isCurrent: this.#keys.accepted.has(key), causeKey }];
     });
   }
 
@@ -109,13 +102,26 @@ export class SearchFolder {
 
   /** The lanes of which a search with this seed has left a corpus. */
   lanesWithCorpus(): number[] {
-    const pattern = new RegExp(`^${this.#corpusPrefix}(\\d{1,15})\\.json$`, 'u');
-    return filesIn(this.corpusFolder).flatMap((file) => pattern.exec(file)?.slice(1).map(Number) ?? []);
+    return [...this.#findCorpora().keys()];
+  }
+
+  /** The path of each lane's corpus. One under the key of new files is the latest. */
+  #findCorpora(): Map<number, string> {
+    const pattern = new RegExp(`^(?<key>\\w+)-seed-${this.#seed}-lane-(?<lane>\\d{1,15})\\.json$`, 'u');
+    const paths = new Map<number, string>();
+    for (const file of filesIn(this.corpusFolder)) {
+      const { key = '', lane } = pattern.exec(file)?.groups ?? {};
+      if (!this.#keys.accepted.has(key)) continue;
+      const isPreferred = key === this.#keys.written || !paths.has(Number(lane));
+      if (isPreferred) paths.set(Number(lane), join(this.corpusFolder, file));
+    }
+    return paths;
   }
 
   /** The corpora of those of the lanes that have one. */
   readCorpora(lanes: readonly number[]): string[] {
-    const paths = lanes.map((lane) => this.#corpusPath(lane)).filter((path) => existsSync(path));
+    const corpora = this.#findCorpora();
+    const paths = lanes.flatMap((lane) => corpora.get(lane) ?? []);
     return paths.map((path) => {
       if (statSync(path).size > limits.corpusBytesMax) {
         throw new FolderRefused(`${path} has more than ${limits.corpusBytesMax} bytes; --again replaces it`, path);
@@ -125,15 +131,8 @@ export class SearchFolder {
   }
 
   writeCorpus(lane: number, content: string): void {
-    writeOwnFiles({ path: this.#corpusPath(lane), kind: corpusKind, content });
-  }
-
-  get #corpusPrefix(): string {
-    return `${this.#key}-seed-${this.#seed}-lane-`;
-  }
-
-  #corpusPath(lane: number): string {
-    return join(this.corpusFolder, `${this.#corpusPrefix}${lane}.json`);
+    const path = join(this.corpusFolder, `${this.#keys.written}-seed-${this.#seed}-lane-${lane}.json`);
+    writeOwnFiles({ path, kind: corpusKind, content });
   }
 
   #textOf({ scenario, finding, verdict, cause }: LaneFind, path: string): string {
@@ -144,7 +143,7 @@ export class SearchFolder {
       `${verdict}${property}: ${messageLine(finding.message)}`,
       `To remove what the failure does not need: npx orrery shrink ${shellWord(path)}`,
     ];
-    const origin = `# Found by a guided hunt of ${name} with seed ${this.#seed} (key ${this.#key}-${keyOf(cause)}).\n`;
+    const origin = `# Found by a guided hunt of ${name} with seed ${this.#seed} (key ${this.#keys.written}-${keyOf(cause)}).\n`;
     return origin + tell(withRolesSeenFrom(scenario, file, this.#foundFolder, files), registry, story);
   }
 }
