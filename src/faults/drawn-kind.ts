@@ -1,5 +1,4 @@
 /** How chaos generates faults of one kind. */
-import { isEnabled, type Edition } from '../kernel/editions.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { MachineRoutes } from '../kernel/network/machines.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -55,10 +54,8 @@ export interface ChaosField {
   /** All nodes, in id order. */
   readonly all: readonly NodeId[];
   readonly transports: ReadonlySet<'stream' | 'datagram'>;
-  /** The scenario's edition; 1 by default. */
-  readonly version?: Edition;
   /** The nodes of each role, including the roles that chaos spares. */
-  readonly nodesByRole?: readonly (readonly NodeId[])[];
+  readonly nodesByRole: readonly (readonly NodeId[])[];
   /** Which nodes share a machine. It is absent if every node has its own machine. */
   readonly ways?: MachineRoutes | undefined;
 }
@@ -90,26 +87,13 @@ export interface Strength {
   readonly jump: Micros;
 }
 
-/**
- * The nodes from which a strike separates its victims. Later editions choose at random between all nodes, the targeted
- * roles and a single role.
- */
+/** The nodes from which a strike separates its victims: all others, those of the targeted roles, or those of one role. */
 export function farSideOf({ name, who }: Pick<DrawnStrike, 'name' | 'who'>, field: ChaosField): readonly NodeId[] {
-  const { draws, all, struck, nodesByRole = [], version: edition } = field;
-  if (!isEnabled('chaosReachesOtherRoles', edition)) return othersThan(who, field);
+  const { draws, all, struck, nodesByRole } = field;
   const victims = new Set(who.kind === 'nodes' ? withMates(who.nodes, field) : []);
   const withoutVictims = (groups: readonly (readonly NodeId[])[]): NodeId[][] =>
     groups.map((nodes) => nodes.filter((node) => !victims.has(node))).filter((nodes) => nodes.length > 0);
   const roles = withoutVictims(nodesByRole);
   if (roles.length === 0) return [];
   return draws.pick(`${name} far side`, withoutVictims([all, struck, draws.pick(`${name} far role`, roles)]));
-}
-
-/** The nodes that chaos may target, except the victims. If that leaves no node, all nodes except the victims. */
-export function othersThan(who: Selection, field: ChaosField): readonly NodeId[] {
-  const { struck, all } = field;
-  if (who.kind === 'state') return struck;
-  const victims = withMates(who.nodes, field);
-  const others = struck.filter((node) => !victims.includes(node));
-  return others.length > 0 ? others : all.filter((node) => !victims.includes(node));
 }

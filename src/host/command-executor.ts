@@ -13,7 +13,6 @@ import { usesVault } from '../crypto/vault.ts';
 import { assert, InvariantViolation, present, unreachable } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import type { Message, SaveCommand, SendCommand } from '../kernel/contract.ts';
-import { isEnabled } from '../kernel/editions.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import { CanonicalWriter } from '../kernel/encoding/canonical-writer.ts';
 import type { NodeId } from '../kernel/ids.ts';
@@ -72,8 +71,6 @@ export class CommandExecutor {
   readonly #trustsHandlers: boolean;
   /** Whether observations are checked against their schemas, as those of a user's chart are. */
   readonly #checksObservations: boolean;
-  /** Whether a wrong observation ends the run. In earlier editions it only causes a warning. */
-  readonly #throwsForObservations: boolean;
   #sign: SignStatement | undefined;
   /** The node's index in a simulated world, or −1 in any other. It is looked up for the first frame. */
   #index: number | undefined;
@@ -84,14 +81,13 @@ export class CommandExecutor {
     this.#destinations = destinations;
     this.#trustsHandlers = node.runsOnlyHandlers && specification.trustsHandlers === true;
     this.#checksObservations = specification.isOwn === true && node.honest && !node.runsOnlyHandlers;
-    this.#throwsForObservations = isEnabled('chartObservationsAreChecked', specification.draws);
   }
 
   /** Carries out the commands of one step. `mono` is the time of the step's input, and `cause` its number in the trace. */
   execute(commands: readonly HostedCommand[], mono: number, cause: number): void {
     const { id, role, isIsolated } = this.#node;
     try {
-      if (this.#checksObservations) checkObservations(role, commands, this.#throwsForObservations);
+      if (this.#checksObservations) checkObservations(role, commands);
       this.#executeAll(isIsolated ? isolateCommands(role, commands, this.#trustsHandlers) : commands, mono, cause);
     } catch (error) {
       throw mistakeInCommands(id, commands) ?? error;

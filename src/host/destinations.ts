@@ -1,12 +1,11 @@
 /**
  * Counts the frames that one incarnation has sent, by receiver and kind, and derives the key of each frame's random
- * draws. The edition decides how the key is derived (`numberedFrameKeys`).
+ * draws.
  */
 import { memoizeByText } from '../authoring/protocols/remembered.ts';
 import type { Value } from '../kernel/codec.ts';
 import { NameTable } from '../kernel/collections/name-table.ts';
-import { childKey, numberedKey, type DrawKey } from '../kernel/draws.ts';
-import { isEnabled, type Edition } from '../kernel/editions.ts';
+import { numberedKey, type DrawKey } from '../kernel/draws.ts';
 import { hashOfText } from '../kernel/hashing/short-hash.ts';
 import { isStrangerId, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import type { DeclaredKey } from './frames.ts';
@@ -46,18 +45,16 @@ export const linksMax = 1_024;
 
 export class Destinations {
   readonly #sender: NodeId;
-  readonly #hasNumberedKeys: boolean;
   #root: DrawKey;
   #incarnation = -1;
   #sweepAt = linksMax;
-  /** With numbered keys: the cached key of the sender and its incarnation. */
+  /** The cached key of the sender and its incarnation. */
   #life: DrawKey | undefined;
   #byReceiver = new NameTable<Destination>();
 
-  constructor(sender: NodeId, root: DrawKey, edition?: Edition) {
+  constructor(sender: NodeId, root: DrawKey) {
     this.#sender = sender;
     this.#root = root;
-    this.#hasNumberedKeys = isEnabled('numberedFrameKeys', edition);
   }
 
   /** A new incarnation has sent nothing yet. */
@@ -98,14 +95,11 @@ export class Destinations {
       ({ low: destination.low, high: destination.high } = this.#prefixOf(destination));
       destination.root = this.#root;
     }
-    const prefix = { low: destination.low, high: destination.high };
-    if (!this.#hasNumberedKeys && key.text !== '') return numberedKey(childKey(prefix, key.text), occurrence);
-    return numberedKey(prefix, occurrence, key.number);
+    return numberedKey({ low: destination.low, high: destination.high }, occurrence, key.number);
   }
 
   /** Keys use node names, not indices, so removing a node leaves the draws of the others unchanged. */
   #prefixOf({ to, kind }: Destination): DrawKey {
-    if (!this.#hasNumberedKeys) return childKey(this.#root, `${this.#sender}#${this.#incarnation}>${to} ${kind}`);
     this.#life ??= numberedKey(this.#root, hashOfText(this.#sender), this.#incarnation);
     return numberedKey(this.#life, hashOfText(to), hashOfKind(kind));
   }

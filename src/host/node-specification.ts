@@ -2,7 +2,6 @@
 import type { AdversaryWrapping } from '../authoring/actors/adversaries/define.ts';
 import type { RoleDefinition } from '../authoring/actors/define.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import type { Edition } from '../kernel/editions.ts';
 import type { NodeId } from '../kernel/ids.ts';
 
 /** A node's identity, role and configuration, as a scenario or a live configuration gives them. */
@@ -21,8 +20,6 @@ export interface NodeSpecification {
    * already checked and frozen them.
    */
   readonly trustsHandlers?: boolean;
-  /** The scenario's edition; 1 by default. */
-  readonly draws?: Edition | undefined;
   /** The same node in the other versions of its role, which upgrades bring. */
   readonly versions?: readonly NodeSpecification[];
   /** For a simulated node that gets a new configuration for each job: returns the specification for one job. */

@@ -13,7 +13,6 @@ import { assert, InvariantViolation } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
 import type { Input, InputEvent, Message, Stamp } from '../kernel/contract.ts';
 import type { DrawKey } from '../kernel/draws.ts';
-import { isEnabled } from '../kernel/editions.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import { hasExitedIn } from '../kernel/user-code/program-chart.ts';
@@ -77,7 +76,7 @@ export class HostedNode implements ChartPosition, CommandingNode {
   readonly #ports: HostPorts;
   readonly vocabulary: Vocabulary;
   readonly #destinations: Destinations;
-  /** Whether `restored` may have `isDiskUnused`. Earlier editions keep their traces without it. */
+  /** Whether `restored` may have `isDiskUnused`. */
   readonly asksIfDiskIsUnused: boolean;
   readonly #pure: boolean;
   /** Whether the actor gets copies of its inputs, because a user's role might change shared data in place. */
@@ -106,9 +105,8 @@ export class HostedNode implements ChartPosition, CommandingNode {
     this.#steps = this.honest && !pure && ports.vault === undefined ? RoleSteps.of(this.role) : undefined;
     this.#ports = ports;
     this.vocabulary = Vocabulary.of(specification.role);
-    this.#destinations = new Destinations(specification.id, root, specification.draws);
-    this.asksIfDiskIsUnused =
-      this.role.recovery?.asksIfDiskIsUnused === true && isEnabled('unusedDiskIsReported', specification.draws);
+    this.#destinations = new Destinations(specification.id, root);
+    this.asksIfDiskIsUnused = this.role.recovery?.asksIfDiskIsUnused === true;
     this.#pure = pure;
     this.isIsolated = specification.isOwn === true && this.role.immutable !== true;
     this.runsOnlyHandlers = this.honest && handlerCharts.has(this.role.machine);

@@ -70,10 +70,10 @@ function schemasOf(role: RoleDefinition): Schemas {
 }
 
 /**
- * Names each observation among some commands whose declared fields have wrong values: by an error if `throws`, and
- * otherwise by a warning. A measure would skip such a value, and a bound would then judge an earlier one.
+ * Throws `UserMistake` for an observation among some commands whose declared fields have wrong values. A measure would
+ * skip such a value, and a bound would then judge an earlier one.
  */
-export function checkObservations(role: RoleDefinition, commands: readonly HostedCommand[], throws: boolean): void {
+export function checkObservations(role: RoleDefinition, commands: readonly HostedCommand[]): void {
   for (const command of commands) {
     if (command?.type !== 'record') continue;
     const { kind } = command;
@@ -85,9 +85,7 @@ export function checkObservations(role: RoleDefinition, commands: readonly Hoste
     const declared = Object.entries(data ?? {}).filter(([name]) => Object.hasOwn(fields, name));
     const subject = `the observation "${kind}" of the role ${role.name}`;
     const { message } = makeFieldsError(subject, fields, Object.fromEntries(declared));
-    if (throws) throw new UserMistake(message);
-    // Each wrong field gets one warning, whatever its values are.
-    warnOnce(`${message}. With "edition: 6", this ends the run`, message.split(':')[0]);
+    throw new UserMistake(message);
   }
 }
 

@@ -40,8 +40,6 @@ export interface EvaluationOptions {
   readonly faults: readonly DeclaredFault[];
   /** Whether calls are drawn, so that an inconclusive history makes the run vacuous. */
   readonly hasWorkload?: boolean;
-  /** The scenario's edition; the first if it is left out. */
-  readonly edition?: number | undefined;
   /** The file of each property where it is known, for messages about errors in it. */
   readonly files?: ReadonlyMap<string, string>;
   /** Describes what a property threw, with its place in the code. */
@@ -99,12 +97,10 @@ export class Evaluation {
   readonly #files: ReadonlyMap<string, string>;
   readonly #thrownWords: (thrown: unknown) => string;
   readonly #hasWorkload: boolean;
-  readonly #edition: number | undefined;
 
   constructor(options: EvaluationOptions) {
     const { invariants, expectations, faults, files = new Map(), thrownWords = String } = options;
     this.#hasWorkload = options.hasWorkload === true;
-    this.#edition = options.edition;
     this.#files = files;
     this.#thrownWords = thrownWords;
     const stated = new Set(expectations.map(({ property }) => property.name));
@@ -151,7 +147,7 @@ export class Evaluation {
     if (slot.finding?.class === 'crash') return;
     let outcome: PropertyOutcome;
     try {
-      outcome = applyProperty(property, slot.state, observation, this.#edition);
+      outcome = applyProperty(property, slot.state, observation);
     } catch (error) {
       slot.finding = this.#mistakeIn(property, observation, error);
       return;

@@ -6,7 +6,6 @@
  * carry it. A property never acts on anything.
  */
 import type { Value, ValueMap } from './codec.ts';
-import { isEnabled } from './editions.ts';
 import type { NodeId } from './ids.ts';
 import type { Micros } from './time.ts';
 import { isLostFailure, watchEvery } from './user-code/dropped-violations.ts';
@@ -283,7 +282,8 @@ function markLost(value: unknown): void {
 
 /**
  * The first of these violations that is a lost failure. If all of them were merely made in advance, it warns about
- * `maker`.
+ * `maker`. With `countsRisk`, violations that are made in advance and joined by `&&` count as lost, because the first
+ * of them could never be reported.
  */
 function findLostOrWarn(unread: Unread, maker: string, countsRisk: boolean = false): PropertyOutcome | undefined {
   for (const [violation, origin] of unread) {
@@ -365,13 +365,8 @@ function withSoundFacts(outcome: PropertyOutcome): PropertyOutcome {
   return { ...rest, because: `${because} (${remark})`, ...(validFacts.length > 0 && { facts: validFacts }) };
 }
 
-/** Applies a property to an observation, by the rules of an edition. Throws `PropertyFailed`. */
-export function applyProperty(
-  property: Property,
-  state: Value,
-  observation: Observation,
-  edition?: number,
-): PropertyOutcome {
+/** Applies a property to an observation. Throws `PropertyFailed`. */
+export function applyProperty(property: Property, state: Value, observation: Observation): PropertyOutcome {
   let outcome: PropertyOutcome;
   unreadViolations = undefined;
   isObserving = true;
@@ -385,7 +380,7 @@ export function applyProperty(
     stopWatching = undefined;
   }
   const checked = checkOutcome(outcome, observation);
-  if (checked.holds) refuseDroppedViolation(property, edition);
+  if (checked.holds) refuseDroppedViolation(property);
   return checked;
 }
 
@@ -393,13 +388,9 @@ export function applyProperty(
  * Throws if the property made a violation and did not return it. That happens easily, because `every(…)` treats the
  * object as true.
  */
-function refuseDroppedViolation({ name }: Property, edition: number | undefined): void {
+function refuseDroppedViolation({ name }: Property): void {
   if (unreadViolations === undefined) return;
-  const dropped = findLostOrWarn(
-    unreadViolations,
-    `the expectation "${name}"`,
-    isEnabled('riskedViolationsCrash', edition),
-  );
+  const dropped = findLostOrWarn(unreadViolations, `the expectation "${name}"`, true);
   if (dropped === undefined) return;
   throw new PropertyFailed(
     `it called violated(${describeValue(dropped.because)}) and did not return that: ` +

@@ -3,7 +3,6 @@ import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { RunArtifact } from '../authoring/protocols/define.ts';
 import { failureReport } from '../judge/failure-report.ts';
-import { isEnabled } from '../kernel/editions.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import { abridged, counted, printable } from '../kernel/text/plain-words.ts';
 import { collectCredentials, maskFinding, maskText } from '../platform/masking.ts';
@@ -82,7 +81,7 @@ export async function concludeRun(
     ];
     folder.close(verdict, execution.hashes);
     reportLines = await reportWhatCanBe(options, folder.writtenPath, registry);
-    outputNotes = [...outputNotes, ...(await compressIfDue(folder, scenario, verdict))];
+    outputNotes = [...outputNotes, ...(await compressIfDue(folder, verdict))];
     const settled = folder.settle();
     await rememberIfOwn(settled.path, options);
     if (options.shownFolder === undefined) {
@@ -126,13 +125,8 @@ export async function concludeRun(
 }
 
 /** Compresses the large files of a run, unless it was cut short: the user then waits for the command to end. */
-async function compressIfDue(
-  folder: RunFolder,
-  { draws }: ResolvedScenario,
-  { partial }: VerdictFile,
-): Promise<string[]> {
-  if (partial === true || !isEnabled('largeRunFilesAreCompressed', draws)) return [];
-  if (listLargeFiles(folder.writtenPath).length === 0) return [];
+async function compressIfDue(folder: RunFolder, { partial }: VerdictFile): Promise<string[]> {
+  if (partial === true || listLargeFiles(folder.writtenPath).length === 0) return [];
 
   const { compressLargeFiles } = await import('./folder/compress.ts');
   return compressLargeFiles(folder.writtenPath);

@@ -19,7 +19,6 @@ import type { TaskRunner } from '../host/task-runner.ts';
 import { withRunClock } from '../host/tripwires.ts';
 import { calledWords, concludedWords, type Finding } from '../judge/verdict.ts';
 import { assert, InvariantViolation, present } from '../kernel/assert.ts';
-import { isEnabled } from '../kernel/editions.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Observation } from '../kernel/properties.ts';
@@ -167,7 +166,6 @@ export function worldOptionsOf(
     eventsMax,
     stalledAfterUs,
     stallsWhenCertain: scenario.stallsWhenCertain,
-    retriesDials: isEnabled('blockedDialsGoOn', scenario.draws),
     ownRoles: new Set(Object.keys(scenario.roles)),
     nodes: specifications,
     machines: (invited?.placing ?? scenario).machines,

@@ -190,7 +190,7 @@ class Resolver {
       this.#options.isUnjudged === true ? [] : resolveExpectations(words.expect ?? [], context, hasOwners);
     const expect = expectedOfStatistics(written, context, this.#notes);
     const judged = resolveLinearizable(words, this.#registry);
-    const faults = this.#faults({ ...words, seed }, edition, warm?.untilUs ?? 0, virtualTimeMaxUs, context);
+    const faults = this.#faults({ ...words, seed }, warm?.untilUs ?? 0, virtualTimeMaxUs, context);
     const calls = resolveCalls(words, this.#registry, { faults, expect, virtualTimeMaxUs }, context);
     const properties = (this.#registry.propertyFiles ?? []).map(({ path }) => path);
     const attacks = Object.values(words.wrap ?? {}).flatMap((entries) => [entries].flat().flatMap(({ as }) => as));
@@ -335,7 +335,6 @@ class Resolver {
   /** The faults of the file, and after them those that chaos draws from `fromUs` on. */
   #faults(
     words: ScenarioWords,
-    edition: Edition,
     fromUs: Micros,
     virtualTimeMaxUs: number,
     context: ResolveContext,
@@ -346,10 +345,10 @@ class Resolver {
     // Mistakes in the file would only be reported again, for faults that the file does not contain.
     if (plan === undefined || this.#problems.length > 0) return written;
     this.#options.onChaos?.(plan, context, written);
-    const single = words.chaos?.singles && drawSingle(plan, context, { seed: words.seed!, fromUs, version: edition });
+    const single = words.chaos?.singles && drawSingle(plan, context, { seed: words.seed!, fromUs });
     const durations = words.chaos?.midCall;
     const midCall = durations && drawMidCall(durations, plan, context, { seed: words.seed!, fromUs });
-    const drawn = single || midCall || drawChaos(plan, context, fromUs, edition);
+    const drawn = single || midCall || drawChaos(plan, context, fromUs);
     const taken = new Set(drawn.map(({ id }) => id));
     for (const [index, { id }] of written.entries()) {
       if (taken.has(id)) {

@@ -40,11 +40,6 @@ export interface SimWorldOptions {
   readonly seed: number;
   readonly branch?: RunBranch | undefined;
   readonly salt: number;
-  /**
-   * Whether a blocked dial continues as soon as the fault ends, as with `edition: 3`. Otherwise it waits for its
-   * time-out.
-   */
-  readonly retriesDials?: boolean | undefined;
   /** The share of buggify points that are enabled (see kernel/node/buggify); none by default. */
   readonly buggify?: number | undefined;
   readonly nodes: readonly NodeSpecification[];

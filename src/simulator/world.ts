@@ -213,7 +213,7 @@ export class SimWorld implements WorldListener {
         return parts.faults.begin(event.fault);
       case 'faultEnd':
         parts.faults.end(event.fault);
-        return this.#retryDials();
+        return this.#parts.network.retryDials();
       case 'attacker':
         return optional.attackers?.of(event.fault)?.wake?.();
       case 'call':
@@ -239,11 +239,7 @@ export class SimWorld implements WorldListener {
     const wasPoweredOff = requireNode(nodes, event.node).status === 'dark';
     lifecycle.start(event);
     for (const extension of extensions) extension.nodeStarted?.(event.node);
-    if (wasPoweredOff) this.#retryDials();
-  }
-
-  #retryDials(): void {
-    if (this.#options.retriesDials === true) this.#parts.network.retryDials();
+    if (wasPoweredOff) this.#parts.network.retryDials();
   }
 
   /** Leaves the shared start: from now on the run has its own seed and its own faults. */

@@ -35,7 +35,7 @@ test.each([
   ['dealt data under attack', { nodes: { aggregator: 3 }, wrap: { worker: { count: 1, as: './attack.ts' } } }],
   ['sites', { training: hospitals }],
 ])('a run of %s writes the files of the simulator, and replays', async (_, words) => {
-  const { orrery, read } = startProject({ edition: 6, ...words });
+  const { orrery, read } = startProject(words);
   await orrery('run tuned.yaml --no-report --threads 1');
   expect(await orrery('run tuned.yaml --world direct --no-report')).toContain('npx orrery hunt tuned.yaml');
   for (const file of ['model.safetensors', 'metrics.json', 'checkpoint']) {

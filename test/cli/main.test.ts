@@ -12,7 +12,7 @@ let file: string;
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'orrery-cli-'));
   file = join(folder, 'base.yaml');
-  writeFileSync(file, `${baseText}edition: 1\n`);
+  writeFileSync(file, baseText);
 });
 afterEach(() => rmSync(folder, { recursive: true, force: true }));
 

@@ -5,7 +5,7 @@ import { declaredKey, defineMessage } from '../../src/authoring/protocols/define
 import { Destinations, linksMax } from '../../src/host/destinations.ts';
 import { MessageType } from '../../src/host/frames.ts';
 import { KeyCounts } from '../../src/host/occurrences.ts';
-import { childKey, drawUniform, numberedKey, purposes, seedKey } from '../../src/kernel/draws.ts';
+import { drawUniform, purposes, seedKey } from '../../src/kernel/draws.ts';
 
 const wordOf = (...key: string[]) =>
   new MessageType(defineMessage('Hello', { round: Schema.Unknown, by: Schema.Unknown }, key), null as never);
@@ -21,21 +21,15 @@ const identity = {
   occurrence: 0,
 };
 
-function drawKeyOf(version: 1 | 2, changes: Partial<typeof identity> = {}, word = byBoth) {
+function drawKeyOf(changes: Partial<typeof identity> = {}, word = byBoth) {
   const { seed, from, incarnation, to, kind, round, by, occurrence } = { ...identity, ...changes };
-  const destinations = new Destinations(from, seedKey(seed, 0), version);
+  const destinations = new Destinations(from, seedKey(seed, 0));
   destinations.begin(incarnation);
   return destinations.drawKeyOf(destinations.of(to, kind), word.keyOf({ kind, round, by }), occurrence);
 }
 
-it('version 1 draws from the identity as a text', () => {
-  const prefix = childKey(seedKey(1, 0), 'worker-00#2>worker-01 Hello');
-  expect(drawKeyOf(1, { occurrence: 3 })).toEqual(numberedKey(childKey(prefix, 'round=1 by=a'), 3));
-  expect(drawKeyOf(1, { occurrence: 3 }, wordOf())).toEqual(numberedKey(prefix, 3));
-});
-
-it('version 2 never changes', () => {
-  const keys = [wordOf(), byRound, byBoth].map((word) => Object.values(drawKeyOf(2, {}, word)));
+it('the keys of frames are the same on every machine', () => {
+  const keys = [wordOf(), byRound, byBoth].map((word) => Object.values(drawKeyOf({}, word)));
   expect(keys).toEqual([
     [-813_145_973, 1_913_458_015],
     [-1_019_821_212, -1_041_544_296],
@@ -43,7 +37,7 @@ it('version 2 never changes', () => {
   ]);
 });
 
-describe.each([1, 2] as const)('draws of version %i', (version) => {
+describe('the draws about frames', () => {
   it('differ in every part of an identity', () => {
     const changes = [
       {},
@@ -58,12 +52,12 @@ describe.each([1, 2] as const)('draws of version %i', (version) => {
       { from: 'worker-01', to: 'worker-00' },
       { round: 0, occurrence: 1 },
     ];
-    expect(new Set(changes.map((change) => JSON.stringify(drawKeyOf(version, change)))).size).toBe(changes.length);
+    expect(new Set(changes.map((change) => JSON.stringify(drawKeyOf(change)))).size).toBe(changes.length);
   });
 
   it('are uniform over neighbouring identities', () => {
     const drawn = Array.from({ length: 10_000 }, (_, index) =>
-      drawUniform(drawKeyOf(version, { round: index % 100, to: `worker-${Math.floor(index / 100)}` }), purposes.loss),
+      drawUniform(drawKeyOf({ round: index % 100, to: `worker-${Math.floor(index / 100)}` }), purposes.loss),
     );
     expect(new Set(drawn).size).toBe(drawn.length);
     const tenths = Object.values(Object.groupBy(drawn, (u) => Math.floor(u * 10)));
@@ -71,7 +65,7 @@ describe.each([1, 2] as const)('draws of version %i', (version) => {
   });
 
   it('come from another root after a reseed; counts go on, also from a save, and end with a life', () => {
-    const [first, second] = [1, 2].map(() => new Destinations('worker-00', seedKey(1, 0), version)) as [
+    const [first, second] = [1, 2].map(() => new Destinations('worker-00', seedKey(1, 0))) as [
       Destinations,
       Destinations,
     ];
@@ -80,13 +74,13 @@ describe.each([1, 2] as const)('draws of version %i', (version) => {
       return destinations.drawKeyOf(destination, key, destination.nextOfNumber(key.number));
     };
     first.begin(2);
-    expect(use(first)).toEqual(drawKeyOf(version));
+    expect(use(first)).toEqual(drawKeyOf());
     first.reseed(seedKey(5, 0));
-    expect(use(first)).toEqual(drawKeyOf(version, { seed: 5, occurrence: 1 }));
+    expect(use(first)).toEqual(drawKeyOf({ seed: 5, occurrence: 1 }));
     second.load(2, first.save());
-    expect(use(second)).toEqual(drawKeyOf(version, { occurrence: 2 }));
+    expect(use(second)).toEqual(drawKeyOf({ occurrence: 2 }));
     second.begin(3);
-    expect(use(second)).toEqual(drawKeyOf(version, { incarnation: 3 }));
+    expect(use(second)).toEqual(drawKeyOf({ incarnation: 3 }));
   });
 });
 

@@ -14,7 +14,6 @@ const attackers = fc.record({
 });
 
 const drawnSettings = fc.record({
-  edition: fc.constantFrom(2, 5, 6),
   seed: fc.integer({ min: 1, max: 30 }),
   nodes: fc.record({ aggregator: fc.constantFrom(1, 1, 3), worker: fc.integer({ min: 6, max: 8 }) }),
   training: fc.record({

@@ -127,15 +127,15 @@ const claimsOf = (a: boolean, b: boolean): Record<string, () => boolean | Proper
   'a helper whose result is compared': () => both(a, b) === true,
 });
 
-async function verdictsOf(handler: () => boolean | PropertyOutcome, edition = 5, name = 'is sound'): Promise<string[]> {
+async function verdictsOf(handler: () => boolean | PropertyOutcome): Promise<string[]> {
   const properties = [
-    always(name, { on: { closed: handler } }),
-    always(name, { roles: { clerk: clerkWith() }, states: handler }),
+    always('is sound', { on: { closed: handler } }),
+    always('is sound', { roles: { clerk: clerkWith() }, states: handler }),
   ];
   const verdicts = [];
   for (const property of properties) {
     const clerk = { ...clerkWith(), invariants: [property] };
-    verdicts.push((await runScenario({ ...scenario, edition }, { roles: [clerk] })).verdict);
+    verdicts.push((await runScenario(scenario, { roles: [clerk] })).verdict);
   }
   return verdicts;
 }
@@ -151,8 +151,7 @@ test('a violation that a handler makes in advance counts only if it is returned'
   expect(await verdictsOf(() => ensure(false, violated('late')))).toEqual(['fail', 'fail']);
 });
 
-test('one that && could lose is a crash from edition 6 on, and before that a warning', async () => {
-  const printed = capturePrinted();
+test('one that && could lose is a crash', async () => {
   const [a, b] = [true, true];
   const losing = [
     () => ensure(a, violated('a is false')) && ensure(b, violated('b is false')),
@@ -166,9 +165,6 @@ test('one that && could lose is a crash from edition 6 on, and before that a war
     },
   ];
   for (const handler of losing) {
-    expect(await verdictsOf(handler, 6)).toEqual(['crash', 'crash']);
-    // An invariant over states has always refused some of these forms.
-    expect((await verdictsOf(handler, 5, 'is at risk'))[0]).toBe('pass');
+    expect(await verdictsOf(handler)).toEqual(['crash', 'crash']);
   }
-  expect(printed()).toContain('a lost violation could go unnoticed');
 });

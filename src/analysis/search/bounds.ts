@@ -80,7 +80,7 @@ export function boundsOf(file: SourceNode, registry: Registry, assumed?: SourceV
       const baseFaultIds = new Set([...written.map(({ id }) => id), ...standing.map(({ name }) => `chaos-${name}`)]);
       bounds = {
         ...plan,
-        topology: { ...chaosFieldOf(plan, context), version: 3 },
+        topology: chaosFieldOf(plan, context),
         nodesByRole: context.nodes,
         strikeUsMin: isWritten('lasting') ? plan.lastingUs.min : microsPerMs,
         strikesMax: isWritten('strikes') ? plan.strikes.max : Infinity,

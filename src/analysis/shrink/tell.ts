@@ -14,14 +14,13 @@ import {
 } from '../../faults/calls/plan.ts';
 import { present } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { firstEdition, isEnabled } from '../../kernel/editions.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
 import { readTitle } from '../../kernel/user-code/modules.ts';
 import { resolveEnvironment } from '../../scenario/environment.ts';
 import { shortFault } from '../../scenario/faults/short-words.ts';
 import { roleWordsOf } from '../../scenario/programs/program-roles.ts';
 import { modelFilesOf } from '../../scenario/properties/linearizable.ts';
-import { editionKeys, youngerKey, findAdversaryOfWrap, type Registry } from '../../scenario/registry.ts';
+import { youngerKey, findAdversaryOfWrap, type Registry } from '../../scenario/registry.ts';
 import { openScenario, resolveScenario } from '../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../scenario/resolved.ts';
 import { eventsDefault, stalledAfterDefaultUs, virtualTimeDefaultUs } from '../../scenario/run-limits.ts';
@@ -134,7 +133,6 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
   const roles = Object.fromEntries(Object.entries(roleWordsOf(scenario.roles)).filter(([key, path]) => key !== path));
   const calls = shortCalls(scenario, words, youngerKey('operate', registry));
   const sections = Object.fromEntries(Object.keys(scenario.sections).map((key) => [key, words[key]!]));
-  const [edition] = editionKeys(registry);
   const { expect, limits, ...conditions } = others;
   // Introductory keys come first, and the sections precede the environment and the faults.
   const inOrder = {
@@ -142,7 +140,6 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
     about,
     seed,
     salt,
-    [edition]: words[edition],
     world,
     roles,
     nodes: counts,
@@ -179,15 +176,14 @@ function fixedDefaultsOf(
   scenario: ResolvedScenario,
   registry: Registry,
 ): PlainValue | undefined {
-  const { sections, draws = firstEdition, weather } = scenario;
+  const { sections, weather } = scenario;
   const section = sections[key];
   const complete = registry.sections.get(key)?.withDefaults;
-  if (!isEnabled('shrunkFilesKeepDerivedKeys', draws)) return standard;
   if (section === undefined || complete === undefined || !isWords(standard)) return standard;
 
   const { bandwidthBitsPerSecond } = weather.network;
   const nodes = new Map(Object.entries(scenario.nodes));
-  const input = { beside: sections, bandwidthBitsPerSecond, draws, nodes } as const;
+  const input = { beside: sections, bandwidthBitsPerSecond, nodes } as const;
   const readWithout = (word: string | null): string =>
     JSON.stringify(
       complete(section, { ...input, isWritten: ([top, own = '']) => top !== key || (own !== word && own in section) }),

@@ -5,7 +5,6 @@
  * section, such as `training.seed`, so that the runs of a hunt can share what they compute. A study must set that key
  * too, or its intervals describe one training that was repeated.
  */
-import { isEnabled } from '../../kernel/editions.ts';
 import type { Loaded } from '../../scenario/load.ts';
 import { nodeAt } from '../../scenario/text/source.ts';
 import { cellText, type Cell } from './grid.ts';
@@ -20,10 +19,11 @@ export interface TrainingSeed {
   /** Such as `training.seed`. */
   readonly path: string;
   /**
-   * Where its value comes from. With `alsoSeeded` and `edition`, it is the seed of each run. Otherwise all runs of the
-   * cell have the same value: that of an `axis`, one that is `written` for all cells, or the `default`.
+   * Where its value comes from. It is the seed of each run if the study lists it under `alsoSeeded`, or if that is
+   * `implied` because nothing sets it. Otherwise all runs of the cell have the same value: that of an `axis`, one that
+   * is `written` for all cells, or the `default`, which a training that starts from a trained model keeps.
    */
-  readonly source: 'alsoSeeded' | 'edition' | 'axis' | 'written' | 'default';
+  readonly source: 'alsoSeeded' | 'implied' | 'axis' | 'written' | 'default';
   /** The key of the trained model from which the training starts, such as `training.start`, if there is one. */
   readonly trainedModel?: string;
 }
@@ -41,7 +41,7 @@ export function findTrainingSeeds(
     if (cell.changes.some(({ path }) => isThisKey(path.join('.')))) return 'axis';
     if (nodeAt(root, [section, key]) !== undefined) return 'written';
     // Another seed may split the data anew, and so score a trained model on rows that it has learned.
-    return isEnabled('studiesVaryTrainings', scenario.draws) && !hasTrainedModel ? 'edition' : 'default';
+    return hasTrainedModel ? 'default' : 'implied';
   };
 
   return Object.entries(scenario.sections).flatMap(([section, values]) => {
@@ -54,11 +54,11 @@ export function findTrainingSeeds(
   });
 }
 
-/** The paths that get the seed of each run because of the edition. */
+/** The paths that get the seed of each run although the study does not list them. */
 export const listImpliedPaths = (seeds: readonly TrainingSeed[]): string[] =>
-  seeds.filter(({ source }) => source === 'edition').map(({ path }) => path);
+  seeds.filter(({ source }) => source === 'implied').map(({ path }) => path);
 
-const isFixed = ({ source }: TrainingSeed): boolean => source !== 'alsoSeeded' && source !== 'edition';
+const isFixed = ({ source }: TrainingSeed): boolean => source !== 'alsoSeeded' && source !== 'implied';
 
 /** Whether a measure scores a trained model, directly or as in `{ measure: mean-of, with: { of: accuracy } }`. */
 function isOfModel({ measure, parameters }: ChosenMeasure): boolean {
@@ -151,15 +151,13 @@ function describeRemedy(plan: StudyPlan, fixed: readonly TrainingSeed[]): string
     return `An axis sets ${paths.join(' or ')}, so one seed is enough. ${advice}`;
   }
 
-  const byEdition = fixed.every(({ source }) => source === 'default')
-    ? 'give the scenario "edition: 7"'
-    : `remove ${paths.join(' and ')} from a scenario of edition 7`;
+  const removal = `remove ${paths.join(' and ')} from the scenario`;
   // `alsoSeeded` applies to all cells, and a cell refuses the path of a section that it lacks.
   const isInAllCells = (path: string): boolean =>
     plan.trainingSeeds.every((seeds) => seeds.some((seed) => seed.path === path));
   const hasSections = plan.cells.every(({ section }) => section !== undefined);
-  if (!paths.every(isInAllCells) && !hasSections) return `To vary the training, ${byEdition}.`;
+  if (!paths.every(isInAllCells) && !hasSections) return `To vary the training, ${removal}.`;
 
   const listed = paths.every(isInAllCells) ? paths.join(', ') : `${sectionWord}.seed`;
-  return `To vary the training, add "alsoSeeded: [${listed}]" to the study, or ${byEdition}.`;
+  return `To vary the training, add "alsoSeeded: [${listed}]" to the study, or ${removal}.`;
 }

@@ -159,7 +159,7 @@ const Words = Schema.Struct({
   seeds: Seeds,
   alsoSeeded: optional(
     Schema.Array(Path).annotate(
-      about('Paths that are set to the seed as well, such as training.seed before edition 7.'),
+      about('Paths that are set to the seed as well, such as a key that seeds a role of your own.'),
     ),
   ),
   measures: Schema.Array(MeasureWords),

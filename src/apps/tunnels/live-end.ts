@@ -86,7 +86,7 @@ export async function startEnd({ role, configuration, routes, observed, dial }: 
   const transport = Promise.withResolvers<CarrierTransport>();
   const begin = (report: Report): Promise<LiveNode> =>
     startIncarnation({
-      specification: { id: `${role.name}-00`, role, config, draws: 2 },
+      specification: { id: `${role.name}-00`, role, config },
       folder: folderInMemory(stateFolderOf(configuration.file)),
       isDeployed: true,
       startTransport: (events) => {

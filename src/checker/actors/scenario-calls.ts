@@ -19,7 +19,7 @@ import type { CheckedSystem, ScenarioFrame } from './system.ts';
  * The name of a built-in scenario key: `built-in-KEY` if a user's section has taken the name (as `youngerKey` of
  * scenario/registry.ts).
  */
-export function youngerKeyOf({ nodes }: CheckedSystem, key: string): string {
+function youngerKeyOf({ nodes }: CheckedSystem, key: string): string {
   const isTaken = nodes.some(({ role }) => [role, ...role.protocols].some(({ section }) => section?.key === key));
   return isTaken ? `built-in-${key}` : key;
 }

@@ -20,7 +20,7 @@ import type { NodeStep } from './node-steps.ts';
 import { timesOfPath, type PathTimes } from './path-clocks.ts';
 import { stepGapUs } from './path-times.ts';
 import { CheckRefused } from './refused.ts';
-import { callWordsOf, frameOfNodes, youngerKeyOf } from './scenario-calls.ts';
+import { callWordsOf, frameOfNodes } from './scenario-calls.ts';
 import type { CheckedState } from './state-layout.ts';
 import type { ScenarioFrame } from './system.ts';
 
@@ -95,7 +95,6 @@ function textOfScenario(system: ActorSystem, path: SystemPath, property: string,
     name: `${frame.name}-counterexample`,
     about: `A path on which "${property}" does not hold, found by orrery check.`,
     seed: seedOfCrashes(system, steps),
-    [editionKeyOf(system)]: 1,
     roles: rolesOf(system, frame, modelImport),
     nodes: countsOf(system),
     ...frame.sections,
@@ -261,11 +260,6 @@ export function rolesOf(
 ): ValueMap {
   const names = new Set(system.nodes.map(({ role }) => role.name));
   return Object.fromEntries([...names].filter((name) => !builtIn.includes(name)).map((name) => [name, modelImport]));
-}
-
-/** A section named `edition` goes before the scenario's key of that name (see `youngerKey` of scenario/registry). */
-export function editionKeyOf({ system }: ActorSystem): string {
-  return youngerKeyOf(system, 'edition');
 }
 
 /** Gives each role its number of nodes, or the list of their indices if those do not count up from 0. */

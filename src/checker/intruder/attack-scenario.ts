@@ -4,7 +4,7 @@ import type { Recipe } from '../../crypto/recipes.ts';
 import type { Value, ValueMap } from '../../kernel/codec.ts';
 import type { NodeStep } from '../actors/node-steps.ts';
 import { CheckRefused } from '../actors/refused.ts';
-import { countsOf, editionKeyOf, inline, refuseUnrepeatable, rolesOf, textOf } from '../actors/scenario.ts';
+import { countsOf, inline, refuseUnrepeatable, rolesOf, textOf } from '../actors/scenario.ts';
 import type { CheckedState } from '../actors/state-layout.ts';
 import type { ModelPath, ScenarioText } from '../model.ts';
 import { keyOf, type Hearsay } from './hearsay.ts';
@@ -153,7 +153,6 @@ export function scenarioOfAttack(
       name: `${scenario.name}-attack`,
       about: `An attack on "${property}", found by orrery check.`,
       seed: 1,
-      [editionKeyOf(actors)]: 2,
       ...(Object.keys(roles).length === 0 ? {} : { roles }),
       nodes: countsOf(actors),
       ...scenario.sections,

@@ -1,7 +1,6 @@
 /** Nodes whose tasks fail, like a processor that falls off its bus. */
 import * as Schema from 'effect/Schema';
 import { Share, described } from '../../authoring/protocols/schemas/quantities.ts';
-import { isEnabled } from '../../kernel/editions.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { defineFault } from '../define.ts';
 import type { ComputeFault, Selection } from '../faults.ts';
@@ -45,14 +44,14 @@ export const computeFault = defineFault({
   },
   drawn: [
     {
-      // Drawn only on request: adding it to the default kinds would change the faults of every existing seed.
+      // It is drawn only on request, because it has no effect on roles that compute no tasks.
       name: 'compute',
       number: 12,
       byNameOnly: true,
       begins: 'by observation too',
-      draw: ({ name, who }, { draws, strength, version: edition }) => {
+      draw: ({ name, who }, { draws, strength }) => {
         const percent = draws.between(`${name} fail`, 1, Math.max(1, Math.floor(strength.fail * 100)));
-        const fail = isEnabled('chaosKeepsStrength', edition) ? Math.min(percent / 100, strength.fail) : percent / 100;
+        const fail = Math.min(percent / 100, strength.fail);
         return fail === 0 ? undefined : { who, compute: { fail } };
       },
     },

@@ -1,7 +1,6 @@
 /** Links that lose, delay, hold, break, spoil, double or reorder frames, or carry less. */
 import * as Schema from 'effect/Schema';
 import { BitsPerSecond, DurationUs, Share, described } from '../../authoring/protocols/schemas/quantities.ts';
-import { isEnabled } from '../../kernel/editions.ts';
 import type { NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { checkSpan, networkSpanUsMax } from '../bounds.ts';
@@ -124,11 +123,10 @@ function checkHarm(harm: LinkFault, messages: readonly string[] | undefined, rea
 /** Half of the bad links break no connection. */
 const breakingChance = 0.5;
 
-/** Senders and receivers: two struck roles, or in version 3 a struck role and any role. Empty if there is no link. */
+/** Senders and receivers: a struck role and any role, in either order. Empty if there is no link. */
 function drawnEnds(name: string, field: ChaosField): readonly (readonly NodeId[])[] {
-  const { draws, roles, nodesByRole = [], version: edition } = field;
+  const { draws, roles, nodesByRole } = field;
   const near = draws.pick(`${name} from`, roles).nodes;
-  if (!isEnabled('chaosReachesOtherRoles', edition)) return [near, draws.pick(`${name} to`, roles).nodes];
   const linked = nodesByRole.filter((nodes) => nodes.some((node) => node !== near[0]));
   if (linked.length === 0) return [];
   const far = draws.pick(`${name} to`, linked);
@@ -137,7 +135,7 @@ function drawnEnds(name: string, field: ChaosField): readonly (readonly NodeId[]
 
 /** Makes links worse between two whole roles. */
 function drawnLink({ name }: DrawnStrike, field: ChaosField): FieldsOf<LinkEffect> | undefined {
-  const { draws, strength, transports, version: edition } = field;
+  const { draws, strength, transports } = field;
   const [from, to] = drawnEnds(name, field);
   if (from === undefined || to === undefined) return undefined;
   const share = (what: string, greatest: number): number =>
@@ -145,8 +143,7 @@ function drawnLink({ name }: DrawnStrike, field: ChaosField): FieldsOf<LinkEffec
   const loss = share('loss', strength.loss);
   const breaking =
     transports.has('stream') && draws.chance(`${name} breaks`, breakingChance) ? share('break', strength.break) : 0;
-  const altering = isEnabled('chaosAltersNoDatagram', edition) ? [] : ['corrupt'];
-  const datagrams = transports.has('datagram') ? ['duplicate', 'reorder', ...altering] : [];
+  const datagrams = transports.has('datagram') ? ['duplicate', 'reorder'] : [];
   const harm: LinkFault = {
     delayUs: draws.between(`${name} delay`, 0, strength.delay),
     ...(loss > 0 ? { loss } : {}),

@@ -1,7 +1,6 @@
 /**
  * A hash of 53 bits, which is a safe integer, over words, numbers and texts: two lanes of multiplications and
- * rotations, each ended as MurmurHash3 ends its own. Draws of version 2 follow from it, so it never changes. It is not
- * cryptographic.
+ * rotations, each ended as MurmurHash3 ends its own. The draws about frames follow from it. It is not cryptographic.
  */
 
 const number = new DataView(new ArrayBuffer(8));

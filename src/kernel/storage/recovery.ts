@@ -39,8 +39,8 @@ export interface RecoveryRule {
    */
   readonly folderFiles?: readonly string[];
   /**
-   * Whether the event `restored` distinguishes a disk that was never written from a disk that was lost, after a restart
-   * under `edition: 4`. It is only for a role that never removes its last record.
+   * Whether the event `restored` distinguishes a disk that was never written from a disk that was lost, after a
+   * restart. It is only for a role that never removes its last record.
    */
   readonly asksIfDiskIsUnused?: boolean;
   readonly amend?: (stored: NodeStorage, restoring: Restoring) => NodeStorage;

@@ -13,7 +13,6 @@ import { drawKillPoint } from '../../faults/kinds/kill.ts';
 import { observerSelection } from '../../faults/selector-words.ts';
 import { assert } from '../../kernel/assert.ts';
 import { childKey, drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
-import { firstEdition, isEnabled, type Edition } from '../../kernel/editions.ts';
 import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { rankedByHash } from '../faults/selectors.ts';
@@ -43,8 +42,6 @@ interface Timing {
   readonly dies: boolean;
 }
 
-/** Before edition 3, strikes at observations are brief, so that many rounds can have one. */
-const awaitedLastingUsMax: Micros = 1_000_000;
 /** The chance that a strike begins at an observation, for the manners that allow both triggers. */
 const awaitingChance = { anybody: 0.25, 'the same': 0.5 } as const;
 /**
@@ -53,7 +50,7 @@ const awaitingChance = { anybody: 0.25, 'the same': 0.5 } as const;
 const occurrenceBounds = { fromStart: [1, 4, 16, 64], fromDrawnTime: [1, 1, 4, 16] } as const;
 /** The chance that a crash is permanent, where the scenario allows that. */
 const deathChance = 0.15;
-/** From edition 4 on: how often a timed crash of a program falls inside a file call. */
+/** How often a timed crash of a program falls inside a file call. */
 const inWriteChance = 0.5;
 /** How often a seed strikes the observers of a role that has `chaos.observers`. */
 const observersChance = 0.5;
@@ -65,20 +62,15 @@ const singleOccurrence = 2;
 /**
  * The faults of the seed whose key the context holds, in the order of their numbers. No fault is timed before `fromUs`.
  */
-export function drawChaos(
-  plan: ChaosPlan,
-  context: ResolveContext,
-  fromUs: Micros = 0,
-  edition: Edition = firstEdition,
-): Fault[] {
-  return new Drawing(plan, context, fromUs, edition).faults();
+export function drawChaos(plan: ChaosPlan, context: ResolveContext, fromUs: Micros = 0): Fault[] {
+  return new Drawing(plan, context, fromUs).faults();
 }
 
 /** The one fault that a seed has under `chaos.singles`; undefined for later seeds. */
 export function drawSingle(
   plan: ChaosPlan,
   context: ResolveContext,
-  { seed, fromUs, version }: { readonly seed: number; readonly fromUs: Micros; readonly version: Edition },
+  { seed, fromUs }: { readonly seed: number; readonly fromUs: Micros },
 ): Fault[] | undefined {
   const kinds = plan.kinds.filter((candidate) => !isStanding(candidate));
   const kind = [...kinds, ...kinds][seed - 1];
@@ -86,7 +78,7 @@ export function drawSingle(
   if (kind === undefined || roles.length === 0) return undefined;
 
   const isWide = seed > kinds.length;
-  const { nodes, atOnceMax, observation } = new ChaosDraws(context.key, version).pick('role', roles);
+  const { nodes, atOnceMax, observation } = new ChaosDraws(context.key).pick('role', roles);
   const victims = rankedByHash(nodes, context.key).slice(0, isWide && plan.fate === undefined ? atOnceMax : 1);
   const isAimed = observation !== undefined && victims.length === 1 && mayStrikeObserver(kind);
   const who: Selection = isAimed ? observerSelection : { kind: 'nodes', nodes: inIdOrder(victims) };
@@ -98,7 +90,7 @@ export function drawSingle(
   const wantedUs =
     stopsNodes(kind) && !isWide ? min : Math.floor(Math.min((min + max) / 2, plan.untilUs / (isWide ? 2 : 6)));
   const forUs = Math.min(Math.max(min, wantedUs), plan.untilUs - atUs);
-  const field = { ...chaosFieldOf(plan, context), draws: new GreatestDraws(context.key, version), version };
+  const field = { ...chaosFieldOf(plan, context), draws: new GreatestDraws(context.key) };
   const fields = kind.draw({ name: 'single', who, atRecord: isAimed }, field);
   if (fields === undefined) return undefined;
 
@@ -134,7 +126,6 @@ function stopTimesOf(node: NodeId, faults: readonly Fault[]): Micros[] {
 class Drawing {
   readonly #plan: ChaosPlan;
   readonly #fromUs: Micros;
-  readonly #edition: Edition;
   readonly #draws: ChaosDraws;
   readonly #field: ChaosField;
   readonly #kinds: readonly ChaosKind[];
@@ -142,16 +133,14 @@ class Drawing {
   readonly #deadCountByRole = new Map<string, number>();
   readonly #sameNodes = new Map<string, readonly NodeId[]>();
   readonly #roles: ResolveContext['vocabulary']['roles'];
-  readonly #awaitedMoments = new Set<string>();
 
-  constructor(plan: ChaosPlan, context: ResolveContext, fromUs: Micros, edition: Edition) {
-    this.#edition = edition;
+  constructor(plan: ChaosPlan, context: ResolveContext, fromUs: Micros) {
     this.#fromUs = fromUs;
     this.#plan = plan;
     this.#roles = context.vocabulary.roles;
-    this.#draws = new ChaosDraws(context.key, edition);
+    this.#draws = new ChaosDraws(context.key);
     this.#kinds = this.#drawKinds();
-    this.#field = { ...chaosFieldOf(plan, context), draws: this.#draws, version: edition };
+    this.#field = { ...chaosFieldOf(plan, context), draws: this.#draws };
     this.#occupancyByRole = new Map(plan.roles.map(({ role, atOnceMax }) => [role, new Occupancy(atOnceMax)]));
   }
 
@@ -163,8 +152,7 @@ class Drawing {
       .sort((a, b) => a.number - b.number)
       .map((kind) => this.#drawStandingFault(kind));
     const strikes = numbers.flatMap((number) => this.#drawStrike(number));
-    const aimsAtWrites = isEnabled('killsInsideFileCalls', this.#edition);
-    return [...standing, ...(aimsAtWrites ? strikes.map((strike) => this.#aimAtWrite(strike, strikes)) : strikes)];
+    return [...standing, ...strikes.map((strike) => this.#aimAtWrite(strike, strikes))];
   }
 
   /**
@@ -393,23 +381,18 @@ class Drawing {
     return Array.from({ length: count }, (_, index) => `${name}: in the state ${index}`);
   }
 
-  /** Draws the timing of a strike at an observation; undefined if no observation is left to await. */
+  /** Draws the timing of a strike at an observation; undefined if it could not end before chaos does. */
   #drawObservedTiming(name: string, struckRole: StruckRole, manner: Manner, kind: ChaosKind): Timing | undefined {
-    const { role, atOnceMax, observation } = struckRole;
+    const { atOnceMax, observation } = struckRole;
     const { records, untilUs, recoveryUs, lastingUs } = this.#plan;
     const record = manner === 'observers' ? observation! : this.#draws.pick(`${name} record`, records);
     const soon = this.#draws.between(`${name} soon`, 1, 60_000);
     const offsetUs = this.#draws.pick(`${name} offset`, [0, soon, this.#draws.between(`${name} later`, 1, 500_000)]);
     const longestUs = Math.max(lastingUs.min, Math.floor((untilUs - this.#fromUs) / 2));
-    const lastsAsWritten = isEnabled('awaitedFaultsLastAsWritten', this.#edition);
-    const forUs = this.#drawDuration(name, lastsAsWritten ? longestUs : awaitedLastingUsMax);
+    const forUs = this.#drawDuration(name, longestUs);
     const beforeUs = untilUs - offsetUs - forUs;
-    if (beforeUs < 0) return undefined;
-    const match =
-      manner === 'observers' || isEnabled('chaosAwaitsAnyOccurrence', this.#edition)
-        ? this.#anyMatch(name, beforeUs)
-        : this.#firstOfRound(name, role, manner, record);
-    if (match === undefined) return undefined;
+    if (beforeUs < this.#fromUs) return undefined;
+    const match = this.#drawMatch(name, beforeUs);
     // Rounds may follow each other faster than strikes end, and the struck nodes are known only then.
     const isOpen = (manner === 'by state at observations' || manner === 'observers') && atOnceMax < Infinity;
     const atOnce = { nodes: atOnceMax, forUs: forUs + (stopsNodes(kind) ? recoveryUs : 0) };
@@ -418,24 +401,10 @@ class Drawing {
   }
 
   /**
-   * Selects the first observation of a drawn round, or of the run if no role counts rounds. A role gets at most one
-   * strike by state in each round.
-   */
-  #firstOfRound(name: string, role: string, manner: Manner, record: string): Match | undefined {
-    const { rounds } = this.#plan;
-    const round = rounds === null ? null : this.#draws.between(`${name} round`, rounds.min, rounds.max);
-    const moment = `${role} ${round === null ? record : `round ${round}`}`;
-    if (manner === 'by state at observations' && this.#awaitedMoments.has(moment)) return undefined;
-    this.#awaitedMoments.add(moment);
-    return { where: round === null ? {} : { [rounds!.field]: round } };
-  }
-
-  /**
    * Selects any occurrence of an observation. A drawn start time reaches late occurrences, and a drawn count reaches
    * occurrences within a burst.
    */
-  #anyMatch(name: string, beforeUs: Micros): Match | undefined {
-    if (beforeUs < this.#fromUs) return undefined;
+  #drawMatch(name: string, beforeUs: Micros): Match {
     const isFromStart = this.#draws.chance(`${name} from the start`, 0.5);
     const sinceUs = isFromStart ? this.#fromUs : this.#draws.between(`${name} since`, this.#fromUs, beforeUs);
     const bound = this.#draws.pick(`${name} bound`, occurrenceBounds[isFromStart ? 'fromStart' : 'fromDrawnTime']);
@@ -448,11 +417,9 @@ class Drawing {
 export class ChaosDraws implements StrikeDraws {
   /** The key from which the key of each draw is derived. */
   readonly key: DrawKey;
-  readonly #edition: Edition;
 
   /** `run` is the key of seed and salt. */
-  constructor(run: DrawKey, edition: Edition = firstEdition) {
-    this.#edition = edition;
+  constructor(run: DrawKey) {
     this.key = childKey(run, 'chaos');
   }
 
@@ -464,7 +431,7 @@ export class ChaosDraws implements StrikeDraws {
   /** A whole number from `min` to `max`, both included. It is `min` if `max` is smaller. */
   between(name: string, min: number, max: number): number {
     // A bound of strength may be a fraction.
-    const width = isEnabled('chaosKeepsStrength', this.#edition) ? Math.floor(max - min) : max - min;
+    const width = Math.floor(max - min);
     return min + Math.floor(this.uniform(name) * Math.max(1, width + 1));
   }
 

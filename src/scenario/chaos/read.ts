@@ -28,13 +28,6 @@ export interface StruckRole {
   readonly observation?: string;
 }
 
-/** Rounds of which an observation may be awaited, both included; null where no role counts rounds. */
-export interface AwaitedRounds {
-  readonly field: string;
-  readonly min: number;
-  readonly max: number;
-}
-
 export interface ChaosPlan {
   readonly untilUs: Micros;
   /** In role order. */
@@ -47,14 +40,10 @@ export interface ChaosPlan {
   readonly lastingUs: Range;
   readonly recoveryUs: Micros;
   readonly records: readonly string[];
-  readonly rounds: AwaitedRounds | null;
   readonly strength: Strength;
   /** Absent where no nodes share a machine. */
   readonly fate?: SharedFate;
 }
-
-/** Later rounds than this many are seldom opened before chaos is over. */
-const awaitedRoundsMax = 10;
 
 /** The first drawn fault begins no earlier: nodes have started by then. */
 export const chaosFromUs: Micros = 100_000;
@@ -77,8 +66,6 @@ export function readChaos(words: ChaosWords, virtualTimeMaxUs: Micros, context: 
     if (isObservable(context.vocabulary, record)) continue;
     reportUnknownKind(context, ['chaos', 'at', index], 'observation', record, records.keys());
   }
-  const { progress, recordBounds } = context.vocabulary;
-  const rounds = recordBounds.get(progress?.opened ?? '')?.(context.sections) ?? null;
   const fate = context.machines && new SharedFate(words, context);
   return {
     ...(fate && { fate }),
@@ -93,7 +80,6 @@ export function readChaos(words: ChaosWords, virtualTimeMaxUs: Micros, context: 
     lastingUs: words.lasting,
     recoveryUs: words.recovery,
     records: words.at ?? [],
-    rounds: rounds === null ? null : { ...rounds, max: Math.min(rounds.max, rounds.min + awaitedRoundsMax - 1) },
     strength: words.strength,
   };
 }

@@ -67,7 +67,6 @@ export function evaluationOptions(
     }));
   const thrownWords = (thrown: unknown): string => `${describeThrown(thrown)}${locateThrown(thrown)}`;
   return {
-    edition: scenario.draws,
     invariants,
     expectations,
     faults: declaredFaults(scenario),

@@ -67,7 +67,7 @@ describe('a scenario that is told', () => {
 
   it('says only what differs from the defaults', () => {
     expect(toldOf('')).toBe(
-      '# A story.\nname: told\nseed: 1\nedition: 1\nnodes: { aggregator: 5, bootstrap: 3, client: 2, worker: 10 }\n' +
+      '# A story.\nname: told\nseed: 1\nnodes: { aggregator: 5, bootstrap: 3, client: 2, worker: 10 }\n' +
         'expect:\n  - sometimes: a round closed without full attendance\n',
     );
     expect(toldOf('network: { profile: lan, loss: 1% }\ntraining: { rounds: 5, model: bowl }\n')).toContain(

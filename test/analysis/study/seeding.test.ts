@@ -60,9 +60,8 @@ async function listSeeds(file: string, section = 'training'): Promise<unknown[]>
 }
 
 describe('the seed of a training', () => {
-  test('is that of the run from edition 7 on', async () => {
+  test('is that of the run', async () => {
     expect(await listSeeds(write(rounds))).toEqual([4, 7, 4, 7]);
-    expect(await listSeeds(write({ ...rounds, edition: 6 }))).toEqual([1, 1, 1, 1]);
   });
 
   test.each([
@@ -80,7 +79,7 @@ describe('the seed of a training', () => {
     ['requesters', 'first-job'],
     ['peerWork', 'peers-train'],
   ])('varies in the section %s of the scenario %s', async (section, name) => {
-    const axes = { edition: { path: 'edition', values: [7] } };
+    const axes = { salt: { path: 'salt', values: [0] } };
     const study = { scenario: join(repositoryRoot, 'scenarios', `${name}.yaml`), axes, measures: ['passed'] };
     expect(await listSeeds(write({}, study), section)).toEqual([4, 7]);
   });
@@ -103,7 +102,7 @@ describe('the seed of a training', () => {
   });
 
   test("varies for a user's own roles", async () => {
-    const study = { scenario: join(repositoryRoot, 'examples/learning/ditto.yaml'), set: { edition: 7 } };
+    const study = { scenario: join(repositoryRoot, 'examples/learning/ditto.yaml') };
     expect(await listSeeds(write({}, study))).toEqual([4, 7, 4, 7]);
   });
 
@@ -118,8 +117,9 @@ describe('the seed of a training', () => {
   test('is recorded in study.resolved.yaml, also if only some cells vary it', async () => {
     const resolve = async (study: object) => parse(resolvedStudyText(await planOf(write(rounds, study))));
     expect(await resolve({})).toMatchObject({ alsoSeeded: ['training.seed'] });
-    const mixed = await resolve({ axes: { edition: { path: 'edition', values: [6, 7] } } });
-    expect([mixed.alsoSeeded, mixed.alsoSeededInCells]).toEqual([[], { 'edition=7': ['training.seed'] }]);
+    const axes = { draw: { path: 'training', values: [{ seed: 9 }, { rounds: 3 }] } };
+    const mixed = await resolve({ axes });
+    expect([mixed.alsoSeeded, Object.values(mixed.alsoSeededInCells)]).toEqual([[], [['training.seed']]]);
   });
 });
 
@@ -136,37 +136,37 @@ describe('a study whose seeds changed nothing', () => {
     });
     return summarize(plan, entries);
   }
-  const earlier = { ...rounds, edition: 6 };
+  const seeded = { ...rounds, training: { ...rounds.training, seed: 9 } };
 
   test('says so although the times vary, and marks the figure', async () => {
-    const file = write(earlier, { measures: ['loss', 'seconds-a-round'] });
+    const file = write(seeded, { measures: ['loss', 'seconds-a-round'] });
     const summary = await summarizeWith(file, (column, seed) => (column === 'loss' ? 0.5 : seed));
     expect(summary.seedNotes).toEqual([
       'The seeds changed nothing in loss: the runs of a cell have the same training.seed, so they repeat one ' +
         'training, and the intervals say nothing about another. To vary the training, add ' +
-        '"alsoSeeded: [training.seed]" to the study, or give the scenario "edition: 7".',
+        '"alsoSeeded: [training.seed]" to the study, or remove training.seed from the scenario.',
     ]);
     expect(cellLines(summary)[0]).toContain('loss 0.500 ± 0 nats (one training) · seconds-a-round 5.500 (0–24.56) s ·');
   });
 
   test('names a cell if the seeds changed others', async () => {
-    const { seedNotes } = await summarizeWith(write(earlier), (_, seed, cell) => seed * cell);
+    const { seedNotes } = await summarizeWith(write(seeded), (_, seed, cell) => seed * cell);
     expect(seedNotes).toEqual([expect.stringContaining('in loss in 1 of 2 cells, such as rate=0.1:')]);
   });
 
   test.each([
-    [{ set: { 'training.seed': 9 } }, 'or remove training.seed from a scenario of edition 7.'],
+    [{ set: { 'training.seed': 9 } }, 'or remove training.seed from the scenario.'],
     [
       { axes: { draw: { path: 'training.seed', values: [2, 3] } } },
       'An axis sets training.seed, so one seed is enough.',
     ],
     [{}, 'add a finer measure'],
-  ])('has a remedy for %j in edition 7', async (study, remedy) => {
+  ])('has a remedy for %j', async (study, remedy) => {
     expect((await summarizeWith(write(rounds, study), () => 0.5)).seedNotes).toEqual([expect.stringContaining(remedy)]);
   });
 
-  test.each([6, 7])('says why it keeps the seed of a trained model in edition %i', async (edition) => {
-    const file = writeWithStart('training', { edition });
+  test('says why it keeps the seed of a trained model', async () => {
+    const file = writeWithStart('training', {});
     for (const figureOf of [() => 0.5, (_, seed) => seed]) {
       expect((await summarizeWith(file, figureOf)).seedNotes).toEqual([
         expect.stringMatching(/model of training\.start on rows that it has learned\. Only if .*alsoSeeded[^,]*$/u),
@@ -180,13 +180,13 @@ describe('a study whose seeds changed nothing', () => {
   });
 
   test('is none with one seed, or with figures that vary', async () => {
-    expect((await summarizeWith(write(earlier, { seeds: 1 }), () => 0.5)).seedNotes).toEqual([]);
+    expect((await summarizeWith(write(seeded, { seeds: 1 }), () => 0.5)).seedNotes).toEqual([]);
     expect((await summarizeWith(write(rounds), (_, seed) => seed)).seedNotes).toEqual([]);
   });
 
   test('is warned of narrow intervals if only faults vary a score, unless it has chosen that', async () => {
     const listNotes = async (study: object) =>
-      (await summarizeWith(write(earlier, study), (_, seed) => seed)).seedNotes;
+      (await summarizeWith(writeWithStart('training', {}, study), (_, seed) => seed)).seedNotes;
     expect(await listNotes({})).toEqual([expect.stringMatching(/intervals of loss may be too narrow\. .*alsoSeeded/u)]);
     expect(await listNotes({ set: { 'training.seed': 9 } })).toEqual([]);
     expect(await listNotes({ measures: ['seconds-a-round'] })).toEqual([]);
@@ -194,9 +194,9 @@ describe('a study whose seeds changed nothing', () => {
 });
 
 describe.each(['sim', 'direct'])('in the world %s', (world) => {
-  async function runStudy(edition: number) {
+  async function runStudy(training: object) {
     const file = write(
-      { ...rounds, edition },
+      { ...rounds, training: { ...rounds.training, ...training } },
       { set: { world }, axes: { rule: { path: 'training.aggregate', values: ['median'] } } },
     );
     const out = join(temporaryFolder(), 'out');
@@ -210,15 +210,15 @@ describe.each(['sim', 'direct'])('in the world %s', (world) => {
     return { file, said: words.join(' '), page: readFileSync(join(out, 'study.html'), 'utf8'), readColumn };
   }
 
-  test('edition 6 repeats one training, and says so', async () => {
-    const { said, page, readColumn } = await runStudy(6);
+  test('a written seed repeats one training, and says so', async () => {
+    const { said, page, readColumn } = await runStudy({ seed: 9 });
     expect(new Set(readColumn('loss')).size).toBe(1);
     for (const text of [said, page]) expect(text).toContain('The seeds changed nothing in loss');
     expect(page).toContain('± 0 (one training)');
   });
 
-  test('edition 7 makes two trainings, and the printed command repeats a run', async () => {
-    const { file, said, page, readColumn } = await runStudy(7);
+  test('two seeds make two trainings, and the printed command repeats a run', async () => {
+    const { file, said, page, readColumn } = await runStudy({});
     expect(new Set(readColumn('loss')).size).toBe(2);
     expect(said + page).not.toContain('changed nothing');
 

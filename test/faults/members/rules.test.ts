@@ -15,7 +15,7 @@ const to = (file: string, nodes: unknown = second) => ({ upgrade: { nodes, to: f
 
 function run(faults: readonly object[], others: object = {}): Promise<ScenarioRun> {
   const named = [...faults, { at: '60s', leave: 'all' }].map((fault, index) => ({ id: `f${index}`, ...fault }));
-  const base = { name: 'club', roles: { member: './member.ts' }, nodes: { member: 3 }, draws: 3 };
+  const base = { name: 'club', roles: { member: './member.ts' }, nodes: { member: 3 } };
   const scenario = { ...base, faults: named, expect: [{ sometimes: 'started' }], ...others };
   return runScenario(scenario, { folder: import.meta.dirname });
 }

@@ -102,14 +102,13 @@ describe('a compressed file', () => {
 
 describe('the large files of a run', () => {
   const fixture = join(import.meta.dirname, '../../compatibility/stored/compressed');
-  const scenario = (edition: number) => `name: few
-edition: ${edition}
+  const scenario = `name: few
 nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
 training: { model: bowl, dimensions: 4, rounds: 2, selection: { workers: 2 } }
 expect: [{ eventually: training finished }, { always: { attendance: ">= 3" } }]
 `;
 
-  it('are compressed from edition 6 on, and the run is replayed, explained and replaced as any other', async () => {
+  it('are compressed, and the run is replayed, explained and replaced as any other', async () => {
     lowerLimit('plainRunFileBytesMax', 100);
     const folder = temporaryFolder();
     const command = (...words: string[]) => orreryHere(words, { folder });
@@ -117,19 +116,14 @@ expect: [{ eventually: training finished }, { always: { attendance: ">= 3" } }]
       readdirSync(join(folder, run))
         .filter((name) => plainNames.includes(name.replace('.gz', '')))
         .sort();
-    for (const edition of [5, 6]) {
-      writeFileSync(join(folder, 'few.yaml'), scenario(edition));
-      expect((await command('run', 'few.yaml', '--no-report', '--out', `of-${edition}`)).stdout).toContain(
-        'verdict=fail',
-      );
-    }
-    expect(recordsOf('of-5')).toEqual(plainNames);
-    expect(recordsOf('of-6')).toEqual(plainNames.map((name) => `${name}.gz`));
+    writeFileSync(join(folder, 'few.yaml'), scenario);
+    expect((await command('run', 'few.yaml', '--no-report', '--out', 'large')).stdout).toContain('verdict=fail');
+    expect(recordsOf('large')).toEqual(plainNames.map((name) => `${name}.gz`));
 
-    expect((await command('replay', 'of-6')).stdout).toContain('verdict=fail');
-    expect((await command('why', 'of-6')).stdout).toContain('attendance');
-    await command('run', 'few.yaml', '--no-report', '--out', 'of-6');
-    expect(readdirSync(folder).filter((name) => name.startsWith('of-6'))).toEqual(['of-6']);
+    expect((await command('replay', 'large')).stdout).toContain('verdict=fail');
+    expect((await command('why', 'large')).stdout).toContain('attendance');
+    await command('run', 'few.yaml', '--no-report', '--out', 'large');
+    expect(readdirSync(folder).filter((name) => name.startsWith('large'))).toEqual(['large']);
   });
 
   it('of a stored run give the same report, exports and events as their plain forms', async () => {

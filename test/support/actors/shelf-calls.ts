@@ -14,7 +14,7 @@ const roles = JSON.stringify(fileURLToPath(new URL('shelf-roles.ts', import.meta
 
 /** A scenario of one shelf and one mirror with these further keys. */
 export const shelfScenario = (keys: string): string =>
-  `name: shelf\ndraws: 3\nroles: { shelf: ${roles}, mirror: ${roles} }\nnodes: { shelf: 1, mirror: 1 }\n${keys}`;
+  `name: shelf\nroles: { shelf: ${roles}, mirror: ${roles} }\nnodes: { shelf: 1, mirror: 1 }\n${keys}`;
 
 export function writeShelfScenario(keys: string): string {
   const file = join(temporaryFolder(), 'shelf.yaml');

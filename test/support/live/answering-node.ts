@@ -61,7 +61,7 @@ export async function startAnswerer({ id, folder: path, peers, ...options }: Ans
   const keyOf = (node: NodeId): Uint8Array => (peers.find((peer) => peer.id === node) ?? peers[0]!).publicKey;
   const node = new LiveNode({
     ...options,
-    specification: { id, role, config: {}, draws: 2 },
+    specification: { id, role, config: {} },
     folder: openNodeFolder(path),
     sha256: sha256Node,
     tasks: new Map(),

@@ -20,7 +20,7 @@ import { needsEnding } from '../../../scenario/calls/ending.ts';
 import { loadScenario, withRolesSeenFrom } from '../../../scenario/load.ts';
 import { appendToName } from '../../../scenario/name.ts';
 import { expectationWordsOf } from '../../../scenario/properties/expectations.ts';
-import { dataFolderKey, editionKeys, vocabularyOf, youngerKey } from '../../../scenario/registry.ts';
+import { dataFolderKey, vocabularyOf, youngerKey } from '../../../scenario/registry.ts';
 import type { Expectation } from '../../../scenario/resolved.ts';
 import { encodeRecording, recordingName } from '../../../simulator/playback/recording.ts';
 import type { Witness } from '../../../simulator/watching/recorder.ts';
@@ -194,7 +194,7 @@ function keptWords({ loaded: { words, scenario, registry } }: OpenScenario): Val
     youngerKey('properties', registry),
   ]);
   const kept = Object.entries(words).filter(([key]) => keys.has(key));
-  return { name: '', about: '', seed: 1, [editionKeys(registry)[0]]: 4, ...Object.fromEntries(kept) };
+  return { name: '', about: '', seed: 1, ...Object.fromEntries(kept) };
 }
 
 function* timingsOf(system: ActorSystem, steps: readonly PathStep[], length: number): Generator<PathTimes> {

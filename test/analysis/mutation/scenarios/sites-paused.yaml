@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../../scenario.schema.json
 name: mutation-sites-paused
 about: One site pauses after the last round, so its evaluation and the delivery end by their time-outs.
-siteRules: protected
 nodes: { bootstrap: 1, aggregator: 3, worker: 3, client: 1 }
 training:
   dataset: sites

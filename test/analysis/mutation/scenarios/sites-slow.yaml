@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../../scenario.schema.json
 name: mutation-sites-slow
 about: One site computes for longer than a time-out, and is waited for because it says so.
-siteRules: protected
 nodes: { bootstrap: 1, aggregator: 3, worker: 3, client: 1 }
 training:
   dataset: sites

@@ -1,7 +1,6 @@
 # yaml-language-server: $schema=../../../../scenario.schema.json
 name: mutation-sites-stopped
 about: Sites evaluate each model, and get the last one although a client stops the training.
-siteRules: protected
 nodes: { bootstrap: 1, aggregator: 3, worker: 3, client: 1 }
 training:
   dataset: sites

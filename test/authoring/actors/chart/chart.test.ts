@@ -19,7 +19,6 @@ import { expect, test } from 'vitest';
 import { listChartPlaces } from '../../../../src/authoring/actors/chart/places.ts';
 import { whyNotCompiled } from '../../../../src/host/step.ts';
 import { dataOf, runFlat } from '../../../actors/learning/own-roles/runs.ts';
-import { capturePrinted } from '../../../support/printed.ts';
 
 const wire = protocol('wire', {
   messages: { Model: { weights: Schema.instanceOf(Float32Array), seen: Schema.ReadonlySet(Schema.String) } },
@@ -198,13 +197,10 @@ test('a failed job fails the run only in a state that does not handle it', async
 test.each([
   [{ total: 'low', senders: 1 }, 'the field "total" of the observation "added" of the role adder is wrong'],
   [{ total: 1 }, 'the observation "added" of the role adder needs a value for its field "senders"'],
-])('the wrong observation %j of a defineRole chart is a crash from edition 6 on', async (data, words) => {
-  const printed = capturePrinted();
+])('the wrong observation %j of a defineRole chart is a crash', async (data, words) => {
   const entry = act(() => ({ commands: [observe('added', { total: 1, senders: 1 }), observe('added', data)] }));
   const machine = roleSetup().createMachine({ context: {}, entry });
-  const earlier = defineRole({ name: 'adder', about: '', protocols: [wire], knows: [], tasks: [], machine });
-  const { verdict, findings } = await run(earlier, { edition: 6 });
+  const careless = defineRole({ name: 'adder', about: '', protocols: [wire], knows: [], tasks: [], machine });
+  const { verdict, findings } = await run(careless);
   expect([verdict, findings[0].message]).toEqual(['crash', expect.stringContaining(words)]);
-  expect((await run(earlier, { edition: 5 })).verdict).toBe('pass');
-  expect(printed()).toContain(words);
 });

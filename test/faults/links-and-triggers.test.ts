@@ -1,4 +1,4 @@
-/** Runs under `draws: 3` and before it: corrupted datagrams, later occurrences of an observation, and blocked dials. */
+/** The link faults that chaos draws, faults at later occurrences of an observation, and blocked dials. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -60,11 +60,6 @@ test('chaos alters no datagram', async () => {
   expect(JSON.stringify(scenario.faults)).not.toMatch(/corrupt|tamper/u);
 });
 
-test.each([1, 2])('under version %i it does, and the failure says so', async (draws) => {
-  const { findings } = await run('datagram', { chaos, draws, seed: 1 });
-  expect(findings[0]?.message).toContain('(after chaos corrupted a datagram; with "edition: 3" it corrupts none)');
-});
-
 test.each([
   [{}, 1],
   [{ occurrence: 7 }, 7],
@@ -85,17 +80,12 @@ test.each([
   { pause: { display: 1 }, for: '650ms' },
   { partition: [{ display: 1 }, 'rest'], for: '650ms' },
   { powerOff: { display: 1 }, restart: '650ms' },
-])('a dial that meets %j goes on at its end, and under version 2 at the time-out', async (fault) => {
-  for (const [draws, seconds] of [
-    [3, 0.7],
-    [2, 5.1],
-  ] as const) {
-    const { observations } = await run('stream', { draws, faults: [{ id: 'block', at: '50ms', ...fault }] });
-    expect(observations.find(({ kind }) => kind === 'shown')!.at / 1e6).toBeCloseTo(seconds, 1);
-  }
+])('a dial that meets %j goes on at its end', async (fault) => {
+  const { observations } = await run('stream', { faults: [{ id: 'block', at: '50ms', ...fault }] });
+  expect(observations.find(({ kind }) => kind === 'shown')!.at / 1e6).toBeCloseTo(0.7, 1);
 });
 
-test('a shrunk scenario keeps version 3, and loses the limits that its trigger does not need', async () => {
+test('a shrunk scenario loses the limits that its trigger does not need', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'orrery-draws-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const at = { observe: 'rumour-heard', since: '1ms', occurrence: 2 };
@@ -112,6 +102,6 @@ test('a shrunk scenario keeps version 3, and loses the limits that its trigger d
   );
   const { stderr } = await orreryHere(['shrink', 'cut.yaml', '--seed', '1', '--out', 'small.yaml'], { folder });
   const small = readFileSync(join(folder, 'small.yaml'), 'utf8');
-  expect(small, stderr).toMatch(/^edition: 3$[^]*partition/mu);
+  expect(small, stderr).toContain('partition');
   expect(small).not.toMatch(/since:|occurrence:/u);
 });
