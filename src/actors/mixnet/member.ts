@@ -94,15 +94,14 @@ export const drawId = (dice: Dice): string => toHex(drawBytes(dice, 'id', 8));
 
 // Keys
 
-/** With `renewKeys`, an incarnation has room for this many keys of one epoch below the serials of the next one. */
+/** An incarnation has room for this many keys of one epoch below the serials of the next one. */
 const serialsPerIncarnation = 1_024;
 
 /**
  * The serial of an incarnation's first key in an epoch. It is above the serials of earlier incarnations, so the
  * directory takes a new key from a node that has lost its vault.
  */
-export const firstSerialOf = ({ incarnation, options }: Member): number =>
-  options.renewKeys === true ? incarnation * serialsPerIncarnation : incarnation;
+export const firstSerialOf = ({ incarnation }: Member): number => incarnation * serialsPerIncarnation;
 
 export function turn(step: MixnetStep<Member>): void {
   const { self: node, epoch, overlapEndsAt, retired } = step.state;

@@ -60,7 +60,7 @@ export interface Mix extends Renewing {
 function mixOf(input: StartInput): Mix {
   const member = memberOf(input);
   const layer = member.layers.findIndex((mixes) => mixes.includes(input.self));
-  return { ...member, layer, tags: emptyLog, unsaved: [], saving: [], pagesDue: 0, pool: [] };
+  return { ...member, layer, tags: emptyLog, erasures: {}, unsaved: [], saving: [], pagesDue: 0, pool: [] };
 }
 
 /** The mix has no key until the vault has erased those whose tags are damaged. */

@@ -16,19 +16,15 @@ import type { MixnetStep } from './step.ts';
 /** The part of a mix's state that the renewal of keys uses. */
 export interface Renewing extends Member {
   tags: TagLog;
-  /**
-   * When each replaced key is erased, by the key's name. The field exists only under the option `renewKeys`, so that
-   * the pinned traces of other runs stay the same.
-   */
-  erasures?: Readonly<Record<string, Micros>>;
+  /** When each replaced key is erased, by the key's name. */
+  erasures: Readonly<Record<string, Micros>>;
 }
 
 /** A packet does not show its key, so each key that is kept makes a forged packet cost one more attempt to open it. */
 const replacedKeysMax = 3;
 
 /** Keys must not change while the vault is behind, because `turn` has yet to erase keys and `own` is out of date. */
-const mayChangeKeys = ({ options, epoch, isBehind }: Renewing): boolean =>
-  options.renewKeys === true && epoch > 0 && !isBehind;
+const mayChangeKeys = ({ epoch, isBehind }: Renewing): boolean => epoch > 0 && !isBehind;
 
 const listReplaced = (ownKeys: readonly Announcement[]): Announcement[] =>
   ownKeys.filter((key) => isReplaced(key, ownKeys)).sort((a, b) => a.serial - b.serial);
@@ -52,7 +48,7 @@ export function renewIfDue(step: MixnetStep<Renewing>): void {
  * senders use the old key until then.
  */
 function scheduleErasures(state: Renewing, now: Micros): Record<string, Micros> {
-  const { self, own: ownKeys, published, options, erasures = {} } = state;
+  const { self, own: ownKeys, published, options, erasures } = state;
   const publishedKey = published[self];
   const dueAt = now + Math.max(options.overlap, handoverUs(options));
   const outdatedKeys = listReplaced(ownKeys).filter(

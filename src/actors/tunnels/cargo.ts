@@ -19,7 +19,6 @@ import {
 } from '../../authoring/actors/carrier.ts';
 import { microsPerSecond } from '../../kernel/time.ts';
 import { isPrivateRef, privateHandle } from '../../kernel/vault.ts';
-import { isEnabled } from '../../protocols/tunnels/editions.ts';
 import { keepPiece } from '../../protocols/tunnels/tunnel/acts.ts';
 import { inboxPiecesMax, whyNoCarrier, whyNoRoute } from '../../protocols/tunnels/tunnel/carrying.ts';
 import { carriedPieceBytesMax } from '../../protocols/tunnels/tunnel/operations.ts';
@@ -34,10 +33,7 @@ import type { OperationEvent } from './operations.ts';
 import type { TunnelStep } from './step.ts';
 
 /** The speed and time-outs of the carrier. The slowest route decides, because a censor may leave only that one. */
-function estimatePerformance(
-  options: TunnelOptions,
-  { bandwidthBitsPerSecond, draws }: CarrierNetwork,
-): CarrierFigures {
+function estimatePerformance(options: TunnelOptions, { bandwidthBitsPerSecond }: CarrierNetwork): CarrierFigures {
   const slow = options.routes.flatMap((route) => mimicFiguresOf(route) ?? []);
   // The minimum of half a second allows for a change of route, which delays pieces but loses none.
   const roundTripUs = Math.max(microsPerSecond / 2, ...slow.map((route) => route.roundTripUs));
@@ -48,7 +44,7 @@ function estimatePerformance(
     patienceUs: Math.max(30 * microsPerSecond, 2 * longestOpeningUs(options), 4 * roundTripUs),
     hops: 2,
     // A route that imitates other traffic pauses on purpose, so its delay is no sign of a queue.
-    ...(isEnabled('tunnelQueuesAreShort', draws) && !mimics(options) && { queueUsMax: 2 * microsPerSecond }),
+    ...(!mimics(options) && { queueUsMax: 2 * microsPerSecond }),
   };
 }
 

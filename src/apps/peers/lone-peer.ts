@@ -70,7 +70,7 @@ const frameMsMax = 600_000;
 const scenarioText = `name: peer
 nodes: { peer: 1 }
 sessions: { identity: own, strangers: ask, limits: { pingAfter: ${frameMsMax}ms } }
-peerWork: { result: full, waitsBySize: true }
+peerWork: { waitsBySize: true }
 expect: [sometimes: session-opened]
 `;
 

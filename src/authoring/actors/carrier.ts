@@ -67,8 +67,6 @@ export interface CarrierLayout {
 /** What a scenario says about the links below a carrier. */
 export interface CarrierNetwork {
   readonly bandwidthBitsPerSecond: number;
-  /** The scenario's edition; 1 if left out. */
-  readonly draws?: number | undefined;
   /** The time from one scan for links to the next, where the scenario has a radio. */
   readonly scanEveryUs?: Micros | undefined;
   /** The number of nodes of each role. */

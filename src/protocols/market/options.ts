@@ -1,8 +1,8 @@
 /** What a scenario may set under `ledger.market`. */
 import * as Schema from 'effect/Schema';
-import * as Getter from 'effect/SchemaGetter';
 import { between, SectionRefused } from '../../authoring/protocols/define.ts';
 import { described, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
+import type { UnwrittenLedgerKeys } from '../chain/ledger/module.ts';
 import { deterrenceRefusal } from './economy/deterrence.ts';
 import { shirkingRefusal } from './economy/shirking.ts';
 import {
@@ -11,6 +11,7 @@ import {
   hasRules5,
   marketParameterNames,
   marketParameterRules,
+  newestMarketRules,
   rules2Defaults,
   samplesMax,
   witnessParameterRule,
@@ -24,18 +25,18 @@ export const marketRoles = ['requester', 'provider', 'auditor'] as const;
 
 const laterDefaults: Readonly<Record<string, number>> = rules2Defaults;
 
-const withLaterDefault = (name: string, about: string): string =>
-  name in laterDefaults ? `${about} From rules 2 on its default is ${laterDefaults[name]}.` : about;
+const withFirstDefault = (name: string, about: string, firstDefault: number): string =>
+  name in laterDefaults ? `${about} Under rules 1 its default is ${firstDefault}.` : about;
 
-const FilledSchema = Schema.Struct({
+export const MarketSchema = Schema.Struct({
   rules: described(
     Schema.optionalKey(Schema.Literals([1, 2, 3, 4, 5])),
-    'The version of the rules; 1 if absent. Write 5 for a new chain. 2 adds planted errors and sealed findings, 3 a fair queue, 4 stake and disputes for owners of data, and 5 larger models.',
+    'The version of the rules; by default 5, the newest. 2 adds planted errors and sealed findings, 3 a fair queue, 4 stake and disputes for owners of data, and 5 larger models.',
   ),
   ...Object.fromEntries(
     Object.entries(marketParameterRules).map(([name, { usual, min, max, about }]) => [
       name,
-      described(withDefault(between(min, max), usual), withLaterDefault(name, about)),
+      described(withDefault(between(min, max), laterDefaults[name] ?? usual), withFirstDefault(name, about, usual)),
     ]),
   ),
   ...Object.fromEntries(
@@ -54,22 +55,26 @@ const FilledSchema = Schema.Struct({
   ),
 });
 
-type Written = typeof FilledSchema.Encoded;
+const rules1Defaults = {
+  auditRateBps: marketParameterRules.auditRateBps.usual,
+  stakeBps: marketParameterRules.stakeBps.usual,
+};
 
-/** Version 1 of the rules is never named in a decoded section, so that writing it changes no genesis. */
-function withDefaultsOfRules({ rules, ...written }: Written): Written {
-  if (rules === undefined || rules === 1) return written;
-  const rules5Fields = rules >= 5 && { witnessBytesMax: witnessParameterRule.usual };
-  return { rules, ...rules2Defaults, ...rules5Fields, ...written };
+/** Adds the version of the rules, and the defaults that depend on it. */
+export function withDefaultsOfRules(
+  market: MarketOptions,
+  { isWritten, unnamedRules }: UnwrittenLedgerKeys,
+): MarketOptions {
+  const { rules = unnamedRules === 'newest' ? newestMarketRules : 1 } = market;
+  const defaults = {
+    ...(rules === 1 ? rules1Defaults : rules2Defaults),
+    ...(rules >= 5 && { witnessBytesMax: witnessParameterRule.usual }),
+  };
+  const unwritten = Object.entries(defaults).filter(([name]) => !isWritten(['market', name]));
+  return { rules, ...market, ...Object.fromEntries(unwritten) };
 }
 
-export const MarketSchema = Schema.toEncoded(FilledSchema).pipe(
-  Schema.decodeTo(FilledSchema, {
-    decode: Getter.transform(withDefaultsOfRules),
-    encode: Getter.passthrough(),
-  }),
-);
-
+/** The parameters in the genesis. They never name version 1 of the rules, so stored chains keep their digests. */
 export function marketParametersOf(options: MarketOptions): MarketParameters {
   const common = Object.fromEntries(marketParameterNames.map((name) => [name, options[name]])) as MarketParameters;
   if (!hasRules2(options)) return common;
@@ -79,19 +84,16 @@ export function marketParametersOf(options: MarketOptions): MarketParameters {
 }
 
 function checkRules(options: MarketOptions): void {
-  const { rules, samples, segments } = options;
+  const { rules = 1, samples, segments } = options;
   const idle = Object.keys(checkingParameterRules).find((name) => name in options);
-  if (rules === undefined && idle !== undefined) {
-    throw new SectionRefused('belongs to rules 2 and later: write `rules: 5` beside it, or remove it', [
-      'market',
-      idle,
-    ]);
+  if (rules === 1 && idle !== undefined) {
+    throw new SectionRefused('belongs to rules 2 and later: raise `rules`, or remove it', ['market', idle]);
   }
-  if (options.witnessBytesMax !== undefined && (rules ?? 1) < 5) {
-    const message = 'belongs to rules 5 and later: write `rules: 5` beside it, or remove it';
+  if (options.witnessBytesMax !== undefined && rules < 5) {
+    const message = 'belongs to rules 5 and later: raise `rules`, or remove it';
     throw new SectionRefused(message, ['market', 'witnessBytesMax']);
   }
-  if (rules !== undefined && samples < segments) {
+  if (rules > 1 && samples < segments) {
     const remedy = `set both to ${Math.min(segments, samplesMax)}`;
     const message = `is ${segments}, and samples is ${samples}, but under rules ${rules} an audit checks every segment: ${remedy}`;
     throw new SectionRefused(message, ['market', 'segments']);

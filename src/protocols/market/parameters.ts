@@ -9,6 +9,9 @@ const blocks = (usual: number, about: string) => count(usual, 1, 1_000_000, abou
 const tokens = (usual: number, min: number, about: string) => count(usual, min, Number.MAX_SAFE_INTEGER, about);
 const share = (usual: number, about: string) => count(usual, 0, wholeBps, `${about}, in basis points.`);
 
+/** The version of the rules that a new market gets. */
+export const newestMarketRules = 5;
+
 export const segmentsMax = 64;
 export const samplesMax = 8;
 export const gasMax = 0x7fff_ffff;
@@ -151,7 +154,7 @@ export const witnessParameterRule = count(
 );
 
 export type CheckingParameters = {
-  readonly rules: 2 | 3 | 4 | 5;
+  readonly rules: 1 | 2 | 3 | 4 | 5;
   readonly plantRateBps: number;
   readonly fineBps: number;
 };
@@ -163,7 +166,7 @@ export type MarketParameters = { readonly [Name in MarketParameterName]: number 
 
 /** Whether a market has all that version 2 of the rules adds. Later versions include it. */
 export const hasRules2 = (parameters: MarketParameters): parameters is MarketParameters & CheckingParameters =>
-  parameters.rules !== undefined;
+  (parameters.rules ?? 1) >= 2;
 
 /** Whether sponsors take turns. Governance can switch that on, so only the ledger's own parameters tell. */
 export const hasRules3 = (parameters: MarketParameters): boolean => (parameters.rules ?? 1) >= 3;
@@ -184,6 +187,6 @@ export const hasRules5 = (
 
 /** What to tell a user who asks an earlier chain for `feature`, such as "the stake of an owner". */
 export const needsRules4 = (feature: string): string =>
-  `${feature} needs rules 4 of the market, and this chain keeps the earlier rules of its genesis: found a new chain with \`orrery chain init --market\`, or write \`ledger.market.rules: 4\` in a scenario`;
+  `${feature} needs rules 4 of the market, and this chain keeps the earlier rules of its genesis: found a new chain with \`orrery chain init --market\`, or raise \`ledger.market.rules\` in a scenario`;
 
 export const marketParameterNames = Object.keys(marketParameterRules) as readonly MarketParameterName[];

@@ -62,16 +62,10 @@ const lowerTheLoad = 'add mixes, or send less often';
 
 function adviseOnKeys(traffic: Traffic): string | undefined {
   const { options } = traffic;
-  const { tagsMax, epoch, renewKeys } = options;
+  const { tagsMax, epoch } = options;
   const epochPackets = withMargin(countPackets(traffic, epoch));
   if (epochPackets <= tagsMax) return undefined;
   const problem = `mixnet.tagsMax lets a key accept ${groupDigits(tagsMax)} packets, but ${describeRate(traffic)}`;
-  if (renewKeys !== true) {
-    return (
-      `${problem}, and up to ${groupDigits(epochPackets)} in an epoch. A full key refuses every packet until the next ` +
-      `epoch (tagsFull): set mixnet.renewKeys to true, as edition 6 does, ${lowerTheLoad}`
-    );
-  }
   const handover = handoverUs(options);
   const handoverPackets = withMargin(countPackets(traffic, handover));
   if (handoverPackets <= tagsMax - renewalThreshold(options)) return undefined;

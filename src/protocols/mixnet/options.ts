@@ -17,7 +17,6 @@ import {
   withDefault,
 } from '../../authoring/protocols/schemas/quantities.ts';
 import { notWith } from '../../authoring/protocols/sections/idle-keys.ts';
-import { isEnabled } from './editions.ts';
 import { adviseOnLoad } from './load.ts';
 import { membersMax } from './messages.ts';
 import { tagsPerKeyMax } from './tag-log.ts';
@@ -66,12 +65,10 @@ const Options = Schema.Struct({
     'For how many further epochs a message is retransmitted, and its receiver remembers it.',
   ),
   announceEvery: key(Period, '1s', 'How often a node announces its keys and checks its time-outs.'),
-  tagsMax: key(between(1, tagsPerKeyMax), tagsPerKeyMax, 'How many packets one key accepts.'),
-  renewKeys: Schema.optionalKey(
-    described(
-      Schema.Boolean,
-      'Whether a mix replaces a key that has accepted half of tagsMax. From edition 6 on: true.',
-    ),
+  tagsMax: key(
+    between(1, tagsPerKeyMax),
+    tagsPerKeyMax,
+    'How many packets one key accepts. A mix replaces a key that is half full.',
   ),
   queueMax: key(
     between(1, 16_384),
@@ -115,8 +112,7 @@ export const mixnetSection: SectionDefinition = {
   key: 'mixnet',
   about: 'Layers, delays, cover traffic and key epochs of a mixnet.',
   schema: Options,
-  withDefaults: (section, { draws }) =>
-    isEnabled('mixesRenewKeys', draws) ? { renewKeys: true, ...section } : section,
+  migration: { rewrite: ({ renewKeys: _, ...written }) => written },
   advise(section, { mix: mixes = 0, 'mix-client': clients = 0 }, beside, _siteRules, bitsPerSecond) {
     const workload = clients === 0 ? undefined : (beside?.['mix-client'] as Workload | undefined);
     return adviseOnLoad({ options: section as MixnetOptions, workload, mixes, clients, bitsPerSecond });

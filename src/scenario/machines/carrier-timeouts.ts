@@ -12,7 +12,6 @@ import {
 } from '../../authoring/protocols/sections/carried-timeouts.ts';
 import { splitPath, valueAtPath } from '../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { isEnabled, newestEdition } from '../../kernel/editions.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { limits } from '../../kernel/limits.ts';
 import { MachineRoutes, type CarryRule } from '../../kernel/network/machines.ts';
@@ -98,34 +97,29 @@ function fitToCarrier(rule: CarryRule, scenario: ResolvedScenario, registry: Reg
 
   const waits = listWaits(rule, scenario, registry, sections);
   const stated = waits.filter(({ path }) => rule.keepTimeouts?.includes(path));
-  const warnings = [...checkStated(stated, rule.over, figures), ...warnOfEarlierCarrier(rule, scenario, registry)];
+  const warnings = checkStated(stated, rule.over, figures);
 
   const usual = slowByLowerCarrier(figures, rule, scenario, registry);
   const isPaced = figures.queueUsMax !== undefined;
   const open = waits.filter((wait) => !stated.includes(wait) && (isPaced || wait.timeout.sparesLine !== true));
-  const known = scenario.lines === undefined ? usual : overLine(usual, lineOf(scenario));
-  let fitted = raiseDefaults(sections, open, known);
-  if (scenario.lines !== undefined) {
-    fitted = grantGraces(fitted, open, known);
-    // The queues of a narrow line delay messages as a far one does.
-    const mayBeFar = assumesSlowLines(scenario, registry) || (isPaced && isSlow(lineOf(scenario)));
-    if (mayBeFar) fitted = allowForSlowestLine(fitted, open, usual);
-  }
+  const known = overLine(usual, lineOf(scenario));
+  const forKnown = grantGraces(raiseDefaults(sections, open, known), open, known);
+  // The queues of a narrow line delay messages as a far one does.
+  const mayBeFar = assumesSlowLines(scenario, registry) || (isPaced && isSlow(lineOf(scenario)));
+  const fitted = mayBeFar ? allowForSlowestLine(forKnown, open, usual) : forKnown;
   return { sections: fitted, notes: [...warnings, ...describeRaised(open, fitted, rule.over)] };
 }
 
-/** Fits the waits between machines that no carrier joins. A file before edition 5 is only warned. */
+/** Fits the waits between machines that no carrier joins. */
 function fitToNetwork(scenario: ResolvedScenario, registry: Registry, sections: Sections): Fitted {
   const { lines } = scenario;
-  const line = lineOf(scenario);
-  if (lines === undefined && !isSlow(line)) return { sections, notes: [] };
+  if (lines === undefined) return { sections, notes: [] };
 
-  const figures = overLine(directFigures, line);
-  const waits = listWaits({ keepTimeouts: lines?.keepTimeouts ?? [] }, scenario, registry, sections);
-  const isKept = ({ path }: Wait): boolean => lines === undefined || lines.keepTimeouts.includes(path);
+  const figures = overLine(directFigures, lineOf(scenario));
+  const waits = listWaits({ keepTimeouts: lines.keepTimeouts }, scenario, registry, sections);
+  const isKept = ({ path }: Wait): boolean => lines.keepTimeouts.includes(path);
   const slow = waits.filter((wait) => minimumTimeoutUs(wait, figures) > plainExchangeUsMax);
-  const remedy = lines === undefined ? 'use the default of "edition: 5"' : 'use the default';
-  const warnings = checkStated(slow.filter(isKept), undefined, figures, remedy);
+  const warnings = checkStated(slow.filter(isKept), undefined, figures);
 
   const open = slow.filter((wait) => !isKept(wait));
   const forKnown = grantGraces(raiseDefaults(sections, open, figures), open, figures);
@@ -151,13 +145,6 @@ function overLine(figures: CarrierFigures, { bandwidthBitsPerSecond, latencyUs }
     bytesPerSecond: Math.min(bytesPerSecond, bandwidthBitsPerSecond / 8),
     roundTripUs: roundTripUs + 2 * hops * latencyUs,
   };
-}
-
-function warnOfEarlierCarrier(rule: CarryRule, scenario: ResolvedScenario, registry: Registry): CarrierNote[] {
-  if (isEnabled('timeoutsFollowLines', scenario.draws) || !isSlow(lineOf(scenario))) return [];
-  if (figuresOf(rule, { ...scenario, draws: newestEdition }, registry).queueUsMax === undefined) return [];
-  const message = `${rule.over} may give up working links on so slow a line: write "edition: 5", with which they adapt to it`;
-  return [{ path: ['network'], message }];
 }
 
 function valueUsOf(sections: Sections, preparedPath: string, { defaultSeconds }: CarriedTimeout): Micros {
@@ -253,14 +240,14 @@ function partnersOf(name: string, { roles }: Registry): string[] {
   return [...roles.values()].filter((other) => role !== undefined && mayTalk(role, other)).map((other) => other.name);
 }
 
-/** How many nodes of the roles `to` a node of the role `from` reaches over a carrier, or else directly. */
+/** The most nodes of the roles `to` that a node of the role `from` reaches over a carrier, or else directly. */
 function countPeers(
   from: string,
   to: readonly string[],
   over: string | undefined,
   ways: MachineRoutes,
   scenario: ResolvedScenario,
-): { readonly ofFirst: number; readonly most: number } {
+): number {
   const isReached = (sender: NodeId, receiver: NodeId): boolean => {
     const way = ways.between(sender, receiver);
     return over === undefined
@@ -275,7 +262,7 @@ function countPeers(
     (node) => node !== undefined,
   );
   const counts = senders.map((sender) => receivers.filter((node) => isReached(sender, node)).length);
-  return { ofFirst: counts[0] ?? 0, most: Math.max(0, ...counts) };
+  return Math.max(0, ...counts);
 }
 
 function listWaits(
@@ -293,10 +280,7 @@ function listWaits(
       if (unlessStated !== undefined && keepTimeouts.includes(`${section}.${unlessStated}`)) return [];
 
       const { from, to = partnersOf(from, registry) } = timeout;
-      const { ofFirst, most } = countPeers(from, to, over, ways, scenario);
-      // Only the first node decides a refusal, so that every scenario of an earlier release still runs.
-      const mayRefuse = timeout.ifTooShort === 'refusal' && keepTimeouts.includes(path);
-      const peers = mayRefuse ? ofFirst : most;
+      const peers = countPeers(from, to, over, ways, scenario);
       if (peers === 0 || timeout.isUsed?.(sections[section]!) === false) return [];
 
       const valueUs = valueUsOf(sections, preparedPath, timeout);
@@ -341,12 +325,7 @@ function recommendedTimeoutUs(wait: Wait, figures: CarrierFigures): Micros {
 }
 
 /** Gives a warning for each stated time-out that is too short, or throws if a carrier calls for a refusal. */
-function checkStated(
-  stated: readonly Wait[],
-  over: string | undefined,
-  figures: CarrierFigures,
-  alternative = 'use the default',
-): CarrierNote[] {
+function checkStated(stated: readonly Wait[], over: string | undefined, figures: CarrierFigures): CarrierNote[] {
   const allowedUs = ({ valueUs, transfer }: Wait): Micros => valueUs + (transfer?.allowanceUs ?? 0);
   const checked = stated.filter(({ timeout }) => timeout.ifTooShort !== undefined);
   const short = checked.filter((wait) => allowedUs(wait) < minimumTimeoutUs(wait, figures));
@@ -363,7 +342,7 @@ function checkStated(
     const rate = `${groupDigits(bestBytesPerSecond(figures))} bytes a second`;
     const pace = `${rate}, with a round trip of ${seconds(figures.roundTripUs)}`;
     const cause = over === undefined ? 'network' : 'carrier';
-    const remedy = `raise ${toRaise.map(advise).join(' and ')}, or ${alternative}, which follows from the ${cause}`;
+    const remedy = `raise ${toRaise.map(advise).join(' and ')}, or use the default, which follows from the ${cause}`;
     return `allows ${seconds(allowedUs(wait))}, but ${need} (${pace}): ${remedy}`;
   };
 

@@ -250,6 +250,5 @@ export function figuresOf({ carriers }: CarryRule, scenario: ResolvedScenario, {
     bandwidthBitsPerSecond,
     scanEveryUs,
     counts: countsOf(scenario),
-    draws: scenario.draws,
   });
 }

@@ -4,7 +4,6 @@
  */
 import type { DefaultsInput } from '../../authoring/protocols/sections/section-defaults.ts';
 import type { Latency } from '../../faults/environment.ts';
-import { isEnabled } from '../../kernel/editions.ts';
 import type { Micros } from '../../kernel/time.ts';
 import type { EnvironmentWords } from '../environment.ts';
 import type { Registry } from '../registry.ts';
@@ -30,13 +29,8 @@ export function usualLatencyUs(latency: Latency): Micros {
 export function resolveLines(
   { network = {} }: EnvironmentWords,
   context: ResolveContext,
-  { isWritten, isDeployed, draws }: Pick<DefaultsInput, 'isWritten' | 'isDeployed' | 'draws'>,
+  { isWritten, isDeployed }: Pick<DefaultsInput, 'isWritten' | 'isDeployed'>,
 ): Pick<ResolvedScenario, 'lines'> {
-  if (!isEnabled('timeoutsFollowLines', draws)) {
-    if (network.assumeSlow === true) context.report(['network', 'assumeSlow'], 'needs "edition: 5"');
-    return {};
-  }
-
   const paths = timeoutPathsOf(context.sections, context.vocabulary);
   const keepTimeouts = network.keepTimeouts ?? paths.filter((path) => isWritten(path.split('.')));
   const unknown = keepTimeouts.find((path) => !paths.includes(path));

@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { addSitesToPlacing } from '../../authoring/protocols/roster/placing.ts';
 import { parseRoute, routeFileOf, type CarrierRoute } from '../../authoring/protocols/roster/route.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { isEnabled } from '../../kernel/editions.ts';
 import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { MachineRoutes } from '../../kernel/network/machines.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
@@ -21,7 +20,7 @@ export function routeOf(
   { scenario, registry, words }: Extract<Loaded, { kind: 'loaded' }>,
   files: ReadonlyMap<string, string>,
 ): CarrierRoute | undefined {
-  const { machines = [], draws } = scenario;
+  const { machines = [] } = scenario;
   const carry = scenario.carry?.map(({ nodes, over, carriers }) => ({ nodes, over, carriers }));
   if (carry === undefined) return undefined;
 
@@ -40,7 +39,7 @@ export function routeOf(
     machines,
     carry,
     certificates,
-    ...(draws !== undefined && isEnabled('routesKeepEdition', draws) && { draws }),
+    draws: 7,
   };
 }
 
@@ -93,7 +92,6 @@ export async function loadRoute(route: CarrierRoute, machine: RoutedMachine): Pr
     file: join(folder, 'route'),
     text: JSON.stringify({
       name: 'route',
-      draws: route.draws,
       nodes: { ...route.nodes, [role]: [index] },
       [way.over]: route.section,
     }),

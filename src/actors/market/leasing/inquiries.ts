@@ -55,7 +55,7 @@ export function inquire(step: ChainStep, own: Own<LeasingState>, call: string, i
   const requester = accountOf(step, step.profile.self).key;
   if (input.start !== undefined) step.compute(keepWeightsTask.name, call, { bytes: input.start, requester });
   const unscaled = { ...trainingDefaults, ...input.training };
-  const scaled: Partial<LeaseTraining> = own.state.scalesEpochs ? scaleEpochs(input.training ?? {}) : {};
+  const scaled = scaleEpochs(input.training ?? {});
   const inquiry: Inquiry = {
     call,
     until: step.now + patienceUs,

@@ -18,9 +18,7 @@ import {
 import { dataLeaseKey, isDisputed } from '../../../protocols/market/data-leases/entries.ts';
 import { dataLeasesProtocol } from '../../../protocols/market/data-leases/protocol.ts';
 import { hasDataLeases } from '../../../protocols/market/data-leases/rules.ts';
-import { requesterOptionsOf } from '../../../protocols/market/exchange/options.ts';
 import { homeProtocol } from '../../../protocols/market/home/protocol.ts';
-import { isScaled } from '../../../protocols/market/result/tuning.ts';
 import { definePart, type Happened, type Own } from '../../chain/client/part.ts';
 import { read } from '../../chain/client/reader.ts';
 import type { ChainStep } from '../../chain/client/step.ts';
@@ -133,12 +131,7 @@ function finishTask(step: ChainStep, own: Own<LeasingState>, event: Happened<'co
 
 const part = definePart<LeasingState>({
   name: 'leasing',
-  initial({ config }) {
-    if (!hasDataLeases(genesisPlanOf(config).market)) return null;
-    return isScaled(requesterOptionsOf(config).tuning)
-      ? { ...firstLeasingState, scalesEpochs: true }
-      : firstLeasingState;
-  },
+  initial: ({ config }) => (hasDataLeases(genesisPlanOf(config).market) ? firstLeasingState : null),
   start(step, own, _, records) {
     restoreLeases(own, records);
     restoreJoints(step, own, records);

@@ -84,7 +84,7 @@ export type Inquiry = {
   readonly missedIn: number | null;
   readonly priceMax: Unsigned | null;
   readonly training: LeaseTraining;
-  /** Under `requesters.tuning: scaled` or `matched`: the terms that the same call had without it, as before an upgrade. */
+  /** The terms without scaled epochs. A stored lease that the call repeats may have these. */
   readonly unscaled?: LeaseTraining;
   readonly start: BlobRef | 'awaited' | null;
   readonly possession?: Digest;
@@ -94,8 +94,6 @@ export type Inquiry = {
 export type LeasingState = {
   readonly held: { readonly [lease: Digest]: HeldLease };
   readonly joints?: { readonly [id: Digest]: HeldJoint };
-  /** Set under `requesters.tuning: scaled` or `matched`. */
-  readonly scalesEpochs?: true;
   readonly inquiries: readonly Inquiry[];
   /** The height at which an order last ended. An older proof may show a move that was made since. */
   readonly endedAt: number;

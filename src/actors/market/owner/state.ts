@@ -103,12 +103,11 @@ export const firstOwnerState = (options: OwnerOptions): OwnerState => ({
 
 export const idsOf = (items: ById<Value>): Digest[] => Object.keys(items).sort();
 
-export const homeOf = (step: ChainStep, { held, options: { policy, counts } }: OwnerState): Home => ({
+export const homeOf = (step: ChainStep, { held, options: { policy } }: OwnerState): Home => ({
   node: step.profile.self,
   held,
   at: timeOfUse(step.at),
   ...(policy && { policy }),
-  ...(counts && { counts }),
 });
 
 export const surveyOfProduct = ({ survey }: OwnerState, name: string): Survey['products'][number] | undefined =>

@@ -244,19 +244,19 @@ export function advanceApplications(step: ChainStep, own: Own<RequesterState>): 
   const hasDeviceJustFailed = own.state.failedIn === step.context.ticks;
   if (hasDeviceJustFailed) return;
 
-  // Under the tuning `matched`, a post that was lost with a disk must give the same job again. So the requester waits
-  // for the proofs of its jobs on the ledger, which show the lost ones.
+  // A post that was lost with a disk must give the same job again, even if the tuning has changed. So the requester
+  // waits for the proofs of its jobs on the ledger, which show the lost ones.
   const { sponsor, options, parameters } = own.state;
   const awaitsProofs = !step.follower.expired && (sponsor === null || isPosting(own.state));
-  if (options.tuning === 'matched' && awaitsProofs) return;
+  if (awaitsProofs) return;
 
   const limits = stepLimitsOf(parameters);
   updateCurrent(own, { prepared: 'underWay' });
   step.compute(prepareTask.name, postLabel, {
     pieces,
     input,
-    ...(options.tuning === 'scaled' && { scalesRate: true }),
-    ...(options.tuning === 'matched' && { lostJobs: listLostWork(own.state) }),
+    tuning: options.tuning,
+    lostJobs: listLostWork(own.state),
     ...(limits && { limits }),
   });
 }

@@ -191,7 +191,7 @@ export function evaluateEnd(
   return { summary: { ...summary, accuracy }, asked, model: { state, form } };
 }
 
-/** Under `requesters.result: full`, adds its result to the record of a job. Undefined while that is made. */
+/** Adds its result to the record of a job. Undefined while that is made. */
 export function addResult(
   step: ChainStep,
   own: Own<RequesterState>,
@@ -201,7 +201,7 @@ export function addResult(
 ): EndedJob | undefined {
   const { model, summary } = end;
   const { job, status, done } = summary;
-  if (own.state.options.result !== 'full' || post === undefined || model === null || done === null) return end;
+  if (post === undefined || model === null || done === null) return end;
 
   const facts = { status, done, leases, hasMoved: model.state.blob !== post.state.blob };
   const input = { facts, state: model.state, dense: post.dense };

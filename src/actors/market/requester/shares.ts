@@ -18,10 +18,10 @@ const notedLeasesMax = 128;
 /** `holder` made the state with which the lease began. */
 type SeenLease = Pick<Lease, 'number' | 'node' | 'first' | 'steps'> & Pick<MarketJob, 'holder'>;
 
-/** Saves the running lease of a job, under `requesters.result: full`. */
+/** Saves the running lease of a job. */
 export function saveSeenLease(step: ChainStep, own: Own<RequesterState>, id: Digest): void {
   const { job } = own.state.folders[id]!;
-  if (own.state.options.result !== 'full' || !job?.lease || job.lease.number > notedLeasesMax) return;
+  if (!job?.lease || job.lease.number > notedLeasesMax) return;
   const { number, node, first, steps } = job.lease;
   putItem(own, id, `${leasePrefix}${number}`, 0, {
     number,

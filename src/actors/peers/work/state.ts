@@ -58,6 +58,7 @@ export type Training = HeldModel & {
   readonly timeoutSeconds: number;
   /** The keys of the workers whose gradients were applied since the training last ran. */
   readonly amendedBy?: readonly string[];
+  /** A stored training may lack it, and then has no result. */
   readonly tally?: Tally;
 };
 
@@ -147,8 +148,6 @@ export type WorkState = {
   readonly requestSeconds?: number;
   /** Set where time-outs grow with the bytes that a request sends (`peerWork.waitsBySize`). */
   readonly waitsBySize?: true;
-  /** Set under `peerWork.result: full`. */
-  readonly keepsTally?: true;
   /** Set if the owner has installed models, or limited the built-in ones. */
   readonly allowed?: Allowed;
   /** By the name of the model. Set once the owner has installed a bundle. */
@@ -196,7 +195,6 @@ export function initialState({ config }: StartInput): WorkState {
     problem: null,
     ...(workload?.requestSeconds !== undefined && { requestSeconds: workload.requestSeconds }),
     ...(workload?.waitsBySize === true && { waitsBySize: true }),
-    ...(workload?.result === 'full' && { keepsTally: true }),
     ...(Object.keys(allowed).length > 0 && { allowed }),
     workload: workload !== undefined && workload.rounds > 0 && peers.length > 1 ? { ...workload, peers } : null,
   };

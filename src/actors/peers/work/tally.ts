@@ -1,4 +1,4 @@
-/** Counts the rounds and the share of each peer in a coordinator's model, under `peerWork.result: full`. */
+/** Counts the rounds and the share of each peer in a coordinator's model. */
 import { truncated } from '../../../kernel/text/plain-words.ts';
 import { addReasons, countRound, type WeighedSite } from '../../../protocols/learning/training/contributions.ts';
 import type { TalliedModel, Tally } from '../../../protocols/peers/training/result.ts';
@@ -8,10 +8,9 @@ import { entriesOf, nameOf, type WorkTable, type Training, type WorkNode } from 
 const reasonLengthMax = 200;
 
 /** The tally of a new model. Its sites are the keys of the peers with a shard. */
-export function beginTally({ state }: WorkNode, first: string): Pick<Training, 'tally'> {
-  if (state.keepsTally !== true) return {};
+export function beginTally({ state }: WorkNode, first: string): Tally {
   const { test, shards } = state.dataset!;
-  return { tally: { test, first, sites: shards.map(({ key }) => ({ site: key, rounds: 0, weight: 0 })) } };
+  return { test, first, sites: shards.map(({ key }) => ({ site: key, rounds: 0, weight: 0 })) };
 }
 
 /**

@@ -265,7 +265,7 @@ const initialised = continuation('initialised', (node, { id, first }: Start, mod
   const { weights, accuracy, loss } = model;
   adopt(
     node,
-    { ...first, weights, ...beginTally(node, weights.blob) },
+    { ...first, weights, tally: beginTally(node, weights.blob) },
     { round: 0, accuracy, loss, updates: 0 },
     statusSaved(id),
   );

@@ -29,12 +29,15 @@ import {
   type GenesisPlan,
   type NamedKeys,
 } from '../../../protocols/chain/ledger/plan.ts';
+import { replacingRules } from '../../../protocols/chain/ledger/vote-keys.ts';
 import { simplexOptionsOf } from '../../../protocols/chain/simplex/options.ts';
 import { schemeOf, type SchemeName } from '../../../protocols/chain/simplex/signatures.ts';
 import { validatorsMax } from '../../../protocols/chain/simplex/votes.ts';
 import { ledgerModules } from '../../../protocols/ledger-modules/modules.ts';
+import { newestMarketRules } from '../../../protocols/market/parameters.ts';
 import { loadScenario, withRolesSeenFrom, type Loaded } from '../../../scenario/load.ts';
 import { problemText } from '../../../scenario/problems.ts';
+import { nodeAt } from '../../../scenario/text/source.ts';
 import { yamlText } from '../../../scenario/text/yaml-text.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { keepSecretsOutOfGit, refuseForeignFolder } from '../../../terminal/deployment-folder.ts';
@@ -68,11 +71,14 @@ async function loadUsualMarket(request: Parameters<typeof loadScenario>[0]): Pro
   return loadScenario({ ...request, text: yamlText(others) });
 }
 
+/** A scenario as the command gives it, which may be invalid. */
+type Asked = { readonly loaded: Loaded; readonly file: string };
+
 async function load(
-  { flags, terminal, engine }: Call,
+  { flags, engine }: Call,
   given: string | undefined,
   changes: readonly string[] = [],
-): Promise<{ loaded: LoadedScenario; file: string }> {
+): Promise<Asked> {
   if (given !== undefined && flags.market === true) {
     throw new CommandRefused(`--market stands for a scenario: leave out ${given}, or give that \`ledger.market\``);
   }
@@ -88,12 +94,17 @@ async function load(
   const text = given === undefined ? { text: yamlText(usualChain) } : {};
   const request = { file, overrides, orExpects: 'a transfer was finalized', systems: (await engine()).systems };
   const loaded = await (flags.market === true ? loadUsualMarket(request) : loadScenario({ ...request, ...text }));
+  return { loaded, file };
+}
+
+/** Shows the notes on a scenario. Throws `CommandRefused` unless a chain can be founded from it. */
+function accept({ terminal }: Call, { loaded, file }: Asked): LoadedScenario {
   if (loaded.kind === 'refused') {
     for (const problem of loaded.problems) terminal.words(problemText(problem));
     throw new CommandRefused(`${file} is invalid, and nothing was written`);
   }
   for (const note of loaded.notes) terminal.words(note);
-  if (loaded.scenario.sections['ledger'] !== undefined) return { loaded, file };
+  if (loaded.scenario.sections['ledger'] !== undefined) return loaded;
   throw new CommandRefused(`${file} has no validators: add \`validator: 4\` to its nodes`);
 }
 
@@ -179,11 +190,8 @@ const heading = '# Written by orrery chain init. `ledger` is the genesis: any ch
 
 /** The section `ledger` with every default written out, so that the chain depends on no release's defaults. */
 function ledgerWords({ scenario }: LoadedScenario, plan: GenesisPlan): ValueMap {
-  const ledger = scenario.sections['ledger']!;
-  const market = ledger['market'] as ValueMap | undefined;
   return {
-    ...ledger,
-    ...(market && { market: { rules: 1, ...market } }),
+    ...scenario.sections['ledger'],
     validators: plan.validators.map(({ node }) => node),
     balance: 0,
     balances: Object.fromEntries(plan.accounts.map(({ name, balance }) => [name, written(balance)])),
@@ -213,10 +221,41 @@ export function firstCheckpointOf(plan: GenesisPlan): Omit<Files['checkpoint'], 
   return { chain: digest, height: 0, digest, signatures, unbondingBlocks: parameters.unbondingBlocks, set };
 }
 
-function chainUnderRules1(plan: GenesisPlan): string {
-  const earlier = { ...plan };
-  delete earlier.rules;
-  return firstCheckpointOf(earlier).chain;
+/** The digest of the chain that a scenario gives with the keys of the folder; undefined if it gives none. */
+function findChain({ loaded }: Asked, call: Call): string | undefined {
+  if (loaded.kind === 'refused' || loaded.scenario.sections['ledger'] === undefined) return undefined;
+  try {
+    return firstCheckpointOf(planIn(loaded, keysOf(planIn(loaded), call, true))).chain;
+  } catch (error) {
+    if (error instanceof CommandRefused) return undefined;
+    throw error;
+  }
+}
+
+/** The overrides that select each version of the rules at a path, unless the scenario names one itself. */
+function listRulesChanges({ loaded }: Asked, path: string, newest: number): string[][] {
+  const isNamed = loaded.kind === 'loaded' && nodeAt(loaded.root, path.split('.')) !== undefined;
+  return [[], ...(isNamed ? [] : Array.from({ length: newest - 1 }, (_, index) => [`${path}=${index + 1}`]))];
+}
+
+/**
+ * The scenario under the rules of the folder's chain, which may have been founded when other rules were the default.
+ * Undefined if no version of the rules gives that chain.
+ */
+async function loadFounded(
+  call: Call,
+  given: string | undefined,
+  asked: Asked,
+  chain: string,
+): Promise<Asked | undefined> {
+  for (const ofLedger of listRulesChanges(asked, 'ledger.rules', replacingRules)) {
+    for (const ofMarket of listRulesChanges(asked, 'ledger.market.rules', newestMarketRules)) {
+      const changes = [...ofLedger, ...ofMarket];
+      const candidate = changes.length === 0 ? asked : await load(call, given, changes);
+      if (findChain(candidate, call) === chain) return candidate;
+    }
+  }
+  return undefined;
 }
 
 export async function init(call: Call, given: string | undefined): Promise<Shown> {
@@ -225,16 +264,14 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
   const genesisPath = join(folder, 'genesis.json');
   if (!existsSync(join(folder, 'wallets'))) orRefuse('read', folder, () => refuseForeignFolder(folder));
   const asked = await load(call, given);
-  const unkeyed = planIn(asked.loaded);
   const before = existsSync(genesisPath) ? await readFile('checkpoint', genesisPath) : undefined;
+  const founded = before && (await loadFounded(call, given, asked, before.chain));
+  const loaded = accept(call, founded ?? asked);
+  const unkeyed = planIn(loaded);
   orRefuse('write', folder, () => keepSecretsOutOfGit(folder));
-  const identities = makeKeyFiles(join(folder, 'keys'), nodeIdsOf(asked.loaded.scenario.nodes));
+  const identities = makeKeyFiles(join(folder, 'keys'), nodeIdsOf(loaded.scenario.nodes));
   if (identities.kind === 'refused') throw new CommandRefused(problemText(identities.problems[0]!));
-  const keys = keysOf(unkeyed, call, before !== undefined);
-  // Up to 0.4.0 the same command founded a chain with version 1 of the rules.
-  const hasRules1 = given === undefined && before?.chain === chainUnderRules1(planIn(asked.loaded, keys));
-  const { loaded, file } = hasRules1 ? await load(call, given, ['ledger.rules=1']) : asked;
-  const plan = planIn(loaded, keys);
+  const plan = planIn(loaded, keysOf(unkeyed, call, before !== undefined));
   const first = firstCheckpointOf(plan);
   const { chain } = first;
   if (before !== undefined && before.chain !== chain) {
@@ -242,13 +279,13 @@ export async function init(call: Call, given: string | undefined): Promise<Shown
   }
   // The owner may have edited the scenario of a chain that exists.
   if (before === undefined || !existsSync(scenarioPath)) {
-    const text = scenarioText(loaded, file, folder, plan);
+    const text = scenarioText(loaded, asked.file, folder, plan);
     keepEarlierContent(scenarioPath, text, call.terminal.words);
     replaceFile(scenarioPath, text, { flush: true });
     const steadiness = steadinessOf(loaded);
     if (steadiness !== undefined) call.terminal.words(steadiness.note);
     const market = loaded.scenario.sections['ledger']?.['market'] as ValueMap | undefined;
-    const rulesNote = market && earlierRulesNotes[Number(market['rules'] ?? 1)];
+    const rulesNote = market && earlierRulesNotes[Number(market['rules'])];
     if (rulesNote !== undefined) call.terminal.words(rulesNote);
     if (plan.rules === undefined) call.terminal.words(fixedKeysNote);
   }

@@ -15,7 +15,7 @@ import { chainOptionsOf } from '../../../protocols/chain/options.ts';
 const foundersMax = 4_096;
 
 export const OpenNetworkSchema = Schema.Struct({
-  /** The section of the scenario. Earlier releases left out its defaults, which therefore never change. */
+  /** The section of the scenario. A stored genesis may leave out defaults, which therefore never change. */
   ledger: Schema.Record(Schema.String, Schema.Unknown as Schema.Codec<Value>),
   statusEveryUs: CountSchema,
   /** What the founder's providers stake. */

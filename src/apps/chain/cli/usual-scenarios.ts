@@ -5,11 +5,10 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 export const usualChain = {
   name: 'chain',
   about: 'Validators keep a ledger.',
-  edition: 3,
   nodes: { validator: 4 },
   simplex: { delta: '1s', emptyBlockAfter: '500ms' },
   chain: { keepBlocks: 2_048 },
-  ledger: { rules: 2, unbondingBlocks: 300_000 },
+  ledger: { unbondingBlocks: 300_000 },
   expect: [{ sometimes: 'a transfer was finalized' }],
 } satisfies ValueMap;
 
@@ -32,14 +31,13 @@ export const usualMarket = {
   nodes: { validator: 4, requester: 1, provider: 1, auditor: 3 },
   simplex: { ...usualChain.simplex, steadyBlocks: true },
   ledger: {
-    rules: 2,
     open: true,
     unbondingBlocks: 10_000_000,
     balance: 10_000_000,
     balances: { founder: 1_000_000_000 },
-    market: { rules: 5, ...deadlines },
+    market: deadlines,
   },
   market: { jobs: 0, workerStake: 1_000_000 },
-  requesters: { result: 'full', tuning: 'matched' },
+  requesters: { tuning: 'matched' },
   expect: [{ sometimes: 'member-joined' }],
 } satisfies ValueMap;

@@ -28,7 +28,7 @@ export const CarrierRoute = Schema.Struct({
   /** The scenario's words for the other roles of the carrier, and for its section. */
   nodes: Schema.Record(Schema.String, AnyValueSchema),
   section: Schema.Record(Schema.String, AnyValueSchema),
-  /** The scenario's `draws`, where that decides defaults of the carrier. */
+  /** Always 7 in a new route, so that a site with Orrery 0.5.0 gives its carrier the same defaults. It is not read. */
   draws: Schema.optionalKey(Schema.Int),
   machines: Schema.Array(Ids),
   carry: Schema.Array(Schema.Struct({ nodes: Ids, over: Schema.String, carriers: Ids.check(Schema.isMinLength(1)) })),

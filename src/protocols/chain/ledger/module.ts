@@ -75,9 +75,19 @@ export interface LedgerModule<Types extends ModuleTypes = ModuleTypes> extends M
   lockedIn?(key: string, value: Value): readonly Unsigned[];
 }
 
+/** What the defaults of the section `ledger` depend on. */
+export interface UnwrittenLedgerKeys {
+  /** Whether the scenario has this key. The path begins below `ledger`. */
+  readonly isWritten: (path: readonly string[]) => boolean;
+  /** Which version of the rules holds where the section names none. */
+  readonly unnamedRules: 'first' | 'newest';
+}
+
 /** A module's part of the section `ledger`. `check` and `genesisCounts` may throw `SectionRefused`. */
 export interface ModuleOptions<Types extends ModuleTypes> {
   readonly fields: Schema.Struct.Fields;
+  /** The module's keys with the version of its rules, and with the defaults that depend on that. */
+  withDefaults?(options: Types['options'], unwritten: UnwrittenLedgerKeys): Types['options'];
   plan(options: Types['options']): Types['plan'];
   check?(options: Types['options']): void;
   /** The numbers of nodes that the genesis is made for, if they differ from the scenario's. */

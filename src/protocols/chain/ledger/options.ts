@@ -10,11 +10,14 @@ import {
   type SectionDefinition,
 } from '../../../authoring/protocols/define.ts';
 import { described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
 import { ledgerModules } from '../../ledger-modules/modules.ts';
+import { isFounded } from '../migration.ts';
 import { schemeNames } from '../simplex/signatures.ts';
 import { leadersMax, validatorsMax } from '../simplex/votes.ts';
+import type { UnwrittenLedgerKeys } from './module.ts';
 import { openingOfLedger } from './opening.ts';
 import { parameterRules } from './parameters.ts';
 import { checkGenesis, fundedLightClientsMax, namesIn, planOf, type Cast, type LedgerOptions } from './plan.ts';
@@ -50,7 +53,7 @@ const moduleOptions = ledgerModules.flatMap(({ options }) => options ?? []);
 const LedgerSchema = Schema.Struct({
   rules: described(
     Schema.optionalKey(between(1, replacingRules)),
-    "The version of the ledger's rules, by default 1. Under 2, an account can replace its vote key. A running chain adopts 2 by a proposal of `ledgerRules`.",
+    "The version of the ledger's rules; by default 2, the newest. Under 2, an account can replace its vote key. A running chain adopts 2 by a proposal of `ledgerRules`.",
   ),
   signatures: option(
     Schema.Literals(schemeNames),
@@ -123,6 +126,16 @@ export function withNodeAccounts(section: ValueMap, cast: Cast): ValueMap {
   return { ...section, balances: { ...Object.fromEntries(nodes.map((node) => [node, balance])), ...balances } };
 }
 
+function withRules(
+  section: ValueMap,
+  input: DefaultsInput,
+  unnamedRules: UnwrittenLedgerKeys['unnamedRules'],
+): ValueMap {
+  const isWritten = (path: readonly string[]): boolean => input.isWritten(['ledger', ...path]);
+  const ofModules = moduleOptions.map((part) => part.withDefaults?.(section, { isWritten, unnamedRules }));
+  return Object.assign({ rules: unnamedRules === 'newest' ? replacingRules : 1 }, section, ...ofModules) as ValueMap;
+}
+
 function genesisCounts(section: ValueMap, counts: PrepareInput['counts']): PrepareInput['counts'] {
   return moduleOptions.reduce((current, part) => part.genesisCounts?.(section, current) ?? current, counts);
 }
@@ -185,6 +198,8 @@ export const ledgerSection: SectionDefinition = {
   key: 'ledger',
   about: 'The genesis of the chain: validators, accounts, council and parameters.',
   schema: LedgerSchema as unknown as SectionDefinition['schema'],
+  withDefaults: (section, input) => withRules(section, input, isFounded(section) ? 'first' : 'newest'),
+  migration: { withDefaults: (section, input) => withRules(section, input, 'first') },
   prepare,
   advise: (section, counts) => [
     ...moduleOptions.flatMap((part) => part.advise?.(section, counts) ?? []),

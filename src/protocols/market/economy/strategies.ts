@@ -183,9 +183,9 @@ export function sponsorResponseOf(
   player: Player,
   { seats }: Pick<Lease, 'seats'>,
   rechecks: boolean,
-  { rules }: Pick<MarketParameters, 'rules'>,
+  { rules = 1 }: Pick<MarketParameters, 'rules'>,
 ): Response {
-  if (rules === undefined) return reviewResponseOf(player, rechecks);
+  if (rules === 1) return reviewResponseOf(player, rechecks);
   const repeats = rechecks || seats.some(({ dissents }) => dissents === true);
   return repeats && player.strategy === 'silent' ? 'check' : reviewResponseOf(player, repeats);
 }

@@ -23,8 +23,8 @@ import { idleReadingKeys } from '../../learning/training/idle-keys.ts';
 import { Name } from '../../personal-data/documents.ts';
 import { checkTrade, roleOfSide, tradeAdvice } from '../economy/trade.ts';
 import { jobCountOf, providerStakeOf, workloadOf, type Workload } from '../economy/workload.ts';
-import { isEnabled } from '../editions.ts';
 import { jobsPerSponsorMax } from '../jobs/jobs.ts';
+import { requestersMigration } from '../migration.ts';
 import { packTable } from '../posting/material.ts';
 import { networkLimits } from '../work-proof/contracts.ts';
 import { jobDefaults, JobRefused } from '../work-proof/kinds.ts';
@@ -58,13 +58,10 @@ const Words = Schema.Struct({
   leaseTestData: readingWords.testData.annotateKey({
     description: "A CSV file of your own with a data product's columns, on which a run scores the leased model.",
   }),
-  result: described(
-    Schema.optionalKey(Schema.Literals(['full', 'brief'])),
-    "With full, `market.model` gives a job's result, and a run fails if no node served its orders. The default from edition 5 on.",
-  ),
-  tuning: described(
-    Schema.optionalKey(Schema.Literals(['matched', 'scaled', 'fixed'])),
-    "With scaled, a post's default rate grows with its providers, and a linear lease's epochs with its ε. With matched, a job on several providers also takes the steps and rounds that it needs to learn as on one, which raises its price. The default is scaled in edition 5, and matched from edition 6 on.",
+  tuning: option(
+    Schema.Literals(['matched', 'scaled']),
+    'matched',
+    'With matched, a job on several providers takes the steps and rounds that it needs to learn as on one, which raises its price. With scaled, it keeps the price, and learns less.',
   ),
   seed: option(between(0, 0xffff_ffff), 1, "Seed of the data, and of each job's rows and first weights."),
   batch: option(between(1, networkLimits.batch), jobDefaults.batch, 'Samples of one step.'),
@@ -85,7 +82,7 @@ type Words = typeof Words.Type;
 /** `train` and `test` are null for a surrogate. */
 export type RequesterOptions = Pick<
   Words,
-  'seed' | 'batch' | 'hidden' | 'rate' | 'inFlight' | 'purpose' | 'retention' | 'revokeAt' | 'result' | 'tuning'
+  'seed' | 'batch' | 'hidden' | 'rate' | 'inFlight' | 'purpose' | 'retention' | 'revokeAt' | 'tuning'
 > & {
   readonly train: BlobRef | null;
   readonly test: BlobRef | null;
@@ -173,14 +170,14 @@ function checkMarketOf(
 }
 
 /** The data from which the jobs draw their rows. Throws `SectionRefused`. */
-export const requesterDataOf = (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip' | 'edition'>) =>
+export const requesterDataOf = (section: ValueMap, input: Pick<PrepareInput, 'files' | 'gunzip'>) =>
   loadTrainAndTest(wordsOf(section), input);
 
 /** The data of one of `tables`, or undefined if none has this name. Throws `SectionRefused`. */
 export function loadTable(
   section: ValueMap,
   name: string,
-  input: Pick<PrepareInput, 'files' | 'gunzip' | 'edition'>,
+  input: Pick<PrepareInput, 'files' | 'gunzip'>,
 ): LoadedParts | undefined {
   const table = tablesOf(section).find((one) => one.name === name);
   return table && loadTrainAndTest(table.words, input);
@@ -193,7 +190,7 @@ function prepare(section: ValueMap, input: PrepareInput): RequesterOptions {
   const { beside, counts } = input;
   const parts = beside === undefined || needsData(workloadOf(beside)) ? requesterDataOf(section, input) : undefined;
   if (beside !== undefined) checkMarketOf(words, beside, counts, parts?.train);
-  const { seed, batch, hidden, rate, inFlight, purpose, retention, revokeAt } = words;
+  const { seed, batch, hidden, rate, inFlight, purpose, retention, revokeAt, tuning } = words;
   const blobOf = (data: Dataset | undefined): BlobRef | null =>
     data === undefined ? null : input.write(encodeDataset(data));
   return {
@@ -205,10 +202,11 @@ function prepare(section: ValueMap, input: PrepareInput): RequesterOptions {
     purpose,
     retention,
     revokeAt,
+    tuning,
     train: blobOf(parts?.train),
     test: blobOf(parts?.test),
     ...packedTables(section, input),
-    ...defined({ result: words.result, tuning: words.tuning, leaseTest: keepLeaseTest(words, input) }),
+    ...defined({ leaseTest: keepLeaseTest(words, input) }),
   };
 }
 
@@ -244,10 +242,7 @@ export const requestersSection: SectionDefinition = {
     'The data, the models and the consents of the jobs that requesters post. The jobs themselves are under `market`.',
   schema: Words as unknown as SectionDefinition['schema'],
   trainingSeedKey: () => 'seed',
-  withDefaults(section, { draws }) {
-    if (!isEnabled('requestersStateResults', draws)) return section;
-    return { result: 'full', tuning: isEnabled('providersMatchOne', draws) ? 'matched' : 'scaled', ...section };
-  },
+  migration: requestersMigration,
   files: (section) => [
     ...new Set([...allWordsOf(section).map(dataFiles), wordsOf(section).leaseTestData ?? []].flat()),
   ],

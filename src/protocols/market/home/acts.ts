@@ -44,12 +44,12 @@ export type Cohort = {
   readonly encoding: BlobRef;
 };
 
-/** What a product can offer now. All of it is public. Where persons count, `shape.rows` is their number. */
+/** What a product can offer now. All of it is public. `shape.rows` is the number of persons. */
 export type Stock = {
   readonly cohort: Cohort;
   readonly shape: Listing['shape'];
-  /** Where persons count: their mean rows, rounded down to a power of two, since `tooMuchWork` can reveal it. */
-  readonly rowsEach?: number;
+  /** The mean rows of a person, rounded down to a power of two, since `tooMuchWork` can reveal it. */
+  readonly rowsEach: number;
   readonly vocabulary: number | null;
   readonly about: string;
   /** The least of the persons' budgets. */
@@ -96,23 +96,13 @@ function isNearlySpent({ charges, limit }: Budget, { policy }: Home): boolean {
   return charges.length > 0 && ![limit, limitOfPolicy(policy) ?? []].flat().every(isUsable);
 }
 
-/** Released traces contain the surveys of simulated owners that have neither a policy nor `counts`. */
-const keepsReleasedSurvey = ({ policy, counts }: Home, vault: ActContext): boolean =>
-  policy === undefined && counts === undefined && vault.primitives.isDeployed !== true;
-
-function stockOf(
-  home: Home,
-  members: readonly OpenedPerson[],
-  encodingText: string | undefined,
-  vault: ActContext,
-): Stock | null {
+function stockOf(members: readonly OpenedPerson[], encodingText: string | undefined, vault: ActContext): Stock | null {
   const [first] = members;
   const encoding = parseEncoding(encodingText);
   if (first === undefined || encoding === undefined) return null;
   const { shape: inputs, classes, vocabulary = null } = fittedTo(decodeDataset(first.rows, 'rows'));
   const rows = members.reduce((sum, member) => sum + decodeDataset(member.rows, 'rows').labels.length, 0);
   const persons = members.length;
-  const countsRows = home.counts === 'rows' || keepsReleasedSurvey(home, vault);
   const consents = members.map(({ person }) => readConsent(vault, person)!);
   return {
     cohort: {
@@ -121,8 +111,8 @@ function stockOf(
       manifests: vault.blobs.write(manifestsFile(consents.map(({ hash }) => hash))),
       encoding: vault.blobs.write(new TextEncoder().encode(encodingText)),
     },
-    shape: { persons, rows: countsRows ? rows : persons, inputs, classes },
-    ...(!countsRows && { rowsEach: 1 << (31 - Math.clz32(rows / persons)) }),
+    shape: { persons, rows: persons, inputs, classes },
+    rowsEach: 1 << (31 - Math.clz32(rows / persons)),
     vocabulary,
     about: shapeWords(encoding),
     delta: Math.min(...members.map(({ budget }) => budget!.limit.delta)),
@@ -150,7 +140,7 @@ function surveyProduct(input: Surveying, stored: Stored, name: string, vault: Ac
   const excluded = Object.fromEntries(reasons);
   const withheld = whyWithheld(input, members.length, stored.encodings.get(name));
   if (withheld !== undefined) return { name, stock: null, excluded: { ...excluded, [withheld]: members.length } };
-  return { name, stock: stockOf(input, members, stored.encodings.get(name), vault), excluded };
+  return { name, stock: stockOf(members, stored.encodings.get(name), vault), excluded };
 }
 
 const reasonsOfExclusions: Partial<Record<Exclusion, OwnerReason>> = {
@@ -175,7 +165,7 @@ function membersOf(home: Access, stored: Stored, cohort: Cohort, vault: ActConte
 
 function survey(input: Surveying, vault: ActContext): Survey {
   const stored = storedOf(input, vault);
-  const isErased = deleteExpired(vault, input.at).size > 0 && !keepsReleasedSurvey(input, vault);
+  const isErased = deleteExpired(vault, input.at).size > 0;
   for (const handle of vault.list(paidRoundPrefix)) {
     if (!(handle.slice(paidRoundPrefix.length) in input.cohorts)) vault.forget(handle);
   }

@@ -37,7 +37,6 @@ export type Home = {
   readonly held: BlobRef | null;
   readonly at: string;
   readonly policy?: SitePolicy;
-  readonly counts?: 'persons' | 'rows';
 };
 
 type Enrolment = Home & InputOf<'market.enrol'>;

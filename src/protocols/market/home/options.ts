@@ -7,7 +7,7 @@ import { forbidsLeases, type SitePolicy } from '../../../ml/data/sites/site-poli
 import { installingHooks, ModelSourceFiles, trainerModel } from '../../learning/learner/installed-models.ts';
 import { RawSitePolicy } from '../../learning/training/site-policy.ts';
 import { trainerOptionFields } from '../../learning/training/trainer.ts';
-import { isEnabled } from '../editions.ts';
+import { ownerMigration } from '../migration.ts';
 import { ownerAdvice } from './operations.ts';
 
 const Words = Schema.Struct({
@@ -27,13 +27,9 @@ const Words = Schema.Struct({
     Schema.optionalKey(RawSitePolicy),
     "The keys of a site's policy.yaml. A deployed owner's node key policy replaces it.",
   ),
-  result: described(
-    Schema.optionalKey(Schema.Literals(['full', 'brief'])),
-    "With full, an owner holds persons out, and gives the model's noised score on them. The default with a policy, and from edition 5 on.",
-  ),
-  counts: described(
-    Schema.optionalKey(Schema.Literals(['persons', 'rows'])),
-    'What a product publishes as its size, and weighs in a joint lease. By default persons; rows only in a simulation before edition 5 without a policy.',
+  score: described(
+    Schema.optionalKey(Schema.Literals(['on', 'off'])),
+    "With on, the default, an owner holds persons out, and gives the model's noised score on them. With off, it trains on them too.",
   ),
   roundGflopMax: described(
     withDefault(between(1, 1_000_000_000), 100),
@@ -62,8 +58,8 @@ export const ownerSection: SectionDefinition = {
   about: 'The models that an owner of data has installed. It runs no code of a requester.',
   schema: Words,
   ...installingHooks,
-  withDefaults: (section, { draws }) =>
-    isEnabled('ownersCountPersons', draws) ? { result: 'full', counts: 'persons', ...section } : section,
+  withDefaults: (section) => ({ score: 'on', ...section }),
+  migration: ownerMigration,
   advise: (section) => listPolicyWarnings((section as OwnerOptions).policy),
   followPolicy: (policy) => ({
     options: { policy },

@@ -83,7 +83,7 @@ function checkStart(file: Uint8Array, model: Model, { columns, outputs }: Encodi
   refuse('unfitWeights', 'they were trained on other columns or classes');
 }
 
-const estimateRows = ({ shape, rowsEach = 1 }: Stock): number => shape.rows * rowsEach;
+const estimateRows = ({ shape, rowsEach }: Stock): number => shape.rows * rowsEach;
 
 /**
  * The fixed costs of a round's steps. A late round is not paid, so a large number of small steps must count against the

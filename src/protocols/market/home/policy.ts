@@ -71,9 +71,9 @@ export function whyLeaseIsDeclined(options: OwnerOptions, { model }: LeaseTraini
  */
 const scoredPersonsMin = 10;
 
-/** Whether an owner tells requesters how good their models are. */
-export const sharesScores = ({ policy, result = policy ? 'full' : 'brief' }: OwnerOptions): boolean =>
-  result === 'full' && allows(policy?.metrics, 'accuracy');
+/** Whether an owner tells requesters how good their models are. Only a stored scenario may leave `score` open. */
+export const sharesScores = ({ policy, score = policy ? 'on' : 'off' }: OwnerOptions): boolean =>
+  score === 'on' && allows(policy?.metrics, 'accuracy');
 
 /** How many of a lease's persons are held out from training. */
 export function countHeldOut(options: OwnerOptions, persons: number): number {

@@ -15,7 +15,6 @@ import { outputsOf } from '../../../ml/training/local-training.ts';
 import { scorePrivately, type NoisedScores } from '../../learning/learner/noised-scores.ts';
 import { joinPersons } from '../../learning/learner/persons.ts';
 import { keepInMemory, trainOnOrder, type TrainingOrder } from '../../learning/learner/training.ts';
-import { isStepsAssumption } from '../../learning/private-training/artifact-steps.ts';
 import { artifactUnder, noRefusalAssumption, type Artifact } from '../../learning/private-training/artifact.ts';
 import { expandSeed } from '../../learning/private-training/entropy.ts';
 import { termsText } from '../../learning/private-training/terms.ts';
@@ -132,12 +131,8 @@ function trainRound(input: RoundInput, memory: TaskContext): Float32Array {
 function artifactOf({ lease, round, plan, isSimulated, atUs }: RoundInput, model: BlobRef): Artifact {
   const finished = { job: lease, modelDigest: model.blob, round, isSimulated, atUs };
   const artifact = artifactUnder(plan.terms, plan.model.name, finished, []);
-  const isNeeded = (words: string): boolean => {
-    // The artifact of a simulated lease is part of its trace, which a new release must not change.
-    if (isStepsAssumption(words)) return !isSimulated;
-    // A trainer may still fail on a row, where the other models skip it.
-    return words !== noRefusalAssumption || plan.model.name === 'process';
-  };
+  // A trainer may still fail on a row, where the other models skip it.
+  const isNeeded = (words: string): boolean => words !== noRefusalAssumption || plan.model.name === 'process';
   const guarantees = artifact.guarantees.map((guarantee) => ({
     ...guarantee,
     assumes: [...guarantee.assumes.filter(isNeeded), ...leaseAssumptions, ...(plan.joint ? [jointAssumption] : [])],
@@ -160,7 +155,7 @@ export const trainRoundTask: TaskDefinition = {
       [provenanceMetadataKeys.encoding]: new TextDecoder().decode(context.read(plan.joint?.encoding ?? input.encoding)),
       [provenanceMetadataKeys.personal]: 'true',
       [provenanceMetadataKeys.privacy]: termsText([plan.terms]),
-      // A requester of an earlier release merges no parts that differ in another mark.
+      // The parts of a joint lease may differ only in this mark, so it also holds the scores.
       ...((lineage ?? scores) && { [lineageMark]: JSON.stringify({ ...lineage, scores }) }),
     };
     const model = context.write(trainedModelFile(plan, bytesOfFloats(weights), marks));

@@ -2,7 +2,7 @@
 import type { Sha256 } from '../../../kernel/storage/blobs.ts';
 import { featuresPerSample, type Dataset } from '../../../ml/data/dataset.ts';
 import { hasRules5, type MarketParameters } from '../parameters.ts';
-import { tunePost, type Tuning } from '../result/tuning.ts';
+import { tunePost, type PostedTuning } from '../result/tuning.ts';
 import { JobRefused } from '../work-proof/kinds.ts';
 import { pickWitnessLimit } from '../work-proof/referee.ts';
 import { termsOf, type Terms } from '../work-proof/terms.ts';
@@ -46,7 +46,7 @@ function tryAndDivide(job: Tried, triedSteps: number, input: PostInput, defaultR
 export function planTableJob(
   data: Dataset,
   input: PostInput,
-  tuning: Tuning,
+  tuning: PostedTuning,
   limits: StepLimits | undefined,
 ): PlannedJob & LayerJob {
   const settings = tunePost(input, makeForm(data, input, null), tuning);

@@ -9,6 +9,7 @@ import { privateHandle, type PrivateRef } from '../../../kernel/vault.ts';
 import { DatasetRefused, decodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
 import { defineTask, type MadeJob } from '../exchange/tasks.ts';
 import { makeJobResult, scoreJobFile, type JobFacts } from '../result/job-result.ts';
+import { postedTunings, type Tuning } from '../result/tuning.ts';
 import { decodeTensors } from '../vm/tensor-bytes.ts';
 import { JobRefused } from '../work-proof/kinds.ts';
 import { stateDigest, termsOf } from '../work-proof/terms.ts';
@@ -29,14 +30,12 @@ export type Prepared = MadeJob & {
   readonly dense: { readonly layers: readonly string[]; readonly form: BlobRef; readonly test: BlobRef } | null;
 };
 
-/** Traces hold this input, so each key that a later tuning or later rules have added is optional. */
 type Preparation = {
   readonly pieces: readonly BlobRef[];
   readonly input: PostInput;
-  /** Set under the tuning `scaled`. */
-  readonly scalesRate?: true;
-  /** The ledger jobs whose posts the requester has lost. Even an empty list means the tuning `matched`. */
-  readonly lostJobs?: readonly WorkDigests[];
+  readonly tuning: Tuning;
+  /** The ledger jobs whose posts the requester has lost. */
+  readonly lostJobs: readonly WorkDigests[];
   readonly limits?: StepLimits;
 };
 
@@ -52,17 +51,15 @@ function writeJob(job: PlannedJob, { write, sha256 }: TaskContext): Omit<Prepare
 }
 
 /**
- * Plans a job under the requester's tuning. If an earlier tuning gives one of the lost jobs, the post repeats one from
- * before an upgrade. The post then keeps that tuning, because a different job would be paid a second time.
+ * Plans a job under the requester's tuning. If another tuning gives one of the lost jobs, the post repeats one from
+ * before the tuning changed. The post then keeps that tuning, because a different job would be paid a second time.
  */
 function planWithTuning(data: Dataset, preparation: Preparation, { sha256 }: TaskContext): PlannedJob {
-  const { input, scalesRate, lostJobs, limits } = preparation;
-  if (lostJobs === undefined) return planTableJob(data, input, scalesRate ? 'scaled' : 'fixed', limits);
-
+  const { input, tuning, lostJobs, limits } = preparation;
   if (lostJobs.length > 0) {
-    for (const earlier of ['scaled', 'fixed'] as const) {
+    for (const other of postedTunings.filter((one) => one !== tuning)) {
       try {
-        const job = planTableJob(data, input, earlier, limits);
+        const job = planTableJob(data, input, other, limits);
         if (isAmong(job, lostJobs, sha256)) return job;
       } catch (error) {
         // A post that this tuning refuses has not been paid under it.
@@ -70,7 +67,7 @@ function planWithTuning(data: Dataset, preparation: Preparation, { sha256 }: Tas
       }
     }
   }
-  return planTableJob(data, input, 'matched', limits);
+  return planTableJob(data, input, tuning, limits);
 }
 
 function fromTable({ train, test, encoding }: TableMaterial, preparation: Preparation, context: TaskContext): Prepared {

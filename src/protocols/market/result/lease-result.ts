@@ -43,7 +43,6 @@ export interface LeaseFacts {
   readonly members: readonly LeaseMember[];
   readonly terms: (Pick<LeaseTraining, 'rate' | 'seed'> & { readonly start: unknown }) | undefined;
   readonly stopped: string | undefined;
-  readonly advice?: string | undefined;
 }
 
 /** A CSV file with the columns of the product, or a sentence that says why there is none. */
@@ -138,14 +137,13 @@ export function describePrivacy({ file, members }: LeaseFacts): string | undefin
 
 /** Makes the result of an ended lease. Throws `DatasetRefused` for a table that does not fit the model. */
 export function makeLeaseResult(facts: LeaseFacts, table: TestTable): TrainingResult {
-  const { file, members, stopped, advice } = facts;
+  const { file, members, stopped } = facts;
   const leased = readLeased(file);
   const known = {
     round: Math.max(...members.map(({ rounds }) => rounds)),
     contributions: weighMembers(members),
     hasMoved: haveWeightsMoved(facts, leased),
     stopped,
-    advice,
   };
   const byOwners = (remedy: string) => makeFileResult({ ...known, ...poolScores(facts, known.round, remedy) });
   if (leased === undefined) return byOwners('The model is not a built-in one: score your rows with its own code.');

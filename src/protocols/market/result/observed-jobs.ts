@@ -12,7 +12,7 @@ import { identifyPost, type Form, type PostInput } from '../posting/operations.t
 import { makeForm } from '../posting/planning.ts';
 import { builtInForm } from '../posting/tasks.ts';
 import { makeJobResult, scoreJobFile, type LeaseShare } from './job-result.ts';
-import { adviseProviders, adviseRate, isScaled } from './tuning.ts';
+import { adviseProviders } from './tuning.ts';
 
 type Concluded = { job: string; name?: string | null; status: string; done: number | null; state: string | null };
 
@@ -97,7 +97,7 @@ export class ObservedJobs {
     if (rows === undefined || file === undefined) return undefined;
 
     const pieces = [...(this.#pieces.get(job) ?? [job])].flatMap((id) => this.#jobs.get(id) ?? []);
-    const advice = post && adviseOnPost(post, rows.form, options);
+    const advice = post && adviseProviders(post, rows.form.layers, options.tuning);
     const facts = {
       status,
       done: done!,
@@ -107,15 +107,6 @@ export class ObservedJobs {
     };
     return { file, result: makeJobResult(facts, scoreJobFile(file, rows.test)) };
   }
-}
-
-/** What a job is told if it may have learnt less than on one provider; otherwise empty. */
-function adviseOnPost(post: PostInput, { layers, shape }: Form, { tuning }: RequesterOptions): string {
-  const { providers = 1, rate } = post;
-  const hasFixedRate = providers > 1 && rate === undefined && !isScaled(tuning) && shape === undefined;
-  const rateAdvice = hasFixedRate ? adviseRate(layers, providers) : undefined;
-  const providersAdvice = adviseProviders(post, layers, tuning === 'matched');
-  return [rateAdvice, providersAdvice].filter((advice) => advice !== undefined).join(' ');
 }
 
 type Rows = { readonly form: Form; readonly test: Dataset };

@@ -9,7 +9,6 @@ import { trainingDefaults } from '../home/terms.ts';
 import type { JointData } from '../joint-leases/properties.ts';
 import { describePrivacy, makeLeaseResult, type LeaseMember } from './lease-result.ts';
 import type { Delivery } from './observed-jobs.ts';
-import { adviseEpochs, isScaled } from './tuning.ts';
 
 const { isKind } = observing<DataEvents & JointData>();
 
@@ -111,7 +110,6 @@ export class ObservedLeases {
       stopped,
       members: this.#listMembers(id, round, read),
       terms: input && { ...trainingDefaults, ...input.training, start: input.start ?? null },
-      advice: isScaled(options.tuning) ? undefined : adviseEpochs(input?.training ?? {}),
     };
 
     const bytes = read(options.leaseTest?.blob ?? '');

@@ -8,10 +8,14 @@ import type { LayerSettings } from '../posting/layer-job.ts';
 import type { Form, PostInput } from '../posting/operations.ts';
 
 /** A value of `requesters.tuning`. */
-export type Tuning = 'matched' | 'scaled' | 'fixed';
+export type Tuning = 'matched' | 'scaled';
 
-/** Whether a tuning has the defaults of `scaled`. */
-export const isScaled = (tuning: Tuning | undefined): boolean => tuning === 'scaled' || tuning === 'matched';
+/**
+ * The tunings under which a job on a ledger may have been planned. Under `fixed`, the rate did not grow with the
+ * providers. No new job gets it, but a repeated post must find such a job.
+ */
+export const postedTunings = ['matched', 'scaled', 'fixed'] as const;
+export type PostedTuning = (typeof postedTunings)[number];
 
 /** A job's initial learning rate on one provider (`single`), and its upper bound on several providers (`max`). */
 const rates = { linear: { single: 0.5, max: 2 }, deep: { single: 0.2, max: 0.8 } } as const;
@@ -22,15 +26,10 @@ const matchedRounds = 4;
 const isLinear = (layers: readonly string[]): boolean => layers.filter((layer) => layer !== 'flatten').length === 1;
 
 /** A job's default rate. The mean of n shards moves 1/n as far as one provider would, so the rate grows with n. */
-export function scaleRate(layers: readonly string[], providers: number): number {
+function scaleRate(layers: readonly string[], providers: number): number {
   const { single: singleRate, max: rateMax } = isLinear(layers) ? rates.linear : rates.deep;
   return Math.min(rateMax, Math.round(10 * singleRate * providers) / 10);
 }
-
-/** The advice for a sharded job that has the fixed default rate. */
-export const adviseRate = (layers: readonly string[], providers: number): string =>
-  `Each shard takes 1/${providers} of the steps, so the fixed default rate learns less than with one provider. ` +
-  `At the same price, give the rate ${scaleRate(layers, providers)}, or write requesters.tuning: scaled.`;
 
 /**
  * The total steps of a job on several providers, as a multiple of the steps on a single provider.
@@ -51,11 +50,11 @@ function countStepFactor(layers: readonly string[], { providers = 1, rate }: Pos
 }
 
 /** The settings of a post on a table: the values that it states, and the tuning's defaults for the other settings. */
-export function tunePost(input: PostInput, { layers, shape }: Form, tuning: Tuning): PostInput & LayerSettings {
+export function tunePost(input: PostInput, { layers, shape }: Form, tuning: PostedTuning): PostInput & LayerSettings {
   const { providers = 1 } = input;
   const rate = input.rate ?? scaleRate(layers, providers);
   if (tuning !== 'matched' || providers === 1) {
-    return isScaled(tuning) && shape === undefined ? { ...input, rate } : input;
+    return tuning !== 'fixed' && shape === undefined ? { ...input, rate } : input;
   }
 
   // Half the batch makes the further steps of a deep model cheaper. It suits only the default rate and steps.
@@ -70,13 +69,13 @@ export function tunePost(input: PostInput, { layers, shape }: Form, tuning: Tuni
 }
 
 /** The advice for a post that may learn less than on one provider; undefined if a higher rate would mend that. */
-export function adviseProviders(input: PostInput, layers: readonly string[], isMatched: boolean): string | undefined {
+export function adviseProviders(input: PostInput, layers: readonly string[], tuning: Tuning): string | undefined {
   const { providers = 1, steps, rounds } = input;
   const factor = countStepFactor(layers, input);
   if (providers === 1 || factor === 1) return undefined;
 
   const risk = `On ${providers} providers this job may learn less than on one`;
-  if (!isMatched) {
+  if (tuning !== 'matched') {
     const remedy = `Write requesters.tuning: matched${steps === undefined ? '' : ', and leave the steps out'}`;
     return `${risk}. ${remedy}: the job then takes the steps that it needs, and \`orrery market estimate\` shows their price.`;
   }
@@ -107,13 +106,4 @@ export function scaleEpochs(
     typeof model !== 'string' &&
     (model.layers.includes('dense 1') || (model.loss ?? 'cross-entropy') !== 'cross-entropy');
   return { localEpochs: epochs, ...(isRegression && { rate: trainingDefaults.rate / epochs }) };
-}
-
-/** The advice for a lease that has the fixed default of one epoch, if more epochs would suit it. */
-export function adviseEpochs(changes: Parameters<typeof scaleEpochs>[0]): string | undefined {
-  const { localEpochs, rate = trainingDefaults.rate } = scaleEpochs(changes);
-  if (localEpochs === undefined) return undefined;
-  const settings = `${localEpochs} local epochs and the rate ${Number(rate.toPrecision(2))}`;
-  const remedy = `At the same price, give ${settings}, or write requesters.tuning: scaled.`;
-  return `One epoch a round learns less than this ε allows. ${remedy}`;
 }

@@ -91,13 +91,10 @@ class MarketWatch implements OrderedWorkWatch {
     const leaseAccuracy = lease?.result.evaluation?.accuracy;
     const whyNoAccuracy = lease?.result.note?.replace(/\.$/u, '') ?? 'no data lease has ended with a model';
 
-    // An earlier scenario may rehearse an order that no node serves.
-    const isFull = this.#options.result === 'full';
-    const isJudged = isFull && this.#isOrdered && !this.#isCancelled;
+    const isJudged = this.#isOrdered && !this.#isCancelled;
     const isFruitless = isJudged && !this.#jobs.hasContribution && !this.#leases.hasContribution;
     return {
       measures: { ...latest, ...defined({ jobAccuracy, leaseAccuracy }) },
-      ...(!isFull && { legacyMeasures: { ...latest, ...defined({ leaseAccuracy }) } }),
       ...(leaseAccuracy === undefined && { whyOmitted: { leaseAccuracy: whyNoAccuracy } }),
       ...(last && { stated: stateResult(last.result), modelFile: last.file }),
       ...(this.#unapproved.size > 0 && { warnings: Array.from(new Set(this.#unapproved.values()), warnOfApproval) }),

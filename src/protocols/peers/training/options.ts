@@ -14,7 +14,6 @@ import { counted, groupDigits } from '../../../kernel/text/plain-words.ts';
 import { installingHooks, ModelSourceFiles, OrderedModel } from '../../learning/learner/installed-models.ts';
 import { trainerOptionFields } from '../../learning/training/trainer.ts';
 import { modelNameOf, readEntry } from '../bundles/code.ts';
-import { isEnabled } from '../editions.ts';
 import { listOwnFiles, listTableNotes, prepareOwnFiles, programOfBundle, type PreparedWorkload } from './own-files.ts';
 import { Settings, trainingLimits, whyNotAllowed } from './rules.ts';
 import { tableOptions } from './tasks.ts';
@@ -95,12 +94,6 @@ const Workload = Schema.Struct({
       'Whether shards, and the rounds of `training.start`, get the time that they need at 100 kbit/s, as with `orrery peer`.',
     ),
   ),
-  result: Schema.optionalKey(
-    described(
-      Schema.Literals(['full', 'brief']),
-      "With full, a coordinator counts each peer's share and gives a result with its model. The default from edition 5 on.",
-    ),
-  ),
   control: described(
     withDefault(Schema.Boolean, false),
     'Whether each peer also tries to pause, stop or query another once a second, authorised or not.',
@@ -164,8 +157,7 @@ export const peerWorkSection: SectionDefinition = {
     if (rounds === 0 || typeof entry !== 'object' || model === modelNameOf(entry)) return [];
     return [`peerWork.bundle is sent, but its model is not trained: set peerWork.model to ${modelNameOf(entry)}.`];
   },
-  withDefaults: (section, { draws }) =>
-    isEnabled('peersStateResults', draws) ? { result: 'full', ...section } : section,
+  migration: { rewrite: ({ result: _, ...written }) => written },
   misbehaviours(section, { peer: nodes = [] }) {
     const { control, rounds } = section as Workload;
     if (!control || rounds === 0 || nodes.length < 2) return [];

@@ -25,10 +25,9 @@ export type TalliedModel = HeldModel & { readonly rounds: number; readonly tally
 
 type Read = TaskContext['read'];
 
-const readMarks = ({ description, settings, tally }: HeldModel & { readonly tally?: Tally }, read: Read) => ({
+const readMarks = ({ description, settings }: HeldModel, read: Read) => ({
   ...modelFileMarks,
-  // The traces of earlier scenarios hold the digest of a file without this mark.
-  ...(tally && { [provenanceMetadataKeys.model]: describeModel(builtModelOf(settings)) }),
+  [provenanceMetadataKeys.model]: describeModel(builtModelOf(settings)),
   ...(description && { data: new TextDecoder().decode(read(description)) }),
 });
 

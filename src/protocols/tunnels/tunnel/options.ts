@@ -157,17 +157,17 @@ export const tunnelOptions = {
   probeSpareEvery: option(Period, '1s', 'The time between probes of the warm route.'),
   probeSlowEvery: described(
     Schema.optionalKey(Period),
-    'The time between probes of an only route, or of one whose round trip exceeds 500ms; from edition 5 on, 5s by default.',
+    'The time between probes of an only route, or of one whose round trip exceeds 500ms; 5s by default.',
   ),
   silenceFloor: option(Period, '200ms', 'The least time that a probe may take before its route counts as silent.'),
   giveUpAfter: option(
     Period,
     '3s',
-    'How long a link may take to open, or stay silent, before the client closes it. From edition 5 on, the default is at least 30s.',
+    'How long a link may take to open, or stay silent, before the client closes it. The default is at least 30s.',
   ),
   dialNextAfter: described(
     Schema.optionalKey(Period),
-    'How long a link may take to open before the next route is dialled beside it; from edition 5 on, 3s by default.',
+    'How long a link may take to open before the next route is dialled beside it; 3s by default.',
   ),
   retryAfter: option(Period, '1s', 'The wait before a failed route is tried again. It doubles up to 32 times this.'),
   dwell: option(Period, '2s', 'The least time on a working route before the session moves to a better one.'),

@@ -5,7 +5,6 @@ import type { CarrierPace, PlacedInput } from '../../../authoring/protocols/sect
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { microsPerSecond } from '../../../kernel/time.ts';
-import { isEnabled } from '../editions.ts';
 import { carriedFlightMax } from './delivery.ts';
 import { defaultRoute, isRealRoute, type Route, type RouteTimes, type TunnelOptions } from './options.ts';
 import { mimicFiguresOf, mimicTimes } from './paces.ts';
@@ -69,9 +68,7 @@ const isFast = (route: Route): boolean =>
 const crossingsOfOpening = 50;
 
 /** A link stays open as long as a far or narrow line needs. That delays no other route. */
-function withLineDefaults(section: ValueMap, { isWritten, draws, latencyUs = 0 }: DefaultsInput): ValueMap {
-  if (!isEnabled('tunnelsWaitForLines', draws)) return section;
-
+function withLineDefaults(section: ValueMap, { isWritten, latencyUs = 0 }: DefaultsInput): ValueMap {
   // The server closes a link that has been silent for `forgetAfter`.
   const probeSlowEvery = Math.min(5 * microsPerSecond, inWholeMs((section as TunnelOptions).forgetAfter / 4));
   const probed = isWritten(['tunnels', 'probeEvery']) ? section : { probeSlowEvery, ...section };

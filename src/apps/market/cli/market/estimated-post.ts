@@ -83,10 +83,10 @@ async function readScenarioPost(
   throw new CommandRefused(`${spellFlag(changed)} applies to a post, and the scenario posts no table: add --data`);
 }
 
-/** A scenario without requesters stands for one that joins its market, which has the newest tuning. */
+/** A scenario without requesters stands for one that joins its market, which has the default tuning. */
 function tuningOf({ loaded: { scenario } }: LoadedMarket): Tuning {
   if (scenario.sections[requestersSection.key] === undefined) return 'matched';
-  return requesterOptionsOf(scenario.sections).tuning ?? 'fixed';
+  return requesterOptionsOf(scenario.sections).tuning;
 }
 
 /** Undefined if the estimate is of a built-in contract, or of a stated gas. Throws `CommandRefused`. */
@@ -112,7 +112,7 @@ export async function planEstimatedPost(
   try {
     const job = planTableJob(post.data, input, tuning, limits);
     const alone = job.sharding && planTableJob(post.data, ofOneProvider, tuning, limits);
-    return { input, tuning, job, alone, advice: adviseProviders(input, job.layers, tuning === 'matched') };
+    return { input, tuning, job, alone, advice: adviseProviders(input, job.layers, tuning) };
   } catch (error) {
     throw error instanceof JobRefused ? new CommandRefused(error.message) : error;
   }

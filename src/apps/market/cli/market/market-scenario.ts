@@ -62,12 +62,12 @@ export async function loadMarket(
 export async function loadRequesterData<Data>(
   { loaded: { scenario, registry, place } }: LoadedMarket,
   { terminal }: Surroundings,
-  load: (input: Pick<PrepareInput, 'files' | 'gunzip' | 'edition'>) => Data,
+  load: (input: Pick<PrepareInput, 'files' | 'gunzip'>) => Data,
 ): Promise<Data> {
   const read = await readDataFiles(scenario, registry, place, dataFoldersOf(terminal.environment));
   if (read.kind === 'refused') throw refused(read.problems);
   try {
-    return load({ files: read.files, gunzip: gunzipData, edition: scenario.draws });
+    return load({ files: read.files, gunzip: gunzipData });
   } catch (error) {
     throw error instanceof SectionRefused
       ? refused([{ ...place([requestersSection.key, ...error.path]), message: error.message }])

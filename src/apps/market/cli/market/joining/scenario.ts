@@ -31,14 +31,14 @@ function scenarioText({ network }: OpenGenesis, file: string, strangerRole: stri
   }
   const words = {
     name: 'market',
-    edition: 3,
+    // The node reads this file itself, so it has the mark of a deployed copy.
+    edition: 7,
     nodes: Object.fromEntries([...byRole].map(([role, nodes]) => [role, nodes.length])),
     simplex: { steadyBlocks: true },
     chain: { statusEvery: `${network.statusEveryUs}us` },
     ledger: network.ledger,
     market: { jobs: 0 },
-    ...(strangerRole === 'requester' && { requesters: { result: 'full', tuning: 'matched' } }),
-    ...(strangerRole === 'owner' && { owner: { result: 'full' } }),
+    ...(strangerRole === 'requester' && { requesters: { tuning: 'matched' } }),
     expect: [{ sometimes: 'member-joined' }],
   };
   return heading + yamlText(words);

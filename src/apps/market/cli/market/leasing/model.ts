@@ -11,9 +11,8 @@ import { listResultLines } from '../../../../../protocols/learning/result/descri
 import type { TrainingResult } from '../../../../../protocols/learning/result/training-result.ts';
 import type { DataLease } from '../../../../../protocols/market/data-leases/entries.ts';
 import type { leaseOperations, LeaseReport } from '../../../../../protocols/market/data-leases/operations.ts';
-import { trainingDefaults, type LeaseTraining } from '../../../../../protocols/market/home/terms.ts';
+import { type LeaseTraining } from '../../../../../protocols/market/home/terms.ts';
 import { makeLeaseResult, type TestTable } from '../../../../../protocols/market/result/lease-result.ts';
-import { adviseEpochs } from '../../../../../protocols/market/result/tuning.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { textOfFile } from '../../../../chain/cli/files.ts';
 import { folderOf, type Call } from '../../../../chain/cli/flags.ts';
@@ -119,13 +118,8 @@ function makeResult(report: LeaseReport, { files, terms, product = '' }: Fetched
   })) ?? [{ name: product, rounds: report.modelRound! }];
   const stopped = report.status === 'settled' ? undefined : `the lease is ${statusWords(report)}`;
 
-  const training = terms as LeaseTraining;
-  const hasFixedSteps = (['localEpochs', 'rate', 'samplingRate'] as const).every(
-    (key) => training[key] === trainingDefaults[key],
-  );
-  const advice = hasFixedSteps ? adviseEpochs({ model: training.model, epsilon: training.epsilon }) : undefined;
   try {
-    return makeLeaseResult({ file: file!, members, stopped, advice, terms: training }, table);
+    return makeLeaseResult({ file: file!, members, stopped, terms: terms as LeaseTraining }, table);
   } catch (error) {
     throw error instanceof DatasetRefused ? new CommandRefused(printable(error.message)) : error;
   }

@@ -16,7 +16,6 @@ import {
 } from '../../../../../protocols/market/posting/model-file.ts';
 import type { Form, JobSummary } from '../../../../../protocols/market/posting/operations.ts';
 import { averageStates } from '../../../../../protocols/market/posting/shards.ts';
-import { adviseRate } from '../../../../../protocols/market/result/tuning.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import type { Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
@@ -118,15 +117,6 @@ function formRows(form: Form, accuracy: number | null): string[][] {
   ];
 }
 
-/** A requester whose scenario has an earlier `draws` keeps no result, and has the fixed default rate. */
-function adviseEarlierRequester({ name, sharding }: JobSummary, form: Form | null): string[] {
-  if (name === null || form === null) return [];
-  return [
-    "For recall by class and the providers' shares in later jobs, write requesters.result: full in the node's scenario.",
-    ...(sharding !== undefined && form.shape === undefined ? [adviseRate(form.layers, sharding.shards)] : []),
-  ];
-}
-
 export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<Shown> {
   const { out = 'model.safetensors', state: stateFile, unfinished } = call.flags;
   if (stateFile !== undefined && resolve(stateFile) === resolve(out)) {
@@ -168,6 +158,6 @@ export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<
   const origin =
     job.sharding === undefined ? '' : `, the mean of ${job.sharding.averaged.length} of ${job.sharding.shards} shards`;
   const rows = [['file', out], ['state', `${digest}${origin}`], ...(form === null ? [] : formRows(form, job.accuracy))];
-  const resultLines = result === undefined ? adviseEarlierRequester(job, form) : listResultLines(result);
+  const resultLines = result === undefined ? [] : listResultLines(result);
   return verified(json, [`${standingWords(job)}.`, ...tableLines(rows), ...resultLines]);
 }

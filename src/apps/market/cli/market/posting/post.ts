@@ -85,7 +85,7 @@ export async function post(call: Call<PostFlags>, file: string): Promise<Shown> 
   }
   const requester = new Requester(call);
   const { isNew, quote, tuning, ...first } = await accepted(call, requester, settings, bytes);
-  const advice = isNew && quote?.layers ? adviseProviders(settings, quote.layers, tuning === 'matched') : undefined;
+  const advice = isNew && quote?.layers ? adviseProviders(settings, quote.layers, tuning ?? 'scaled') : undefined;
   if (advice !== undefined) call.terminal.words(`warning: ${advice}`);
   const isDecided = ({ status }: JobSummary): boolean => !['posting', 'draft', 'ending'].includes(status);
   const job = await requester.follow(first, isDecided, 'The requester goes on. Repeating the command pays only once');
