@@ -1,19 +1,8 @@
 /**
  * `npm run pin -- "REASON"`: runs the scenarios that ship and pins the traces that have changed, with
  * the reason for it above each. The reason belongs into the message of the commit as well.
- * It does the same for the scenarios of the open edition in test/compatibility/editions.
  */
 import { existsSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { runScenario } from '../src/testing/run-scenario.ts';
-import {
-  editionPinsFile,
-  editionsFolder,
-  formatPin,
-  listEditionScenarios,
-  openEdition,
-  readEdition,
-} from '../test/compatibility/edition-pins.ts';
 import {
   pinnedFile,
   pinnedLines,
@@ -22,20 +11,6 @@ import {
   traceLine,
 } from '../test/support/simulations/pinned-traces.ts';
 
-async function pinOpenEdition(reason: string): Promise<void> {
-  const pins = new Map(pinnedLines(editionPinsFile));
-  for (const name of listEditionScenarios()) {
-    const file = join(editionsFolder, name);
-    if (readEdition(file) !== openEdition) continue;
-
-    const line = formatPin(name, await runScenario(file));
-    if (pins.get(name)?.line === line) continue;
-    pins.set(name, { line, reason });
-    process.stdout.write(`${line}\n`);
-  }
-  writeFileSync(editionPinsFile, pinnedText(pins));
-}
-
 const reason = process.argv.slice(2).join(' ').trim();
 if (!/^\S.{9,}$/u.test(reason)) {
   process.stderr.write(
@@ -43,7 +18,6 @@ if (!/^\S.{9,}$/u.test(reason)) {
   );
   process.exitCode = 2;
 } else {
-  await pinOpenEdition(reason);
   const before = existsSync(pinnedFile) ? pinnedLines() : new Map<string, { line: string; reason: string }>();
   const after = new Map<string, { line: string; reason: string }>();
   for (const file of pinnedScenarios()) {

@@ -2,8 +2,6 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { newestEdition } from '../../src/kernel/editions.ts';
-import { openEdition } from '../compatibility/edition-pins.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { blocksOf, brokenLinks, commandsOf, linksOf, proseOf, readPages } from './pages.ts';
@@ -84,43 +82,6 @@ test.each([
   ['Up to 1000000 keys of ed25519 are defaced, as in `provider (1a2b3c4d)`.\n```text\njob 6c2ea60f\n```', []],
 ])('the commits in %j are %j', (text, commits) => {
   expect(findCommits(text, ['9957945'])).toEqual(commits);
-});
-
-/** The results of the open edition may still change, so the manual need not move to it before its release. */
-const newestReleasedEdition = openEdition - 1;
-
-/**
- * The first line of each scenario that has an earlier edition and no comment that says why. A whole scenario, which has
- * a name and nodes, has the first edition if it names none. A fragment need not name one.
- */
-function findOldScenarios(text: string): string[] {
-  const isOld = (block: string): boolean => {
-    const stated = /^(?:edition|draws): (?<edition>\d+)(?<reason> +# \S)?/mu.exec(block)?.groups;
-    if (stated === undefined) return /^name:/mu.test(block) && /^(?:nodes|flower):/mu.test(block);
-    return Number(stated['edition']) < newestReleasedEdition && stated['reason'] === undefined;
-  };
-  return blocksOf(text, 'yaml')
-    .filter(isOld)
-    .map((block) => block.split('\n')[0]!);
-}
-
-test('the scenarios that pages print have at least the newest released edition', () => {
-  // The gallery prints the files that its figures came from.
-  const checked = [...allPages].filter(([path]) => !path.startsWith('docs/gallery/'));
-  expect(checked.flatMap(([path, text]) => findOldScenarios(text).map((line) => `${path}: ${line}`))).toEqual([]);
-});
-
-test.each([
-  ['name: a\nedition: 3\nnodes: {}', true],
-  ['draws: 3', true],
-  ['name: a\nnodes: {}', true],
-  [`name: a\nedition: ${newestEdition}\nnodes: {}`, false],
-  [`name: a\nedition: ${newestReleasedEdition}\nnodes: {}`, false],
-  [`name: a\nedition: ${newestReleasedEdition - 1}\nnodes: {}`, true],
-  ['name: a\nedition: 3 # the seed below needs it\nnodes: {}', false],
-  ['nodes: {}', false],
-])('whether the scenario %j is too old: %s', (scenario, isOld) => {
-  expect(findOldScenarios(`\`\`\`yaml\n${scenario}\n\`\`\`\n`)).toHaveLength(isOld ? 1 : 0);
 });
 
 const firstPages = written.map(([path]) => path).filter((path) => /^docs\/systems\/.*README/u.test(path));

@@ -31,7 +31,6 @@ const folders = [
 const kept: ReadonlySet<string> = new Set([
   'tools/assembly',
   'test/compatibility/stored',
-  'test/compatibility/editions/programs',
   'test/compatibility/promised.json',
 ]);
 

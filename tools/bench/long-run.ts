@@ -3,7 +3,6 @@
  * against the run itself as `orrery run` makes it, report included.
  *
  * Tokens go round a ring for hours of virtual time. It is the hardest case: no run makes its events in less time.
- * Both versions of draws are measured, because they write different formats of the trace.
  */
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,35 +36,27 @@ export function longRun(repeat: number): Promise<readonly Figure[]> {
       return wallSeconds;
     };
     for (let repetition = 0; repetition < repeat; repetition += 1) {
-      for (const draws of bySize([1, 2], [2])) {
-        const runRing = (out: string, virtualTime: string): string[] => [
-          'run',
-          ring,
-          '--set',
-          `ring.laps=${laps}`,
-          '--set',
-          `limits.virtualTime=${virtualTime}`,
-          '--set',
-          `draws=${draws}`,
-          '--quiet',
-          '--out',
-          out,
-        ];
-        const run = await take(`draws ${draws}: the run`, runRing('whole', '9h'), undefined);
-        await take(`draws ${draws}: report`, ['report', 'whole'], run);
-        for (const format of formats) {
-          await take(
-            `draws ${draws}: export to ${format}`,
-            ['export', 'whole', '--format', format, '--out', format],
-            run,
-          );
-          rmSync(join(folder, format));
-        }
-        rmSync(join(folder, 'whole'), { recursive: true });
-        const failed = await take(`draws ${draws}: a run that fails`, runRing('failed', tooShort), undefined, stalled);
-        await take(`draws ${draws}: why`, ['why', 'failed', '--quiet'], failed);
-        rmSync(join(folder, 'failed'), { recursive: true });
+      const runRing = (out: string, virtualTime: string): string[] => [
+        'run',
+        ring,
+        '--set',
+        `ring.laps=${laps}`,
+        '--set',
+        `limits.virtualTime=${virtualTime}`,
+        '--quiet',
+        '--out',
+        out,
+      ];
+      const run = await take('the run', runRing('whole', '9h'), undefined);
+      await take('report', ['report', 'whole'], run);
+      for (const format of formats) {
+        await take(`export to ${format}`, ['export', 'whole', '--format', format, '--out', format], run);
+        rmSync(join(folder, format));
       }
+      rmSync(join(folder, 'whole'), { recursive: true });
+      const failed = await take('a run that fails', runRing('failed', tooShort), undefined, stalled);
+      await take('why', ['why', 'failed', '--quiet'], failed);
+      rmSync(join(folder, 'failed'), { recursive: true });
     }
     const name = 'long-run';
     return [

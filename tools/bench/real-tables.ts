@@ -2,7 +2,7 @@
  * Trains on the tables that real-tables.py has written, each with the draft of `orrery data show --sites`, and prints
  * how far each model falls below scikit-learn on the pooled rows.
  *
- *     node tools/bench/real-tables.ts FOLDER [TABLE…] [--way training] [--edition 7] [--model mlp] [--set KEY=JSON]
+ *     node tools/bench/real-tables.ts FOLDER [TABLE…] [--way training] [--model mlp] [--set KEY=JSON]
  *     node tools/bench/real-tables.ts FOLDER TABLE --leak
  *
  * With `--leak`, it deals small shares of a table of classes, and prints what a curious aggregator finds out.
@@ -28,7 +28,6 @@ const { values: flags, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     way: { type: 'string', multiple: true, default: ['training'] },
-    edition: { type: 'string', multiple: true, default: ['7'] },
     model: { type: 'string', multiple: true, default: ['softmax', 'mlp'] },
     set: { type: 'string', multiple: true, default: [] },
     leak: { type: 'boolean', default: false },
@@ -62,11 +61,10 @@ function printRow(cells: readonly (string | number)[]): void {
   process.stdout.write(`${cells.join('\t')}\n`);
 }
 
-async function printGap(table: Table, way: string, edition: string, model: string): Promise<void> {
+async function printGap(table: Table, way: string, model: string): Promise<void> {
   const { role } = trainingWays.find(({ key }) => key === way)!;
   const scenario = {
     name: table.name,
-    edition: Number(edition),
     nodes: { ...servers[way], [role]: table.siteCount },
     [way]: { ...readDraft(table), model, figures: 'all' },
     expect: [{ eventually: 'every site has the model' }],
@@ -87,16 +85,16 @@ async function printGap(table: Table, way: string, edition: string, model: strin
   const seconds = [user + system, Number(observations.at(-1)?.at)].map((micros) => (micros / 1e6).toFixed(1));
   const loss = Number(evaluation?.loss).toFixed(3);
   const isWarned = warnings.some((warning) => /drift|converged|overfits/u.test(warning));
-  printRow([table.name, way, edition, model, gap.toFixed(3), loss, ...seconds, isWarned ? 'warned' : '']);
+  printRow([table.name, way, model, gap.toFixed(3), loss, ...seconds, isWarned ? 'warned' : '']);
 }
 
 /** None has a weight decay, which would hide rows from this attack although an aggregator can subtract it. */
 const steps = { localEpochs: 1, localStepsMin: 30, rounds: 40, rateSchedule: 'cosine', gradientNormMax: 3 };
 const oneGradient = { localEpochs: 1, batch: 65_536, momentum: 0, rounds: 100 };
 const leakingTrainings = {
-  'edition 5': {},
-  'edition 6': { ...steps, strategy: { name: 'scaffold', repair: 1 } },
-  'edition 6 without SCAFFOLD': steps,
+  defaults: {},
+  'many steps with SCAFFOLD': { ...steps, strategy: { name: 'scaffold', repair: 1 } },
+  'many steps without SCAFFOLD': steps,
   'one gradient': { ...oneGradient, strategy: 'fedadam', serverRate: 0.15, serverRateSchedule: 'cosine' },
 };
 
@@ -139,11 +137,10 @@ async function printLeaks(tables: readonly Table[]): Promise<void> {
 }
 
 async function printGaps(tables: readonly Table[]): Promise<void> {
-  printRow(['table', 'way', 'edition', 'model', 'gap', 'loss', 'processor seconds', 'virtual seconds', 'warning']);
-  const trainings = flags.way.flatMap((way) => flags.edition.map((edition) => ({ way, edition })));
+  printRow(['table', 'way', 'model', 'gap', 'loss', 'processor seconds', 'virtual seconds', 'warning']);
   for (const table of tables) {
-    for (const { way, edition } of trainings) {
-      for (const model of flags.model) await printGap(table, way, edition, model);
+    for (const way of flags.way) {
+      for (const model of flags.model) await printGap(table, way, model);
     }
   }
 }

@@ -76,7 +76,7 @@ export const workloads: readonly Workload[] = [
     'federated training of 50 nodes, five of which die, with the quadratic model',
     '../../scenarios/kill-five-workers.yaml',
     {
-      always: ['training.model=bowl', 'draws=2'],
+      always: ['training.model=bowl'],
       long: ['training.rounds=200'],
       tiny: tinyTraining,
     },

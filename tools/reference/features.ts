@@ -49,7 +49,7 @@ export interface PairRefusal {
   /** Words of the message. */
   readonly reason: string;
   readonly remedy: string;
-  /** What each verb does, where the pair concerns it. A verb refuses nothing that it took in an earlier release. */
+  /** What each verb does, where the pair concerns it. */
   readonly run?: 'refuses' | 'warns';
   readonly deploy?: 'refuses' | 'warns';
 }

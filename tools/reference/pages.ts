@@ -7,7 +7,6 @@ import { scenarioJsonSchemaText } from '../../src/scenario/json-schema.ts';
 import { createRegistry } from '../../src/scenario/registry.ts';
 import { cliReference } from './cli-reference.ts';
 import { combinationsPage } from './combinations-page.ts';
-import { editionsPage } from './editions-page.ts';
 import { invitationsPage } from './invitations-page.ts';
 import { metricsPage } from './metrics-page.ts';
 import { renewQuotations } from './quotations.ts';
@@ -31,7 +30,6 @@ export function generatedPages(): Map<string, string> {
     ['scenario.schema.json', scenarioJsonSchemaText(createRegistry(systems))],
     ['docs/reference/cli.md', cliReference()],
     ['docs/reference/combinations.md', combinationsPage()],
-    ['docs/reference/editions.md', editionsPage()],
     ['docs/reference/invitations.md', invitationsPage()],
     ['docs/reference/metrics.md', metricsPage()],
     ['docs/reference/refusals.md', refusalsPage()],

@@ -47,7 +47,7 @@ describe.for(names)('%s', (name) => {
 describe('a crash between the saves of two clusters', () => {
   const descent = 'a model keeps the trainings of the model before it';
   // This server saved the model of each cluster by itself, and went on from the highest round that it found.
-  const earlierFile = join(repositoryRoot, 'test/compatibility/earlier-scenarios/ifca.ts');
+  const earlierFile = join(repositoryRoot, 'test/examples/learning/ifca-with-separate-saves.ts');
   const earlierRoles = { server: earlierFile, device: earlierFile };
 
   test('is found by a guided hunt of the earlier IFCA', async () => {

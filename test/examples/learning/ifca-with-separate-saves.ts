@@ -1,11 +1,6 @@
 /**
- * The Iterative Federated Clustering Algorithm, with model averaging: A. Ghosh, J. Chung, D. Yin and K. Ramchandran,
- * "An Efficient Framework for Clustered Federated Learning", NeurIPS 2020. The server has one model for each cluster.
- * Each device trains the model with the lowest loss on its own rows, and the server averages each cluster apart.
- *
- * Unlike in the paper, the server asks every device, goes on without those that are late, and merges by
- * `training.aggregate`. A device delivers the model that it has chosen as its personal one, so that the measure
- * `personalAccuracy` scores the choices of the last round.
+ * examples/learning/ifca.ts with a bug that hunts must find: the server saves the model of each cluster by itself, and
+ * after a crash goes on from the highest round that it finds.
  */
 import { always, Count, Duration, NodeId, protocol, role, Schema, withDefault } from 'orrery';
 import { deliver, draw, evaluate, learning, merge, train, Vector } from 'orrery/ml';

@@ -1,1 +1,0 @@
-approval: required
