@@ -47,7 +47,8 @@ const invalidWhyLine = 'why=invalid scenario=- property=- ancestors=0 shown=0 wa
  * The last line of a hunt and of a worker that could not begin, as verbs/hunt/hunt and verbs/hunt/hunt-worker write
  * them.
  */
-export const invalidHuntLine = 'hunt=invalid scenario=- runs=0 known=0 failed=0 distinct=0 virtual=0.000000 wall=0.000';
+export const invalidHuntLine =
+  'hunt=invalid scenario=- runs=0 known=0 failed=0 distinct=0 cached=0 virtual=0.000000 wall=0.000';
 const invalidWorkerLine = 'worker=invalid batches=0 runs=0 undelivered=0 wall=0.000';
 
 const invalidLines: ReadonlyMap<string, string> = new Map([

@@ -229,14 +229,14 @@ describe.skipIf(postgresMissing !== undefined)('a hunt over PostgreSQL that is d
       await until('some runs are made', () => runsSoFar(folder) >= 3);
       hunt.kill('SIGINT');
       expect(await huntEnd).toMatchObject({ exitCode: 130 });
-      const known = runsIn(folder, 'hunt.sqlite').length;
+      const cached = runsIn(folder, 'hunt.sqlite').length;
       const worker = await orrery(['hunt-worker', '--jobs', '1', '--once', '--ledger', 'worker.sqlite'], {
         folder,
         environment,
       });
       expect(worker.stdout).toMatch(/^worker=done batches=[01] /u);
       const again = await orrery(huntWords('1..60', 'hunt.sqlite', '--jobs', '2', '--quiet'), { folder, environment });
-      expect(again.stdout).toMatch(new RegExp(` runs=60 known=${known} `, 'u'));
+      expect(again.stdout).toMatch(new RegExp(` runs=60 .* cached=${cached} `, 'u'));
       expect(runsIn(folder, 'hunt.sqlite')).toHaveLength(60);
     });
   });

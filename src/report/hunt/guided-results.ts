@@ -46,7 +46,7 @@ function countsOf(outcomes: readonly SearchOutcome[]): Record<string, number> {
   };
 }
 
-/** `hunt=clean scenario=NAME runs=900 known=0 failed=0 distinct=0 situations=412 cpu=24.100 wall=12.500` */
+/** `hunt=clean scenario=NAME runs=900 known=0 failed=0 distinct=0 situations=412 cached=0 cpu=24.100 wall=12.500` */
 export function guidedLastLine(outcomes: readonly SearchOutcome[], worstCases?: WorstCases): string {
   const { processorSeconds, wallSeconds } = outcomes.at(-1)!.spent;
   const counts = countsOf(outcomes);
@@ -54,7 +54,8 @@ export function guidedLastLine(outcomes: readonly SearchOutcome[], worstCases?: 
     hunt: guidedResult(outcomes),
     scenario: outcomes.map(({ name }) => name).join(','),
     ...counts,
-    ...countKnown(outcomes, counts['known']!),
+    known: countKnown(outcomes),
+    cached: counts['known'],
     ...makeKappaField(worstCases),
     cpu: processorSeconds.toFixed(3),
     wall: wallSeconds.toFixed(3),

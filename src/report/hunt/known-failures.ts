@@ -10,18 +10,11 @@ function describeCount({ runs, firstSeed, because }: CountedKnownFailure): strin
 /** A hunt lists each entry that the user has written, and each built-in one that some run has met. */
 const isListed = ({ runs, isBuiltIn }: CountedKnownFailure): boolean => runs > 0 || isBuiltIn !== true;
 
-/**
- * The counts of a hunt's last line that depend on its known failures. If the summary lists some, `known` is the sum of
- * their runs, and `cached` counts the runs that were made earlier. Otherwise `known` counts those earlier runs,
- * as it did up to 0.4.0, because scripts may read it.
- */
+/** The runs with a known failure, summed over all scenarios and entries: `known` in a hunt's last line. */
 export function countKnown(
   scenarios: readonly { readonly knownFailures?: readonly CountedKnownFailure[] | undefined }[],
-  cachedRuns: number,
-): { readonly known: number; readonly cached?: number } {
-  const listed = scenarios.flatMap(({ knownFailures = [] }) => knownFailures).filter(isListed);
-  if (listed.length === 0) return { known: cachedRuns };
-  return { known: listed.reduce((sum, { runs }) => sum + runs, 0), cached: cachedRuns };
+): number {
+  return scenarios.flatMap(({ knownFailures = [] }) => knownFailures).reduce((sum, { runs }) => sum + runs, 0);
 }
 
 /** A line for each listed entry. */

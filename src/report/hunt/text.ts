@@ -120,15 +120,14 @@ function rateLine({ name, rate }: SometimesRate): string {
   return `${name}: ${rate.mean.toFixed(3)} of ${counted(rate.n, 'run')} (${rate.low.toFixed(3)}–${rate.high.toFixed(3)})`;
 }
 
-/** `hunt=clean scenario=NAME runs=200 known=0 failed=0 distinct=0 virtual=3000.000000 wall=12.500` */
+/** `hunt=clean scenario=NAME runs=200 known=0 failed=0 distinct=0 cached=0 virtual=3000.000000 wall=12.500` */
 export function huntLastLine(results: HuntResults): string {
   const { runs, failed, distinct, virtualSeconds } = huntCounts(results);
   const names = results.plan.scenarios.map(({ name }) => name).join(',');
-  const { known, cached } = countKnown(results.tallies, results.known);
-  const ofLedger = cached === undefined ? '' : ` cached=${cached}`;
+  const known = countKnown(results.tallies);
   const { kappa } = makeKappaField(results.worstCases);
   const ofRule = kappa === undefined ? '' : ` kappa=${kappa}`;
-  const counts = `runs=${runs} known=${known} failed=${failed} distinct=${distinct}${ofLedger}${ofRule}`;
+  const counts = `runs=${runs} known=${known} failed=${failed} distinct=${distinct} cached=${results.known}${ofRule}`;
   const times = `virtual=${virtualSeconds.toFixed(6)} wall=${results.wallSeconds.toFixed(3)}`;
   return `hunt=${huntResultOf(results)} scenario=${names} ${counts} ${times}`;
 }

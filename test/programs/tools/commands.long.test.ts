@@ -17,12 +17,12 @@ import { counterProject, edit, fixCounter, ledgerFiles } from './project.ts';
 test('a hunt on two processes remembers its runs, until a package or the program is edited', async () => {
   const folder = counterProject();
   const words = ['hunt', 'counter.yaml', '--seeds', '1..2', '--jobs'];
-  expect((await orreryHere([...words, '2'], { folder })).stdout).toMatch(/^hunt=found .* known=0 /mu);
+  expect((await orreryHere([...words, '2'], { folder })).stdout).toMatch(/^hunt=found .* cached=0 /mu);
   // Another process has nothing but the ledger to remember them by.
-  expect((await orrery([...words, '2'], { folder })).stdout).toMatch(/^hunt=found .* known=2 /mu);
+  expect((await orrery([...words, '2'], { folder })).stdout).toMatch(/^hunt=found .* cached=2 /mu);
   edit(folder, 'node_modules/stride/index.js', '1', '0');
   const { stdout: text } = await orreryHere([...words, '1'], { folder });
-  expect(text).toMatch(/ known=0 failed=0 /u);
+  expect(text).toMatch(/ failed=0 distinct=0 cached=0 /u);
   expect(text).not.toMatch(/running on|\?program=/u);
 });
 
@@ -59,7 +59,9 @@ test('--twice, --pure, a warm start, export and a study work', async () => {
     'read 0 for',
   );
   const warm = ['--seeds', '1..3', '--jobs', '1', '--set', 'warm={ until: 500ms, seed: 1 }'];
-  expect((await orreryHere(['hunt', 'counter.yaml', ...warm], { folder })).stdout).toContain('runs=3 known=0 failed=0');
+  expect((await orreryHere(['hunt', 'counter.yaml', ...warm], { folder })).stdout).toContain(
+    'runs=3 known=0 failed=0 distinct=0 cached=0',
+  );
   const study =
     'name: pauses\nabout: Pauses.\nmeasures: [passed]\nscenario: ./counter.yaml\naxes:\n  pause: { path: roles.server.env.PAUSE_MS, values: [1, 5000] }\nseeds: 1..2\n';
   writeFileSync(join(folder, 'pauses.yaml'), study);

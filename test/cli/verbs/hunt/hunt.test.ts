@@ -40,7 +40,7 @@ describe('orrery hunt', () => {
     ]);
     expect(results).toContain('  kinds of faults:');
     expect(results.at(-1)).toMatch(
-      /^hunt=found scenario=mischief runs=2 known=0 failed=2 distinct=1 virtual=\d+\.\d{6} wall=\d+\.\d{3}$/u,
+      /^hunt=found scenario=mischief runs=2 known=0 failed=2 distinct=1 cached=0 virtual=\d+\.\d{6} wall=\d+\.\d{3}$/u,
     );
     expect(readdirSync(out).sort()).toEqual(['failures.csv', 'hunt.json', 'report.html', 'runs.csv']);
     expect(readFileSync(join(out, 'runs.csv'), 'utf8').split('\r\n')[1]).toMatch(/^mischief,4,crash,/u);
@@ -75,7 +75,7 @@ describe('orrery hunt', () => {
       /--set chaos\.until=soon: chaos\.until: expected a duration/u,
     );
     const wrong = await orrery(['hunt', join(folder, 'none.yaml'), '--ledger', path], engine);
-    const nothing = 'hunt=invalid scenario=- runs=0 known=0 failed=0 distinct=0 virtual=0.000000 wall=0.000';
+    const nothing = 'hunt=invalid scenario=- runs=0 known=0 failed=0 distinct=0 cached=0 virtual=0.000000 wall=0.000';
     expect(wrong).toMatchObject({ exitCode: 2, results: [nothing] });
     (await Ledger.open(path)).close();
     const database = new DatabaseSync(path);
