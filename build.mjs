@@ -8,8 +8,8 @@
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, existsSync, mkdirSync, readFileSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { findBundledNode, isNewEnough, restoreNodeLink } from './bin/bundled-node.mjs';
+import { basename, dirname, join } from 'node:path';
+import { findBundledNode, isNewEnough } from './bin/bundled-node.mjs';
 
 const { npm_package_resolved: packedFrom, npm_command: command, npm_config_local_prefix: project } = process.env;
 const isLinked = command === 'exec' && project === process.cwd();
@@ -17,8 +17,19 @@ const isInstalled = packedFrom !== undefined && command !== 'pack' && command !=
 
 const bundledNode = findBundledNode();
 
-restoreNodeLink('.');
+restoreNodeLink();
 if (isInstalled || !process.argv.includes('--when-installed')) process.exitCode = await build();
+
+/**
+ * Makes the bundled Node the `node` of the checkout's scripts. npm 10 deletes that link when it skips the Node packages
+ * of other platforms. It does so after the install scripts of all dependencies, so none of them can prevent it.
+ */
+function restoreNodeLink() {
+  const programs = join('node_modules', '.bin');
+  if (bundledNode === undefined || !existsSync(programs) || existsSync(join(programs, 'node'))) return;
+  const name = basename(dirname(dirname(bundledNode)));
+  spawnSync(`npm rebuild ${name} --ignore-scripts`, { shell: true, stdio: 'ignore' });
+}
 
 /** Gives the exit code. */
 async function build() {

@@ -1,9 +1,7 @@
 /** Finds and runs the Node that was installed with Orrery, for machines whose own Node is too old, and for Bun and Deno. */
-import { spawn, spawnSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
+import { spawn } from 'node:child_process';
 import { createRequire } from 'node:module';
 import { constants } from 'node:os';
-import { basename, dirname, join } from 'node:path';
 
 const oldestMajor = 24;
 const majorOf = (version) => Number.parseInt(version, 10);
@@ -49,27 +47,6 @@ export function findBundledNode() {
   }
 }
 
-/**
- * Makes the bundled Node the `node` of a project's scripts. npm 10 deletes that link when it skips the Node packages of
- * other platforms. It does so after the install scripts of all dependencies, so none of them can prevent it.
- */
-export function restoreNodeLink(project) {
-  const nodePath = findBundledNode();
-  const programs = join(project, 'node_modules', '.bin');
-  if (nodePath === undefined || !existsSync(programs) || existsSync(join(programs, 'node'))) return;
-  const name = basename(dirname(dirname(nodePath)));
-  spawnSync(`npm rebuild ${name} --ignore-scripts`, { cwd: project, shell: true, stdio: 'ignore' });
-}
-
-/** Whether a project's scripts count on that link: before 0.2.0, `init` wrote such scripts, and `allowScripts.node`. */
-function needsNodeLink(project) {
-  try {
-    return JSON.parse(readFileSync(join(project, 'package.json'), 'utf8')).allowScripts?.node === true;
-  } catch {
-    return false;
-  }
-}
-
 /** Runs a Node that is new enough with this process's streams and signals, and ends as it ends. */
 export function runNode(args) {
   if (lacksPermission()) {
@@ -86,10 +63,6 @@ export function runNode(args) {
     );
     return;
   }
-  // The path is PROJECT/node_modules/PACKAGE/bin/node.
-  const project = join(nodePath, '../../../..');
-  if (!isNewEnough && needsNodeLink(project)) restoreNodeLink(project);
-
   const child = spawn(nodePath, args, { stdio: 'inherit' });
   const release = guardAgainstOwnDeath(child.pid);
   // The child decides what a signal means, so this process must outlive it. A terminal sends Ctrl-C

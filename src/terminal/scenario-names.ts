@@ -33,12 +33,6 @@ export function orShippedExample(file: string): string {
   return shipped === undefined ? file : shownPath(shipped);
 }
 
-/** Commands that were written for an earlier checkout name the scenarios of tools/bench as `bench/scenarios/FILE`. */
-function orMovedBenchmark(file: string): string {
-  const moved = file.replace(/(?<=^|\/)bench\/scenarios\//u, 'tools/$&');
-  return moved !== file && !existsSync(file) && existsSync(moved) ? moved : file;
-}
-
 /** Resolves a link such as runs/latest, because the paths in a stored scenario are relative to its real folder. */
 function followRunLink(file: string): string {
   const isStored = basename(file) === 'scenario.resolved.yaml' && existsSync(file);
@@ -123,7 +117,7 @@ export async function onlyScenario(verb: string, terminal: Terminal): Promise<st
 export async function scenarioFile(argument: string, mayBeRun: boolean = false): Promise<string> {
   const isPath =
     !/^(?!\.)[\w.\P{ASCII}-]{1,201}$/u.test(argument) || /\.(?:ya?ml|json|project|[cm]?[jt]s)$/u.test(argument);
-  if (isPath) return (await projectFileIn(argument)) ?? followRunLink(orShippedExample(orMovedBenchmark(argument)));
+  if (isPath) return (await projectFileIn(argument)) ?? followRunLink(orShippedExample(argument));
   const stats = statSync(argument, { throwIfNoEntry: false });
   if (stats?.isDirectory() === false) return argument;
   for (const find of [findLocalScenarios, shippedScenarios]) {

@@ -17,7 +17,6 @@ import { writeFiles } from '../support/releases/signed-release.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import {
   environmentOf,
-  execute,
   expectLightInstallation,
   launcher,
   managers,
@@ -122,15 +121,11 @@ function expectBugOnlyWherePlanted(project: string, machine: Machine, name: stri
 describe('on Node 20 with npm 10', () => {
   const machine = { node: nodes[20], manager: managers.npm10 };
   const home = join(scratch, 'oldest');
-  const [project, earlierProject] = [join(home, 'first'), join(home, 'earlier')];
+  const project = join(home, 'first');
   const shell = shellIn(project, machine);
 
   beforeAll(() => {
     installIn(home, machine);
-    // Hard links give a second installation, as npm has just left it. npm rewrites its list of the packages in place.
-    mkdirSync(earlierProject);
-    execute(project, 'cp', '-al', 'node_modules', earlierProject);
-    rmSync(join(earlierProject, 'node_modules', '.package-lock.json'));
     for (const step of laterSteps) shell(step);
     addProjects(project, machine, { clean: '--template learning', buggy: '--template learning --with-bug' });
     seedTestsOf(project);
@@ -149,21 +144,6 @@ describe('on Node 20 with npm 10', () => {
 
   test('the template learning is clean, and its bug is found, shrunk and explained', () =>
     expectBugOnlyWherePlanted(project, machine, 'averaging', 'Update'));
-
-  test('any command of Orrery gives its Node back to the scripts that `init` wrote before 0.2.0', () => {
-    const scripts = { test: 'node --test "test/**/*.test.ts"' };
-    const dependencies = { orrery: 'file:../orrery-VERSION.tgz' };
-    writeFiles(earlierProject, {
-      'package.json': JSON.stringify({ type: 'module', scripts, dependencies }),
-      'test/typed.test.ts': "import 'orrery/testing';\nexport const typed: boolean = true;\n",
-    });
-    const earlier = shellIn(earlierProject, machine);
-    // Other projects keep the machine's Node.
-    expect(earlier('npx --no-install orrery --version && npm test', 1)).toContain('Could not find');
-
-    earlier('npm pkg set allowScripts.node=true --json');
-    expect(earlier('npx --no-install orrery --version && npm test')).toContain('pass 1');
-  });
 });
 
 describe('on Node 26 with npm 12', () => {

@@ -4,13 +4,12 @@ import { existsSync, readFileSync, readdirSync, statSync } from 'node:fs';
 import { join, posix, sep } from 'node:path';
 import ignore from 'ignore';
 import { brokenLinks, linksOf, readPages } from '../../test/docs/pages.ts';
-import { readMovedPages } from './moved-pages.ts';
 
 export interface Page {
   readonly markdown: string;
   /** The path of its HTML file in the site. */
   readonly address: string;
-  /** False for a page that only shows a file, lists a folder or says that it has moved. */
+  /** False for a page that only shows a file or lists a folder. */
   readonly isSearchable: boolean;
 }
 
@@ -48,12 +47,6 @@ export function readContents(root: string): Contents {
       if (path.split(sep)[0] === '..') outside.push(`${page}: ${path}`);
       else add(contents, root, withSlashes(path));
     }
-  }
-
-  for (const [path, markdown] of readMovedPages(root)) {
-    if (contents.pages.has(path)) throw new Error(`${path} exists, so remove it from tools/site/moved-pages.yaml.`);
-    addPage(contents, path, { markdown, address: addressOf(path), isSearchable: false });
-    written.set(join(path), markdown);
   }
 
   const broken = [...brokenLinks(root, written), ...outside];

@@ -4,7 +4,6 @@
  * It states what every run set and what each value of an axis sets, in paths, so that a cell can be reproduced alone:
  * `orrery run` on the scenario with those as --set. It holds no results and nothing machine-specific.
  */
-import { firstEdition } from '../../kernel/editions.ts';
 import type { Change } from '../../scenario/text/overrides.ts';
 import { plainValue } from '../../scenario/text/source.ts';
 import { yamlText } from '../../scenario/text/yaml-text.ts';
@@ -17,8 +16,6 @@ const heading = '# Everything that decided one study, written by Orrery beside i
 
 /** The text of study.resolved.yaml. */
 export function resolvedStudyText(plan: StudyPlan): string {
-  const editions = [...new Set(plan.runs.map(({ scenario }) => scenario.draws ?? firstEdition))];
-  const edition = editions.length === 1 ? editions[0] : editions;
   const words = {
     name: plan.name,
     about: plan.about,
@@ -32,9 +29,6 @@ export function resolvedStudyText(plan: StudyPlan): string {
       ]),
     ),
     seeds: seedsText(plan.seeds),
-    edition,
-    // Users' scripts may read the key under its first name.
-    draws: edition,
     ...listSeededPaths(plan),
     measures: plan.measures.map(({ column, measure, parameters }) => ({ measure, as: column, with: parameters })),
     ...(plan.contrasts && { contrasts: plan.contrasts }),

@@ -77,8 +77,9 @@ function missingWords(message: string, path: string): string | undefined {
   const where = `${seenFrom(path, importer)}${line === undefined ? '' : `:${line}`}`;
   if (!isPath) return `${where} imports "${wanted}", and no such package is installed: npm install ${wanted}`;
   const missing = `${where} imports ${seenFrom(importer, wanted)}, which does not exist`;
-  if (isInside(sourceRoot, resolve(dirname(importer), wanted)))
+  if (isInside(sourceRoot, resolve(dirname(importer), wanted))) {
     return `${missing}; Orrery's files are private, so import from "orrery" instead`;
+  }
   const near = fileNear(join(dirname(importer), relative(dirname(importer), wanted)));
   const meant = near === undefined ? '' : `; did you mean "${seenFrom(importer, near)}"?`;
   return missing + meant;

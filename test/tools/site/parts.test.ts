@@ -7,7 +7,6 @@ import { readContents } from '../../../tools/site/contents.ts';
 import { writeSite } from '../../../tools/site/output.ts';
 import { readSidebar } from '../../../tools/site/sidebar.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
-import { repositoryRoot } from '../../tidy/sources.ts';
 import { writeSmallManual } from './small-manual.ts';
 
 test('the sidebar follows the lists and tables of the index, and only names a section without new pages', () => {
@@ -66,21 +65,6 @@ test('a linked file or folder gets a page, without hidden or ignored files', () 
   expect(addresses.get('sims')).toBe('sims/index.html');
   expect(pages.get('sims/a.yaml')!.markdown).toContain('````yaml\nname: ```\n````');
   expect(pages.get('large.json')!.markdown).toContain('too large');
-});
-
-test('a removed page links to its new place, which must exist', () => {
-  const readWith = (moves: string) => readContents(writeSmallManual({ 'tools/site/moved-pages.yaml': moves }));
-  expect(readWith('topics/old.md: ../guide.md#guide').pages.get('docs/reference/topics/old.md')).toEqual({
-    address: 'docs/reference/topics/old.html',
-    isSearchable: false,
-    markdown: expect.stringContaining('](../../guide.md#guide)'),
-  });
-  expect(() => readWith('old.md#a: ../guide.md#missing')).toThrow('guide.md#missing');
-  expect(() => readWith('../guide.md: ../README.md')).toThrow('docs/guide.md exists');
-});
-
-test("the manual's removed pages lead to pages and headings that exist", () => {
-  expect(readContents(repositoryRoot).pages.has('docs/reference/details.md')).toBe(true);
 });
 
 test('a build removes what only the earlier build wrote, and keeps the files of others', () => {

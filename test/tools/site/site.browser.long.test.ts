@@ -99,20 +99,6 @@ test.skipIf(lacksChromium)('a term of the field has its page among three results
   expect(missed).toEqual([]);
 });
 
-test.skipIf(lacksChromium)('a link to a removed page leads to its text (needs Chromium)', async () => {
-  const { site, page } = await openSite();
-  for (const [from, to] of [
-    ['topics/kv-store.html', 'topics/operations.html#inside-the-key-value-store'],
-    ['topics/mesh.html#sizes', 'systems/mesh.html#sizes'],
-    ['topics/mesh.html#keys', 'systems/mesh.html#the-keys-of-a-phone'],
-    ['details.html#trace-files', 'topics/run-files.html#trace-files'],
-  ]) {
-    await page.goto(`${site}docs/reference/${from}`, { waitUntil: 'commit' });
-    await page.waitForURL(`${site}docs/reference/${to}`);
-    expect(await page.locator(':target').count()).toBe(1);
-  }
-});
-
 test.skipIf(lacksChromium)('a phone shows the whole meaning of each key (needs Chromium)', async () => {
   const { site, page } = await openSite();
   await page.goto(`${site}docs/reference/scenarios.html`);

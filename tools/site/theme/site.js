@@ -1,20 +1,4 @@
-/**
- * Forwards the reader from a page that has moved, scrolls the sidebar to the current page, and lets the search follow
- * the reader's colour scheme.
- */
-
-/** A section without a link of its own has kept its anchor in the page's new place. */
-function leaveMovedPage() {
-  const findLink = (id) => document.querySelector(`.moved[id="${CSS.escape(id)}"] ~ a`);
-  const sectionLink = findLink(location.hash.slice(1));
-  const link = sectionLink ?? findLink('moved-page');
-  if (link === null) return;
-  const url = new URL(link.href);
-  if (sectionLink === null && location.hash !== '') url.hash = location.hash;
-  location.replace(url);
-}
-
-leaveMovedPage();
+/** Scrolls the sidebar to the current page, and lets the search follow the reader's colour scheme. */
 
 const menu = document.querySelector('#site-menu');
 
