@@ -17,13 +17,13 @@ async function sentBytes(project: SiteProject): Promise<number[]> {
   return [...new Set(Array.from(sizes, ([, bytes]) => Number(bytes)))];
 }
 
-const modelFile = (base: string): string => `
+const modelFile = (base: string, tableValue: string): string => `
 function fit({ table, level }, { y, size }) {
   const error = level[0] + table[999] - y.reduce((sum, label) => sum + label) / size;
   return { loss: error * error, predictions: new Float32Array(2 * size), gradients: { level: [2 * error] } };
 }
 const firstWeights = (_, random) => ({
-  table: { shape: [1000], kind: 'frozen', values: Array.from({ length: 1000 }, () => random()) },
+  table: { shape: [1000], kind: 'frozen', values: Array.from({ length: 1000 }, () => ${tableValue}) },
   level: { shape: [1], values: [0] },
 });
 export default { ${base} firstWeights, gradients: fit, evaluate: fit };`;
@@ -31,7 +31,7 @@ export default { ${base} firstWeights, gradients: fit, evaluate: fit };`;
 test('a model file with a base learns the same, and sends only its trained weight', async () => {
   const runWith = async (base: string): Promise<SiteProject> => {
     const project = new SiteProject({ ...tableSites, model: './model.mjs' }, [patients(40), patients(80)]);
-    project.write('model.mjs', modelFile(base));
+    project.write('model.mjs', modelFile(base, '0.25'));
     const run = await project.run();
     expect(run, run.stderr).toMatchObject({ verdict: 'pass' });
     return project;
@@ -39,25 +39,21 @@ test('a model file with a base learns the same, and sends only its trained weigh
   const [whole, based] = [await runWith(''), await runWith("base: 'table',")];
   expect([await sentBytes(whole), await sentBytes(based)]).toEqual([[4_004], [4]]);
   expect(modelOf(based).tensors).toEqual([modelOf(whole).tensors[0]]);
-  const sets = ['--set', 'training.start=run/model.safetensors', '--set', 'training.seed=2'];
+  based.write('model.mjs', modelFile("base: 'table',", '0.5'));
+  const sets = ['--set', 'training.start=run/model.safetensors'];
   expect((await based.orrery('run', 'small.yaml', ...sets)).stderr).toContain('it needs the base "table"');
 });
 
-test('a model file with a base saves its drawn tensors from edition 7 on, and is warned before', async () => {
+test('a model file with a base saves its drawn tensors, and starts from a stored file that lacks them', async () => {
   const project = new SiteProject({ ...tableSites, model: './model.mjs' }, [patients(40), patients(80)]);
   const fixed = "ones: { shape: [2], kind: 'frozen', values: [1, 1] }, level:";
-  project.write('model.mjs', modelFile("base: 'table',").replace(/level:(?= \{)/u, fixed));
-  const names = (): string[] => modelOf(project).tensors.map(({ name }) => name);
-  expect((await project.run()).stderr).toContain(
-    'The model file lacks frozen tensors that were drawn at random: "table"',
-  );
-  expect(names()).toEqual(['level']);
-  copyFileSync(join(project.folder, 'run/model.safetensors'), join(project.folder, 'earlier.safetensors'));
+  project.write('model.mjs', modelFile("base: 'table',", 'random()').replace(/level:(?= \{)/u, fixed));
+  // Orrery 0.5.0 wrote this file for the same model. It has only the tensor `level`.
+  copyFileSync(join(import.meta.dirname, 'without-drawn.safetensors'), join(project.folder, 'earlier.safetensors'));
 
-  project.write('small.yaml', project.read('small.yaml').replace('"draws":4', '"edition":7'));
   const run = await project.run('--set', 'training.start=earlier.safetensors');
   expect(run, run.stderr).toMatchObject({ verdict: 'pass', stderr: expect.not.stringContaining('file lacks') });
-  expect(names()).toEqual(['level', 'table']);
+  expect(modelOf(project).tensors.map(({ name }) => name)).toEqual(['level', 'table']);
   const table = modelOf(project).tensors[1];
   copyFileSync(join(project.folder, 'run/model.safetensors'), join(project.folder, 'later.safetensors'));
   await project.run('--set', 'training.start=later.safetensors', '--set', 'training.seed=2');

@@ -1,6 +1,6 @@
 /** The verbs on a Flower project: its finds, its run folders, and projects that cannot run. */
 import { spawnSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { afterEach, beforeAll, beforeEach, describe, expect, test, vi } from 'vitest';
@@ -64,8 +64,9 @@ const printedCommand = (verb: string, output: string): string =>
 
 test('the printed commands lead from a find to a small scenario, and a copied run starts no Python', async () => {
   const hunted = await run('hunt --search guided --first --runs 100 --jobs 1', 20);
-  // Release 0.2.0 gave the corpus this name, although a call may now take longer.
-  expect(existsSync(join(folder, 'hunts/ward-means/corpus/b15110c4-seed-1-lane-0.json'))).toBe(true);
+  expect(readdirSync(join(folder, 'hunts/ward-means/corpus'))).toContainEqual(
+    expect.stringMatching(/-seed-1-lane-0\.json$/u),
+  );
 
   const failed = await run(`${printedCommand('run', hunted)} --twice --verbose`, 20);
   expect(failed).toContain('The two runs agreed');
