@@ -52,6 +52,6 @@ test('a trace holds the deepest observation, and a crash shows the last lines', 
   const { observations, findings } = await runPrograms({ app });
   expect(observations.map(({ kind }) => kind)).toContain('a');
   expect(JSON.stringify(findings)).toMatch(
-    /exited with code 2\\n.*`restart: on-failure`.\\nit printed last:\\n +no PORT/u,
+    /exited with code 2 at app\.ts:1\b[^\\]*\\n.*`restart: on-failure`.\\nit printed last:\\n +no PORT/u,
   );
 });

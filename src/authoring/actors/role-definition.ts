@@ -76,7 +76,7 @@ export interface RoleMembership {
   readonly knowsKeysOf?: readonly string[];
   /** Whether it gets the event `rosterChanged`. Its configuration names only the nodes that the network began with. */
   readonly followsRoster?: boolean;
-  /** @internal Whether it needs `rosterChanged` only in a network with invitations. Other runs keep their traces. */
+  /** @internal Whether it needs `rosterChanged` only in a network with invitations. */
   readonly followsOnlySignedRoster?: boolean;
   /**
    * The committee as a node with this context knows it; null while the node may not vote. The registrar, which signs

@@ -282,8 +282,7 @@ export class NodeProcess implements Runtime {
       return this.#end({ ...cause, error: `${cause.error}\nthe program then exited with code ${code}`, code });
     }
 
-    // Without a policy the message has no place, because stored runs are compared with it.
-    const caller = this.#isRestarted ? findCaller(this) : undefined;
+    const caller = findCaller(this);
     const place = caller === undefined ? '' : ` at ${caller}`;
     this.#end({ error: `the program exited with code ${code}${reason}${place}`, code });
   }
