@@ -180,5 +180,5 @@ test('`recovers` does not advise to ignore an operation at a port where nothing 
   const roles = { app: { program: './app.mjs', http: { port: 80, operations: { get: 'GET /who' } } } };
   const words = { workload: { until: '1s' }, expect: [{ eventually: 'recovers' }], limits: { virtualTime: '5m' } };
   const { findings } = await run({}, { roles, ...words });
-  expect(findings[0]!.message).toMatch(/does not serve get after the faults: \d+ tries failed$/u);
+  expect(findings[0]!.message).toMatch(/does not serve get even without faults: \d+ tries failed$/u);
 });

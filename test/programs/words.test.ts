@@ -83,9 +83,9 @@ test('an error in a property names its module', async () => {
 });
 
 test.each([
-  ['{ program: ./ecko.ts }', /^s.yaml:4:3: roles.app: .\/ecko.ts does not exist; did you mean echo.ts\?$/u],
+  ['{ program: ./ecko.ts }', /^s.yaml:3:3: roles.app: .\/ecko.ts does not exist; did you mean echo.ts\?$/u],
   ['{ programm: ./echo.ts }', /roles.app.programm: unknown key "programm"; did you mean "program"\?/u],
-  ['{ program: ./echo.ts, args: --fast }', /^s.yaml:4:\d+: roles.app.args: expected a list/u],
+  ['{ program: ./echo.ts, args: --fast }', /^s.yaml:3:\d+: roles.app.args: expected a list/u],
   ['{ program: ./echo.ts, env: { A: {node} } }', /roles.app.env.A: expected a text: put \{node\} in quotes$/u],
   ['{ program: ./echo.ts, env: { A: } }', /roles.app.env.A: has no value: write ''/u],
   ["{ program: ./echo.ts, args: ['{nodes.ap}'] }", /args.0: unknown placeholder .*did you mean "\{nodes.app\}"\?$/u],
