@@ -30,7 +30,7 @@ import { joinCounts, replaceSpending } from '../../protocols/learning/private-tr
 import { addReasons, failingReason } from '../../protocols/learning/training/contributions.ts';
 import { keepEarlier } from '../../protocols/learning/training/earlier-figures.ts';
 import { toShortText } from '../../protocols/learning/training/messages.ts';
-import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
+import { trainsAtSites } from '../../protocols/learning/training/site-metrics.ts';
 import type { Server, ServerStep } from './serving.ts';
 import type { EventOf } from './step.ts';
 
@@ -131,7 +131,7 @@ export function pollSites(step: ServerStep): void {
 function noteAnswer(step: ServerStep, { from, message: { leftOut, isFailing } }: EventOf<'SiteAnswered'>): void {
   if (leftOut !== null && siteOf(step.state, from).leftOut === null) step.issue(siteRefused(from, leftOut.reason));
   changeSite(step, from, { hasAnswered: true, silentPolls: 0, leftOut });
-  if (hasFullResult(step.state.options)) changeSite(step, from, { isFailing: isFailing === true });
+  if (trainsAtSites(step.state.options)) changeSite(step, from, { isFailing: isFailing === true });
 }
 
 /** Takes a site's answer during the training, and sends the model to evaluate again if the site lacks it. */

@@ -38,7 +38,7 @@ import { roundEvaluated, roundFinished, roundOpened } from '../../protocols/lear
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { joinCounts } from '../../protocols/learning/private-training/spending.ts';
 import { countRound, firstLineage, type ModelLineage } from '../../protocols/learning/training/contributions.ts';
-import { hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
+import { trainsAtSites } from '../../protocols/learning/training/site-metrics.ts';
 import { faultOfCount } from '../../protocols/learning/training/site-options.ts';
 import { mergeFields } from '../../protocols/learning/training/strategy.ts';
 import * as sites from './server-sites.ts';
@@ -442,7 +442,7 @@ export function holdNext(step: ServerStep, { result }: EventOf<'computed'>): voi
     ...(state.options.privacy && joinCounts([state.model, ...fullBuffer(state)])),
     ...(weighsAcrossBuffers(state) && { bufferRowsMax: chooseDivisor(state) }),
   };
-  step.set({ next: hasFullResult(state.options) ? { ...next, lineage: extendLineage(state, next) } : next });
+  step.set({ next: trainsAtSites(state.options) ? { ...next, lineage: extendLineage(state, next) } : next });
 }
 
 /** Weighs the updates as `applyBufferTask` does. */

@@ -24,7 +24,7 @@ import {
 import { taskFailed } from '../../protocols/learning/learner/observations.ts';
 import { failingReason } from '../../protocols/learning/training/contributions.ts';
 import type { SiteReport } from '../../protocols/learning/training/site-figures.ts';
-import { hasAllFigures, hasFullResult } from '../../protocols/learning/training/site-metrics.ts';
+import { hasAllFigures, trainsAtSites } from '../../protocols/learning/training/site-metrics.ts';
 import type { AsynchronousStep, EventOf } from './step.ts';
 import type { Worker } from './worker.ts';
 
@@ -61,7 +61,7 @@ function change(step: WorkerStep, changes: Partial<SiteState>): void {
 /** Tells the server how this site is doing. `poll` is 0 if the server has not asked. */
 export function answerServer(step: WorkerStep, poll: number = 0): void {
   const { leftOut, failedTrainings, evaluation: own } = siteOf(step);
-  const failing = hasFullResult(step.state.options) && failedTrainings > 0 && ({ isFailing: true } as const);
+  const failing = trainsAtSites(step.state.options) && failedTrainings > 0 && ({ isFailing: true } as const);
   const evaluation = own && { version: own.version, digest: own.weights.blob, report: own.report };
   step.send(step.state.server, { kind: 'SiteAnswered', poll, leftOut, evaluation, ...failing });
 }
@@ -90,7 +90,7 @@ export function countFailedTrainings(step: WorkerStep, event: EventOf<'computed'
   const failedTrainings = event.type === 'computed' ? 0 : siteOf(step).failedTrainings + 1;
   change(step, { failedTrainings });
   const { options, version, server } = step.state;
-  if (hasFullResult(options) && failedTrainings > 0) {
+  if (trainsAtSites(options) && failedTrainings > 0) {
     logRefusalRelease(step, { round: version + 1, to: server, reason: failingReason });
   }
   if (failedTrainings >= failedTrainingsMax) leaveIfFinal(step, observeSiteLeft(step, failedTrainingsReason));

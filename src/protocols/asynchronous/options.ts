@@ -70,7 +70,8 @@ const AsynchronousWords = Schema.Struct({
   ),
   weighting: described(
     Schema.optionalKey(Schema.Literals(['across-buffers', 'within-buffer'])),
-    'Among which updates a site counts by its rows. From edition 5 on, the default is across-buffers.',
+    'Among which updates a site counts by its rows. The default is across-buffers. As a baseline, within-buffer ' +
+      'takes the mean of each buffer as a whole step, as published FedBuff does.',
   ),
   stalenessMax: described(
     withDefault(between(0, 1_000_000), 20),
@@ -214,13 +215,6 @@ function siteDefaults(section: ValueMap, input: SiteDefaultsInput): ValueMap {
   return section['aggregate'] === 'mean' ? { ...steps, weighting: 'across-buffers' } : steps;
 }
 
-function adviseOnWeighting({ dataset, aggregate, weighting, buffer }: Words, sites: number): string[] {
-  if (dataset !== 'sites' || aggregate !== 'mean' || weighting !== undefined || buffer >= sites) return [];
-  const effect = buffer === 1 ? 'all count the same' : 'small sites count too much';
-  const remedy = 'Write weighting: across-buffers, the default from edition 5 on.';
-  return [`Sites count by their rows within a buffer, so with asynchronous.buffer ${buffer} ${effect}. ${remedy}`];
-}
-
 function advise(words: Words, counts: PrepareInput['counts']): readonly string[] {
   const { buffer, stalenessMax, concurrency = Infinity } = words;
   const atOnce = Math.min(concurrency, counts['async-worker'] ?? 0);
@@ -230,7 +224,6 @@ function advise(words: Words, counts: PrepareInput['counts']): readonly string[]
     ...strategyAdvice(words),
     ...aggregationAdvice({ ...words, quorum: 1 }, buffer),
     ...sparsityAdvice(words),
-    ...adviseOnWeighting(words, counts['async-worker'] ?? 0),
     ...adviseOnSlowSteps(words, 'asynchronous', words.rounds * words.localSteps),
   ];
   if (typicalLag > stalenessMax) {

@@ -28,7 +28,7 @@ import {
 } from '../learning/learner/options.ts';
 import { adviseOnSlowSteps, chooseTableSteps, type SiteDefaultsInput } from '../learning/learner/site-defaults.ts';
 import { idleRuleKeys } from '../learning/training/idle-keys.ts';
-import { hasFullResult } from '../learning/training/site-metrics.ts';
+import { trainsAtSites } from '../learning/training/site-metrics.ts';
 import { toEachPeer } from '../learning/training/timeouts.ts';
 import { allReduceSettingsOf, allReduceWords, type AllReduceSettings } from './all-reduce/options.ts';
 import { bytesOfSpan } from './all-reduce/plan.ts';
@@ -74,7 +74,7 @@ const Words = Schema.Struct({
   minGroup,
   joinTimeout: described(
     Schema.optionalKey(DurationUs),
-    'How long the first round waits for all peers, except in a queue. With sites, from edition 5 on, 30s.',
+    'How long the first round waits for all peers, except in a queue. With sites, the default is 30s.',
   ),
   groupWait: key(
     Period,
@@ -109,7 +109,7 @@ export type SwarmOptions = LearnerOptions<typeof Words.Type> & {
   readonly moments: number;
   /** Set under `privacy`: the state then counts the noisy steps behind it. */
   readonly countsSteps?: true;
-  /** Under `result: full`: the peers whose contributions the state counts. */
+  /** At sites: the peers whose contributions the state counts. */
   readonly countedSites?: readonly string[];
   /** Set on a slow or unknown line: how long each step of all-reduce may be extended while all members work on it. */
   readonly reducingGraceUs?: number;
@@ -237,7 +237,7 @@ export const swarmSection = learnerSection({
     const common = {
       allReduce,
       ...(options.privacy && { countsSteps: true }),
-      ...(hasFullResult(options) && { countedSites: learnersOf(options) }),
+      ...(trainsAtSites(options) && { countedSites: learnersOf(options) }),
     };
     return method === 'diloco' ? { ...common, moments: 1 } : { ...common, moments: momentsOf(options), localSteps: 1 };
   },

@@ -5,7 +5,7 @@ import { hyperparametersOf } from '../../../ml/strategies/schedules.ts';
 import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
 import type { RoundSites } from '../../../protocols/learning/round-commit/messages.ts';
 import { listedSitesMax } from '../../../protocols/learning/training/contributions.ts';
-import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
+import { trainsAtSites } from '../../../protocols/learning/training/site-metrics.ts';
 import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
 import { failedAmong } from '../../../protocols/learning/work-sharing/rules.ts';
 import { mergeResultWith } from './assessing.ts';
@@ -18,7 +18,7 @@ const listWorkersWithFailure = workerFilter(({ failure }) => failure !== null);
 /** A member's workers that cannot deliver in the open round. */
 export function listFailed({ workers, options }: AggregatorContext): FailedWorkers | undefined {
   const failed = failedAmong(listWorkersWithFailure(workers));
-  if (failed === undefined || !hasFullResult(options)) return failed;
+  if (failed === undefined || !trainsAtSites(options)) return failed;
   const sites = listWorkersWithFailure(workers).map(({ node }) => node);
   return { ...failed, sites: sites.slice(0, listedSitesMax) };
 }
@@ -39,7 +39,7 @@ export function listRoundSites(
   parts: readonly OfferedPart[],
   merged: BlobRef,
 ): { readonly sites?: RoundSites } {
-  if (!hasFullResult(context.options)) return {};
+  if (!trainsAtSites(context.options)) return {};
   if (context.ledger.workers.length > listedSitesMax) return { sites: null };
 
   const updates = maskedUpdatesAreZero(context, merged) ? [] : parts.flatMap((part) => part.counted);
@@ -52,7 +52,7 @@ export function totalSpending(
   { ledger, options, spending }: AggregatorContext,
   parts: readonly OfferedPart[],
 ): PrivacySpending {
-  const hasRoundWithUpdates = hasFullResult(options) ? ledger.lineage !== undefined : ledger.round > 0;
+  const hasRoundWithUpdates = trainsAtSites(options) ? ledger.lineage !== undefined : ledger.round > 0;
   const partsWithSpending = parts.filter(
     ({ counted, stepsCharged }) => counted.length > 0 || stepsCharged !== undefined,
   );
@@ -71,7 +71,7 @@ export function totalSpending(
 export function firstMergeIsEmpty({ context, event }: AggregatorArguments): boolean {
   if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
   const { ledger, options } = context;
-  const isModelStillInitial = hasFullResult(options)
+  const isModelStillInitial = trainsAtSites(options)
     ? ledger.lineage?.hasMoved !== true
     : ledger.round === (options.resumed?.round ?? 0);
   return isModelStillInitial && maskedUpdatesAreZero(context, mergeResultWith(context, event.result).weights);

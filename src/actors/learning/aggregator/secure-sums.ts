@@ -31,7 +31,7 @@ import type { Serving } from '../../../protocols/learning/secure-sum/server.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { workersPerRound } from '../../../protocols/learning/training/participation.ts';
-import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
+import { trainsAtSites } from '../../../protocols/learning/training/site-metrics.ts';
 import { unitField } from '../../../protocols/learning/training/site-options.ts';
 import type { FailedWorkers } from '../../../protocols/learning/work-sharing/messages.ts';
 import { hasQuorum, whyNoQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
@@ -102,7 +102,7 @@ function beginSecureSum(step: AggregatorStep): void {
     if (retryWithoutMember(step, findMemberWithoutUpdates(context))) return;
     const failed = parts.flatMap((part) => part.failed ?? []);
     // Stop as a training without masks would. Further rounds would only spend the other sites' privacy budgets.
-    const stopReason = hasFullResult(context.options)
+    const stopReason = trainsAtSites(context.options)
       ? whyTooManyFailed(context, countTakingPart(context.ledger), failed)
       : undefined;
     if (stopReason !== undefined && failed.length > 0) return step.set({ summing: null, stopReason });
@@ -378,7 +378,7 @@ function skipRound(step: AggregatorStep, reason: string, { isFailure = true } = 
   }
   // Whether every round so far was skipped. The ledger has a `lineage`, the record of contributing sites, only after a
   // round with updates. Unlike `failedSums`, that record outlasts a change of the leader.
-  const areAllEmpty = hasFullResult(options) ? ledger.lineage === undefined : isFailure && failedSums + 1 === round;
+  const areAllEmpty = trainsAtSites(options) ? ledger.lineage === undefined : isFailure && failedSums + 1 === round;
   if (options.sites !== undefined && round >= options.rounds && areAllEmpty) {
     return step.set({ stopReason: toShortText(`no site contributed: ${reason}`) });
   }

@@ -34,7 +34,7 @@ import { checkSum, maskUpdate, describeActRefusal } from '../../../protocols/lea
 import { answerSumRequest, type ClientAnswer } from '../../../protocols/learning/secure-sum/client.ts';
 import type { SumPlace } from '../../../protocols/learning/secure-sum/messages.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
-import { followsNoPolicy, policyOf, siteDataOf, unitField } from '../../../protocols/learning/training/site-options.ts';
+import { policyOf, siteDataOf, unitField } from '../../../protocols/learning/training/site-options.ts';
 import { vectorsOfUpdate } from '../../../protocols/learning/training/strategy.ts';
 import { personalRowsKey } from '../../../protocols/personal-data/store.ts';
 import {
@@ -233,7 +233,7 @@ export function publicFailureReason(event: EventOf<'computeFailed' | 'vaultRefus
  * weighs as much as a real update, so the site must know its number of samples.
  */
 export function hidesFailures({ options, requiresMasks }: WorkerContext): boolean {
-  if (options.sites === undefined || followsNoPolicy(options)) return false;
+  if (options.sites === undefined) return false;
   return options.privacy?.mechanism === 'dp-fedavg' || (requiresMasks === true && siteDataOf(options).samples > 0);
 }
 

@@ -9,7 +9,7 @@ import { siteRefused } from '../../../protocols/learning/learner/delivery.ts';
 import { addSiteReport } from '../../../protocols/learning/learner/pooling.ts';
 import { joinCounts, replaceSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { addReasons, failingReason, type ModelLineage } from '../../../protocols/learning/training/contributions.ts';
-import { hasFullResult, poolsMetrics } from '../../../protocols/learning/training/site-metrics.ts';
+import { trainsAtSites, poolsMetrics } from '../../../protocols/learning/training/site-metrics.ts';
 import { leastMembers } from '../../../protocols/swarm/matchmaking/options.ts';
 import type { PeerSiteStatus } from '../../../protocols/swarm/messages.ts';
 import type { Peer, SiteState, PeerStep } from './step.ts';
@@ -73,7 +73,7 @@ export function siteStatusOf(peer: Peer, { leftOut, reports, chargedFailures }: 
     ...knownSpending(peer),
     ...(reason !== undefined && { leftOut: reason }),
     ...(evaluated && { evaluated }),
-    ...(hasFullResult(peer.options) && chargedFailures > 0 && { isFailing: true }),
+    ...(trainsAtSites(peer.options) && chargedFailures > 0 && { isFailing: true }),
   };
 }
 
@@ -86,7 +86,7 @@ export function noteSiteStatus(step: PeerStep, from: NodeId, status: PeerSiteSta
     changeSite(step, { reports: addSiteReport(site.reports, from, status.evaluated, options.sites) });
   }
 
-  if (hasFullResult(options)) {
+  if (trainsAtSites(options)) {
     const failing = (site.failing ?? []).filter((node) => node !== from);
     changeSite(step, { failing: status.isFailing === true ? [...failing, from] : failing });
   }

@@ -14,7 +14,7 @@ import {
 import { checkSiteFits } from '../../../protocols/learning/learner/local-learner.ts';
 import { roundFinished } from '../../../protocols/learning/learner/observations.ts';
 import { isEvaluated } from '../../../protocols/learning/learner/options.ts';
-import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
+import { trainsAtSites } from '../../../protocols/learning/training/site-metrics.ts';
 import { compareRanks, stepsBySpeed } from '../../../protocols/swarm/rules.ts';
 import { stepCheckpoints, type CheckpointInput } from '../../../protocols/swarm/shared-checkpoints/checkpoints.ts';
 import type { Held } from '../../../protocols/swarm/state.ts';
@@ -210,7 +210,7 @@ export function finishTask(step: PeerStep, awaited: Awaited, result: Value): voi
 
 function takeFirstState(step: PeerStep, held: Held): void {
   step.set({ held });
-  if (hasFullResult(step.state.options)) changeSite(step, { firstDigest: held.weights.blob });
+  if (trainsAtSites(step.state.options)) changeSite(step, { firstDigest: held.weights.blob });
   step.observe('swarm-started', rankOf(held));
   sendStatus(step, othersOf(step.state), true);
   prepareOrProceed(step);

@@ -9,7 +9,7 @@ import {
 } from '../../../protocols/learning/learner/local-learner.ts';
 import { costsBudget } from '../../../protocols/learning/learner/site.ts';
 import { failingReason } from '../../../protocols/learning/training/contributions.ts';
-import { hasFullResult } from '../../../protocols/learning/training/site-metrics.ts';
+import { trainsAtSites } from '../../../protocols/learning/training/site-metrics.ts';
 import { speedOf } from '../../../protocols/swarm/rules.ts';
 import { leaveOut, warnAndLeaveOut } from './leaving.ts';
 import { sendStatus, othersOf } from './presence.ts';
@@ -62,12 +62,12 @@ export function takeRefusal(step: PeerStep, { reason, isFinal }: LearnerRefusal)
 export function takeFailedTraining(step: PeerStep, reason: string): void {
   const { options, site, steps, held, local } = step.state;
   if (local?.unfinished?.isInterrupted) return proceed(step);
-  const isCounted = costsBudget(options) || (hasFullResult(options) && reason !== deviceFailed);
+  const isCounted = costsBudget(options) || (trainsAtSites(options) && reason !== deviceFailed);
   if (!isCounted) return restAfterFailure(step, reason);
 
   const chargedFailures = site!.chargedFailures + 1;
   changeSite(step, { chargedFailures });
-  if (hasFullResult(options)) {
+  if (trainsAtSites(options)) {
     logRefusalRelease(step, { round: held!.round + 1, to: othersOf(step.state), reason: failingReason });
   }
   const warning = `a training failed after its budget was charged (attempt ${chargedFailures} of ${failedTrainingsMax})`;

@@ -11,7 +11,7 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { toShortText, ShortTextSchema } from '../training/messages.ts';
 import { declinersOf } from '../training/options.ts';
-import { hasFullResult } from '../training/site-metrics.ts';
+import { trainsAtSites } from '../training/site-metrics.ts';
 import { logRefusalRelease, type LocalStep } from './local-learner.ts';
 import { observation } from './observations.ts';
 import { learnersOf, type LearnerOptions } from './options.ts';
@@ -77,7 +77,7 @@ export function leaveTraining(step: LocalStep, { hasTrained, ...refusal }: Leavi
   const { options, local } = step.state;
   logRefusalRelease(step, refusal);
   const hasTakenPart = hasTrained || (local?.stepsCharged ?? 0) > 0;
-  const evaluates = hasFullResult(options) && refusal.reason === failedTrainingsReason;
+  const evaluates = trainsAtSites(options) && refusal.reason === failedTrainingsReason;
   const wantsModel = hasTakenPart && whyNoUpdate(options) === undefined;
   return { reason: toShortText(refusal.reason), wantsModel, ...(evaluates && { evaluates }) };
 }

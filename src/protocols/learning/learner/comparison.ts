@@ -7,7 +7,6 @@
  * together with that evaluation.
  */
 import * as Schema from 'effect/Schema';
-import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { ComputeCommand, RecordCommand } from '../../../kernel/contract.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -16,10 +15,9 @@ import { parameterCount, type DataModel } from '../../../ml/models/models.ts';
 import type { Strategy } from '../../../ml/strategies/strategy.ts';
 import { OwnMetrics, type TrainerReport } from '../../../ml/training/trainer-reports.ts';
 import type { StepSettings } from '../../../ml/training/training-alone.ts';
-import { isEnabled } from '../editions.ts';
 import { defined } from '../round-commit/carried.ts';
 import { alonePrefix } from '../training/site-figures.ts';
-import { sharesMetrics } from '../training/site-metrics.ts';
+import { sharesMetrics, trainsAtSites } from '../training/site-metrics.ts';
 import { policyOf, siteDataOf } from '../training/site-options.ts';
 import { compareTask, estimateWork, type Comparison } from './comparison-task.ts';
 import { observation } from './observations.ts';
@@ -30,15 +28,13 @@ import type { CommonTrainingOptions } from './site.ts';
 export const comparisonOptionFields = {
   trainAlone: Schema.optionalKey(Schema.Literals(['auto', 'always', 'never'])).annotateKey({
     description:
-      'Whether each site compares the model with one of its own rows alone. From edition 6 on auto, which omits costly ones.',
+      'Whether each site compares the model with one of its own rows alone. The default, auto, omits costly ones.',
   }),
 } as const;
 
 /** Adds the default of `trainAlone` to a section. */
-export function withDefaultComparison(section: ValueMap, { draws }: DefaultsInput): ValueMap {
-  const trainsAtSites = section['dataset'] === 'sites' && section['statistics'] === undefined;
-  return trainsAtSites && isEnabled('sitesCompare', draws) ? { trainAlone: 'auto', ...section } : section;
-}
+export const withDefaultComparison = (section: ValueMap): ValueMap =>
+  trainsAtSites(section) ? { trainAlone: 'auto', ...section } : section;
 
 type Options = CommonTrainingOptions &
   Schema.Struct.Type<typeof comparisonOptionFields> &

@@ -1,5 +1,5 @@
 /**
- * The scenario keys that all sections for training in local steps share (swarms, FedBuff, gossip, and users' own), and
+ * The scenario keys that all sections for training in local steps share (swarms, FedBuff, gossip, and own roles), and
  * their preparation. The keys have the same names and meanings as in the section `training`.
  */
 import type * as Schema from 'effect/Schema';
@@ -13,7 +13,6 @@ import {
   type SummaryUse,
 } from '../../../authoring/protocols/define.ts';
 import { described, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
-import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
@@ -26,6 +25,7 @@ import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
 import { partitionAdvice } from '../../data-sets/words.ts';
 import { compressionOf, compressionOptionFields } from '../compression-options.ts';
+import { makeLearnerMigration } from '../migration.ts';
 import { withPrivateDefaults, type PrivateDefaults } from '../private-training/defaults.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
@@ -55,7 +55,8 @@ import {
   refuseUnavailableMetrics,
   siteMetricsAdvice,
   siteMetricsOptionFields,
-  withDefaultResult,
+  withDefaultFigures,
+  withDefaultScore,
 } from '../training/site-metrics.ts';
 import type { TrainingWay } from '../training/site-options.ts';
 import { hasSites, siteOptionFields, withPrediction } from '../training/site-shape.ts';
@@ -114,8 +115,7 @@ export interface Learners {
   readonly indices?: readonly number[];
 }
 
-interface Prepared
-  extends LearningOptions, PrivateOptions, Pick<RawLocalOptions, 'siteMetrics' | 'result' | 'figures'> {
+interface Prepared extends LearningOptions, PrivateOptions, Pick<RawLocalOptions, 'siteMetrics' | 'figures'> {
   readonly compression: Compression | null;
   /** The nodes of this role share the training set. */
   readonly learners: Learners;
@@ -165,18 +165,16 @@ function renameKeys(sentence: string, key: string, fields: object): string {
 export function learnerSection<Raw extends RawLearnerOptions>(definition: LearnerSection<Raw>): SectionDefinition {
   const { key, about, role, schema } = definition;
   const way = { key, role };
-  // A user's section may have keys such as `privacy` with a meaning of its own.
-  const isLocal = Object.hasOwn(schema.fields, 'siteMetrics');
   const asRawOptions = (section: ValueMap): Raw => section as ValueMap & Raw;
   const renamed = (sentence: string): string => renameKeys(sentence, key, schema.fields);
 
   function prepare(raw: Raw, input: PrepareInput): object {
-    if (isLocal) refuseWhatCannotWork(raw);
+    refuseWhatCannotWork(raw);
     const { prepared, rowsPerWorker } = prepareLearner(raw, way, input);
-    const common = { ...withoutSitesKey(raw, isLocal), ...prepared };
+    // Prepared options have the key `sites` only if there are sites, and then not as it was written.
+    const { sites: _, ...written } = raw as Raw & RawLocalOptions;
+    const common = { ...(written as Raw), ...prepared };
     const options = { ...common, ...definition.prepare?.(common, input) };
-    if (!isLocal) return options;
-
     const trainings = definition.plannedTrainings?.(options) ?? options.rounds;
     return {
       ...withoutSiteDate(options),
@@ -197,14 +195,13 @@ export function learnerSection<Raw extends RawLearnerOptions>(definition: Learne
     trainedModelKey: findTrainedModelKey,
     simulatedKeys: simulatedTrainerKeys,
     ...siteHooks(way, (section) => learningFiles(asRawOptions(section))),
-    ...(isLocal && privacyHooks(way)),
-    ...(isLocal && {
-      withDefaults: (section: ValueMap, input: DefaultsInput) => {
-        const atSites = withSiteNames(withDefaultComparison(section, input), input, role);
-        const plain = withSiteDefaults(withDefaultResult(atSites, input), input, definition);
-        return withPrivateDefaults(plain, input, definition);
-      },
-    }),
+    ...privacyHooks(way),
+    withDefaults(section, input) {
+      const atSites = withSiteNames(withDefaultComparison(section), input, role);
+      const plain = withSiteDefaults(withDefaultScore(withDefaultFigures(atSites)), input, definition);
+      return withPrivateDefaults(plain, input, definition);
+    },
+    migration: makeLearnerMigration(definition),
     summaryFor: (section, node) => summaryUseOf(asRawOptions(section), parseNodeId(node)?.role === role),
     modules: (section) => [
       ...modelModules(asRawOptions(section)),
@@ -212,7 +209,7 @@ export function learnerSection<Raw extends RawLearnerOptions>(definition: Learne
     ],
     notesOnFiles(section, input) {
       const raw = asRawOptions(section);
-      const personNotes = isLocal ? [...notesOnTables(raw, { ...input, way }), ...notesOnDelta(raw, input)] : [];
+      const personNotes = [...notesOnTables(raw, { ...input, way }), ...notesOnDelta(raw, input)];
       return [...notesOnData(raw, { ...input, way }), ...personNotes].map(renamed);
     },
     program: (section) => programOf(asRawOptions(section), role),
@@ -225,24 +222,14 @@ export function learnerSection<Raw extends RawLearnerOptions>(definition: Learne
     },
     ...(definition.timeouts && { timeouts: definition.timeouts }),
     isBetweenSites: ({ dataset }) => dataset === 'sites',
-    idleKeys: [
-      ...(isLocal ? [...idleSiteKeys, ...idlePrivacyKeys] : []),
-      ...idleLearningKeys,
-      ...(definition.idleKeys ?? []),
-    ],
+    idleKeys: [...idleSiteKeys, ...idlePrivacyKeys, ...idleLearningKeys, ...(definition.idleKeys ?? [])],
     advise(section, counts) {
       const raw = asRawOptions(section);
-      const privacyNotes = isLocal ? privacyAdvice(raw, counts[role] ?? 0) : [];
+      const privacyNotes = privacyAdvice(raw, counts[role] ?? 0);
       const own = definition.advise?.(raw, counts) ?? [];
       return [...learningAdvice(raw), ...partitionAdvice(raw), ...privacyNotes, ...own].map(renamed);
     },
   };
-}
-
-/** Prepared options have the key `sites` only if there are sites, and then not as it was written. */
-function withoutSitesKey<Raw extends RawLocalOptions>(raw: Raw, isLocal: boolean): Raw {
-  const { sites: _, ...rest } = raw;
-  return isLocal ? (rest as Raw) : raw;
 }
 
 const privacyAdvice = (raw: RawLocalOptions, workers: number): string[] =>

@@ -31,8 +31,6 @@ export function warnOfSmallCount(
   { options, self }: Pick<TrainingNode, 'self' | 'options'>,
   samples: number,
 ): RecordCommand[] {
-  // The stored runs of Orrery 0.1 lack this observation.
-  if (options.policy === undefined && options.siteRules === 'strict') return [];
   const { personsMin } = options.policy ?? defaultPolicy;
   if (options.sites?.format !== null || samples >= personsMin) return [];
   const effect =

@@ -1,13 +1,12 @@
 /**
- * How sites learn from tables, from edition 5 on. docs/reference/topics/table-defaults.md compares these defaults with
- * training on pooled rows.
+ * How sites learn from tables. docs/reference/topics/table-defaults.md compares these defaults with training on pooled
+ * rows.
  */
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { penaltyMax } from '../../../ml/tasks/task-inputs.ts';
 import { compressionOf, type RawCompressionOptions } from '../compression-options.ts';
-import { isEnabled } from '../editions.ts';
 
 /** What a section may consult for its own defaults at sites. */
 export interface SiteDefaultsInput {
@@ -15,10 +14,8 @@ export interface SiteDefaultsInput {
   readonly isWritten: (word: string) => boolean;
   /** Whether the rows are a table, there is no noise, and the scenario leaves the choice of a rate to Orrery. */
   readonly isUntunedTable: boolean;
-  /** From edition 6 on: whether it is also a built-in model, whose whole updates from few sites go into a mean. */
+  /** Whether it is also a built-in model, whose whole updates from few sites go into a mean. */
   readonly isPlainTable: boolean;
-  /** From edition 7 on: whether the mlp of such a table gets `adaptivePenalty`. */
-  readonly adaptsPenalty: boolean;
   readonly siteCount: number;
   /** What the scenario states of the sites' lines. */
   readonly line: Pick<DefaultsInput, 'bandwidthBitsPerSecond' | 'latencyUs'>;
@@ -39,7 +36,7 @@ const workFactorMax = 4;
 
 /** A line is slow from these figures on. */
 const slowLine = { bitsPerSecond: 1_000_000, latencyUs: 200_000 } as const;
-/** The rounds of earlier editions, in which each message had one vector. */
+/** The rounds on a slow line, if each message has one vector. */
 const slowLineRounds = 20;
 
 /**
@@ -56,12 +53,12 @@ function isNarrowLine({ bandwidth }: ValueMap, line: SiteDefaultsInput['line']):
   return Math.min(line.bandwidthBitsPerSecond, ...declared) <= slowLine.bitsPerSecond;
 }
 
-/** Gives `rounds`, or on a slow line no more round trips than a training took in earlier editions. */
+/** Gives `rounds`, or fewer on a slow line, where each round trip is costly. */
 export function fitRoundsToLine(rounds: number, section: ValueMap, line: SiteDefaultsInput['line']): number {
   return isNarrowLine(section, line) || (line.latencyUs ?? 0) >= slowLine.latencyUs ? slowLineRounds : rounds;
 }
 
-/** On a slow line, a training also sends no more bytes than in earlier editions. */
+/** On a narrow line, a training whose messages have more vectors takes fewer rounds, and so sends no more bytes. */
 function chooseRounds(section: ValueMap, { line }: SiteDefaultsInput, vectorsSent: number): number {
   // The weights of a linear model are a small part of a round's bytes.
   if (isNarrowLine(section, line) && section['model'] !== 'softmax') return slowLineRounds / vectorsSent;
@@ -69,11 +66,11 @@ function chooseRounds(section: ValueMap, { line }: SiteDefaultsInput, vectorsSen
 }
 
 /** Divides the penalties of all sites together among the sites. */
-function choosePenalties(section: ValueMap, { siteCount, adaptsPenalty }: SiteDefaultsInput): ValueMap {
+function choosePenalties(section: ValueMap, { siteCount }: SiteDefaultsInput): ValueMap {
   const divide = (total: number): number =>
     Math.min(penaltyMax, Number((total / Math.max(1, siteCount)).toPrecision(3)));
   const l2Penalty = divide(totalPenalty);
-  if (!adaptsPenalty || section['model'] !== 'mlp') return { l2Penalty };
+  if (section['model'] !== 'mlp') return { l2Penalty };
 
   const columnCount = Object.keys((section['sites'] as ValueMap)['columns'] as object).length;
   return { l2Penalty, adaptivePenalty: divide(adaptivePenaltyOfColumn * columnCount) };
@@ -117,7 +114,6 @@ export function withSiteDefaults(
   input: DefaultsInput,
   { key, role, siteDefaults }: { readonly key: string; readonly role: string; readonly siteDefaults?: SiteDefaults },
 ): ValueMap {
-  if (!isEnabled('siteDefaults', input.draws)) return section;
   if (section['dataset'] !== 'sites' || siteDefaults === undefined) return section;
 
   const isWritten = (word: string): boolean => input.isWritten([key, word]);
@@ -125,10 +121,8 @@ export function withSiteDefaults(
   const isTuned = section['rate'] !== 'auto' || (isWritten('optimizer') && section['optimizer'] !== 'sgd');
   const isUntunedTable = isTable && !isTuned && section['privacy'] === undefined;
   const siteCount = input.nodes?.get(role)?.length ?? 0;
-  const isPlainTable =
-    isEnabled('tableDefaults', input.draws) && isUntunedTable && isPlainTraining(section) && siteCount <= plainSitesMax;
-  const adaptsPenalty = isEnabled('penaltyFollowsNoise', input.draws);
-  const facts = { isWritten, isUntunedTable, isPlainTable, adaptsPenalty, siteCount, line: input };
+  const isPlainTable = isUntunedTable && isPlainTraining(section) && siteCount <= plainSitesMax;
+  const facts = { isWritten, isUntunedTable, isPlainTable, siteCount, line: input };
   const defaults = Object.entries(siteDefaults(section, facts));
   return { ...section, ...Object.fromEntries(defaults.filter(([word]) => !isWritten(word))) };
 }
@@ -151,6 +145,5 @@ export function adviseOnSlowSteps(raw: RawStepOptions, key: string, steps: numbe
   if (dataset !== 'sites' || rate !== 'auto' || !isSlow || steps >= slowStepsMin) return [];
 
   const how = optimizer === 'sgd' ? 'sgd without momentum' : `${optimizer} at 0.001`;
-  const remedy = 'Write a higher rate. For tables without privacy, the defaults of edition: 5 learn faster.';
-  return [`${key}.rate is auto, and ${how} may learn little by step ${steps}, the last. ${remedy}`];
+  return [`${key}.rate is auto, and ${how} may learn little by step ${steps}, the last. Write a higher rate.`];
 }

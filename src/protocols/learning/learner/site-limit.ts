@@ -8,7 +8,7 @@ import { isAtSites } from '../private-training/options.ts';
 import { chargedSiteAccount, siteAccountIn, type SiteUse } from '../private-training/site-budget.ts';
 import { countSpending, type StepCount } from '../private-training/step-count.ts';
 import { describeActRefusal } from '../private-training/worker-acts.ts';
-import { hasFullResult, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
+import { trainsAtSites, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
 import { siteDataOf } from '../training/site-options.ts';
 import { costsBudget, hostSettingsOf, type CommonTrainingOptions, type TrainingNode } from './site.ts';
 
@@ -33,7 +33,7 @@ export const siteUseOf = ({ options, host }: Pick<TrainingNode, 'options' | 'hos
  */
 export function countsSpending(options: CommonTrainingOptions): boolean {
   const isDeployed = options.namesPersons !== undefined || options.consent?.rows === 'enrolled';
-  return costsBudget(options) && (isDeployed || hasFullResult(options));
+  return costsBudget(options) && (isDeployed || trainsAtSites(options));
 }
 
 /** The call that adds to the site's spending; no call if the site does not count its spending. */

@@ -16,7 +16,6 @@ export type CommonTrainingOptions = SiteOptions &
     readonly rate: number;
     readonly learners?: { readonly role: string; readonly count: number };
     readonly siteMetrics?: 'shared' | 'noised' | 'local';
-    readonly result?: 'full' | 'brief';
     readonly figures?: 'all' | 'basic';
     readonly earlyStopping?: object;
   };

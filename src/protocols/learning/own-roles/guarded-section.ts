@@ -32,7 +32,6 @@ import type { JobUse, ListedJobs, SupportedOptions } from './section.ts';
 export const guardedFields = {
   ...siteOptionFields,
   siteMetrics: siteMetricsOptionFields.siteMetrics,
-  result: siteMetricsOptionFields.result,
   figures: siteMetricsOptionFields.figures,
   ...comparisonOptionFields,
   privacy: described(privateOptionFields.privacy, 'DP-SGD in each job train and fit, within a budget.'),
@@ -105,10 +104,7 @@ export function refuseUnguardable(raw: SupportedOptions, jobs: readonly JobUse[]
 
 /** Adds the defaults that the built-in roles have at sites, as far as a job can follow them. */
 export function addSiteDefaults(common: SectionDefinition, section: ValueMap, input: DefaultsInput): ValueMap {
-  if (!isAtSites(section)) return section;
-  // Only the built-in rounds track the lowest loss, and unsupported.ts refuses that key for a user's own roles.
-  const { trackLowestLoss: _, ...others } = common.withDefaults!(section, input);
-  return others;
+  return isAtSites(section) ? common.withDefaults!(section, input) : section;
 }
 
 /** What the guards are prepared from. `options` are those of the common preparation. */

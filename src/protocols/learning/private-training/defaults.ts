@@ -1,5 +1,5 @@
 /**
- * How sites learn from tables under `privacy`, from edition 6 on, and when they have too few persons for that.
+ * How sites learn from tables under `privacy`, and when they have too few persons for that.
  * docs/learning/privacy.md has the measurements behind these numbers.
  *
  * Noise moves each weight in a random walk, whose length grows with the rate and falls with a site's persons. The key
@@ -11,7 +11,6 @@ import type { DefaultsInput } from '../../../authoring/protocols/sections/sectio
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { factorOf, type Schedule } from '../../../ml/strategies/schedules.ts';
-import { isEnabled } from '../editions.ts';
 import { estimateMinority, type NoisedPool } from '../learner/noised-scores.ts';
 import { fitRoundsToLine, type SiteDefaultsInput } from '../learner/site-defaults.ts';
 import type { TrainingWay } from '../training/site-options.ts';
@@ -74,7 +73,7 @@ export function withPrivateDefaults(
   { key, role, privateDefaults }: TrainingWay & { readonly privateDefaults?: PrivateDefaults },
 ): ValueMap {
   const raw = section as RawOptions;
-  if (!isEnabled('rateFollowsNoise', input.draws) || !isPrivateTable(raw)) return section;
+  if (!isPrivateTable(raw)) return section;
   const isWritten = (...path: readonly string[]): boolean => input.isWritten([key, ...path]);
   const givenPrivacy = raw.privacy!;
   if (givenPrivacy.mechanism === 'dp-fedavg') {
@@ -111,23 +110,6 @@ export function withPrivateDefaults(
     rate: Math.min(1_000, Number(fittedRate.toPrecision(3))),
     privacy,
   };
-}
-
-/** Warns of a private training on tables whose steps ignore its noise, as before edition 6. */
-export function adviseOnNoisySteps(raw: RawOptions): string[] {
-  const { privacy } = raw;
-  if (!isPrivateTable(raw) || privacy!.drift !== undefined) return [];
-  if (privacy!.mechanism === 'dp-sgd') {
-    const finding =
-      'training.rate is auto and ignores the noise, so the model may diverge where sites have few persons.';
-    return raw.rate === 'auto' && (raw.optimizer ?? 'sgd') === 'sgd'
-      ? [`${finding} From edition: 6 on, it follows the noise.`]
-      : [];
-  }
-  const finding =
-    'training.privacy.clip is 1, and with fewer than some hundred sites its noise makes the model diverge.';
-  const isDefault = privacy!.clip === 1 && privacy!.adaptiveClip === undefined;
-  return isDefault ? [`${finding} From edition: 6 on, it follows the noise if it is left out.`] : [];
 }
 
 // The drift.

@@ -31,7 +31,7 @@ import { prepareSecureSum, RawSecureSumOptions, type SecureSumOptions } from '..
 import { workersPerRound, type SelectionOptions } from '../training/participation.ts';
 import { whyMetricsLeak } from '../training/site-metrics.ts';
 import type { TrainingWay } from '../training/site-options.ts';
-import { adviseOnNoisySteps, computeClipOfDrift, computeRatePerPerson } from './defaults.ts';
+import { computeClipOfDrift, computeRatePerPerson } from './defaults.ts';
 import type { EnrolledWeights } from './enrolled-weights.ts';
 
 const optional = <Word extends Schema.Top>(word: Word, description: string): Schema.optionalKey<Word> =>
@@ -542,5 +542,5 @@ export const privacyHooks = ({
 export function privateAdvice(raw: RawPrivateOptions): readonly string[] {
   return raw.privacy?.mock === true
     ? ['MOCK_DP: this training adds no noise and charges no budget. Its model is not private.']
-    : adviseOnNoisySteps(raw);
+    : [];
 }

@@ -17,7 +17,7 @@ import { defined } from '../round-commit/carried.ts';
 import { findContribution, LineageSchema, sumWeights } from '../training/contributions.ts';
 import { asTrainedSection } from '../training/provenance.ts';
 import { EarlierFigures, siteMeanNames } from '../training/site-figures.ts';
-import { hasAllFigures, hasFullResult, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
+import { hasAllFigures, trainsAtSites, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
 import { warnOfConvergence } from './convergence.ts';
 import { addMarginToMetrics, readScoreGroups, ResultCurves } from './curves.ts';
 import type { WeighUpdates } from './observed-rounds.ts';
@@ -219,7 +219,7 @@ function selectsSites({ selection, privacy }: ValueMap): boolean {
  * sites' own models' scores, and so are not the score of one model on all rows.
  */
 export function listMisnamed(section: ValueMap, way: ResultWay): (keyof typeof siteMeanNames)[] {
-  if (hasFullResult(section) || section['sites'] === undefined) return [];
+  if (trainsAtSites(section) || section['sites'] === undefined) return [];
   if (way.hasOwnModels?.(section) === true) return ['accuracy', 'loss'];
   return parseEncoding(asTrainedSection(section).modelProvenance?.encoding)?.predicts === 'numbers' ? ['accuracy'] : [];
 }
@@ -399,7 +399,7 @@ function noteOnMasks(section: ValueMap): string | undefined {
     const why = "a training that fails on a site's rows counts as an update of zero, and noise alone moves the weights";
     return `${doubt}: ${why}. Each owner finds such rounds in the site's log, in the lines failure-hidden.`;
   }
-  if (!hasFullResult(section) || section['secureAggregation'] === undefined) return undefined;
+  if (!trainsAtSites(section) || section['secureAggregation'] === undefined) return undefined;
   const sharesNote =
     "Masks hide each site's share. Where a site hides a failed training, that round counts for it too.";
   if (!noisesMetrics(section)) return sharesNote;
@@ -418,7 +418,7 @@ function noteOnFigures(section: ValueMap, way: ResultWay, figures: ResultFigures
 
   const meanNote = `${siteMeanNames.accuracy} is a mean of the sites' own scores, not this model's score on all rows.`;
   if (listMisnamed(section, way).length > 0) return `${meanNote} For that, write ${key}.result: full.`;
-  if (!hasFullResult(section) || figures.ofText === 'tokens') return undefined;
+  if (!trainsAtSites(section) || figures.ofText === 'tokens') return undefined;
   if ((section['sites'] as ValueMap)['format'] === null && figures.isRegression !== true) {
     const mean = "The accuracy is the mean of the sites' own, by their rows. For an R², that is not the R² of all rows";
     return figures.accuracy === undefined ? undefined : `${mean}: let evaluate return score_regression(y, predicted).`;

@@ -12,7 +12,7 @@ import { observing, type Observation } from '../../../kernel/properties.ts';
 import { defined } from '../round-commit/carried.ts';
 import { isBeforeLastQuarter, keepLowest } from '../training/earlier-figures.ts';
 import { EarlierFigures, siteMeanNames, type LowestLoss, type ShownEvaluation } from '../training/site-figures.ts';
-import { hasFullResult } from '../training/site-metrics.ts';
+import { trainsAtSites } from '../training/site-metrics.ts';
 import { DealtWatch } from './dealt-watch.ts';
 import { describeResult, isTrainingResult, listResultLines } from './description.ts';
 import { ObservedRounds } from './observed-rounds.ts';
@@ -90,7 +90,7 @@ class SitesWatch implements ResultWatch {
   end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult {
     const filesOfNodes = this.#ofSites.makeFiles(model === null ? undefined : read(model), read);
     const delivered = { ...this.#describeModel(model, latest), ...(filesOfNodes.size > 0 && { filesOfNodes }) };
-    const isFull = hasFullResult(this.#section);
+    const isFull = trainsAtSites(this.#section);
     const remedy = isFull ? 'see the note in metrics.json' : `write ${this.#way.key}.result: full`;
     const reasons = Object.entries(siteMeanNames)
       .filter(([name, mean]) => !(name in delivered.measures) && `metrics.${mean}` in delivered.measures)
@@ -104,7 +104,7 @@ class SitesWatch implements ResultWatch {
     if (receipt === undefined) {
       // Scenarios without `result: full` may expect a training to end without a model, so that alone does not fail
       // them.
-      const isJudged = hasFullResult(this.#section) || this.#rounds.hasHiddenFailures;
+      const isJudged = trainsAtSites(this.#section) || this.#rounds.hasHiddenFailures;
       const hasFailed = isJudged && model === null && this.#firstFailure !== undefined;
       return { measures: this.#renameMeans(latest), ...(hasFailed && { whyFruitless }) };
     }

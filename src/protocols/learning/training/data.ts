@@ -204,11 +204,10 @@ function refuseTooMany(samples: number): void {
 const workersOfIidMax = 4_096;
 
 /** Gives the section of a training with thousands of workers the partition that is fast for them. */
-export function withDefaultPartition(section: ValueMap, { draws, isWritten, nodes }: DefaultsInput): ValueMap {
+export function withDefaultPartition(section: ValueMap, { isWritten, nodes }: DefaultsInput): ValueMap {
   const dividesRows = section['model'] !== 'bowl' && section['dataset'] !== 'sites';
   const isLarge = dividesRows && (nodes?.get('worker')?.length ?? 0) > workersOfIidMax;
-  const isWanted = isLarge && isEnabled('manyWorkersShareByShuffle', draws) && !isWritten(['training', 'partition']);
-  return isWanted ? { ...section, partition: 'shuffled' } : section;
+  return isLarge && !isWritten(['training', 'partition']) ? { ...section, partition: 'shuffled' } : section;
 }
 
 function partitionOf({ partition, alpha, gamma }: RawDataOptions, workers: number): Partition {

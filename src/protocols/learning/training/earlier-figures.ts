@@ -16,7 +16,6 @@ import { hasAllFigures } from './site-metrics.ts';
 type Options = Parameters<typeof hasAllFigures>[0] & {
   readonly rounds?: unknown;
   readonly rateSchedule?: unknown;
-  readonly trackLowestLoss?: unknown;
 };
 
 /** Whether about a quarter of the sum of all rounds' rates is yet to come. A cosine schedule gets there early. */
@@ -48,6 +47,6 @@ export function keepEarlier(
   const { round, samples, loss, accuracy } = shown;
   const isKept = loss !== undefined && accuracy !== undefined && isBeforeLastQuarter(round, options);
   const earlier = isKept ? { round, samples, loss, accuracy } : kept;
-  if (earlier === undefined || options.trackLowestLoss !== true) return defined({ earlier });
+  if (earlier === undefined) return {};
   return { earlier: { ...earlier, ...defined({ lowest: keepLowest(kept?.lowest, shown) }) } };
 }

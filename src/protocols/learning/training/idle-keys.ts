@@ -15,7 +15,6 @@ import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
 import { dataWords, wordsOfFormats } from '../../data-sets/words.ts';
 import { isFlower } from './flower.ts';
-import { canTrackLoss } from './site-metrics.ts';
 import { formatOf as formatOfSites, type SiteDataShape } from './site-shape.ts';
 import { idleStatisticsKeys } from './statistics.ts';
 
@@ -77,7 +76,7 @@ export const idleLearningKeys: readonly IdleKeys[] = [
     ({ at }) => at('model') !== 'mlp' || at('trainer') !== undefined,
     'the model is not the built-in mlp',
   ),
-  idleIf(['dimensions'], ({ at }) => at('model') !== 'bowl', 'model is not quadratic', 'set model to quadratic'),
+  idleIf(['dimensions'], ({ at }) => at('model') !== 'bowl', 'model is not bowl', 'set model to bowl'),
   onlyBeside('trainer', ['trainerConfig', 'trainerTimeout', 'trainerProcesses', 'trainerAnswers']),
   idleIf(
     ['momentum'],
@@ -121,8 +120,6 @@ export const idleRuleKeys: readonly IdleKeys[] = [
 
 const isAtSites = ({ at }: SectionSettings): boolean => at('dataset') === 'sites';
 
-const keysOfPooling = ['dataset', 'figures', 'result', 'siteMetrics', 'privacy'];
-
 /** Rules for data that stay at their sites. */
 export const idleSiteKeys: readonly IdleKeys[] = [
   onlyWith('dataset', ['sites'], ['sites', 'trainAlone']),
@@ -131,11 +128,6 @@ export const idleSiteKeys: readonly IdleKeys[] = [
     ({ at }) => at('model') === 'bowl',
     'the quadratic model uses no data',
     'change model',
-  ),
-  idleIf(
-    ['trackLowestLoss'],
-    ({ at }) => !canTrackLoss(Object.fromEntries(keysOfPooling.map((key) => [key, at(key)]))),
-    'it needs sites that share their metrics, with figures: all and result: full',
   ),
   idleIf(['partition', 'partitionBy', 'alpha', 'gamma', 'testData'], isAtSites, 'each site has its own data'),
   idleIf(
@@ -153,12 +145,6 @@ export const idleSiteKeys: readonly IdleKeys[] = [
     ['label'],
     (settings) => isAtSites(settings) && Boolean(settings.at('sites.columns') && settings.at('sites.targets')),
     'sites.targets names what is learned',
-  ),
-  idleIf(
-    ['figures'],
-    (settings) => isAtSites(settings) && settings.at('figures') === 'all' && settings.at('result') !== 'full',
-    'sites pool no sums under a brief result',
-    'set result to full',
   ),
 ];
 

@@ -41,9 +41,14 @@ export const learningOptionFields = {
     ),
   ),
   hidden: withDefault(between(1, 10_000), 100).annotateKey(about('Width of the hidden layer of the mlp.')),
-  dimensions: withDefault(between(1, 1_000_000), 1_000).annotateKey(about('Dimensions of the quadratic model.')),
+  dimensions: withDefault(between(1, 1_000_000), 1_000).annotateKey(about('Dimensions of bowl, the quadratic model.')),
   start: withDefault(Start, 'drawn').annotateKey(
     about('The first weights: drawn from the training seed, or those of a .safetensors file.'),
+  ),
+  drawnInBase: Schema.optionalKey(Schema.Literal(true)).annotateKey(
+    about(
+      'Only in stored scenarios, whose weights lack the frozen tensors that were drawn at random. Do not write it.',
+    ),
   ),
   rate: withDefault(Schema.Union([numberBetween(0, 1_000), Schema.Literal('auto')]), 'auto').annotateKey(
     about('Learning rate; auto is 0.001 with Adam, else 0.01 for mse, 0.03 for the cnn and layers, 0.1 for others.'),

@@ -16,16 +16,11 @@ import { withProbedKinds } from '../../../ml/privacy/probed-kinds.ts';
 import { checkOwnModel } from '../../../ml/training/gradient-check.ts';
 import { requireFit } from '../../../ml/training/layer-network.ts';
 import { defaultLoss } from '../../../ml/training/losses.ts';
-import { isEnabled } from '../editions.ts';
 
 const fileForm = 'the path of a TypeScript file';
 
 export const RawModel = Schema.Union([
-  // Traces name the quadratic model by its alias `bowl`, so both spellings give the same run.
-  Schema.Union([
-    ...Schema.Literals(['mlp', 'softmax', 'cnn', 'bowl']).members,
-    Schema.Literal('quadratic').transform('bowl'),
-  ]),
+  Schema.Literals(['mlp', 'softmax', 'cnn', 'bowl']),
   Schema.String.annotate({ expected: fileForm, description: fileForm }).check(
     Schema.isPattern(/\.[cm]?[jt]s$/u, { expected: fileForm }),
   ),
@@ -45,9 +40,10 @@ interface RawModelOptions {
   readonly seed: number;
   readonly batch?: number;
   readonly privacy?: object;
+  readonly drawnInBase?: true;
 }
 
-type ModelInput = Pick<PrepareInput, 'counts' | 'module' | 'edition'>;
+type ModelInput = Pick<PrepareInput, 'counts' | 'module'>;
 
 /** The file of a model that has one. */
 export function modelModules({ model }: Pick<RawModelOptions, 'model'>): readonly string[] {
@@ -68,7 +64,7 @@ export function modelFor(raw: RawModelOptions, data: Dataset, input: ModelInput)
 }
 
 function fittedModel(
-  { model, hidden, seed, batch = 1, privacy }: RawModelOptions,
+  { model, hidden, seed, batch = 1, privacy, drawnInBase }: RawModelOptions,
   data: Dataset,
   input: ModelInput,
 ): DataModel {
@@ -85,7 +81,7 @@ function fittedModel(
   }
   if (isModulePath(model)) {
     const whole = fileModelOf({ name: 'file', module: input.module(model).id, ...fittedTo(data) }, seed);
-    const own = withBase(whole, seed, sha256Pure, isEnabled('drawnBasesAreSaved', input.edition));
+    const own = withBase(whole, seed, sha256Pure, drawnInBase !== true);
     checkOwnModel(own, data, seed);
     return privacy === undefined ? own : withProbedKinds(own, data, seed);
   }

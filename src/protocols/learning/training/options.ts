@@ -32,6 +32,7 @@ import { partitionAdvice } from '../../data-sets/words.ts';
 import { compressionOptionFields, sparsityAdvice } from '../compression-options.ts';
 import { comparisonOptionFields, withDefaultComparison } from '../learner/comparison.ts';
 import { withSiteDefaults } from '../learner/site-defaults.ts';
+import { roundsMigration } from '../migration.ts';
 import { withPrivateDefaults } from '../private-training/defaults.ts';
 import { deltaAdvice, notesOnDelta } from '../private-training/delta-advice.ts';
 import {
@@ -91,11 +92,12 @@ import { prepareRowClaims, type RowClaimOptions } from './row-claims.ts';
 import { countQuorum } from './rules.ts';
 import { withSiteNames } from './site-feature.ts';
 import {
-  hasFullResult,
+  trainsAtSites,
   refuseUnavailableMetrics,
   siteMetricsAdvice,
   siteMetricsOptionFields,
-  withDefaultResult,
+  withDefaultFigures,
+  withDefaultScore,
 } from './site-metrics.ts';
 import { federatedRounds } from './site-options.ts';
 import { hasSites, siteOptionFields, withPrediction } from './site-shape.ts';
@@ -303,7 +305,7 @@ function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
     ...privacyOptions,
     ...dealTables(raw, input, 'worker'),
     ...compressionOptions,
-    ...(hasFullResult(raw) && {
+    ...(trainsAtSites(raw) && {
       learners: { role: 'worker', count: indices?.length ?? workers, ...(indices && { indices }) },
     }),
   };
@@ -326,7 +328,8 @@ const defaultingSteps: readonly ((section: ValueMap, input: DefaultsInput) => Va
   (section, input) => withSiteNames(section, input, federatedRounds.role),
   withDefaultResting,
   withDefaultPartition,
-  withDefaultResult,
+  withDefaultFigures,
+  withDefaultScore,
   withDefaultTimeouts,
 ];
 
@@ -340,9 +343,9 @@ export const trainingSection: SectionDefinition = {
   trainedModelKey: findTrainedModelKey,
   withDefaults: (written, input) =>
     defaultingSteps.reduce((section, addDefaults) => addDefaults(section, input), written),
+  migration: roundsMigration,
   dealsData: { role: 'worker', whyAllHoldData },
   ...siteHooks(federatedRounds, sharedFiles),
-  takesSiteRules: (section) => hasSites(section as unknown as RawOptions) && section['statistics'] !== 'columns',
   optionalFiles: (section) => [...resumeFiles(section), ...policyFiles(section as unknown as RawOptions)],
   // Which nodes can start from a summary of the prepared section, without the data files. With dealt data, aggregators
   // cannot, since they send the shards, nor can workers that resume, since they read their state from the checkpoint.
@@ -382,12 +385,12 @@ export const trainingSection: SectionDefinition = {
   timeouts: carriedTrainingTimeouts,
   isBetweenSites: ({ dataset }) => dataset === 'sites',
   idleKeys: idleTrainingKeys,
-  advise: (section, counts, _beside, siteRules) => {
+  advise: (section, counts) => {
     const raw = section as unknown as RawOptions;
     const perRound = workersPerRound(raw, counts['worker'] ?? 0);
     const privacyWarnings = [
       ...privateAdvice(raw),
-      ...siteMetricsAdvice(raw, siteRules),
+      ...siteMetricsAdvice(raw),
       ...deltaAdvice(raw, counts['worker'] ?? 0),
     ];
     const ruleWarnings = [...aggregationAdvice(raw, perRound), ...weighingAdvice(raw), ...sparsityAdvice(raw)];

@@ -2,14 +2,12 @@
 import * as Schema from 'effect/Schema';
 import { numberBetween, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { Share, switchable, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
-import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import { present } from '../../../kernel/assert.ts';
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import { parseAvailability } from '../../../ml/selection/availability.ts';
 import { DevicePolicyWords } from '../../device-policy/options.ts';
-import { isEnabled } from '../editions.ts';
 import { countQuorum } from './rules.ts';
 
 const about = (text: string): { description: string } => ({ description: text });
@@ -40,7 +38,7 @@ export const participationOptionFields = {
     switchable(RawSelection, { word: 'by', number: 'workers', share: 'fraction' }),
   ).annotateKey(about('Which workers train in a round; without it, all do.')),
   resting: Schema.optionalKey(Schema.Literals(['silent', 'heartbeats'])).annotateKey(
-    about('What a worker sends while it is not selected. From edition 6 on, silent is the default.'),
+    about('What a worker sends while it is not selected. The default is silent, where that is possible.'),
   ),
 } as const;
 
@@ -63,14 +61,13 @@ function whyNotSilent({ selection, dataset }: RawOptions): string | undefined {
  * Adds the default of `resting`, which says what a worker sends while it is not selected. Throws `SectionRefused` if
  * the section asks for silence and its workers cannot be silent.
  */
-export function withDefaultResting(section: ValueMap, { draws }: DefaultsInput): ValueMap {
+export function withDefaultResting(section: ValueMap): ValueMap {
   const raw = section as RawOptions;
   const obstacle = whyNotSilent(raw);
   if (obstacle !== undefined && restsSilently(raw)) {
     throw new SectionRefused(`no worker rests in silence, because ${obstacle}: remove this key`, ['resting']);
   }
-  const isWanted = obstacle === undefined && isEnabled('restingWorkersAreSilent', draws);
-  return isWanted ? { resting: 'silent', ...section } : section;
+  return obstacle === undefined ? { resting: 'silent', ...section } : section;
 }
 
 /** How many of this many workers a round asks for. */

@@ -84,7 +84,7 @@ export const EarlierFigures = Schema.Struct({
   samples: CountSchema,
   loss: Schema.Finite,
   accuracy: Schema.Finite,
-  /** Set with `trackLowestLoss`. Unlike the other fields, it may describe a round in the last quarter. */
+  /** Unlike the other fields, it may describe a round in the last quarter. */
   lowest: Schema.optionalKey(LowestLoss),
 });
 

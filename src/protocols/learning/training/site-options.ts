@@ -4,10 +4,9 @@
  * A *site* is an organisation, such as a hospital, whose node trains on rows that never leave it. A *way of training*
  * is one of the four built-in methods: federated rounds, a swarm, FedBuff, or gossip averaging.
  */
-import type { SiteRules } from '../../../authoring/protocols/sections/sites.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { OwnFormat } from '../../../ml/data/own-options.ts';
-import { defaultPolicy, openPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import { defaultPolicy, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 
 /** A way of training: the key of its section, and the role whose nodes have the data. */
 export type TrainingWay = { readonly key: string; readonly role: string };
@@ -36,8 +35,6 @@ export type WithWay<Input> = Input & { readonly way?: TrainingWay };
 export type Sites = {
   /** Null where the trainer reads the data. */
   readonly format: OwnFormat | null;
-  /** No role reads it, since each site chooses its own share. It is part of the traces of earlier runs. */
-  readonly heldOut: number;
   /** The largest count that one site may report. */
   readonly samplesMax: number;
   /** See `PartialSum`. */
@@ -62,7 +59,7 @@ export type SiteData = {
   readonly batchMin?: number;
   /** Set if too few persons are held out for their figures to leave the site. */
   readonly keepsTestFigures?: true;
-  /** Set under `result: full` if each held-out class has enough persons for its counts to leave the site. */
+  /** Set if each held-out class has enough persons for its counts to leave the site. */
   readonly releasesClasses?: true;
 };
 
@@ -77,17 +74,10 @@ export type SiteOptions = {
   readonly policy?: SitePolicy;
   /** Only at a deployed site, for its account: whether its policy has `person`. */
   readonly namesPersons?: boolean;
-  /** Also only there: set for a simulated site that does not follow even the default policy. */
-  readonly siteRules?: SiteRules;
 };
 
-/** A deployed site has `policy`, so that no coordinator can declare it unprotected. */
-export const followsNoPolicy = ({ policy, siteRules = 'protected' }: SiteOptions): boolean =>
-  policy === undefined && siteRules !== 'protected';
-
-/** The policy that a site follows: its own, or else the default one, or the open one if it `followsNoPolicy`. */
-export const policyOf = (options: SiteOptions): SitePolicy =>
-  followsNoPolicy(options) ? openPolicy : (options.policy ?? defaultPolicy);
+/** The policy that a site follows: its own, or else the default one. */
+export const policyOf = ({ policy = defaultPolicy }: SiteOptions): SitePolicy => policy;
 
 const unread: SiteData = { train: null, test: null, samples: 0, testSamples: 0 };
 

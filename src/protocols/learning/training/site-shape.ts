@@ -73,7 +73,7 @@ export const SiteDataShape = Schema.Struct({
   ),
   heldOut: optional(
     Share,
-    "0% asks sites to train on all rows. Any other share is each site's own choice, in its policy (but see siteRules).",
+    "0% asks sites to train on all rows. Any other share is each site's own choice, in its policy.",
   ),
   samplesMax: optional(
     between(1, 1_000_000_000_000),

@@ -5,7 +5,7 @@
  * only: from `sites.folder` in a run, and from the node key `site` in a deployment.
  */
 import { SectionRefused, type PrepareInput, type SectionDefinition } from '../../../authoring/protocols/define.ts';
-import type { SiteDefinition, SiteOwner, SiteRead, SiteRules } from '../../../authoring/protocols/sections/sites.ts';
+import type { SiteDefinition, SiteOwner, SiteRead } from '../../../authoring/protocols/sections/sites.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
@@ -20,13 +20,11 @@ import { countUnits, readSite, type SiteParts } from '../../../ml/data/sites/sit
 import type { SiteReading } from '../../../ml/data/sites/site-opening.ts';
 import {
   defaultPolicy,
-  openPolicy,
   policiesFileOf,
   type PoliciesOfSites,
   type SitePolicy,
 } from '../../../ml/data/sites/site-policy.ts';
 import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
-import { readUnprotected } from '../../../ml/data/sites/unprotected-site.ts';
 import { alikeAmong, categoryKey } from '../../../ml/data/table/category-names.ts';
 import { samplesUnitFor } from '../../../ml/merging/merge.ts';
 import { baseWords } from '../../../ml/models/base.ts';
@@ -39,7 +37,7 @@ import { tableFiles, type RawPrivateOptions } from '../private-training/options.
 import { chooseSteps } from './local-work.ts';
 import { readStartMetadata, encodingIn, asTrainedSection, type RawStartOptions } from './provenance.ts';
 import { nameOfSite, notesOnSiteFeature, refuseSiteFeature, refuseSwappedNames } from './site-feature.ts';
-import { hasAllFigures, hasFullResult, heldOutAdvice, noisesMetrics } from './site-metrics.ts';
+import { hasAllFigures, trainsAtSites, noisesMetrics } from './site-metrics.ts';
 import {
   batchAtSite,
   samplesForDistinct,
@@ -75,7 +73,7 @@ type RawOptions = RawSiteOptions &
     readonly localSteps?: number;
     readonly localStepsMin?: number;
   };
-type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>;
+type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>>;
 
 /**
  * A round can weigh at least this many sites with the largest count of rows, or four times the scenario's number of
@@ -84,11 +82,10 @@ type Files = WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRu
 const fullSitesMin = 64;
 
 export function makeSiteSettings(raw: RawSiteOptions, workers: number, { key }: TrainingWay = federatedRounds): Sites {
-  const { heldOut = 0.2, samplesMax = 10_000_000 } = raw.sites ?? {};
+  const { samplesMax = 10_000_000 } = raw.sites ?? {};
   const samplesUnit = samplesUnitFor(samplesMax * Math.max(fullSitesMin, 4 * workers));
   return {
     format: formatOf(raw.sites),
-    heldOut,
     samplesMax,
     samplesUnit,
     ...(key !== federatedRounds.key && { sectionKey: key }),
@@ -103,9 +100,6 @@ export function refuseOptionsUnfitForSites(raw: RawSiteOptions & OtherRawOptions
   if (formatOf(raw.sites) === null && raw.trainer === undefined) {
     const ways = 'write training.sites, as `orrery data show FILE --sites` does, or name a trainer that reads them';
     throw new SectionRefused(`the shape of the sites' data is unknown: ${ways}`, ['dataset']);
-  }
-  if (raw.sites?.heldOut === 1) {
-    throw new SectionRefused('holding out 100% leaves nothing to train on; 20% is usual', ['sites', 'heldOut']);
   }
   if (raw.aggregate === 'fltrust') {
     const why = 'fltrust trains on data at the aggregators, and with dataset: sites they have none';
@@ -205,12 +199,12 @@ function scaledColumnsOf({ sites }: RawSiteOptions): string[] {
   return declaredColumns.filter(([, column]) => Object.hasOwn(Object(column) as object, 'mean')).map(([name]) => name);
 }
 
-/** Reads one site under its policy, or without a policy. */
+/** Reads one site under its policy. */
 function readOneSite(
   raw: RawOptions,
   encoding: Encoding,
   site: FolderEntry,
-  policy: SitePolicy | 'none',
+  policy: SitePolicy,
   {
     gunzip,
     way,
@@ -231,19 +225,16 @@ function readOneSite(
     treatsRowsSingly: privacy?.mechanism === 'dp-sgd' && Number(privacy.epsilon) <= protectingEpsilonMax,
     wantsScoredRows: noisesMetrics(raw),
     wantsAllRows: raw.sites?.heldOut === 0,
-    policy: policy === 'none' ? openPolicy : policy,
+    policy,
     erased,
     at,
     siteName,
     gunzip,
     sha256: sha256Pure,
   };
-  const unprotectedSplit =
-    policy === 'none' ? { heldOut: makeSiteSettings(raw, 1).heldOut, seed: raw.seed } : undefined;
   try {
-    if (wanted !== undefined) return readForStatistics(site, reading, wanted, unprotectedSplit);
-    const parts =
-      unprotectedSplit === undefined ? readSite(site, reading) : readUnprotected(site, reading, unprotectedSplit);
+    if (wanted !== undefined) return readForStatistics(site, reading, wanted);
+    const parts = readSite(site, reading);
     const testRows = parts.train.owners === undefined ? parts.test.labels.length : 0;
     const fault = faultOfCount(Math.max(countUnits(parts.train), testRows), makeSiteSettings(raw, 1, way));
     return fault === undefined ? parts : new SiteRefused(fault);
@@ -259,24 +250,6 @@ interface SimulatedSite {
   readonly policy: SitePolicy | undefined;
   /** Undefined where the trainer reads the data. */
   readonly parts: ReadSite | SiteRefused | undefined;
-  /** Set if the site follows no policy in this run: warnings of what the default policy would do. */
-  readonly ifDeployed?: readonly string[];
-}
-
-/**
- * The scenario's `siteRules` apply only to what Orrery 0.1 could run. Policies, other ways of training, statistics of
- * columns and `missing: fill` always get `protected`.
- */
-function rulesOf(raw: RawOptions, { files, way = federatedRounds, siteRules = 'protected' }: Files): SiteRules {
-  const hasPolicies = files.has(policiesFileOf(folderOf(raw)));
-  const isNewerFeature = way.key !== federatedRounds.key || raw.statistics === 'columns' || raw.missing === 'fill';
-  return hasPolicies || isNewerFeature ? 'protected' : siteRules;
-}
-
-function describeDifference(simulated: ReadSite, deployed: ReadSite | SiteRefused): string[] {
-  if (deployed instanceof SiteRefused) return [`A live site would be refused: ${deployed.message}. ${deployed.detail}`];
-  const furtherWarnings = deployed.warnings.filter((warning) => !simulated.warnings.includes(warning));
-  return furtherWarnings.map((warning) => `A live site would differ. ${warning}`);
 }
 
 /** Caches the sites by their packed bytes, because they are read for the notes, and again for each run of a process. */
@@ -300,11 +273,9 @@ function simulatedSites(
   if (bytes === undefined) return undefined;
   const refusals = policies?.map(({ policy }) => refusalOf(policy)?.message);
   const wanted = wantedStatistics(raw, input);
-  const rules = rulesOf(raw, input);
   const date = raw.consent?.date;
   const key = JSON.stringify([
     date,
-    rules === 'protected' ? null : [rules, raw.seed],
     wanted,
     encoding,
     raw.sites,
@@ -323,14 +294,7 @@ function simulatedSites(
     const ports = { ...input, at: date && expandDay(date), siteName: nameOfSite(raw, index) };
     const policy = policies?.find(({ name }) => name === site.name)?.policy;
     const parts = refusalOf(policy) ?? readOneSite(raw, encoding, site, policy ?? defaultPolicy, ports, wanted);
-    const protectedSite = { name: site.name, policy, parts };
-    if (rules === 'protected') return protectedSite;
-
-    const unprotectedParts = readOneSite(raw, encoding, site, 'none', ports, wanted);
-    if (unprotectedParts instanceof SiteRefused) {
-      return rules === 'strict' ? { ...protectedSite, parts: unprotectedParts } : protectedSite;
-    }
-    return { ...protectedSite, parts: unprotectedParts, ifDeployed: describeDifference(unprotectedParts, parts) };
+    return { name: site.name, policy, parts };
   });
   lastRead.set(bytes, { key, sites });
   return sites;
@@ -355,7 +319,7 @@ function writeSiteData(
   const owners = hasAllFigures(raw) && parts.testedPersons && { owners: parts.testedPersons };
   const test = testSamples === 0 ? null : write(encodeDataset({ ...owners, ...parts.test }));
   const testFiguresField = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
-  const classesField = hasFullResult(raw) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
+  const classesField = trainsAtSites(raw) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
   const { rowsMin = 0, batchMin } = parts;
   const minimumFields = { ...(rowsMin > plannedRows && { rowsMin }), ...(batchMin !== undefined && { batchMin }) };
   const scoredField = parts.scored && { scored: write(encodeDataset(parts.scored)) };
@@ -370,14 +334,10 @@ export function dealSites(
   input: WithWay<PrepareInput>,
 ): { ofNodes?: ValueMap } {
   const sites = simulatedSites(raw, encoding, input);
+  if (sites === undefined) return {};
+
   const { role } = input.way ?? federatedRounds;
   const indices = input.indices?.[role] ?? [...Array(input.counts[role]).keys()];
-  const siteRules = rulesOf(raw, input);
-  if (sites === undefined) {
-    if (encoding !== undefined || siteRules === 'protected') return {};
-    return { ofNodes: Object.fromEntries(indices.map((index) => [makeNodeId(role, index), { siteRules }])) };
-  }
-
   const folders = sites.map(({ name }) => name);
   refuseSwappedNames(raw, folders, role);
   const plannedRows = (raw.localSteps ?? raw.localStepsMin ?? Infinity) * (raw.batch ?? 1);
@@ -388,10 +348,9 @@ export function dealSites(
       const found = `${folderOf(raw)} has ${counted(sites.length, 'site')} (${fewOf(sites.map(({ name }) => name))})`;
       throw new SectionRefused(`${found}, so ${worker} has none: add a folder, or take fewer ${role}s`, ['sites']);
     }
-    const { policy, parts, ifDeployed } = site;
-    const protection = { ...(policy && { policy }), ...(ifDeployed && { siteRules }) };
+    const { policy, parts } = site;
     const data = parts && { site: writeSiteData(raw, parts, input.write, plannedRows) };
-    return [worker, { ...data, ...protection }] as const;
+    return [worker, { ...data, ...(policy && { policy }) }] as const;
   });
   return { ofNodes: Object.fromEntries(entries) };
 }
@@ -428,7 +387,7 @@ function notesOnBatch(raw: RawOptions, parts: SiteParts, policy: SitePolicy): st
 const notedSitesMax = 10;
 
 function notesOnSite(
-  { name, policy = defaultPolicy, parts, ifDeployed }: SimulatedSite,
+  { name, policy = defaultPolicy, parts }: SimulatedSite,
   index: number,
   raw: RawOptions,
   role: string,
@@ -437,29 +396,12 @@ function notesOnSite(
   const who = `${path}, the site of ${makeNodeId(role, index)},`;
   if (parts instanceof SiteRefused) return [`warning: ${who} is refused: ${parts.message}. ${parts.detail}`.trim()];
   const siteWarnings = parts?.warnings ?? reportUnappliedKeys(policy);
-  const warnings = [...siteWarnings, ...(ifDeployed ?? [])].map((warning) => `warning: ${path}: ${warning}`);
+  const warnings = siteWarnings.map((warning) => `warning: ${path}: ${warning}`);
   if (index >= notedSitesMax) return warnings;
-  const appliedPolicy = ifDeployed === undefined ? policy : openPolicy;
-  const dataNotes = parts === undefined ? [] : [`${who} has ${describeParts(parts, raw, appliedPolicy)}`];
+  const dataNotes = parts === undefined ? [] : [`${who} has ${describeParts(parts, raw, policy)}`];
   const approvalNotes =
     policy.approval === 'required' ? [`${path}: Its owner approves, unless a line of operate says otherwise.`] : [];
   return [...dataNotes, ...approvalNotes, ...warnings];
-}
-
-function notesOnRules(raw: RawOptions, input: Files): string[] {
-  const { siteRules = 'protected' } = input;
-  if (siteRules === 'protected') return [];
-  if (rulesOf(raw, input) === 'protected') return heldOutAdvice(raw).map((advice) => `warning: ${advice}`);
-
-  // A trainer that reads the data itself gets its warning when it returns a small count.
-  if (formatOf(raw.sites) === null) return [];
-
-  const { groupMin } = defaultPolicy;
-  const effect = `holds out rows of its own choice, and trains on no class or batch of fewer than ${groupMin} rows`;
-  const remedy = 'To simulate that, write siteRules: protected, which is the default from edition 4 on.';
-  return [
-    `warning: in this run, sites whose values all fit the scenario follow no policy. A live site ${effect}. ${remedy}`,
-  ];
 }
 
 function notesOnDate({ consent, sites }: RawOptions): string[] {
@@ -473,9 +415,8 @@ function notesOnDate({ consent, sites }: RawOptions): string[] {
 
 function notesOnMissingPolicies(raw: RawOptions, input: Files): string[] {
   if (policyFiles(raw).every((name) => input.files.has(name))) return [];
-  const effect = rulesOf(raw, input) === 'protected' ? ', so the defaults apply' : '';
   const places = `${folderOf(raw)}/policy.yaml or ${folderOf(raw)}/NAME/policy.yaml`;
-  return [printable(`Site policies: none found${effect}. A policy belongs in ${places}.`)];
+  return [printable(`Site policies: none found, so the defaults apply. A policy belongs in ${places}.`)];
 }
 
 /** Notes on which worker has which site, and on what is wrong with each site. Throws `SectionRefused`. */
@@ -490,7 +431,7 @@ export function notesOnSites(raw: RawOptions, input: Files): readonly string[] {
     siteNotes.push(`Sites without a worker are left out: ${fewOf(unusedSites)}. Raise nodes.${role}.`);
   }
   const modelNotes = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
-  const scenarioNotes = [...notesOnRules(raw, input), ...notesOnDate(raw), ...notesOnSiteFeature(raw)];
+  const scenarioNotes = [...notesOnDate(raw), ...notesOnSiteFeature(raw)];
   return [...scenarioNotes, ...siteNotes, ...modelNotes].map((note) => printable(note));
 }
 

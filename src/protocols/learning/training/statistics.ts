@@ -66,7 +66,6 @@ const unusedKeys = [
   'serverRateSchedule',
   'strategies',
   'strategy',
-  'trackLowestLoss',
   'trustedWorker',
   'weightDecay',
   'workerMomentum',

@@ -17,7 +17,7 @@ import {
 } from '../private-training/options.ts';
 import { flowerStrategy, flowerStrategyName, type RawFlowerOptions } from './flower.ts';
 import type { TrainingConfig } from './options.ts';
-import { hasAllFigures, hasFullResult, noisesMetrics, sharesMetrics } from './site-metrics.ts';
+import { hasAllFigures, noisesMetrics, sharesMetrics } from './site-metrics.ts';
 import type { RawStatisticsOptions } from './statistics.ts';
 import { keepsWorkerState, vectorsOfUpdate } from './strategy.ts';
 
@@ -91,7 +91,6 @@ export function contradictedProtection<Written extends RawPrivateOptions & Figur
     secureAggregation: isSame(secureAggregationWithoutTimeout(prepared), secureAggregationWithoutTimeout(expected)),
     consent: prepared.consent === undefined,
     siteMetrics: sharesMetrics(prepared) === sharesMetrics(raw) && noisesMetrics(prepared) === noisesMetrics(raw),
-    result: hasFullResult(prepared) === hasFullResult(raw),
     figures: hasAllFigures(prepared) === hasAllFigures(raw),
     earlyStopping: !groupsEachRound || raw.earlyStopping !== undefined,
     rounds: !groupsEachRound || prepared.rounds === raw.rounds,

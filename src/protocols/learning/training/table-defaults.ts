@@ -1,5 +1,5 @@
 /**
- * How federated rounds learn from the tables of sites, from edition 6 on.
+ * How federated rounds learn from the tables of sites.
  * docs/reference/topics/table-defaults.md has the measurements.
  *
  * One gradient a round with Adam at the server learns as well as these defaults. It is not used, because an aggregator

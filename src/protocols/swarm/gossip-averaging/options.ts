@@ -48,7 +48,7 @@ const Words = Schema.Struct({
   ),
   neighbours: described(
     Schema.optionalKey(between(2, neighboursMax)),
-    'Neighbours of a node, an even number: 2 in a ring, 4 if random. From edition 5 on, sites may default to 8.',
+    'Neighbours of a node, an even number: 2 in a ring, 4 if random. Sites with tables may default to 8.',
   ),
   aggregate: described(withDefault(Schema.Literals(ruleNames), 'mean'), 'The rule by which a node combines models.'),
   byzantine: described(

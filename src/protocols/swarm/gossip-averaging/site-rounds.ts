@@ -36,7 +36,7 @@ import { joinCounts } from '../../learning/private-training/spending.ts';
 import { addReasons, type ModelLineage } from '../../learning/training/contributions.ts';
 import { keepEarlier } from '../../learning/training/earlier-figures.ts';
 import { asOwnFigures, type PooledEvaluation, type SiteReport } from '../../learning/training/site-figures.ts';
-import { hasFullResult } from '../../learning/training/site-metrics.ts';
+import { trainsAtSites } from '../../learning/training/site-metrics.ts';
 import {
   takeTaskResult,
   takeDeviceFailure,
@@ -243,7 +243,7 @@ function poolWithNeighbours(step: GossipStep): void {
   changeSite(step, { unpooled: null });
   const { options } = step.state;
   const pooled = poolReports(reports, { round });
-  const isRenamed = pooled !== undefined && hasFullResult(options) && !mixesToOneModel(options);
+  const isRenamed = pooled !== undefined && trainsAtSites(options) && !mixesToOneModel(options);
   const evaluation = isRenamed ? asOwnFigures(pooled) : pooled;
   changeSite(step, keepEarlier(options, earlier, evaluation));
   step.issue(roundPooled(round, weights, evaluation));
@@ -324,7 +324,7 @@ function observeStop(step: GossipStep, reason: string): void {
 
 function lineageField(learner: Learner): { readonly lineage?: ModelLineage } {
   const { options, self, weights, first } = learner;
-  if (!hasFullResult(options)) return {};
+  if (!trainsAtSites(options)) return {};
   const { contributions = null, leftOut, others } = siteOf(learner);
   const reasons = [{ site: self, leftOut }, ...others].map((one) => [one.site, one.leftOut?.reason] as const);
   return { lineage: addReasons({ hasMoved: weights!.blob !== first!.blob, sites: contributions }, reasons) };

@@ -19,7 +19,7 @@ import { judgeSilence, ruleInPeriods, silentBeatsMax } from '../../learning/lear
 import { joinSpending } from '../../learning/private-training/spending.ts';
 import { listedSitesMax, type Contributions } from '../../learning/training/contributions.ts';
 import type { EarlierFigures, PooledEvaluation } from '../../learning/training/site-figures.ts';
-import { hasFullResult, poolsMetrics } from '../../learning/training/site-metrics.ts';
+import { trainsAtSites, poolsMetrics } from '../../learning/training/site-metrics.ts';
 import type { GossipStep, Learner } from './learner.ts';
 import type { MixInput } from './mixing.ts';
 import type { GossipOptions } from './options.ts';
@@ -112,8 +112,8 @@ export function startSite(learner: Learner, config: ValueMap): Learner {
     stopped: null,
     savedRound: 0,
     isDelivered: false,
-    ...(hasFullResult(options) && options.learners.count <= listedSitesMax && { contributions: [] }),
-    ...(hasFullResult(options) && poolsMetrics(options) && { scoring: { copies: {}, scores: {}, taken: {} } }),
+    ...(trainsAtSites(options) && options.learners.count <= listedSitesMax && { contributions: [] }),
+    ...(trainsAtSites(options) && poolsMetrics(options) && { scoring: { copies: {}, scores: {}, taken: {} } }),
   };
   return { ...learner, local, site };
 }
