@@ -30,18 +30,14 @@ function toSettings(values: Readonly<Record<string, unknown>>): Settings {
   return Object.fromEntries(entries);
 }
 
-/**
- * Runs a scenario without faults, and learns its laws. With `isOnlyForVerdict`, it spares these runs in an edition whose
- * laws only warn. Throws `ScenarioRefused`.
- */
+/** Runs a scenario without faults, and learns its laws. Throws `ScenarioRefused`. */
 export async function learnLawsOfTest(
   source: ScenarioSource,
   options: Omit<RunOptions, 'faults'>,
-  { isOnlyForVerdict = false }: { readonly isOnlyForVerdict?: boolean } = {},
 ): Promise<LawsOfTest> {
   const written = await scenarioOf(source, options);
   const learner = findLawLearner(written.scenario, written.registry);
-  if (learner === undefined || (isOnlyForVerdict && learner.onlyWarns === true)) return { set: {} };
+  if (learner === undefined) return { set: {} };
 
   const loaded = await scenarioOf(source, { ...options, set: { ...options.set, ...toSettings(learner.settings) } });
   const files = await prepareRuns(loaded);

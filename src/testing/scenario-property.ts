@@ -323,8 +323,7 @@ async function learnOnce(options: ScenarioPropertyOptions, set: ScenarioCase['se
   learnedLaws.set(options, known);
   const { scenario, faults: _drawn, ...ofRun } = options;
   const key = JSON.stringify(set);
-  const laws =
-    known.get(key) ?? (await learnLawsOfTest(scenario, { ...ofRun, set }, { isOnlyForVerdict: known.size > 0 }));
+  const laws = known.get(key) ?? (await learnLawsOfTest(scenario, { ...ofRun, set }));
   known.set(key, laws);
   return laws;
 }

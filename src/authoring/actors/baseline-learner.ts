@@ -47,8 +47,6 @@ export interface BaselineLearner {
   readonly watches: readonly string[];
   /** The most runs that the learner reads, each with a different seed; 1 if left out. */
   readonly runs?: number;
-  /** Whether what the learner learns changes no verdict. */
-  readonly onlyWarns?: boolean;
   /** Corrects a default that did not fit a run, which is then repeated. `orrery run` calls this too. */
   readonly adjust?: (run: ObservedRun) => Adjustment | undefined;
   /** If this returns `failed`, the findings of the baseline run are the hunt's result. */

@@ -23,7 +23,6 @@ export interface Disturbance {
 export interface LawSetting {
   /** The protocol's section: prepared when a whole run is judged, and otherwise only decoded. */
   readonly section: ValueMap;
-  readonly edition: number | undefined;
   /** By role, the nodes that no adversary wraps and that are there from the start. */
   readonly honestNodes: ReadonlyMap<string, readonly NodeId[]>;
   readonly hasAdversaries: boolean;
@@ -65,8 +64,6 @@ export interface ProtocolLaws {
   readonly key: string;
   /** The value of that key, in YAML, for the runs from which a hunt learns. */
   readonly valueWhileLearning: (setting: LawSetting) => string;
-  /** Whether laws fail the runs of an edition. Otherwise they only warn. */
-  readonly failRunsIn: (edition: number | undefined) => boolean;
   readonly names: readonly string[];
   /** The kinds of observation that the laws read. */
   readonly watches: readonly string[];

@@ -54,7 +54,6 @@ export function findLaws(
   );
   const setting: LawSetting = {
     section: { ...scenario.sections[section.key], ...sections[section.key] },
-    edition: scenario.draws,
     honestNodes: new Map(Object.keys(scenario.nodes).map((role) => [role, listHonest(role)])),
     hasAdversaries: wrapped.size > 0,
     rolesWithTimers: new Set(withTimers.map(({ name }) => name)),

@@ -10,7 +10,6 @@ import {
   type Property,
   type PropertyOutcome,
 } from '../../../../kernel/properties.ts';
-import { isEnabled } from '../../editions.ts';
 import {
   isLearnedLaw,
   lawIds,
@@ -32,18 +31,16 @@ const readLaws = ({ section }: LawSetting): LawsInForce => (section['laws'] ?? {
 
 const isWaived = (id: LawId, { waives = [] }: LawfulProtocol): boolean => isLearnedLaw(id) && waives.includes(id);
 
-/** The roles that a law holds in this scenario, because it was learned or declared. */
-function findRoles(id: LawId, protocol: LawfulProtocol, setting: LawSetting): readonly string[] {
+/**
+ * The roles whose violations of a law fail a run, because the law was learned or declared. A law under `expect` holds
+ * every role.
+ */
+function findFailingRoles(id: LawId, protocol: LawfulProtocol, setting: LawSetting): readonly string[] {
+  if (setting.stated.has(nameLaw(id))) return [...setting.honestNodes.keys()];
   const laws = readLaws(setting);
   if (laws === 'off' || isWaived(id, protocol)) return [];
   if (!isLearnedLaw(id)) return protocol[id] === undefined ? [] : [...setting.honestNodes.keys()];
   return Object.keys(laws).filter((role) => laws[role]!.includes(id));
-}
-
-/** The roles whose violations of a law fail a run. A law under `expect` holds every role, in any edition. */
-function findFailingRoles(id: LawId, protocol: LawfulProtocol, setting: LawSetting): readonly string[] {
-  if (setting.stated.has(nameLaw(id))) return [...setting.honestNodes.keys()];
-  return isEnabled('lawsFailRuns', setting.edition) ? findRoles(id, protocol, setting) : [];
 }
 
 function describeRemedy(id: LawId, protocol: LawfulProtocol, { stated }: LawSetting): string {
@@ -108,9 +105,7 @@ function listProperties(protocol: LawfulProtocol, setting: LawSetting): Property
 
 /** Names the laws that the user has asked for and that first weights of zeros keep from being judged. */
 function describeLawsOfModels(protocol: LawfulProtocol, setting: LawSetting): string | undefined {
-  const isAskedFor = (id: LawId): boolean =>
-    setting.stated.has(nameLaw(id)) || findRoles(id, protocol, setting).length > 0;
-  const unjudged = [...lawsOfModels].filter(isAskedFor);
+  const unjudged = [...lawsOfModels].filter((id) => findFailingRoles(id, protocol, setting).length > 0);
   return unjudged.length === 0
     ? undefined
     : `this run has not judged ${unjudged.join(', ')}, because ${zeroWeightsReason}`;
@@ -122,19 +117,12 @@ function watchLaws(protocol: LawfulProtocol, setting: LawSetting): LawWatch | un
   const firstViolations = new Map<LawId, LawCheck>();
   let isAsynchronous = false;
 
-  const isInForce = ({ law, role }: LawCheck): boolean => findRoles(law, protocol, setting).includes(role);
-  const isWarned = (check: LawCheck): boolean => {
-    if (isWaived(check.law, protocol)) return false;
-    if (findFailingRoles(check.law, protocol, setting).includes(check.role)) return false;
-    return alwaysWarned.has(check.law) || isInForce(check);
-  };
-  const toWarning = (check: LawCheck): LawWarning => {
-    const effect = isInForce(check) ? '. From edition 7 on, this fails the run' : '';
-    return {
-      name: nameLaw(check.law),
-      because: `${check.violation}. ${describeRemedy(check.law, protocol, setting)}${effect}`,
-    };
-  };
+  const isWarned = ({ law, role }: LawCheck): boolean =>
+    alwaysWarned.has(law) && !isWaived(law, protocol) && !findFailingRoles(law, protocol, setting).includes(role);
+  const toWarning = ({ law, violation }: LawCheck): LawWarning => ({
+    name: nameLaw(law),
+    because: `${violation}. ${describeRemedy(law, protocol, setting)}`,
+  });
   return {
     observe(observation) {
       for (const check of judge.observe(observation)) {
@@ -143,11 +131,9 @@ function watchLaws(protocol: LawfulProtocol, setting: LawSetting): LawWatch | un
         firstViolations.set(check.law, check);
       }
     },
-    // An asynchronous learner may rightly train twice from one model, so `repeat` warns there only if it is in force.
+    // An asynchronous learner may rightly train twice from one model, so `repeat` does not warn there.
     listWarnings: () =>
-      [...firstViolations.values()]
-        .filter((check) => check.law !== 'repeat' || !isAsynchronous || isInForce(check))
-        .map(toWarning),
+      [...firstViolations.values()].filter((check) => check.law !== 'repeat' || !isAsynchronous).map(toWarning),
     describeUnjudged: () => (judge.hasSeen.ambiguousVector ? describeLawsOfModels(protocol, setting) : undefined),
   };
 }
@@ -158,7 +144,6 @@ export function makeLaws(protocol: LawfulProtocol): ProtocolLaws {
     key: 'laws',
     // The law `everyone` can be broken only without faults, so the learning runs judge it.
     valueWhileLearning: () => `{${protocol.learners}: [everyone]}`,
-    failRunsIn: (edition) => isEnabled('lawsFailRuns', edition),
     names: lawIds.map(nameLaw),
     watches: judgedKinds,
     listProperties: (setting) => listProperties(protocol, setting),

@@ -2,7 +2,6 @@
 import type { LawSetting, LearnedLaws } from '../../../../authoring/protocols/laws.ts';
 import type { Observation } from '../../../../kernel/properties.ts';
 import { counted } from '../../../../kernel/text/plain-words.ts';
-import { isEnabled } from '../../editions.ts';
 import {
   declaredLawIds,
   lawsOfModels,
@@ -141,13 +140,10 @@ export function learnLaws(runs: Runs, protocol: LawfulProtocol, setting: LawSett
     else off.push([reason, id]);
   }
 
-  const effect = isEnabled('lawsFailRuns', setting.edition) ? '' : ', which only warn before edition 7';
   const reasons = Map.groupBy(off, ([reason]) => reason);
   const suggested = suggestDeclarations(runs, protocol, setting, lessons);
   const notes = [
-    inForce.length === 0
-      ? 'No law of training is in force.'
-      : `Laws of training in force${effect}: ${inForce.join(', ')}.`,
+    inForce.length === 0 ? 'No law of training is in force.' : `Laws of training in force: ${inForce.join(', ')}.`,
     ...Array.from(reasons, ([reason, laws]) => `Off: ${laws.map(([, id]) => id).join(', ')}, because ${reason}.`),
     ...(suggested.length === 0 ? [] : [`To judge more, declare in learning(…): ${suggested.join('; ')}.`]),
   ];
