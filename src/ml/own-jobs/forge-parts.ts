@@ -1,6 +1,6 @@
 /**
- * `learning/forge-parts`: forges the parts of a message that has `Tensors`. It flattens each part, and leaves the attack
- * itself to `learning/forge`. Integer tensors, such as labels and indices, stay as they are.
+ * `learning/forge-parts`: forges the parts of a message that has `Tensors` or several vectors. It flattens each part, and
+ * leaves the attack itself to `learning/forge`. Integer tensors, such as labels and indices, stay as they are.
  */
 import type { ValueMap } from '../../kernel/codec.ts';
 import { builtInTasks, TaskRefused, type TaskContext, type TaskDefinition } from '../../kernel/node/tasks.ts';

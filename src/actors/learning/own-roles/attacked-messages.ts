@@ -1,7 +1,4 @@
-/**
- * Finds what an attack replaces in a message of a user's own roles: each `Tensors` and `Packed`, and the first field
- * that is a plain `Vector`. If there is no such field, the attack replaces each nested, optional or nullable `Vector`.
- */
+/** Finds what an attack replaces in a message of a user's own roles: each `Vector`, `Tensors` and `Packed`. */
 import type { IssuedCommand } from '../../../authoring/actors/define.ts';
 import { unknownName } from '../../../authoring/actors/handlers/mistakes.ts';
 import type { Protocol } from '../../../authoring/actors/handlers/protocol.ts';
@@ -9,7 +6,6 @@ import { findBlobSize, listSchemas } from '../../../authoring/protocols/schemas/
 import type { Value } from '../../../kernel/codec.ts';
 import type { Message } from '../../../kernel/contract.ts';
 import { isBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
-import { warnOnce } from '../../../kernel/user-code/user-calls.ts';
 import { multiplyRows } from '../../../ml/attacks/claimed-rows.ts';
 import type { MessageParts } from '../../../ml/own-jobs/forge-parts.ts';
 import { replaceStored, tensorKindKey, type Path, type Stored } from '../../../ml/own-jobs/job-values.ts';
@@ -18,21 +14,16 @@ import { Vector } from '../../../protocols/learning/own-roles/vector.ts';
 
 /** Which fields of a kind of message hold the numbers that an attack forges. */
 export type AttackedFields = {
-  /** The first field that is a plain `Vector`, or null. */
-  readonly field: string | null;
-  /** Set if more than `field` is forged. It names the fields whose vectors are forged in addition to the tensors. */
-  readonly vectorFields?: readonly string[];
+  /** The fields that are or contain a `Vector`. A blob in any other field is no vector. */
+  readonly vectorFields: readonly string[];
+  /** Whether a single field that is a plain `Vector` is all that there is to forge. */
+  readonly isOneVector: boolean;
 };
 
 /** A kind of message that has an update, or a whole model. */
-export type AttackedMessage = AttackedFields & {
-  readonly kind: string;
-  readonly isModel: boolean;
-  /** The fields whose vectors attacks leave unchanged. Left out if there are no such fields. */
-  readonly spared?: readonly string[];
-};
+export type AttackedMessage = AttackedFields & { readonly kind: string; readonly isModel: boolean };
 
-/** What an attack replaces in one message: its vector, or several parts if its kind has `vectorFields`. */
+/** What an attack replaces in one message: its vector if the kind has `isOneVector`, and otherwise its parts. */
 export type Sent = Vector | MessageParts;
 
 /**
@@ -48,30 +39,17 @@ export function findAttacked(
     throw unknownName(`the protocol "${name}" has no message`, kind, Object.keys(messages));
   }
   const schemas = messages[kind]!;
-  const fieldsWithVectors = Object.keys(schemas).filter((fieldName) =>
+  const vectorFields = Object.keys(schemas).filter((fieldName) =>
     listSchemas(schemas[fieldName]!.ast).some(({ annotations }) => annotations?.[tensorKindKey] === 'vector'),
   );
   const hasTensors = Object.values(schemas).some(({ ast }) => findBlobSize(ast)?.statesOwnSize !== undefined);
-  if (fieldsWithVectors.length === 0 && !hasTensors) {
+  if (vectorFields.length === 0 && !hasTensors) {
     const remedy = 'give it a field that is a Vector, Tensors or Packed, such as update: Vector';
     throw new Error(`learning() names the message ${kind}, which has no vector: ${remedy}`);
   }
 
-  const field = fieldsWithVectors.find((fieldName) => schemas[fieldName] === Vector) ?? null;
-  if (field === null) return { kind, field, isModel, vectorFields: fieldsWithVectors };
-  // Forging the further vectors too would change the runs of roles that were written for version 0.4.0.
-  const spared = fieldsWithVectors.filter((fieldName) => fieldName !== field);
-  return { kind, field, isModel, ...(hasTensors && { vectorFields: [field] }), ...(spared.length > 0 && { spared }) };
-}
-
-/** Warns the user of the vectors that an attack leaves honest, because the result could be mistaken for robustness. */
-export function warnOfSparedVectors({ kind, field, spared }: AttackedMessage): void {
-  if (spared === undefined) return;
-  const sparedNames = spared.join(' and ');
-  warnOnce(
-    `among the vectors of the message ${kind}, attacks forge only ${field}, and leave ${sparedNames} honest: ` +
-      `to have all of them forged, put them into a struct, as in vectors: Schema.Struct({ ${field}: Vector, … })`,
-  );
+  const isOneVector = !hasTensors && vectorFields.length === 1 && schemas[vectorFields[0]!] === Vector;
+  return { kind, isModel, vectorFields, isOneVector };
 }
 
 /** The attacked kind of message that a command sends; undefined for any other command. */
@@ -99,8 +77,8 @@ export function findVectorBlob(value: Value): BlobRef | undefined {
 const namePart = (path: Path): string => JSON.stringify(path);
 
 /** The numbers of a message that an attack replaces. */
-export function readSent(message: Message, { field, vectorFields }: AttackedFields): Sent {
-  if (vectorFields === undefined) return message[field!] as Vector;
+export function readSent(message: Message, { vectorFields, isOneVector }: AttackedFields): Sent {
+  if (isOneVector) return message[vectorFields[0]!] as Vector;
   const parts: Record<string, Stored> = {};
   replaceStored(message, (stored, path) => {
     if (!isBlobRef(stored) || vectorFields.includes(path[0]!)) parts[namePart(path)] = stored;
@@ -109,8 +87,8 @@ export function readSent(message: Message, { field, vectorFields }: AttackedFiel
 }
 
 /** The message with other numbers. A part that `sent` lacks stays as it is. */
-export function replaceSent(message: Message, { field, vectorFields }: AttackedFields, sent: Sent): Message {
-  if (vectorFields === undefined) return { ...message, [field!]: sent };
+export function replaceSent(message: Message, { vectorFields, isOneVector }: AttackedFields, sent: Sent): Message {
+  if (isOneVector) return { ...message, [vectorFields[0]!]: sent };
   return replaceStored(message, (stored, path) => (sent as MessageParts)[namePart(path)] ?? stored) as Message;
 }
 

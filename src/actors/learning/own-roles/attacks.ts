@@ -17,14 +17,7 @@ import { backdoor } from '../adversaries/backdoor.ts';
 import { forgeryKinds } from '../adversaries/forgery-kinds.ts';
 import { labelFlip } from '../adversaries/label-flip.ts';
 import { staleReplay } from '../adversaries/stale-replay.ts';
-import {
-  findAttackedMessage,
-  readSent,
-  replaceSent,
-  warnOfSparedVectors,
-  type AttackedMessage,
-  type Sent,
-} from './attacked-messages.ts';
+import { findAttackedMessage, readSent, replaceSent, type AttackedMessage, type Sent } from './attacked-messages.ts';
 import { makeForger } from './forger.ts';
 
 /** The vectors that went to each receiver in messages of one kind, oldest first. */
@@ -43,7 +36,6 @@ function makeStaleReplay(attacked: readonly AttackedMessage[]): AdversaryDefinit
     speak({ lag, sent }, command) {
       const target = findAttackedMessage(attacked, command);
       if (target === undefined || command.type !== 'send') return undefined;
-      warnOfSparedVectors(target);
       const key = `${target.kind} ${command.to}` as const;
       const vectors = [...(sent[key] ?? []), readSent(command.message, target)].slice(-lag - 1);
       const memory = { lag, sent: { ...sent, [key]: vectors } };
