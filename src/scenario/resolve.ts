@@ -195,7 +195,7 @@ class Resolver {
     const properties = (this.#registry.propertyFiles ?? []).map(({ path }) => path);
     const attacks = Object.values(words.wrap ?? {}).flatMap((entries) => [entries].flat().flatMap(({ as }) => as));
     const modules = [...modelFilesOf(judged), ...generatorsOf(calls), ...properties, ...attacks];
-    const wrapContext = { ...context, key: context.startKey, seed: warm?.seed ?? seed, edition, notes: this.#notes };
+    const wrapContext = { ...context, key: context.startKey, seed: warm?.seed ?? seed, notes: this.#notes };
     const scenario: ResolvedScenario = {
       name: words.name,
       about: words.about ?? '',

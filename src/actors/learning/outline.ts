@@ -1,24 +1,21 @@
 /** What the framework knows of the system `learning` without loading its roles. */
 import type { AttackLadder, ReferenceRule, SystemOutline } from '../../authoring/actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { behaviours } from '../../kernel/editions.ts';
 import { withWeakenedAttacks } from './adversaries/weakened.ts';
 import { withCompressionReport } from './compression-report.ts';
 import { roundReport } from './round-report.ts';
 import { withSiteReport } from './site-report.ts';
 import { trainingWork } from './training-work.ts';
 
-const { since } = behaviours.attackersPlayParts;
-
-/** The attacks among which `as: any` chooses. Released seeds must keep their attacks, so an edition fixes them. */
+/** The attacks among which `as: any` chooses. */
 const ladder: AttackLadder = {
   rungs: [
     { as: 'ipm', options: { factor: 100 }, placement: 'first' },
-    { as: 'worst-case', placement: 'spread', since },
+    { as: 'worst-case', placement: 'spread' },
     { as: 'optimal-ipm', options: { search: 'wide' }, placement: 'last' },
     { as: 'optimal-alie', options: { search: 'wide' }, placement: 'spread' },
-    { as: 'ipm', options: { factor: 1, rowsFactor: 1_000 }, placement: 'last', since },
-    { as: 'decoy', placement: 'first', since },
+    { as: 'ipm', options: { factor: 1, rowsFactor: 1_000 }, placement: 'last' },
+    { as: 'decoy', placement: 'first' },
     { as: 'ipm', options: { factor: 8 }, placement: 'spread' },
     { as: 'scaling', options: { factor: 1_000 }, placement: 'last' },
     { as: 'optimal-ipm', options: { search: 'wide' }, placement: 'first' },

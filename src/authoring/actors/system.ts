@@ -143,8 +143,6 @@ export interface Rung {
   readonly placement: AttackerPlacement;
   /** Whether the attackers are honest in the first half of the rounds. */
   readonly isLate?: boolean;
-  /** The first edition whose ladder has this attack. */
-  readonly since?: number;
 }
 
 /** The option that says how strong an attack is, and the range from which it is drawn. */

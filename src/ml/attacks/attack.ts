@@ -65,15 +65,13 @@ export const Attack = Schema.Union([
     options: Schema.Record(Schema.String, Schema.Union([Schema.Finite, Schema.String, Schema.Boolean])),
     /** For an attacker that overhears nothing, and so cannot count a round: n and f as the scenario has them. */
     alone: Schema.NullOr(Schema.Struct({ workers: Schema.Int, liars: Schema.Int })),
-    /** Set if the attack is told its rank, and may claim rows. Both would change the traces of earlier editions. */
-    playsParts: Schema.optionalKey(Schema.Literal(true)),
   }),
 ]);
 export type Attack = typeof Attack.Type;
 
 /** Whether the attackers play different parts, so that each must be told its rank. */
 export const needsRank = (attack: Readonly<Record<string, unknown>>): boolean =>
-  attack['name'] === 'decoy' || attack['name'] === 'worst-case' || attack['playsParts'] === true;
+  attack['name'] === 'decoy' || attack['name'] === 'worst-case' || attack['name'] === 'file';
 
 export interface AttackDefinition {
   readonly name: Attack['name'] | 'label-flip';

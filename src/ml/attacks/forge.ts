@@ -160,7 +160,7 @@ export function clampRehearsed(rehearse: Rehearsal): Rehearsal {
 }
 
 function forgeByFile(attack: Extract<Attack, { name: 'file' }>, knowledge: Knowledge): SentUpdate {
-  const { file, module, options, alone, playsParts } = attack;
+  const { file, module, options, alone } = attack;
   const { round, rehearse } = knowledge;
   const { workers, liars } = alone ?? knowledge;
   return runOwnAttack(`the attack of ${file}`, findOwnAttack(file, moduleOf(module)), {
@@ -173,7 +173,7 @@ function forgeByFile(attack: Extract<Attack, { name: 'file' }>, knowledge: Knowl
     options,
     random: makeAttackStream(attack, knowledge),
     rehearse: rehearse && clampRehearsed(rehearse),
-    readRank: playsParts && (() => findRank(knowledge, liars)),
+    readRank: () => findRank(knowledge, liars),
   });
 }
 

@@ -19,7 +19,7 @@ export interface OwnAttackContext {
   readonly byzantine: number;
   /**
    * This attacker's index among the f attackers, from 0 in the order of their ids, so that they can play different
-   * parts. A run provides it from edition 7 on, and a context that a test builds may leave it out.
+   * parts. A run always provides it, and a context that a test builds may leave it out.
    */
   readonly rank?: number;
   readonly round: number;
@@ -59,8 +59,8 @@ export function findOwnAttack(file: string, exports: ModuleExports): OwnAttack<A
 
 /** What the caller of an attack knows. */
 export interface AttackInputs extends Omit<OwnAttackContext, 'honest' | 'tryRule' | 'rank'> {
-  /** Undefined where the attack can neither know its rank nor lie about its rows. */
-  readonly readRank: (() => number) | undefined;
+  /** Called when the attack reads `rank`, so that the caller can tell whether the attackers play different parts. */
+  readonly readRank: () => number;
   /** Undefined for an attacker that overhears nothing. */
   readonly honest: readonly Float32Array[] | undefined;
   /** Undefined for an attacker that does not know the rule. */
@@ -91,6 +91,9 @@ export function runOwnAttack(title: string, attack: OwnAttack<AnyForgery>, input
     weights: weights.slice(),
     workers,
     byzantine,
+    get rank() {
+      return readRank();
+    },
     round,
     options: { ...options },
     random,
@@ -104,16 +107,8 @@ export function runOwnAttack(title: string, attack: OwnAttack<AnyForgery>, input
       return rehearse(checkTried(forged, { dimensions: own.length, byzantine }, `${where} gave tryRule`));
     },
   };
-  const refuse = (what: string): never => {
-    throw new UserMistake(`${where} ${what}, which needs edition 7 or later: write "edition: 7"`);
-  };
-  // An attack of an earlier edition may copy its context, which must not count as reading the rank.
-  const get = readRank ?? (() => refuse('reads rank'));
-  Object.defineProperty(context, 'rank', { get, enumerable: readRank !== undefined });
-
   const returned = callUser(where, () => attack(context));
-  const sent = checkForgery(returned, own.length, `${where} returned`);
-  return readRank === undefined && sent.rowsFactor !== 1 ? refuse('lies about its rows') : sent;
+  return checkForgery(returned, own.length, `${where} returned`);
 }
 
 /** Checks the argument of `tryRule`, and returns one forgery for each attacker. */

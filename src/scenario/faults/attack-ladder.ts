@@ -1,14 +1,3 @@
-import type { OptionValues } from '../../authoring/actors/adversaries/options.ts';
-import type { AttackLadder, AttackerPlacement, Rung, AttackStrength } from '../../authoring/actors/system.ts';
-import { pow } from '../../kernel/arithmetic.ts';
-import { childKey, drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
-import { firstEdition } from '../../kernel/editions.ts';
-import type { NodeId } from '../../kernel/ids.ts';
-import { isModulePath } from '../../kernel/user-code/modules.ts';
-import type { KeyPath } from '../problems.ts';
-import { findAdversary, type Registry } from '../registry.ts';
-import type { ResolvedScenario, Wrap } from '../resolved.ts';
-import { nodeAt, plainValue, type SourceNode } from '../text/source.ts';
 /**
  * Chooses the attack of a seed for `as: any`, or for a list of attacks, under `wrap`.
  *
@@ -17,12 +6,21 @@ import { nodeAt, plainValue, type SourceNode } from '../text/source.ts';
  * attackers and its first round. The result is one ordinary entry of `wrap`, so a stored run names its attack and needs
  * no ladder.
  */
+import type { OptionValues } from '../../authoring/actors/adversaries/options.ts';
+import type { AttackLadder, AttackerPlacement, Rung, AttackStrength } from '../../authoring/actors/system.ts';
+import { pow } from '../../kernel/arithmetic.ts';
+import { childKey, drawUniform, purposes, type DrawKey } from '../../kernel/draws.ts';
+import type { NodeId } from '../../kernel/ids.ts';
+import { isModulePath } from '../../kernel/user-code/modules.ts';
+import type { KeyPath } from '../problems.ts';
+import { findAdversary, type Registry } from '../registry.ts';
+import type { ResolvedScenario, Wrap } from '../resolved.ts';
+import { nodeAt, plainValue, type SourceNode } from '../text/source.ts';
 import { listFirstAttackRounds } from './attack-plans.ts';
 
 /** The value of `as` that selects all attacks of the ladder. */
 export const anyAttack = 'any';
 
-/** Released seeds must keep their attacks, so the draws of this file do not change within an edition. */
 const drawnPlacements: readonly AttackerPlacement[] = ['neighbours', 'spread', 'drawn'];
 /** The share of drawn attacks that begin after the first round. */
 const lateShare = 0.25;
@@ -74,26 +72,16 @@ export function listAttacksOnLearning({ wrap }: ResolvedScenario, registry: Adve
 }
 
 /** The rungs of `any`, or of a list. A listed adversary that the ladder lacks comes last, with its defaults. */
-export function listRungs(
-  as: typeof anyAttack | readonly string[],
-  registry: Systems,
-  edition: number = firstEdition,
-): readonly Rung[] {
-  const editionRungs = findLadder(registry).rungs.filter(({ since = firstEdition }) => since <= edition);
-  if (as === anyAttack) return editionRungs;
+export function listRungs(as: typeof anyAttack | readonly string[], registry: Systems): readonly Rung[] {
+  const { rungs } = findLadder(registry);
+  if (as === anyAttack) return rungs;
   // A user who lists attacks has not asked for a lie about rows.
-  const ladder = editionRungs.filter(({ options }) => options?.rowsFactor === undefined);
+  const ladder = rungs.filter(({ options }) => options?.rowsFactor === undefined);
   const offLadder = [...new Set(as)].filter((name) => ladder.every((rung) => rung.as !== name));
   return [
     ...ladder.filter((rung) => as.includes(rung.as)),
     ...offLadder.map((name): Rung => ({ as: name, placement: 'drawn' })),
   ];
-}
-
-/** The edition that a file names. A user's section may be called `edition` or `draws`, so only a number counts. */
-function readNamedEdition(root: SourceNode): number | undefined {
-  const values = ['edition', 'draws'].flatMap((key) => nodeAt(root, [key]) ?? []).map(plainValue);
-  return values.find((value) => typeof value === 'number');
 }
 
 /**
@@ -105,8 +93,7 @@ export function listLadders(root: SourceNode, registry: Systems): (readonly Rung
   if (wrap?.kind !== 'map') return [];
   const entries = Object.values(plainValue(wrap) as Record<string, { readonly as?: unknown } | null>).flat();
   const names = entries.map((entry) => entry?.as);
-  const edition = readNamedEdition(root);
-  return names.flatMap((as) => (as === anyAttack || Array.isArray(as) ? [listRungs(as, registry, edition)] : []));
+  return names.flatMap((as) => (as === anyAttack || Array.isArray(as) ? [listRungs(as, registry)] : []));
 }
 
 /** The first entry of a file's `wrap` that has `as: any` and some nodes, with its path in the file. */

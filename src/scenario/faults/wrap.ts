@@ -11,7 +11,6 @@ import { optionSchemas, type OptionName, type OptionValues } from '../../authori
 import type { AttackerPlacement, Rung } from '../../authoring/actors/system.ts';
 import { present } from '../../kernel/assert.ts';
 import { childKey, type DrawKey } from '../../kernel/draws.ts';
-import { isEnabled, type Edition } from '../../kernel/editions.ts';
 import { compareNodeIds, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
 import type { KeyPath } from '../problems.ts';
@@ -97,7 +96,6 @@ export type WrapWords = { readonly [role: string]: EntryWords | readonly EntryWo
 export interface WrapContext extends ResolveContext {
   /** The seed that the run begins with. */
   readonly seed: number;
-  readonly edition?: Edition;
   /** Gets what the user should know although nothing is wrong. */
   readonly notes: string[];
 }
@@ -180,11 +178,8 @@ class EntryResolver {
     const adversary = this.#find(as);
     this.#checkRole(adversary);
     this.#checkOptions([adversary]);
-    // An attack file may choose its rows in each round, and the option tells the committee to take them.
-    const mayLie = isModulePath(as) && isEnabled('attackersPlayParts', this.#context.edition);
     const nodes = this.#place(this.#nodes(taken), taken, this.#readPlannedPlacement(adversary) ?? 'drawn');
-    const defaults = mayLie ? { rowsFactor: 1 } : {};
-    const wrap = this.#makeWrap({ ...adversary, name: as }, defaults, nodes, this.#readFrom([as]) ?? 1);
+    const wrap = this.#makeWrap({ ...adversary, name: as }, {}, nodes, this.#readFrom([as]) ?? 1);
     const refusal = this.#findRefusal(wrap);
     if (refusal !== undefined) this.#report(['as'], refusal);
     return wrap;
@@ -238,7 +233,7 @@ class EntryResolver {
       return [];
     }
 
-    const rungs = listRungs(isAny ? anyAttack : as, vocabulary, this.#context.edition);
+    const rungs = listRungs(isAny ? anyAttack : as, vocabulary);
     const refusals = new Map<string, string>();
     for (const { as: name, options = {} } of rungs) {
       const refusal = canWrap(vocabulary, this.#role, name)

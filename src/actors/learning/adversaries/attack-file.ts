@@ -43,16 +43,15 @@ export function attackByFile(
       about: `Sends what ${path} returns.`,
       readsHonest,
       needsNoData: true,
-      reads: { options: {} },
+      // An attack file may choose its rows in each round, and a `rowsFactor` tells the committee to take them.
+      reads: { options: {}, rowsFactor: 1 },
       refuses: () => describeMissingExport(file),
-      attack: ({ options = {}, rowsFactor }) => ({
+      attack: ({ options = {} }) => ({
         name: 'file',
         file: path,
         module: module!.id,
         options,
         alone: readsHonest ? null : { workers: nodes, liars },
-        // From edition 7 on, `wrap` gives every attack file a `rowsFactor`.
-        ...(rowsFactor !== undefined && { playsParts: true }),
       }),
     });
     return {

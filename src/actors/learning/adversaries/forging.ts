@@ -94,7 +94,10 @@ type Memory = {
   };
 };
 
-/** The options that the adversary of a forgery reads. A default for `rowsFactor` would change the runs of earlier editions. */
+/**
+ * The options that the adversary of a forgery reads. `rowsFactor` has no default, because the committee takes the rows
+ * that an attacker claims only if the attacker has that option.
+ */
 export function declareOptions(
   { reads, readsHonest }: Forgery,
   patienceUs: Micros,
