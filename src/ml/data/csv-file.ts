@@ -23,8 +23,7 @@
  *   refused.
  * - missing values: an empty field, `?`, `NA`, `N/A`, `NaN`, `null`, `-`, `#N/A` and the like: the row is left out, and
  *   the count is reported. It adds no category or class. Under `missing: fill` only a gap in the label loses a row.
- * - consent: a column that asks for consent, and is no feature, leaves out the persons without a yes. Under
- *   `appliesQuestions` such a column is never a feature.
+ * - consent: a column that asks for consent is no feature, and leaves out the persons without a yes.
  * - free text: the columns of `training.text` are the only features, and stay as they are written (table/prose.ts).
  * - totals: a row that begins or ends with a word such as `Total` or `Subtotal`, and holds the sums of the rows above
  *   it, is left out and reported.
@@ -69,7 +68,6 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   const learned = outputs.map((column) => layout.columns[column]!);
   const { ofAllRows, screened } = chooseFeatures(table, learned, options);
   const features = ofAllRows.features.map(({ column }) => column);
-  const askingConsent = features.filter((column) => screened.questions.includes(column));
   requireColumns(table, ofAllRows, files[0]!.name);
   if (hasTargets) requireNumbers(cells, outputs, 'training.predict is numbers');
   if (options.features === 'tokens' && table.prose.length === 0) {
@@ -102,7 +100,6 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     classes: classes.names.map((one, index) => ({ name: one, rows: classes.counts[index]! })),
     features: columns.features.map(({ column, kind, texts }) => ({ column, kind, texts })),
     columnsLeftOut: columns.leftOut,
-    ...(askingConsent.length > 0 && { askingConsent }),
     rowsLeftOut: { rows: kept.withGaps, columns: kept.gaps },
     ...(filled && { rowsFilled: filled }),
     notes: [
@@ -163,13 +160,9 @@ function chooseFeatures(
   const { files, layout, outputs, client } = table;
   const { ignore = [], consentColumns: declarations } = options;
   const taken = client === undefined ? outputs : [...outputs, client];
-  if (options.appliesQuestions !== true || table.prose.length > 0) {
-    const columnsOfAllRows = table.prose.length > 0 ? proseColumnsOf(table, taken) : columnsOf(table, options, taken);
-    const features = columnsOfAllRows.features.map(({ column }) => column);
-    return { ofAllRows: columnsOfAllRows, screened: screenDataSet(files, { learned, features, declarations }) };
-  }
+  const screened = screenDataSet(files, { learned, declarations });
+  if (table.prose.length > 0) return { ofAllRows: proseColumnsOf(table, taken), screened };
 
-  const screened = screenDataSet(files, { learned, features: [], declarations });
   const questions = screened.questions.filter((name) => layout.columns.includes(name));
   const others = columnsOf(table, { ...options, ignore: [...ignore, ...questions] }, taken);
   const why = 'it asks for consent, so it chooses the rows and is no feature';

@@ -41,8 +41,8 @@ export interface OwnOptions extends TableOptions {
   /** Whether the user has already been told what each file is used for, so that no note repeats it. */
   readonly hasToldRoles?: boolean;
   /**
-   * Whether the notes warn of a person who is in both training and test rows. Peers turn this off, because traces hold
-   * their notes.
+   * Whether the notes warn of a person who is in both training and test rows. The warning advises keys of
+   * `training`, so peers and the drafts of sites leave it out.
    */
   readonly tellsOfRepeatedPersons?: boolean;
   readonly channels?: 'first' | 'last' | undefined;

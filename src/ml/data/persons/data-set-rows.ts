@@ -4,7 +4,7 @@ import { isNamedForPersons } from '../sites/site-table.ts';
 import { columnNamed } from '../table/layout.ts';
 import type { TableFile } from '../table/table-file.ts';
 import { quoted, visibleText } from '../table/values.ts';
-import { listUnknown, type TextColumn } from './column-answers.ts';
+import type { TextColumn } from './column-answers.ts';
 import { findConsentColumns, textRowsOf, toSearchedFile } from './column-search.ts';
 import { judgeColumns, meaningOf, type Finding } from './consent-columns.ts';
 import { adviseOnKey, type ConsentDeclarations } from './declarations.ts';
@@ -14,17 +14,14 @@ import { describeWho, screenRows, type ScreeningRules } from './row-screening.ts
 export interface ScreenedDataSet {
   /** The rows that must not be used, counted through all files. */
   readonly leftOut: ReadonlySet<number>;
-  /** The columns that clearly ask for consent. A column that is a feature leaves out nobody, unless it is declared. */
+  /** The columns that clearly ask for consent. */
   readonly questions: readonly string[];
-  /** A note that begins with "warning: " says that rows without a consent are used. */
   readonly notes: readonly string[];
 }
 
 /** The columns of a data set by their use. */
 export interface DataSetColumns {
   readonly learned: readonly string[];
-  /** Empty where the features are chosen afterwards, from the columns that are no questions. */
-  readonly features: readonly string[];
   readonly declarations: ConsentDeclarations | undefined;
 }
 
@@ -72,7 +69,7 @@ function readConsentColumns(
   return heads.map((head, at) => ({ ...head, cells: cells[at]! }));
 }
 
-/** What the columns that clearly ask for consent say, if the model uses none of them. */
+/** What the columns that clearly ask for consent say. */
 const judgeQuestions = (columns: readonly TextColumn[], persons: readonly string[]): Finding[] =>
   judgeColumns(columns, persons).filter(({ weight }) => weight === 'certain');
 
@@ -84,20 +81,6 @@ function describeRefusals(
 ): string {
   const refusing = new Set(persons.filter((_, row) => answers[row] === 'no'));
   return `no consent ${describeWho(unconsenting.size, rules)} (${refusing.size} with a clear no)`;
-}
-
-/** The warning about a question that is a feature, as it is before edition 7. */
-function warnOfFeature(finding: Finding, persons: readonly string[], rules: ScreeningRules): string {
-  const name = JSON.stringify(finding.column.name);
-  const unknown =
-    finding.unknown.length === 0
-      ? ''
-      : ` Orrery cannot read these answers: ${listUnknown(finding.unknown, rules.unit)}.`;
-  return (
-    `warning: The column ${name} has ${describeRefusals(finding, persons, rules)}, and these rows are used. ` +
-    `The column is a feature, so it is data and leaves out nobody.${unknown} ` +
-    `To leave these rows out, write training.ignore: [${name}].`
-  );
 }
 
 /** Tells what it means that the owner has declared a question to be something else, because `ignore` has two uses. */
@@ -127,7 +110,7 @@ function describeDisregarded(
  * judged. Throws `DatasetRefused`.
  */
 export function screenDataSet(files: readonly TableFile[], given: DataSetColumns): ScreenedDataSet {
-  const { learned, features, declarations = {} } = given;
+  const { learned, declarations = {} } = given;
   const rules: ScreeningRules = { advice, unit: findPersonColumn(files) === undefined ? 'row' : 'person' };
   const all = readConsentColumns(files, learned, declarations);
   const disregardedNotes = describeDisregarded(files, given, rules);
@@ -135,22 +118,15 @@ export function screenDataSet(files: readonly TableFile[], given: DataSetColumns
 
   const persons = readPersons(files, all[0]!.cells.length);
   const questions = judgeQuestions(all, persons);
-  const unapplied = questions.filter(({ column }) => features.includes(column.name) && column.declared === undefined);
-  const columns = all
-    .filter((column) => unapplied.every((finding) => finding.column !== column))
-    .map((column) => ({ ...column, isUsedByModel: features.includes(column.name) }));
-  const { unconsenting, warnings } = screenRows(columns, persons, rules);
+  const { unconsenting, warnings } = screenRows(all, persons, rules);
   const leftOut = new Set([...persons.keys()].filter((row) => unconsenting.has(persons[row]!)));
   if (leftOut.size === persons.length) {
     throw new DatasetRefused(files[0]!.name, `no person consents. ${warnings.join(' ')}`);
   }
 
-  const featureWarnings = unapplied
-    .filter((finding) => [...finding.persons].some((person) => !unconsenting.has(person)))
-    .map((finding) => warnOfFeature(finding, persons, rules));
   return {
     leftOut,
     questions: questions.map(({ column }) => column.name),
-    notes: [...warnings, ...featureWarnings, ...disregardedNotes],
+    notes: [...warnings, ...disregardedNotes],
   };
 }

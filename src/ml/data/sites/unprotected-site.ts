@@ -48,7 +48,6 @@ export function readUnprotected(site: FolderEntry, reading: SiteReading, chosen:
   });
 }
 
-/** The reasons of these refusals are part of stored traces. */
 function selectCompleteRows(opened: OpenedSite, { encoding, vocabulary, options }: SiteReading): number[] {
   const { samples, columns, isLearnable, misfits, warnings } = opened;
   const refuse = (reason: string): never => {

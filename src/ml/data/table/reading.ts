@@ -28,8 +28,6 @@ export interface TableReading {
   readonly features: readonly FeatureReading[];
   /** The dropped columns, with reasons. */
   readonly columnsLeftOut: readonly { readonly column: string; readonly why: string }[];
-  /** The features that ask for consent, if there are any. */
-  readonly askingConsent?: readonly string[];
   /** Rows without a value that is needed; `columns` says where values are missing, and how many. */
   readonly rowsLeftOut: { readonly rows: number; readonly columns: Readonly<Record<string, number>> };
   /** Under `missing: fill`, the same for the rows whose gaps are filled, and `of` how many. */
@@ -55,8 +53,6 @@ export interface TableOptions {
   /** Columns of categories that are taken as they are written, so that only an empty cell is a gap. */
   readonly verbatim?: readonly string[] | undefined;
   readonly consentColumns?: ConsentDeclarations | undefined;
-  /** Whether a column that asks for consent is no feature, and so leaves out the persons without a yes. */
-  readonly appliesQuestions?: boolean;
   readonly decimal?: Decimal | undefined;
   /** Whether a text was once a Parquet file, so that its separator and header need no detection. */
   readonly isDecoded?: boolean;

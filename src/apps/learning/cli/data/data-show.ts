@@ -71,7 +71,7 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
     return showShape(draft.words, draft.read, flags.json === true, terminal);
   }
 
-  const shown = await load(words, { seed, places, appliesQuestions: true, tellsOfRepeatedPersons: true });
+  const shown = await load(words, { seed, places, tellsOfRepeatedPersons: true });
   if (flags.sites === true) return showShape(words, shown, flags.json === true, terminal);
   const { classNames, reading, clients, notes } = shown;
   const { train, test, scales } = shown.split;
@@ -245,7 +245,7 @@ function partitionOf({ partition, alpha, gamma }: DataShowFlags, workers: number
   return { name: partition };
 }
 
-interface Loading extends Pick<OwnOptions, 'appliesQuestions' | 'tellsOfRepeatedPersons'> {
+interface Loading extends Pick<OwnOptions, 'tellsOfRepeatedPersons'> {
   readonly seed: number;
   readonly places: DataPlaces;
   /** A packed folder whose files have their roles already. It stands for that of the data set. */

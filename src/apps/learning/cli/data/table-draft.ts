@@ -59,10 +59,8 @@ export async function loadDraft<Read extends Loaded>(
   const requestedColumns = new Set([...(given.categories ?? []), ...(given.verbatim ?? [])]);
   const idLikeColumns = features.filter((column) => namesIds(column) && !requestedColumns.has(column));
   const ids = idLikeColumns.length < features.length ? idLikeColumns : [];
-  // Columns of consent are left out, because all sites see the draft, which would list their answers as categories.
-  const questions = whole.reading!.askingConsent?.filter((column) => !requestedColumns.has(column)) ?? [];
-  const ignore = [...(given.ignore ?? []), ...ids, ...questions];
-  const filled = ids.length + questions.length === 0 ? whole : await load({ ...filling, ignore });
+  const ignore = [...(given.ignore ?? []), ...ids];
+  const filled = ids.length === 0 ? whole : await load({ ...filling, ignore });
 
   const { rowsFilled } = filled.reading!;
   const { rows: gaps = 0, of: rows = 0 } = rowsFilled ?? {};
@@ -72,7 +70,6 @@ export async function loadDraft<Read extends Loaded>(
 
   const notes = [...read.notes];
   if (ids.length > 0) notes.push(`Columns that are named like ids are left out: ${fewOf(ids)}.`);
-  if (questions.length > 0) notes.push(`Columns that ask for consent are no features: ${fewOf(questions)}.`);
   if (fills) notes.push(`The draft says missing: fill, because ${gaps} of ${rows} rows would be lost without it.`);
   return { words, read: { ...read, notes } };
 }
