@@ -13,7 +13,6 @@ import { askTrainerForOutputs } from '../../../protocols/learning/learner/observ
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
 import { describeEarlyStop, type RoundEvaluation } from '../../../protocols/learning/training/early-stopping.ts';
-import { describeRequestedStop } from '../../../protocols/learning/training/invariants.ts';
 import { toShortText } from '../../../protocols/learning/training/messages.ts';
 import { evaluateTaskName, reportEvaluation } from './assessing.ts';
 import { trackStrayRequest } from './bypassing-members.ts';
@@ -144,7 +143,8 @@ function replyFinished(step: AggregatorStep, { from }: ClientRequest): void {
 
 function announceStop(step: AggregatorStep): void {
   const message = stoppedMessage(step.state);
-  step.observe('training-stopped', { round: message.round, reason: message.reason });
+  const { round, reason } = message;
+  step.observe('training-stopped', { round, reason, ...defined({ askedBy: step.state.ledger.stopAskedBy }) });
   sendToSubscribers(step, message);
 }
 
@@ -156,7 +156,7 @@ function replyStopped(step: AggregatorStep, { from }: ClientRequest): void {
 function recordStopRequest(step: AggregatorStep, { from }: EventOf<'StopRequested'>): void {
   if (parseNodeId(from)?.role !== 'client') return step.reject('foreignStop', from);
   addSubscriber(step, from);
-  step.set({ stopReason: describeRequestedStop(from) });
+  step.set({ stopReason: { askedBy: from } });
 }
 
 /**

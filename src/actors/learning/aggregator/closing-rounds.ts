@@ -344,7 +344,7 @@ function proposeStop(step: AggregatorStep): void {
   step.set({ stopReason: reason });
   proposeCommand(step, {
     kind: 'trainingStopped',
-    reason,
+    ...(typeof reason === 'string' ? { reason } : { reason: `${reason.askedBy} asked for it`, ...reason }),
     ...totalSpending(step.state, offeredParts(step.state)),
   });
 }

@@ -110,6 +110,7 @@ export const committeeLog: LogContents<RoundCommitState> = {
     model,
     modelBefore,
     stopReason,
+    stopAskedBy,
     workers,
     list,
     carried,
@@ -126,7 +127,7 @@ export const committeeLog: LogContents<RoundCommitState> = {
         model,
         modelBefore,
         stopReason,
-        ...defined({ list, carried, selection, earlyEnd, evaluation, bestModel, lineage }),
+        ...defined({ stopAskedBy, list, carried, selection, earlyEnd, evaluation, bestModel, lineage }),
         ...spendingOf(rest),
       },
       rows: splitWorkersIntoRecords(workers),
@@ -138,6 +139,7 @@ export const committeeLog: LogContents<RoundCommitState> = {
       model,
       modelBefore,
       stopReason,
+      stopAskedBy,
       list,
       carried,
       selection,
@@ -146,7 +148,7 @@ export const committeeLog: LogContents<RoundCommitState> = {
       bestModel,
       lineage,
     } = header as unknown as CheckpointState;
-    const optional = defined({ list, carried, selection, earlyEnd, evaluation, bestModel, lineage });
+    const optional = defined({ stopAskedBy, list, carried, selection, earlyEnd, evaluation, bestModel, lineage });
     return {
       ...place,
       round,

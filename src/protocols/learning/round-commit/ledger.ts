@@ -61,7 +61,7 @@ export function applyEntry(
     case 'trainingStopped': {
       // No round follows, and a checkpoint's header cannot fit both these fields and the reason.
       const { carried: _carried, selection: _selection, ...rest } = withSpending(next, decree);
-      return { ...rest, stopReason: decree.reason };
+      return { ...rest, stopReason: decree.reason, ...defined({ stopAskedBy: decree.askedBy }) };
     }
   }
 }

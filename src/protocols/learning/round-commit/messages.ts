@@ -125,6 +125,8 @@ export const LogCommandSchema = Schema.Union([
   Schema.Struct({
     kind: Schema.Literal('trainingStopped'),
     reason: Schema.String.check(Schema.isMaxLength(512)),
+    /** The client that has asked for the stop. Any other stop is a failure. */
+    askedBy: Schema.optionalKey(NodeIdSchema),
     ...spendingFields,
   }),
 ]);
@@ -212,6 +214,7 @@ const checkpointFields = {
   /** Where lists are blobs, Raft's checkpoint has no rows and names this list. A ledger always has its rows. */
   list: Schema.optionalKey(BlobRefSchema),
   stopReason: Schema.NullOr(Schema.String.check(Schema.isMaxLength(512))),
+  stopAskedBy: Schema.optionalKey(NodeIdSchema),
   carried: Schema.optionalKey(CarriedSchema),
   /** The newest selection, which may be of a round that is closed. */
   selection: Schema.optionalKey(SelectionSchema),

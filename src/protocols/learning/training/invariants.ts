@@ -5,7 +5,6 @@
  * past rounds are dropped where possible.
  */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { factOf, irrelevant, satisfied, unmet, violated, type Property } from '../../../kernel/properties.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 
@@ -84,18 +83,6 @@ export const closedWithoutFullAttendance: Property<null> = {
 /** What an observation `training-stopped` says. */
 export const describeTrainingStop = ({ round, reason }: ValueMap): string =>
   `the training was stopped ${round === 0 ? 'before a round was closed' : `after round ${String(round)}`}: ${String(reason)}`;
-
-/**
- * The reason of a stop that a node has asked for. The text identifies such a stop, because pinned traces contain the
- * observation and so it cannot gain a code.
- */
-export const describeRequestedStop = (asker: NodeId): string => `${asker} asked for it`;
-
-/** Whether the data of `training-stopped` have that reason. */
-export function isRequestedStop({ reason }: ValueMap): boolean {
-  const [asker = ''] = String(reason).split(' ', 1);
-  return parseNodeId(asker) !== undefined && reason === describeRequestedStop(asker);
-}
 
 export const trainingFinished: Property<null> = {
   name: 'training finished',

@@ -12,7 +12,6 @@ import {
   closedWithoutFullAttendance,
   committedRoundsOnlyGrow,
   finishedEarly,
-  isRequestedStop,
   oneModelPerRound,
   describeTrainingStop,
   trainingFinished,
@@ -57,7 +56,7 @@ export const trainingProtocol = defineProtocol({
     'training-started': 'the first client asked, and the aggregator saved that it began',
     'training-finished':
       'the last round was committed and evaluated; with a reason where early stopping made it the last',
-    'training-stopped': 'the training ended before its last round, and why',
+    'training-stopped': 'the training ended before its last round, and why; with askedBy if a client asked for that',
     'worker-admitted': 'a member learned that the committee admitted a worker',
     'worker-removed': 'a member learned that the committee removed a worker, and why',
     'worker-suspected': 'a worker was silent for too long and is not waited for',
@@ -114,7 +113,7 @@ export const trainingProtocol = defineProtocol({
     stopped: {
       kind: 'training-stopped',
       words: describeTrainingStop,
-      isRequested: isRequestedStop,
+      isRequested: ({ askedBy }) => askedBy !== undefined,
     },
     modelFile: (section, weights) => federatedModelFile(section as ValueMap & TrainingConfig, weights),
     isBest: isBestRound,
