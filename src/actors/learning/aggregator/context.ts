@@ -187,8 +187,8 @@ export interface AggregatorContext extends WithPresence, SiteContext {
     readonly version: number;
     readonly round: number;
     readonly attempt: number;
-    /** The workers whose updates the task was given. A checkpoint of 0.4.0 or earlier lacks them. */
-    readonly workers?: readonly NodeId[];
+    /** The workers whose updates the task was given. */
+    readonly workers: readonly NodeId[];
     /** The sum, while the list of its updates is written as a blob. */
     readonly summed?: PartSum;
   } | null;
@@ -274,8 +274,8 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   readonly failedSaves: number;
   /** When this node last checked for silent nodes; null before the first check. */
   readonly checkedUs: Micros | null;
-  /** Why the training must stop before its last round; null if it need not stop. */
-  readonly stopReason: string | null;
+  /** Why the training must stop before its last round, or the client that has asked for that; null if it need not stop. */
+  readonly stopReason: string | { readonly askedBy: NodeId } | null;
 }
 
 export type AggregatorMessage =

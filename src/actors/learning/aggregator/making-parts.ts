@@ -141,12 +141,6 @@ export const partIsDue = ({ context }: AggregatorArguments): boolean => {
 };
 
 /**
- * After this many requests in a round at most, a member offers an unchanged sum again without recomputing it. Earlier
- * requests could reuse the sum too, but stored runs would then no longer replay.
- */
-const requestsBeforeReuse = 4;
-
-/**
  * Whether a part belongs to the present term, serving members and round, and holds exactly the `count` accepted
  * updates.
  */
@@ -168,20 +162,19 @@ function makePart(step: AggregatorStep): void {
   const attempts = context.attempts + 1;
   const { term, bulletin } = agreement;
   const attempt = requested.term === term && requested.round === round ? requested.attempt : 0;
-  const making = { key: `part-${round}-${attempts}`, term, version: bulletin.version, round, attempt };
-  step.set({ attempts, making });
   const updates = listWorkersWithUpdate(context.workers).map(({ node, update: taken }) => ({
     worker: node,
     update: taken.update,
     samples: taken.samples,
   }));
+  const workers = updates.map(({ worker }) => worker);
+  const making = { key: `part-${round}-${attempts}`, term, version: bulletin.version, round, attempt, workers };
+  step.set({ attempts, making });
   if (updates.length === 0) return offerPart(step, { sum: null, samples: 0, fingerprint: 0, counted: [], refused: [] });
   const { offered } = context;
-  const mayReuse = attempt > Math.min(requestsBeforeReuse, 2 * updates.length);
-  if (offered !== null && mayReuse && holdsSameUpdates(context, offered, updates.length)) {
-    return offerPart(step, { ...offered, counted: updates.map(({ worker }) => worker), refused: [] }, offered.list);
+  if (offered !== null && holdsSameUpdates(context, offered, updates.length)) {
+    return offerPart(step, { ...offered, counted: workers, refused: [] }, offered.list);
   }
-  step.set({ making: { ...making, workers: updates.map(({ worker }) => worker) } });
   if (options.secureAggregation !== undefined) {
     const transcript = present(context.ledger.selection?.sum, 'the transcript of a secure sum');
     return step.compute(addMaskedTask.name, making.key, { options: options.secureAggregation, transcript, updates });
@@ -226,9 +219,10 @@ function handleFailedPartTask(step: AggregatorStep, { key, task, reason }: Event
   step.set({ making: null });
   step.observe('task-failed', { task, round: making.round, reason });
   if (reason === deviceFailed || making.round !== openRound) return;
-  const workersWithUpdate = listWorkersWithUpdate(workers).map(({ node }) => node);
-  const workersInTask = new Set(making.workers ?? workersWithUpdate);
-  for (const node of workersWithUpdate) if (workersInTask.has(node)) refuseUpdate(step, node, 'uncountableUpdate');
+  const workersInTask = new Set(making.workers);
+  for (const { node } of listWorkersWithUpdate(workers)) {
+    if (workersInTask.has(node)) refuseUpdate(step, node, 'uncountableUpdate');
+  }
 }
 
 /** The fields of a part that worker selection needs. */
@@ -283,16 +277,13 @@ function offerPart(
   // Remember the offer, so that this member can recognize its own part in the leader's evidence (verifying.ts).
   const offers = step.state.offers.filter(({ round }) => round === making.round);
   const isKnown = offers.some((earlier) => earlier.samples === samples && earlier.fingerprint === fingerprint);
-  const added = isKnown && making.attempt > requestsBeforeReuse ? [] : [{ round: making.round, samples, fingerprint }];
-  step.set({ offered, offers: [...offers, ...added] });
+  step.set({ offered, offers: isKnown ? offers : [...offers, { round: making.round, samples, fingerprint }] });
   const failed = listFailed(step.state);
   if (leads(step.state)) {
     step.set({ parts: withRow(step.state.parts, failed === undefined ? offered : { ...offered, failed }) });
     stopIfQuorumIsLost(step);
   } else if (agreement.leader !== null) {
-    step.send(agreement.leader, part);
-    // A leader of an older release rejects a part that lists failed workers, so the part is sent in both forms.
-    if (failed !== undefined) step.send(agreement.leader, { ...part, failed });
+    step.send(agreement.leader, failed === undefined ? part : { ...part, failed });
   }
 }
 
