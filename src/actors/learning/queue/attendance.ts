@@ -20,8 +20,8 @@ import { observeOwn, type QueuePart, type QueueStep } from './step.ts';
 /** What a node tells the registrar: that it has loaded a training, or its reason for declining the training. */
 export const LoadReport = Schema.Struct({
   number: Schema.Int,
-  /** The id of the training. Earlier releases do not send it. */
-  id: Schema.optionalKey(Schema.String),
+  /** The id of the training, because a merge of two lists may give its number to another training. */
+  id: Schema.String,
   reason: Schema.NullOr(Schema.String),
   /**
    * How many peers may be absent from the loaded training. Peers report it, because the registrar's own peer may have
@@ -78,9 +78,9 @@ export function hearNode(
   waiting: string | null,
 ): void {
   const { attendees, list } = step.state;
-  const id = receivedReport === null ? undefined : list.trainings[receivedReport.number - 1]?.id;
   // A report counts only if the list has the same training under that number.
-  const isAboutListedTraining = id !== undefined && (receivedReport!.id ?? id) === id;
+  const isAboutListedTraining =
+    receivedReport !== null && list.trainings[receivedReport.number - 1]?.id === receivedReport.id;
   const report = isAboutListedTraining ? receivedReport : null;
   const number = report?.number ?? attendees[node]?.number ?? null;
   const { result, absentMax } = report ?? attendees[node] ?? {};
@@ -123,15 +123,17 @@ export function declinesOf({ state }: QueueStep, number: number): Decline[] {
   return state.declines.filter((decline) => decline.number === number).sort((a, b) => compareNodeIds(a.node, b.node));
 }
 
+type OwnReport = Omit<LoadReport, 'id'>;
+
 /** Makes the report of the steward's own node. */
-export function reportOwn(step: QueueStep, { number, reason, ...peerFields }: LoadReport): void {
+export function reportOwn(step: QueueStep, { number, reason, ...peerFields }: OwnReport): void {
   const report = { number, reason, id: step.state.list.trainings[number - 1]!.id, ...peerFields };
   if (reason !== null) observeOwn(step, 'queue-declined', { number, reason });
   step.set({ report, isReportNew: true });
   hearNode(step, step.state.config.node, report, null);
 }
 
-function reportLeaving(step: QueueStep, report: LoadReport, call: string): void {
+function reportLeaving(step: QueueStep, report: OwnReport, call: string): void {
   reportOwn(step, report);
   step.answer(call, null);
 }

@@ -18,14 +18,14 @@ import { hearNode, LoadReport } from './attendance.ts';
 import { proposeToList } from './changes.ts';
 import { trainingSourcesOf, type QueuePart, type QueueStep } from './step.ts';
 
-/** The answer is a list that the asker lacks, or null. Earlier releases neither send nor read the optional fields. */
+/** The answer is a list that the asker lacks, or null. */
 const ListQuestion = Schema.Struct({
   version: Schema.Int,
-  signature: Schema.optionalKey(Schema.String),
+  signature: Schema.String,
   report: Schema.NullOr(LoadReport),
   /** Whether the answer may wait for news. */
   waits: Schema.Boolean,
-  /** For whom the asking node's actor waits. */
+  /** For whom the asking node's actor waits. Only a poll of the registrar has this field and the next. */
   waiting: Schema.optionalKey(Schema.NullOr(Schema.String)),
   /** Whether the registrar's last answer contradicted the asker's list. */
   disputes: Schema.optionalKey(Schema.Boolean),
@@ -129,7 +129,7 @@ function answerHeldQuestions(step: QueueStep): void {
   const { list, roster, heldQuestions } = step.state;
   const stillHeld: HeldQuestion[] = [];
   for (const held of heldQuestions) {
-    const { version, signature = list.signature } = held.question;
+    const { version, signature } = held.question;
     const hasNews = list.version > version || (version > 0 && list.version === version && list.signature !== signature);
     if (hasNews) step.replyToMember(held.asker, { ...list, rosterVersion: roster!.version });
     else if (step.isDueElseWake(held.until)) step.replyToMember(held.asker, null);

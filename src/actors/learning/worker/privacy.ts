@@ -169,14 +169,9 @@ function recordPrivacySpending(step: WorkerStep, event: VaultAnswer): void {
   if (event.type === 'vaultDone') step.set({ spending: event.results[0] as OwnSpending });
 }
 
-/**
- * The privacy spending that goes with an update. It is left out if it follows from the number of the round, because
- * aggregators of earlier versions reject these fields.
- */
-export function spendingFields({ spending, round, options }: WorkerContext): PrivacySpending {
-  if (spending === undefined || spending.stepsCharged === 0) return {};
-  const hasRepeated = spending.stepsCharged > round * options.privacy!.steps;
-  return hasRepeated || spending.spansReset || spending.isByPerson ? spendingOf(spending) : {};
+/** The privacy spending that goes with an update. */
+export function spendingFields({ spending }: WorkerContext): PrivacySpending {
+  return spending === undefined || spending.stepsCharged === 0 ? {} : spendingOf(spending);
 }
 
 // Training.

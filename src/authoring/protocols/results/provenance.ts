@@ -28,7 +28,7 @@ export interface NodeProvenance {
   stored(): Value;
   /** What the node tells its peers. */
   statement(): Value;
-  /** Takes a peer's statement, before any of that peer's messages. A peer of an earlier Orrery makes no statement. */
+  /** Takes a peer's statement, before any of that peer's messages. It is undefined if the peer has made none. */
   hear(peer: NodeId, statement: Value | undefined): Hearing;
   /** Notes that the node has reported the model of a round, by the name of its blob. */
   advance(round: number, model: string): void;

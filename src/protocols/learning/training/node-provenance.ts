@@ -101,14 +101,12 @@ export class TrainingProvenance implements NodeProvenance {
       const differs = ({ terms }: TermsPeriod): boolean => !areEqual(terms?.privacy ?? null, own.privacy);
       this.hasOtherSettings ||= (statement?.periods ?? [unrecorded]).some(differs);
     }
-    // A peer of an earlier Orrery states nothing, and adds no noise outside of federated rounds.
+    // A peer that states nothing may add no noise.
     if (own?.countsSteps && statement === undefined && isTrainingRole(peerRole)) this.hasOtherSettings = true;
     const isContributor = peerRole === 'worker' || peerRole === 'aggregator';
     if (role !== 'aggregator' || own === null || !isContributor) return { isAccepted: true, warnings };
     if (statement === undefined && own.privacy !== null) {
-      warnings.push(
-        `${peer} runs an earlier Orrery, which states no settings: no artifact will call further rounds private`,
-      );
+      warnings.push(`${peer} states no settings: no artifact will call further rounds private`);
     }
     const added = (statement?.periods ?? [unrecorded]).filter(({ terms, since }) => {
       if (peerRole === 'aggregator') return this.#add({ terms, since });
