@@ -176,8 +176,6 @@ const transferOfKeys = ({ peers, counts: { worker = 1 } }: TransferInput): Timed
 const withWorkers = { from: 'aggregator', to: ['worker'] };
 const stepTimeout = { ...withWorkers, key: 'secureAggregation.stepTimeout', roundTrips: 3, allowsFarLine: true };
 const sparing = { ...withWorkers, sparesLine: true, allowsFarLine: true };
-// Scenarios that state `roundTimeout` keep their traces.
-const besideRound = { ...withWorkers, unlessStated: 'roundTimeout' };
 
 /** The time-outs that a carrier or a slow line raises after stretching. `CarriedTimeout` explains the fields. */
 export const carriedTrainingTimeouts: readonly CarriedTimeout[] = [
@@ -205,7 +203,7 @@ export const carriedTrainingTimeouts: readonly CarriedTimeout[] = [
   // A worker's heartbeats wait behind its update.
   { ...withWorkers, key: 'deviationMin', roundTrips: 0, transfer: transferOfUpdate, transfers: 1, overtakes: true },
   {
-    ...besideRound,
+    ...withWorkers,
     key: 'deviationMin',
     roundTrips: 0.3,
     transfer: transferOfRound,
@@ -213,8 +211,8 @@ export const carriedTrainingTimeouts: readonly CarriedTimeout[] = [
     overtakes: true,
     allowsFarLine: true,
   },
-  { ...besideRound, key: 'resendAfter', roundTrips: 2, transfer: transferOfRound },
-  { ...besideRound, key: 'resendAfter', roundTrips: 2, transfer: transferOfShards },
+  { ...withWorkers, key: 'resendAfter', roundTrips: 2, transfer: transferOfRound },
+  { ...withWorkers, key: 'resendAfter', roundTrips: 2, transfer: transferOfShards },
   { ...sparing, key: 'heartbeatEvery', roundTrips: 1 },
   { ...sparing, key: 'retryAfter', roundTrips: 1.5 },
 ];
