@@ -39,7 +39,7 @@ import type { Sum } from '../secure-sum/rules.ts';
 import { wordsOfIntegers } from '../secure-sum/words.ts';
 import { countQuorum } from '../training/rules.ts';
 import { expandSeed } from './entropy.ts';
-import { chargeOf, hasRealPersons, type ConsentOptions, type PrivacyOptions } from './options.ts';
+import { chargeOf, type ConsentOptions, type PrivacyOptions } from './options.ts';
 import { chargedSiteAccount, siteAccountHandle, siteAccountIn, siteRefusals, type SiteUse } from './site-budget.ts';
 
 const refusals: Readonly<Record<string, string>> = {
@@ -146,13 +146,11 @@ const withdrawing = defineAct('privacy/withdraw', (input: Holding & { readonly r
 
 /**
  * Carries out the scenario's withdrawals up to a round, and deletes rows whose retention has ended. Gives the persons
- * who are newly revoked or deleted. Deleting a real person also clears the node's tasks, which may hold their rows.
- * Deleting a made-up person does not, because that would change pinned traces.
+ * who are newly revoked or deleted. A deletion also clears the node's tasks, which may hold the person's rows.
  */
 export const applyWithdrawals: typeof withdrawing = {
   ...withdrawing,
-  clearsCompute: (result, input) =>
-    hasRealPersons((input as Holding).consent) && (result as Withdrawn).deleted.length > 0,
+  clearsCompute: (result) => (result as Withdrawn).deleted.length > 0,
 };
 
 /** The persons whose budgets were charged for a worker's local training in one round. */
