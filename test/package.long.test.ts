@@ -15,8 +15,8 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { pageFiles } from '../src/explorer/page-files.ts';
 import { hasCompilers } from './api/c/compiler.ts';
 import { expectExampleToCarryMessages } from './api/c/example.ts';
-import { promisedValuesProgram } from './compatibility/promised-values.ts';
-import { readPromises } from './compatibility/promises.ts';
+import { importPaths } from './compatibility/public-surface.ts';
+import { publicValuesProgram } from './compatibility/public-values.ts';
 import { brokenLinks, readPages } from './docs/pages.ts';
 import { installPackage } from './end-to-end/deployed/packed-package.ts';
 import { writeEmbeddingProject } from './support/live/embedding-project.ts';
@@ -100,10 +100,9 @@ stop.abort();
 console.log(role, (await running).how);
 `;
 
-/** A module that takes every promised name, types too, from its promised path. */
-function promisedImports(): string {
-  const lists = Object.values(readPromises()).flatMap(({ imports }) => Object.entries(imports));
-  const statements = lists.map(([path, names], index) => {
+/** A module that takes every public name, types too, from its entry point. */
+function publicImports(): string {
+  const statements = Object.entries(importPaths()).map(([path, names], index) => {
     const renamed = names.map((name) => `${name} as ${name}_${index}`);
     return `export type { ${renamed.join(', ')} } from '${path}';`;
   });
@@ -161,9 +160,9 @@ describe('the packed package', () => {
     }
   });
 
-  test('gives every promised value to `import` and to `require`', () => {
-    writeFileSync(join(project, 'promised.mjs'), promisedValuesProgram(join(installed, 'dist')));
-    expect(plainNode("import './promised.mjs';")).toMatchObject({ stderr: '', status: 0 });
+  test('gives every public value to `import` and to `require`', () => {
+    writeFileSync(join(project, 'public.mjs'), publicValuesProgram(join(installed, 'dist')));
+    expect(plainNode("import './public.mjs';")).toMatchObject({ stderr: '', status: 0 });
   });
 
   test.each(['kernel/time', 'protocols/chain/simplex/rules', 'scenario/load'])('keeps %s private', (module) => {
@@ -171,13 +170,13 @@ describe('the packed package', () => {
     expect(plainNode(`import 'orrery/${module}';`).stderr).toContain('ERR_PACKAGE_PATH_NOT_EXPORTED');
   });
 
-  test('has the types for all promised names, for the examples of its API, and for files of earlier users', () => {
+  test('has the types for all public names, for the examples of its API, and for files of earlier users', () => {
     const folder = join(project, 'typed');
     writeExamples(folder);
     for (const commit of ['1f64f5b0', '25e50ced', '2926bbf9']) {
       cpSync(join(root, 'test/compatibility/stored', commit, 'src'), join(folder, commit), { recursive: true });
     }
-    writeFileSync(join(folder, 'promised.ts'), promisedImports());
+    writeFileSync(join(folder, 'public.ts'), publicImports());
     writeFileSync(join(folder, 'live-program.ts'), liveProgram);
     writeEmbeddingProject(folder, 'module');
     const config = {

@@ -4,7 +4,7 @@ import { entryPoints } from '../../src/scenario/roles/orrery-imports.ts';
 import { exportsOf } from './module-exports.ts';
 
 /** A program that throws unless each value of each entry point, imported or required, is that of its module in `dist`. */
-export function promisedValuesProgram(dist: string): string {
+export function publicValuesProgram(dist: string): string {
   const values = [...entryPoints()].flatMap(([path, module]) => {
     const url = pathToFileURL(join(dist, `${module}.js`)).href;
     return [...exportsOf(module)].filter(([, kind]) => kind === 'value').map(([name]) => [path, name, url]);
