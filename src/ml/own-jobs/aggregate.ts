@@ -1,9 +1,10 @@
 /** Applies the scenario's rule to named tensors of any meaning, such as prototypes, logits or a part of a model. */
 import { compareNodeIds } from '../../kernel/ids.ts';
-import type { TaskContext } from '../../kernel/node/tasks.ts';
+import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import { warnOnce } from '../../kernel/user-code/user-calls.ts';
 import type { WeightedUpdate } from '../merging/merge.ts';
 import { refusalOf, scoresModels } from '../rules/aggregation-rule.ts';
+import { excessOf } from '../rules/rule-work.ts';
 import { ruleOfRound } from '../tasks/rule-merging.ts';
 import type { OwnJobInput } from './job-input.ts';
 import {
@@ -94,6 +95,8 @@ export function aggregateTensors(
 
   const numbers = countNumbers(shapes);
   if (rule.name === 'mean' || numbers === 0) return splitTensors(computeMean(usable), shapes);
+  const excess = excessOf(rule, usable.length, numbers);
+  if (excess !== undefined) throw new TaskRefused(excess);
   const weights = context.write(new Uint8Array(4 * numbers));
   const applyRule = ruleOfRound(
     rule,

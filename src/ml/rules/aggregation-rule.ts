@@ -258,11 +258,12 @@ export function titleOf(rule: AggregationRule): string {
   return `${title} after ${rule.preAggregate.map(({ name }) => name).join(' and ')}`;
 }
 
-/**
- * A message, with the arithmetic, if a rule has too few updates; otherwise undefined. The default `noun` appears in
- * traces.
- */
-export function refusalOf(rule: AggregationRule, updates: number, noun: string = 'liar'): string | undefined {
+/** A message, with the arithmetic, if a rule has too few updates; otherwise undefined. `noun` names an attacker. */
+export function refusalOf(
+  rule: AggregationRule,
+  updates: number,
+  noun: string = 'Byzantine worker',
+): string | undefined {
   const { least, arithmetic } = needOf(rule);
   if (updates >= least) return undefined;
   const among = rule.name === 'mean' ? 'of' : `with ${counted(rule.byzantine, noun)} among`;

@@ -10,8 +10,8 @@ import { countSubsets, smallStepsMax, subsetsMax } from './spectral-rules.ts';
 
 /** A processor does about 10⁹ of these operations a second, so this is a quarter of an hour for one round. */
 const operationsMax = 1e12;
-/** Maximum number of updates that are compared pairwise; their distance matrix takes 32 MB. */
-const comparedMax = 2_000;
+/** Maximum number of updates that are compared pairwise; their distance matrix takes 200 MB. */
+const comparedMax = 5_000;
 const mdaByzantineMax = 25;
 
 /** Comparisons to sort a column of that many numbers: n · ⌈log2(n + 1)⌉. */
@@ -77,7 +77,7 @@ export function excessOf(rule: RobustRule, updates: number, dimensions: number, 
   const { name, byzantine, preAggregate = [] } = rule;
   if (name === 'mda' && byzantine > mdaByzantineMax) {
     return (
-      `MDA with ${byzantine} liars searches 2^${byzantine} subsets a round, and the limit is 2^${mdaByzantineMax}: ` +
+      `MDA with ${byzantine} Byzantine workers searches 2^${byzantine} subsets a round, and the limit is 2^${mdaByzantineMax}: ` +
       'lower byzantine, or take multi-krum'
     );
   }

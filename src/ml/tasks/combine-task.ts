@@ -22,6 +22,7 @@ import { Model, parameterCount } from '../models/models.ts';
 import { applyUpdate, computeUpdate } from '../models/tensor-kinds.ts';
 import { unpackOrFindFault } from '../own-jobs/packed.ts';
 import { AggregationRule, refusalOf } from '../rules/aggregation-rule.ts';
+import { excessOf } from '../rules/rule-work.ts';
 import { addUp } from '../training/held-out-sums.ts';
 import { operationsOfCoding } from './compressed-updates.ts';
 import { applyMean } from './merging-tasks.ts';
@@ -144,6 +145,9 @@ function combine(input: CombineInput, context: TaskContext): Combined {
       rejected.length === 0 ? refusal : `${refusal}; ${rejected.length} were left out (${reasons})`,
     );
   }
+  const excess =
+    input.rule.name === 'mean' ? undefined : excessOf(input.rule, updates.length, parameterCount(input.model));
+  if (excess !== undefined) throw new TaskRefused(excess);
   return {
     ...aggregate(input, withWholeSamples(updates), context),
     samples: addUp(updates.map(({ samples }) => samples)),
@@ -152,7 +156,7 @@ function combine(input: CombineInput, context: TaskContext): Combined {
   };
 }
 
-/** Gives a `Combined`. It is refused if too few parts remain for the rule. */
+/** Gives a `Combined`. It is refused if too few parts remain for the rule, or too many for the limit on its work. */
 export const combineTask = defineLearningTask({
   name: 'combine',
   version: 1,

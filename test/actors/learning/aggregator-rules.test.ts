@@ -90,7 +90,7 @@ describe('a leader whose rule needs five updates', () => {
     }
     expect(actor.isIn('collecting')).toBe(true);
     expect(actor.fire('roundTimeout').decrees).toEqual(['trainingStopped']);
-    const reason = 'Krum with 1 liar among 4 updates: it needs 2 · 1 + 3 = 5';
+    const reason = 'Krum with 1 Byzantine worker among 4 updates: it needs 2 · 1 + 3 = 5';
     expect(JSON.stringify(actor.commands)).toContain(reason);
   });
 
@@ -127,7 +127,7 @@ describe('a committee whose rule needs more than are there', () => {
       phrases: ['training was stopped', 'an equivocation was proved'],
     });
     const reasons = run.of('client-finished').map(({ data }) => [data['stopped'], data['reason']]);
-    const reason = /^Multi-Krum with 4 liars among \d+ updates: it needs 2 · 4 \+ 3 = 11$/u;
+    const reason = /^Multi-Krum with 4 Byzantine workers among \d+ updates: it needs 2 · 4 \+ 3 = 11$/u;
     expect(reasons).toEqual([
       [true, expect.stringMatching(reason)],
       [true, expect.stringMatching(reason)],

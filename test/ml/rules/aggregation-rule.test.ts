@@ -72,11 +72,15 @@ describe('what a rule can serve', () => {
   });
 
   test('is refused with the arithmetic', () => {
-    expect(refusalOf(ruleOf('krum', 10), 22)).toBe('Krum with 10 liars among 22 updates: it needs 2 · 10 + 3 = 23');
-    expect(refusalOf(ruleOf('trimmed-mean', 1), 2)).toBe(
-      'the trimmed mean with 1 liar among 2 updates: it needs 2 · 1 + 1 = 3',
+    expect(refusalOf(ruleOf('krum', 10), 22)).toBe(
+      'Krum with 10 Byzantine workers among 22 updates: it needs 2 · 10 + 3 = 23',
     );
-    expect(refusalOf(ruleOf('median', 0), 0)).toBe('the median with 0 liars among 0 updates: it needs 2 · 0 + 1 = 1');
+    expect(refusalOf(ruleOf('trimmed-mean', 1), 2)).toBe(
+      'the trimmed mean with 1 Byzantine worker among 2 updates: it needs 2 · 1 + 1 = 3',
+    );
+    expect(refusalOf(ruleOf('median', 0), 0)).toBe(
+      'the median with 0 Byzantine workers among 0 updates: it needs 2 · 0 + 1 = 1',
+    );
     expect(refusalOf(ruleOf('mean'), 0)).toBe('the mean of 0 updates: it needs at least 1');
   });
 

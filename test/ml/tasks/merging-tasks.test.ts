@@ -197,8 +197,8 @@ describe('merging by a robust rule', () => {
   });
 
   test.each([
-    ['krum', 6, 'Krum with 2 liars among 6 updates: it needs 2 · 2 + 3 = 7'],
-    ['trimmed-mean', 4, 'the trimmed mean with 2 liars among 4 updates: it needs 2 · 2 + 1 = 5'],
+    ['krum', 6, 'Krum with 2 Byzantine workers among 6 updates: it needs 2 · 2 + 3 = 7'],
+    ['trimmed-mean', 4, 'the trimmed mean with 2 Byzantine workers among 4 updates: it needs 2 · 2 + 1 = 5'],
   ] as const)('%s of %i updates is refused with the arithmetic', (name, count, words) => {
     const few = updates.slice(0, count);
     expect(() => merge({ rule: ruleOf(name), updates: few })).toThrow(TaskRefused);

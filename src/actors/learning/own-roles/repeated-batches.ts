@@ -19,8 +19,8 @@ export function warnOfRepeatedBatches(
   { round, tag = '', weights }: TrainJob,
   rows: number,
 ): void {
-  if (training.batches === 'per-round' || rows >= training.samples) return;
-  const key = training.batches === 'per-tag' ? `${round} ${tag}` : `${round}`;
+  if (training.batches !== 'per-tag' || rows >= training.samples) return;
+  const key = `${round} ${tag}`;
   const { sameBatches } = readMemory<Memory>(step.state);
   const earlier = sameBatches?.key === key ? sameBatches.trainings : [];
   // A training that comes again shows that the round is being repeated, as after a fault.
@@ -29,10 +29,9 @@ export function warnOfRepeatedBatches(
   changeMemory(step, { sameBatches: { key, trainings: trainings.slice(-usualMax.trainings) } });
   if (trainings.length <= usualMax.trainings && new Set(trainings.map(([one]) => one)).size <= usualMax.tags) return;
 
-  const setting = training.batches === undefined ? 'write training.batches: per-tag, as edition 7 has it, and ' : '';
   warnOnce(
     `several trainings of one round take the same batches, which hold ${rows} of a node's ${training.samples} rows: ` +
-      `${setting}give each training its own tag. If you want the same batches, write training.batches: per-round`,
+      'give each training its own tag. If you want the same batches, write training.batches: per-round',
     `the same ${rows} rows`,
   );
 }

@@ -12,7 +12,7 @@
  *    `Control` if nothing in it derives from a site's rows. Otherwise it is `Screened`, and needs a case in
  *    `screenMessage`.
  * 5. Send the request in the asking role, and handle the answer there (aggregator/step.ts). Sending changes the pinned
- *    traces, so put it behind an option or an edition (ARCHITECTURE.md, rule 7).
+ *    traces, so renew them with `npm run pin`.
  * 6. Run `npm run check` and `npm run reference`. An observation of a new kind also needs a line under `records` in
  *    protocols/learning/training/protocol.ts, and `npm run freeze`.
  */

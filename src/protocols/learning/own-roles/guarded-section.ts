@@ -98,7 +98,7 @@ export function refuseUnguardable(raw: SupportedOptions, jobs: readonly JobUse[]
     refuse(`Orrery cannot promise consents on the dealt or enrolled rows of your own roles: ${remedy}`, 'consent');
   }
   if (raw.figures !== undefined) {
-    refuse('without sites, the edition decides which figures the model gets: leave this key out', 'figures');
+    refuse('without sites, the model always gets all figures: leave this key out', 'figures');
   }
 }
 

@@ -128,17 +128,11 @@ interface Training extends LocalOptions {
   readonly consent?: unknown;
 }
 
-type Input = PrepareInput & { readonly read: (written: BlobRef) => Uint8Array };
-
-/** These rules are exempt from the limit on work (`excessOf`), unless `preAggregate` is set (docs/compatibility.md). */
-const unlimited: ReadonlySet<string> = new Set([
-  'median',
-  'trimmed-mean',
-  'krum',
-  'multi-krum',
-  'geometric-median',
-  'centered-clipping',
-]);
+type Input = PrepareInput & {
+  readonly read: (written: BlobRef) => Uint8Array;
+  /** Set where a user's roles choose the updates of a merge, which may be few. Each merge then checks its own work. */
+  readonly choosesUpdates?: true;
+};
 
 /** The rule as the committee runs it on up to this many `updates` a round. Throws `SectionRefused`. */
 export function prepareAggregation(
@@ -148,9 +142,9 @@ export function prepareAggregation(
   input: Input,
 ): AggregationRule {
   const rule = ruleOf(raw);
-  if (rule.name === 'mean' || (unlimited.has(rule.name) && rule.preAggregate === undefined)) return rule;
+  if (rule.name === 'mean') return rule;
   const { seed, model } = training;
-  const excess = excessOf(rule, updates, parameterCount(model));
+  const excess = excessOf(rule, input.choosesUpdates ? leastUpdates(rule) : updates, parameterCount(model));
   if (excess !== undefined) throw new SectionRefused(excess, ['aggregate']);
   if (rule.name === 'monna') refuseUntrustable(rule, input.counts['worker'] ?? 0);
   if (rule.name === 'fltrust') return { ...rule, seed, root: writeRootTraining(raw, training, input) };
@@ -250,7 +244,7 @@ function importAndTryRule(
   const { id, exports } = input.module(named.file);
   try {
     const rule = { ...named, module: id, least: leastOfOwnRule(named, exports) };
-    const refusal = refusalOf(rule, updates, 'Byzantine worker');
+    const refusal = refusalOf(rule, updates);
     if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
     const count = Math.min(updates, Math.max(rule.least, 4 * rule.byzantine + 3, 50));
     const trial = { count, dimensions: parameterCount(training.model), hasSenders: !hasBuckets(rule) };
@@ -269,7 +263,7 @@ function importAndTryRule(
 
 /** Throws `SectionRefused`, with the arithmetic, for a rule that needs more updates than there are workers. */
 export function refuseUnservable(raw: RawAggregationOptions, workers: number): void {
-  const refusal = refusalOf(ruleOf(raw), workers, 'Byzantine worker');
+  const refusal = refusalOf(ruleOf(raw), workers);
   if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
 }
 

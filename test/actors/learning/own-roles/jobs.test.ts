@@ -297,7 +297,7 @@ describe('failures', () => {
     const run = await runFlat({ faults, training: { aggregate: 'krum', byzantine: 1 } });
     expect(run.findings[0]).toMatchObject({ class: 'fail', property: 'every job can succeed', node: 'server-00' });
     expect(run.findings[0].message).toMatch(
-      /the job merge of round 2 failed: Krum with 1 liar among 3 updates: it needs .*jobFailed/u,
+      /the job merge of round 2 failed: Krum with 1 Byzantine worker among 3 updates: it needs .*jobFailed/u,
     );
     expect(run.findings[0].at).toBeLessThan(10_000_000);
   });
