@@ -12,6 +12,7 @@ tunnels:
     - { name: events, costPerMb: 3 }
     - { name: dns, costPerMb: 4 }
   retryAfter: 2s
+  giveUpAfter: 3s # so that the client soon closes a silent link, and dials the next route
   workload: { flows: 2, messages: 40, every: 300ms }
 wrap:
   gateway:

@@ -8,7 +8,7 @@ nodes: { validator: 1, requester: 1, owner: 1 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }
 network: { profile: lan }
-ledger: { market: { rules: 2 } }
+ledger: { market: {} }
 market: { jobs: 0 }
 operate:
   - at: 100ms

@@ -7,7 +7,7 @@ nodes: { validator: 1, requester: 1, provider: 2, auditor: 2 }
 simplex: { steadyBlocks: true, emptyBlockAfter: 500ms }
 ledger:
   open: true
-  market: { rules: 2, segments: 2, samples: 2, beaconMembers: 2, leaseBlocks: 8, sweepBlocks: 8 }
+  market: { segments: 2, samples: 2, beaconMembers: 2, leaseBlocks: 8, sweepBlocks: 8 }
 market: { jobs: 0, workerStake: 10000 }
 requesters:
   tables: { fruit: { dataset: 'csv:data/fruit.csv', label: kind } }

@@ -6,7 +6,7 @@ about: >-
 nodes: { validator: 1, requester: 1, provider: 4, auditor: 2 }
 simplex: { steadyBlocks: true, emptyBlockAfter: 500ms }
 ledger:
-  market: { rules: 4, segments: 2, samples: 2, beaconMembers: 2, leaseBlocks: 12, sweepBlocks: 8 }
+  market: { segments: 2, samples: 2, beaconMembers: 2, leaseBlocks: 12, sweepBlocks: 8 }
 market:
   jobs: 0
   workerStake: 100000

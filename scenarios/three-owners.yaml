@@ -7,7 +7,7 @@ nodes: { validator: 1, requester: 1, owner: 3 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }
 network: { profile: lan }
-ledger: { market: { rules: 4 } }
+ledger: { market: {} }
 market: { jobs: 0 }
 operate:
   - at: 100ms

@@ -10,7 +10,7 @@ wrap:
 simplex: { delta: 1s, emptyBlockAfter: 500ms, steadyBlocks: true }
 network: { profile: lan }
 disk: { save: 50ms }
-ledger: { market: { rules: 4, moveBlocks: 20, reviewBlocks: 18, beaconBlocks: 16, beaconMembers: 2 } }
+ledger: { market: { moveBlocks: 20, reviewBlocks: 18, beaconBlocks: 16, beaconMembers: 2 } }
 market: { jobs: 0 }
 operate:
   - at: 500ms

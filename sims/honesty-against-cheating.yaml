@@ -6,6 +6,7 @@ about: >-
   colluding, hoarding and Sybil workers in equal parts, and one, two or three of eight auditors are in the ring.
 scenario: ../scenarios/marketplace.yaml
 set:
+  ledger.market.rules: 1 # The findings are those of the first rules, which have no planted errors.
   ledger.market.allowProfitableCheating: true
   # A cheater may be too short of offers to get past its probation.
   expect:

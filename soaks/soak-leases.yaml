@@ -4,7 +4,7 @@ about: A requester leases a clinic's data again and again, and the clinic trains
 nodes: { validator: 1, requester: 1, owner: 1 }
 simplex: { emptyBlockAfter: 1s, steadyBlocks: true }
 chain: { statusEvery: 1s, keepBlocks: 100, snapshotEvery: 25 }
-ledger: { balance: 1000000000, market: { rules: 2 } }
+ledger: { balance: 1000000000, market: {} }
 market: { jobs: 0 }
 operate:
   - at: 5s

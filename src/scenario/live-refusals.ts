@@ -78,18 +78,25 @@ export function deploymentProblems({ scenario, registry, place }: Extract<Loaded
   return [...refusals.map((message) => ({ at, path: '', message })), ...unsafe];
 }
 
-/** What will not work in a deployment that earlier releases wrote all the same, and that is therefore not refused. */
-export function deploymentWarnings(loaded: Extract<Loaded, { kind: 'loaded' }>, invited: readonly NodeId[]): Problem[] {
+/**
+ * Why `orrery deploy` refuses a network whose nodes would start, but could not do their work. Nodes do not check this,
+ * so that a deployment that exists keeps starting.
+ */
+export function deploymentRefusals(loaded: Extract<Loaded, { kind: 'loaded' }>, invited: readonly NodeId[]): Problem[] {
   const { scenario, registry, place } = loaded;
   const carriers = scenario.carry?.map(({ over }) => over) ?? [];
-  const sectionWarnings = Object.entries(scenario.sections).flatMap(([key, section]) => {
-    const message = registry.sections.get(key)?.deploymentWarning?.(section, carriers);
+  const ofSections = Object.entries(scenario.sections).flatMap(([key, section]) => {
+    const message = registry.sections.get(key)?.deploymentRefusal?.(section, carriers);
     return message === undefined ? [] : [{ ...place([key]), message }];
   });
+  const ofInvitations = listObjectionsToInviting(loaded, invited).map((message) => ({ ...place(['nodes']), message }));
+  return [...ofSections, ...ofInvitations];
+}
 
-  const invitationObjections = listObjectionsToInviting(loaded, invited).map((message) => ({
-    ...place(['nodes']),
-    message,
-  }));
-  return [...sectionWarnings, ...invitationObjections];
+/** What only a run does, in a deployment that works all the same. */
+export function deploymentWarnings({ scenario, registry, place }: Extract<Loaded, { kind: 'loaded' }>): Problem[] {
+  return Object.entries(scenario.sections).flatMap(([key, section]) => {
+    const message = registry.sections.get(key)?.deploymentWarning?.(section);
+    return message === undefined ? [] : [{ ...place([key]), message }];
+  });
 }

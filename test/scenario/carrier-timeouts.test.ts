@@ -68,6 +68,21 @@ test.for(plainSystems)('%s: each declared time-out is a key of its section', asy
   }
 });
 
+test('a stated time-out is refused although the first aggregator reaches its workers without the carrier', async () => {
+  const scenario = {
+    name: 'split',
+    nodes: { bootstrap: 1, aggregator: 2, client: 1, worker: 1, 'mix-directory': 1, mix: 3, 'mix-client': 2 },
+    training: { dataset: 'digits', model: 'mlp', roundTimeout: '1s' },
+    machines: [
+      { aggregator: 0, worker: 0, 'mix-client': 0 },
+      { aggregator: 1, bootstrap: 0, client: 0, 'mix-client': 1 },
+    ],
+    carry: [{ nodes: 'worker', over: 'mixnet' }],
+    expect: [{ eventually: 'training finished' }],
+  };
+  await expect(prepared(scenario)).rejects.toThrow(/allows 1s, but .* over mixnet/u);
+});
+
 test('a round grows with the model, and what is off or not carried stays', async () => {
   const set = { 'training.dimensions': 100_000, 'training.joinTimeout': 'off' };
   const { at } = await prepared(carried('rounds with a committee'), set);

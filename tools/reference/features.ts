@@ -127,7 +127,7 @@ export const pairRefusals: readonly PairRefusal[] = [
     label: ['the workload of tunnels', 'a deployment'],
     reason: 'the workload has only keys for tests',
     remedy: '`carry`, or `orrery tunnel`',
-    deploy: 'warns',
+    deploy: 'refuses',
   },
   {
     of: { system: ['data leases'], world: ['deployed'] },

@@ -303,7 +303,7 @@ Tunnels:
   malformedTicket unknownTicketKey: the ticket has the wrong form, or is for another key
   replayedTicket replayWindowFull tooManyTickets: the ticket was used, the server remembers no more, or a network presents them too fast
   tooManyFlows tooManyStreams: the limit `flowsMax`, or `streamsMax`, is reached
-  oneRoute noSecondRoute oldServer lowBattery: the reason why a [redundant tunnel](../systems/tunnels/redundancy.md) sends on only one route
+  oneRoute noSecondRoute lowBattery: the reason why a [redundant tunnel](../systems/tunnels/redundancy.md) sends on only one route
 Carriers of tunnels:
   bad-options: the route's settings are invalid
   bad-ticket no-ticket unknown-session: a request has no valid ticket or session, and sees the decoy site

@@ -37,7 +37,7 @@ export type Cargo = {
   readonly reader: string | null;
 };
 
-/** The optional fields exist only once they are used, because pinned traces cover the state. */
+/** The optional fields exist only once the client's owner or a passenger has used it. */
 export interface Client extends Member {
   readonly workload: Workload;
   readonly contacts: readonly NodeId[];

@@ -271,11 +271,7 @@ export class Manager extends TunnelStep<ClientLink, ClientState> {
       this.endSession(this.state.current!, 'serverLostIt');
       return true;
     }
-    if (
-      record.type === 'welcome' &&
-      isMarkedAsRedundant(this.#current.state.name) &&
-      isMarkedAsRedundant(record.epoch)
-    ) {
+    if (record.type === 'welcome' && isMarkedAsRedundant(this.#current.state.name)) {
       this.#current.state.isRedundant = true;
     }
     const { route, quality, failures, bytes } = this.state.routes[link.route]!;
@@ -452,7 +448,6 @@ export class Manager extends TunnelStep<ClientLink, ClientState> {
   /** Why the session cannot have a second route, however many answer. */
   #obstacleToRedundancy(ranked: readonly Ranked[]): RedundancyState | undefined {
     if (!isMarkedAsRedundant(this.#current.state.name)) return this.#whyNeverRedundant();
-    if (this.state.epoch !== null && this.#current.state.isRedundant !== true) return 'oldServer';
     if (linksWanted(this.#situation) < 2) return 'lowBattery';
     return this.#routesForCopies(ranked).length === 0 ? 'policy' : undefined;
   }

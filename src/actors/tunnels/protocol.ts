@@ -8,7 +8,7 @@ import {
   checkedOptions,
   idleTunnelKeys,
   tunnelOptions,
-  warnOfWorkload,
+  whyNoTunnelOpens,
 } from '../../protocols/tunnels/tunnel/options.ts';
 import { placedOptions, withRouteDefaults } from '../../protocols/tunnels/tunnel/placing.ts';
 import { castGateways } from '../../protocols/tunnels/tunnel/stand-ins.ts';
@@ -36,6 +36,6 @@ export const tunnelProtocol: typeof bare = {
     castStandIns: castGateways,
     idleKeys: idleTunnelKeys,
     advise: adviceOn,
-    deploymentWarning: warnOfWorkload,
+    deploymentRefusal: whyNoTunnelOpens,
   },
 };

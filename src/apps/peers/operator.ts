@@ -7,7 +7,6 @@ import { truncated } from '../../kernel/text/plain-words.ts';
 import type { ProxyStatus } from '../../live/node/proxy/proxy-dialer.ts';
 import { addVersion } from '../../platform/model-version.ts';
 import { version as orreryVersion } from '../../platform/version.ts';
-import { dropRepeatedLabel } from '../../protocols/peers/training/notes.ts';
 import { decodeStrictly } from '../../scenario/text/schema-problems.ts';
 import type { LooseSchema } from '../../scenario/words.ts';
 import type { ActorCalls } from './actor-calls.ts';
@@ -83,10 +82,6 @@ export class Operator {
         return this.#parts.peer.proxy;
       case 'proxy.get':
         return this.#parts.peer.proxy;
-      case 'dataset.distribute': {
-        const distributed = await this.#ask<{ notes: readonly string[] }>(name, input, signal);
-        return { ...distributed, notes: dropRepeatedLabel(distributed.notes) };
-      }
       case 'model.get': {
         const model = await this.#ask<{ safetensors: Uint8Array }>(name, input, signal);
         return { ...model, safetensors: addVersion(model.safetensors) };

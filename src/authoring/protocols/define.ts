@@ -384,8 +384,10 @@ export interface SectionDefinition {
   readonly switches?: Readonly<Record<string, readonly string[]>>;
   /** Why a valid section is unsafe outside of a test. `orrery node` and `orrery deploy` then refuse it. */
   readonly undeployable?: (section: ValueMap, counts: PrepareInput['counts']) => string | undefined;
-  /** Why deployed nodes will not do what they do in a run. `carriers` are the names under `carry`. */
-  readonly deploymentWarning?: (section: ValueMap, carriers: readonly string[]) => string | undefined;
+  /** Why deployed nodes could not do their work, so that `orrery deploy` refuses. `carriers` are the names under `carry`. */
+  readonly deploymentRefusal?: (section: ValueMap, carriers: readonly string[]) => string | undefined;
+  /** What deployed nodes leave out of what they do in a run. */
+  readonly deploymentWarning?: (section: ValueMap) => string | undefined;
   /**
    * The nodes that this section makes misbehave on purpose. `orrery deploy` names them, and each logs its misbehaviour.
    */

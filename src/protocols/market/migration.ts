@@ -3,10 +3,11 @@ import type { SectionMigration } from '../../authoring/protocols/sections/sectio
 
 /** `fixed` becomes `scaled`, which has the same prices. Posted jobs and open leases hold their own terms. */
 export const requestersMigration: SectionMigration = {
-  rewrite({ result: _, ...written }, tell) {
-    if (written['tuning'] !== 'fixed') return written;
+  rewrite(written, tell) {
+    const { result: _, ...kept } = written;
+    if (kept['tuning'] !== 'fixed') return kept;
     tell('requesters.tuning: fixed is read as scaled, which learns more at the same price.');
-    return { ...written, tuning: 'scaled' };
+    return { ...kept, tuning: 'scaled' };
   },
   withDefaults: (section, { isWritten }, edition) =>
     edition >= 6 || isWritten(['requesters', 'tuning']) ? section : { ...section, tuning: 'scaled' },

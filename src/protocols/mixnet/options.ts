@@ -112,7 +112,12 @@ export const mixnetSection: SectionDefinition = {
   key: 'mixnet',
   about: 'Layers, delays, cover traffic and key epochs of a mixnet.',
   schema: Options,
-  migration: { rewrite: ({ renewKeys: _, ...written }) => written },
+  migration: {
+    rewrite(written) {
+      const { renewKeys: _, ...kept } = written;
+      return kept;
+    },
+  },
   advise(section, { mix: mixes = 0, 'mix-client': clients = 0 }, beside, _siteRules, bitsPerSecond) {
     const workload = clients === 0 ? undefined : (beside?.['mix-client'] as Workload | undefined);
     return adviseOnLoad({ options: section as MixnetOptions, workload, mixes, clients, bitsPerSecond });

@@ -80,25 +80,23 @@ test('a run does not warn of a lease that got its approval', async () => {
   expect([run.ends[0]![0], run.execution.outcome.warnings]).toEqual(['allRounds', undefined]);
 });
 
-test.each([
-  [{ draws: 5 }, 4 / 8],
-  [under({}), 4 / 8],
-  [{ draws: 5, owner: { counts: 'rows' } }, 12 / 16],
-  [{}, 12 / 16],
-])('under %j, four persons with twelve rows have the share %d beside four with four', async (sections, share) => {
-  const offers = [rows + 'bo,90,ill\n'.repeat(8), rows].flatMap((table, place) =>
-    offering({ rows: table }).map((call) => ({
-      ...call,
-      node: `owner-0${place}`,
-      input: { ...call.input, product: `p${place}` },
-    })),
-  );
-  const operate = [...offers, lease({}, '2s', { product: 'p0', moreProducts: ['p1'] })];
-  const { execution } = await clinicRun(operate, { nodes: { validator: 1, requester: 1, owner: 2 }, ...sections });
-  const { sites, privacy } = execution.outcome.result!.document as TrainingResult;
-  expect(sites![0]!.share).toBe(share);
-  expect(privacy).toMatch(/ε ≤ (?:1\.99\d|2) at δ = 0.00001 for a person in one product, and ε ≤ 2\.9\d* in all 2/u);
-});
+test.each([{}, under({})])(
+  'under %j, four persons with twelve rows weigh as much as four with four',
+  async (sections) => {
+    const offers = [rows + 'bo,90,ill\n'.repeat(8), rows].flatMap((table, place) =>
+      offering({ rows: table }).map((call) => ({
+        ...call,
+        node: `owner-0${place}`,
+        input: { ...call.input, product: `p${place}` },
+      })),
+    );
+    const operate = [...offers, lease({}, '2s', { product: 'p0', moreProducts: ['p1'] })];
+    const { execution } = await clinicRun(operate, { nodes: { validator: 1, requester: 1, owner: 2 }, ...sections });
+    const { sites, privacy } = execution.outcome.result!.document as TrainingResult;
+    expect(sites![0]!.share).toBe(0.5);
+    expect(privacy).toMatch(/ε ≤ (?:1\.99\d|2) at δ = 0.00001 for a person in one product, and ε ≤ 2\.9\d* in all 2/u);
+  },
+);
 
 test('a run prints the ε of the rounds that a stopped lease has delivered', async () => {
   const { execution, seen } = await clinicRun([...offering(), lease(), revocation(inRound(2))]);
@@ -114,7 +112,7 @@ test('the end of a retention clears tasks and trainer, once', async () => {
     return cleared.at(-1)!;
   };
   const acts = owner.acts!.map((act) => (act.name === surveyPersons.name ? { ...act, clearsCompute } : act));
-  await clinicRun([...operate, { at: '6s', name: 'market.offers' }], { draws: 5 }, { roles: [{ ...owner, acts }] });
+  await clinicRun([...operate, { at: '6s', name: 'market.offers' }], {}, { roles: [{ ...owner, acts }] });
   expect([cleared[0], cleared.filter(Boolean).length]).toEqual([false, 1]);
 });
 

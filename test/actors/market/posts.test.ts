@@ -190,12 +190,13 @@ test('a requester that is restored from an older backup finds its job by the rep
 });
 
 test.each([
-  ['scaled', 0.4],
-  ['fixed', 0.2],
+  ['scaled', 'matched', 0.4],
+  ['fixed', 'matched', 0.2],
+  ['fixed', 'scaled', 0.2],
 ])(
-  'a lost post on two providers that had the defaults of %s pays once, although they are matched now',
-  async (_, rate) => {
-    const requesters = { tuning: 'matched', tables: { fruit: { dataset: 'csv:data/fruit.csv', label: 'kind' } } };
+  'a lost post on two providers that had the defaults of %s pays once, although they are %s now',
+  async (_, tuning, rate) => {
+    const requesters = { tuning, tables: { fruit: { dataset: 'csv:data/fruit.csv', label: 'kind' } } };
     const faults = [{ id: 'backup', at: '1500ms', for: '3s', restore: { nodes: { requester: 'all' }, down: '100ms' } }];
     // The first post states what the earlier tuning chose. No provider takes the reward, so its first round stays open.
     const job = { layers: [4], steps: 9, providers: 2, reward: 9, queue: true };

@@ -18,7 +18,7 @@ expect:
   appliedKeys: {
     'mix-client': 'messages writeEvery contacts',
     mixnet: `layers format size delay sendEvery loopEvery mixLoopEvery patience suspectAfter epoch overlap
-      lifetime announceEvery tagsMax renewKeys queueMax`,
+      lifetime announceEvery tagsMax queueMax`,
   },
   storingScenarios: {
     'scenarios/mix-dies.yaml': ['operate=[{ name: send, input: { to: mix-client-01, text: hello } }]'],

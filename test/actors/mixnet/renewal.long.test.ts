@@ -16,7 +16,6 @@ it.each([[[]], [['mixnet.epoch=13s', 'mixnet.overlap=3s']]])('with %j, no honest
 });
 
 it.each([
-  [['edition=5'], 'tagsFull'],
   [['mixnet.tagsMax=8'], 'tagsFull'],
   [['mixnet.queueMax=2'], 'mixFull'],
 ])('%j is warned of %s, which then happens', async (set, reason) => {
@@ -26,7 +25,7 @@ it.each([
 });
 
 it('no packet is forwarded twice while keys are renewed, packets replayed and nodes killed', async () => {
-  const set = ['mixnet.renewKeys=true', 'mixnet.tagsMax=8', 'limits.virtualTime=20s'];
+  const set = ['mixnet.tagsMax=8', 'limits.virtualTime=20s'];
   const once = 'no mix forwards a packet twice';
   const forgetful = 'roles={ mix: ../test/actors/mixnet/planted/tags-in-memory.ts }';
   let renewals = 0;
@@ -37,7 +36,7 @@ it('no packet is forwarded twice while keys are renewed, packets replayed and no
   }
   expect(renewals).toBeGreaterThan(20);
 
-  const renewing = ['mixnet.renewKeys=true', 'mixnet.tagsMax=40', 'limits.virtualTime=16s'];
+  const renewing = ['mixnet.tagsMax=40', 'limits.virtualTime=16s'];
   expect((await mixnetRun('scenarios/mix-dies.yaml', 1, renewing)).broken).not.toContain(once);
   expect((await mixnetRun('scenarios/mix-dies.yaml', 1, [...renewing, forgetful])).broken).toContain(once);
 });

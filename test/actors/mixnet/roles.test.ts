@@ -101,7 +101,7 @@ describe('a mix that renews its keys', () => {
 
   /** Its keys accept four packets, and it has just replaced the first one. Only `spread` tells anybody of that. */
   function renewed() {
-    const all = network({ renewKeys: true, tagsMax: 4, overlap: '10s' });
+    const all = network({ tagsMax: 4, overlap: '10s' });
     const { relay, alice, write, give, carry } = all;
     const first = write();
     carry(first);

@@ -18,9 +18,3 @@ test.each(['db637c4a', 'AB'.repeat(32), 'ab'.repeat(33)])(
     expect(operate).not.toHaveBeenCalled();
   },
 );
-
-test('a distributed table names its label column once, and keeps its other notes', async () => {
-  const notes = ['The classes are in column "kind".', 'The column "kind" is what is learned.', '"id" is left out.'];
-  const { call } = operatorAnswering({ notes });
-  expect(await call('dataset.distribute', {})).toEqual({ notes: [notes[0], notes[2]] });
-});

@@ -17,10 +17,10 @@ test('the log names a lasting loss of the second route, and no false alarm', () 
   observe('noSecondRoute', 100);
   observe('on', 10_000);
   observe('noSecondRoute', 10_000);
-  observe('oldServer', 0);
+  observe('lowBattery', 0);
   expect(lines).toEqual([
     'The session sends on a and b at once.',
     expect.stringContaining('no second route answers'),
-    expect.stringContaining('the server is too old'),
+    expect.stringContaining('the battery is below'),
   ]);
 });

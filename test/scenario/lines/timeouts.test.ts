@@ -1,6 +1,7 @@
 /** Which time-outs follow from the network, and what a file is told whose own do not suit it. */
 import { expect, test } from 'vitest';
 import { withoutDefaults } from '../../../src/analysis/shrink/tell.ts';
+import { parseRoute } from '../../../src/authoring/protocols/roster/route.ts';
 import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
 import { gunzipData } from '../../../src/platform/gunzip.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
@@ -45,23 +46,16 @@ test('a usual network changes no default, and a slow one does', async () => {
 test('a deployed node allows for a slow line, unless its file says otherwise', async () => {
   const graceWith = async (...set: string[]) => (await prepare(set, textOf('none'), true)).training['roundGraceUs'];
   expect(await graceWith()).toBeGreaterThan(40_000_000);
-  for (const set of ['network.assumeSlow=false', 'training.roundTimeout=4s', 'draws=4']) {
+  for (const set of ['network.assumeSlow=false', 'training.roundTimeout=4s']) {
     expect(await graceWith(set), set).toBeUndefined();
   }
 });
 
-test.for([
-  ['training.roundTimeout=4s', /allows 4s, but .* need at least 40\.\ds.* or use the default,/u],
-  ['draws=4', /allows 4s, but .* "edition: 5"/u],
-] as const)('with %s, a short time-out stays and is named', async ([set, message]) => {
-  const { training, warnings } = await prepare([slow, set]);
+test('a short time-out that the file states stays, and is named', async () => {
+  const { training, warnings } = await prepare([slow, 'training.roundTimeout=4s']);
   expect(training['roundTimeout']).toBe(4_000_000);
-  expect(warnings).toContainEqual({ path: ['training', 'roundTimeout'], message: expect.stringMatching(message) });
-});
-
-test.for([slow, 'network.latency=600ms'])('an earlier file with tunnels and %s is told of edition 5', async (line) => {
-  const { warnings } = await prepare([line, 'draws=4'], textOf('tunnels'));
-  expect(warnings).toEqual([{ path: ['network'], message: expect.stringContaining('"edition: 5"') }]);
+  const message = expect.stringMatching(/allows 4s, but .* need at least 40\.\ds.* or use the default,/u);
+  expect(warnings).toContainEqual({ path: ['training', 'roundTimeout'], message });
 });
 
 test.for(['none', 'tunnels'] as const)(
@@ -83,8 +77,15 @@ test.for(['none', 'tunnels'] as const)(
 test("an invited site's tunnel has the defaults of its network", async () => {
   const { loaded } = await prepare([], textOf('tunnels'), true);
   const machine = { node: 'worker-00', mate: 'tunnel-client-00', registrar: 'client-00', source: 'route' };
-  const ofSite = await loadRoute(routeOf(loaded, new Map())!, { ...machine, folder: temporaryFolder() });
-  expect(ofSite).toMatchObject({ scenario: { draws: 5, sections: { tunnels: { giveUpAfter: 30_000_000 } } } });
+  const route = routeOf(loaded, new Map())!;
+  // A site with Orrery 0.5.0 takes its defaults from this mark.
+  expect(route.draws).toBe(7);
+
+  for (const draws of [undefined, 5, 7]) {
+    const stored = parseRoute(JSON.stringify({ ...route, draws }));
+    const ofSite = 'route' in stored && (await loadRoute(stored.route, { ...machine, folder: temporaryFolder() }));
+    expect(ofSite).toMatchObject({ scenario: { sections: { tunnels: { giveUpAfter: 30_000_000 } } } });
+  }
 });
 
 test('routes that never answer delay the next one by dialNextAfter only', async () => {

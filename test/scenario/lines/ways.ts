@@ -136,7 +136,7 @@ export function scenarioOfWay(
   // Through a tunnel, the nodes of the coordinator share the machine of its server.
   const machines = carrier === 'none' || Object.keys(ways[way].network.nodes).length <= 2 ? 'apart' : 'some shared';
   const scenario = scenarioFor({ ...plain('rounds'), carrier, machines }, ways[way].network);
-  return { ...scenario, draws: 5, limits: { virtualTime: '10m' }, ...words };
+  return { ...scenario, limits: { virtualTime: '10m' }, ...words };
 }
 
 /** Gives the observations of a run in which nothing was found. */

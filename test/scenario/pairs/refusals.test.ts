@@ -47,11 +47,11 @@ test('each refusal has a case', () => {
   expect(pairRefusals.filter((refusal) => casesOf(refusal).length === 0)).toEqual([]);
 });
 
-test('the flag --invite only warns of an account in the genesis', async () => {
+test('the flag --invite refuses an account in the genesis', async () => {
   const payments = plain('payments');
   const { exitCode, stderr } = await deploy(payments, writeProject(payments), '--invite', 'light-client');
-  expect(stderr).toMatch(/warning: .*the genesis needs the key of light-client-00/u);
-  expect(exitCode).toBe(0);
+  expect(stderr).toMatch(/the genesis needs the key of light-client-00/u);
+  expect(exitCode).toBe(invalid);
 });
 
 test('a system of one role takes invitations once one node is deployed', async () => {

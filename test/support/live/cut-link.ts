@@ -1,7 +1,6 @@
 /** Two transports on loopback, whose link breaks again and again while one fetches a blob from the other. */
 import { onTestFinished } from 'vitest';
 import type { BlobRef } from '../../../src/kernel/storage/blobs.ts';
-import type { startTransport } from '../../../src/live/node/transport/start-transport.ts';
 import { LiveNodes, withoutAddresses, type LiveNode } from './live-nodes.ts';
 import { LoopbackProxy, portOf } from './loopback-proxy.ts';
 
@@ -17,20 +16,13 @@ export interface CutLink {
   tryFetch(blob: BlobRef): Promise<boolean>;
 }
 
-/** Each end runs today's transport, unless another one is given. */
-export async function startCutLink(
-  starts: Partial<Record<'sender' | 'receiver', typeof startTransport>> = {},
-): Promise<CutLink> {
+export async function startCutLink(): Promise<CutLink> {
   const nodes = await LiveNodes.of('tcp', 2);
   const proxy = await LoopbackProxy.to(portOf(nodes.peers[0]!.addresses[0]!));
   onTestFinished(() => proxy.stop());
-  const sender = await nodes.start(
-    0,
-    { peers: withoutAddresses(nodes.peers), announce: [proxy.address] },
-    starts.sender,
-  );
+  const sender = await nodes.start(0, { peers: withoutAddresses(nodes.peers), announce: [proxy.address] });
   const peers = nodes.peers.with(0, { ...nodes.peers[0]!, addresses: [proxy.address] });
-  const receiver = await nodes.start(1, { peers }, starts.receiver);
+  const receiver = await nodes.start(1, { peers });
 
   const tryFetch = async (blob: BlobRef): Promise<boolean> => {
     const breaksBefore = proxy.breaks;

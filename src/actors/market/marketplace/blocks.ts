@@ -24,7 +24,7 @@ import { actAsAuditor } from './auditor.ts';
 import { isDealer, nothingDealt, sponsorArrivals, withBlockDealt } from './dealing.ts';
 import { deriveAccount, Floor, type Market, type Trader, type PendingAction, type MarketSetup } from './floor.ts';
 import { marketplaceOptionsOf } from './options.ts';
-import { resultsOf, unsavedResultsOf } from './results.ts';
+import { resultsOf, closingResultsOf } from './results.ts';
 import { actAsSponsor, isSponsorFinished } from './sponsor.ts';
 import { actAsWorker, newIdentity } from './worker.ts';
 
@@ -226,7 +226,7 @@ export function advanceMarket(market: Market, dice: Dice): Advanced {
   if (isOver || floor.height % auditBlocks === 0) {
     announce(floor, [auditOf(ledger)], ledger);
     const results = resultsOf(after);
-    if (isOver) floor.observe('market-closed', { ...results, ...unsavedResultsOf(after) });
+    if (isOver) floor.observe('market-closed', { ...results, ...closingResultsOf(after) });
     // The hash of a trace leaves observations out. This makes it cover every block and the profits.
     floor.commands.push(save('head', { digest: ledger.digest, results }));
   }

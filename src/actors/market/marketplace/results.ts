@@ -133,8 +133,8 @@ function gainOfDeviants(statements: readonly Statement[]): number | undefined {
   return gain;
 }
 
-/** Results that are observed but not saved, because pinned traces cover the saved ones. */
-export function unsavedResultsOf(market: Market): ValueMap {
+/** The further results that a market states when it closes. */
+export function closingResultsOf(market: Market): ValueMap {
   const { profits, participants } = market;
   const statements = statementsOf(profits);
   const gain = gainOfDeviants(statements);

@@ -4,7 +4,7 @@
  * A job comes from the scenario's workload, or from the node's owner by `market.post`. Both kinds are numbered in one
  * sequence, and `sponsor.drafted` on the ledger is the next number.
  *
- * Labels of items and names of transactions (`CALL JOB`) are stored, and pinned traces have the order of commands.
+ * Labels of items and names of transactions (`CALL JOB`) are stored.
  */
 import { isLess } from '../../../protocols/chain/ledger/amounts.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';

@@ -114,16 +114,8 @@ const bundleSent = continuation('bundleSent', (node, keys: readonly string[], re
   });
 });
 
-/**
- * Whether the training reports why it is stuck. Only a training on the user's own files does, because other trainings
- * have pinned traces.
- */
-const reportsObstacles = ({ csv, bundle }: PreparedWorkload): boolean => csv !== undefined || bundle !== undefined;
-
-const ticketOfTraining = (workload: PreparedWorkload): string => (reportsObstacles(workload) ? tickets.train : '');
-
 function observeObstacle(node: WorkNode, reason: string | undefined): void {
-  if (reason !== undefined && reportsObstacles(node.state.workload!)) node.observe('peer-training-blocked', { reason });
+  if (reason !== undefined) node.observe('peer-training-blocked', { reason });
 }
 
 /** Takes the outcome of an operation that the workload has issued. */
@@ -137,7 +129,7 @@ export function noteOutcome(node: WorkNode, ticket: string, outcome: Outcome): v
 function distributeData(node: WorkNode, workload: PreparedWorkload): void {
   const { workers, samples, table, seed } = workload;
   const source = table === undefined ? { samples } : { csv: table, ...pickTableOptions(workload) };
-  node.operate('dataset.distribute', { workers, ...source, ...defined({ seed }) }, ticketOfTraining(workload));
+  node.operate('dataset.distribute', { workers, ...source, ...defined({ seed }) }, tickets.train);
 }
 
 function startTraining(node: WorkNode, workload: PreparedWorkload): void {
@@ -147,7 +139,7 @@ function startTraining(node: WorkNode, workload: PreparedWorkload): void {
   const timeoutSeconds = seconds && Math.min(seconds, trainingLimits.timeoutSecondsMax);
   const chosen = typeof model === 'string' ? { model } : model;
   const settings = defined({ timeoutSeconds, epochs, batch, rate, hidden: model === 'mlp' ? hidden : undefined });
-  node.operate('training.start', { rounds, ...settings, ...chosen }, ticketOfTraining(workload));
+  node.operate('training.start', { rounds, ...settings, ...chosen }, tickets.train);
 }
 
 /**

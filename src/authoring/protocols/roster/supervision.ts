@@ -32,8 +32,7 @@ export type OpenInput = {
   /** The seed of the node's key. */
   readonly secret: Uint8Array;
   /**
-   * The registrar's key in the site's invitation, which a steward trusts until it has a roster. The name is older than
-   * the replacement of that key, and stays because traces contain it.
+   * The registrar's key in the site's invitation, which a steward trusts until it has a roster.
    */
   readonly networkKey: string;
   /**

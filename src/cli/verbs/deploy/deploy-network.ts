@@ -18,7 +18,7 @@ import { hostedOf } from '../../../live/service/control/role-operations.ts';
 import { usesLinks } from '../../../live/service/network/member-links.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { dutiesOf, isOperated } from '../../../scenario/invitations/first-roster.ts';
-import { deploymentProblems, deploymentWarnings } from '../../../scenario/live-refusals.ts';
+import { deploymentProblems, deploymentRefusals, deploymentWarnings } from '../../../scenario/live-refusals.ts';
 import { readText } from '../../../scenario/load.ts';
 import { isDialled } from '../../../scenario/machines/invited-machines.ts';
 import { fixedRosterProblems } from '../../../scenario/machines/joining-refusals.ts';
@@ -76,7 +76,9 @@ export async function deployNetwork(
   const nodes = signed?.ownNodes ?? scenario.nodes;
   const own = new Set(nodeIdsOf(nodes));
   const invited = nodeIdsOf(scenario.nodes).filter((id) => !own.has(id));
-  for (const warning of deploymentWarnings(loaded, invited)) surroundings.terminal.words(warningText(warning));
+  const [unworkable] = deploymentRefusals(loaded, invited);
+  if (unworkable !== undefined) throw new CommandRefused(problemText(unworkable));
+  for (const warning of deploymentWarnings(loaded)) surroundings.terminal.words(warningText(warning));
   const dataWords = dataWordsOf(data, loaded, flags, own);
   const listens = (id: NodeId): boolean => (signed === undefined ? usesLinks(loaded, id) : isDialled(id, loaded));
   const plan = {

@@ -2,7 +2,7 @@
  * What a stream of a blob carries: a request with the blob's name and length, and then the blob in pieces.
  *
  * A request with `from` asks only for the bytes from that offset on. The answer confirms that with an empty first
- * piece. Releases up to 0.4.0 ignore `from` and never send an empty piece, so their answer is known to be the whole blob.
+ * piece.
  */
 import type { Stream } from '@libp2p/interface';
 import { decode, encode } from '../../../kernel/codec.ts';
@@ -49,11 +49,14 @@ export async function readAnswer(stream: Stream, partial: PartialBlob, progresse
   let awaitsConfirmation = partial.receivedBytes > 0;
   const awaitedParts = partial.missingBytes === 0 ? [] : partsOfPieces(stream, pieceBytesMax);
   for await (const { part, restBytes } of awaitedParts) {
-    // Only the piece that confirms an offset is empty. Further ones would cost time, and count against no limit.
-    if (part.length === 0 && !awaitsConfirmation) return stream.abort(tooMuch());
-    if (awaitsConfirmation && part.length > 0) partial.rewind();
-    awaitsConfirmation = false;
-    if (part.length === 0) continue;
+    if (awaitsConfirmation) {
+      awaitsConfirmation = false;
+      if (part.length === 0) continue;
+      partial.rewind();
+      return stream.abort(new Error('the answer does not confirm the requested offset'));
+    }
+    // Further empty pieces would cost time, and count against no limit.
+    if (part.length === 0) return stream.abort(tooMuch());
     if (part.length + restBytes > partial.missingBytes) {
       partial.rewind();
       return stream.abort(tooMuch());

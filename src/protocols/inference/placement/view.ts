@@ -183,7 +183,7 @@ function reportMissed(step: PlacementStep): void {
     .filter((server) => missedBeats[server]! % missedBeatsMax === 0)
     .map((server): Doubt => ({ server, incarnation: 0, reason: 'unreachable' }));
   if (doubts.length === 0) return;
-  // These doubts are sent in a separate frame, because a server of an older release rejects that frame.
+  // These doubts hold only for the moment, so they are sent once, and are not kept with the others.
   for (const server of serversOf(view)) step.send(server, { kind: 'LayersAsked', sentAt: step.mono, doubts });
 }
 

@@ -56,7 +56,7 @@ function outputsOf(layers: readonly Layer[], weights: Weights, row: Float32Array
   }, row);
 }
 
-/** The outputs for each sample, from sums of 64 bits. Traces hold the R² that follows from them. */
+/** The outputs for each sample, from sums of 64 bits. */
 function predictDense(test: Dataset, weights: Weights, network: Network): Float32Array[] {
   const layers = layersIn(network);
   const features = featuresOf(test);

@@ -22,7 +22,7 @@ export type WitnessLimit = { readonly witnessBytesMax?: number };
 /** The most bytes that a witness may have. */
 export const witnessLimitOf = (limit: WitnessLimit): number => limit.witnessBytesMax ?? witnessBytesMax;
 
-/** The limit alone, for the input of a task. Traces hold those inputs, so earlier rules add no key. */
+/** The limit alone, for the input of a task. It is empty before version 5 of the rules. */
 export const pickWitnessLimit = (limit: WitnessLimit): WitnessLimit =>
   limit.witnessBytesMax === undefined ? {} : { witnessBytesMax: limit.witnessBytesMax };
 

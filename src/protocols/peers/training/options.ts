@@ -157,7 +157,12 @@ export const peerWorkSection: SectionDefinition = {
     if (rounds === 0 || typeof entry !== 'object' || model === modelNameOf(entry)) return [];
     return [`peerWork.bundle is sent, but its model is not trained: set peerWork.model to ${modelNameOf(entry)}.`];
   },
-  migration: { rewrite: ({ result: _, ...written }) => written },
+  migration: {
+    rewrite(written) {
+      const { result: _, ...kept } = written;
+      return kept;
+    },
+  },
   misbehaviours(section, { peer: nodes = [] }) {
     const { control, rounds } = section as Workload;
     if (!control || rounds === 0 || nodes.length < 2) return [];

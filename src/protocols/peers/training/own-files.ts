@@ -8,7 +8,6 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { installingHooks } from '../../learning/learner/installed-models.ts';
 import { keepInMemory } from '../../learning/learner/training.ts';
 import { inspectBundle, modelNameOf, readEntry, type BundleEntry } from '../bundles/code.ts';
-import { dropRepeatedLabel } from './notes.ts';
 import type { Workload } from './options.ts';
 import { trainingLimits } from './rules.ts';
 import { splitTask, tableOptions } from './tasks.ts';
@@ -66,7 +65,7 @@ function tryTable(workload: Workload, bytes: Uint8Array, peers: number): readonl
   const keys = Array.from({ length: 1 + Math.min(peers - 1, workers, authorizing) }, () => '');
   const source = { ...pickTableOptions(workload), csv: context.write(bytes), samples: 0, seed, keys };
   try {
-    return dropRepeatedLabel(splitTask.apply(source, context).notes).map((note) => inScenarioWords(note, name));
+    return splitTask.apply(source, context).notes.map((note) => inScenarioWords(note, name));
   } catch (error) {
     throw error instanceof TaskRefused ? new SectionRefused(inScenarioWords(error.message, name), ['csv']) : error;
   }

@@ -56,7 +56,7 @@ const Named = Schema.Struct({ model: OrderedModel, layout: DigestSchema, bundle:
 /** Each node has `built` a `named` model by itself, and neither sends nor accepts that. */
 export type Settings = typeof Settings.Type & { readonly named?: typeof Named.Type; readonly built?: DataModel };
 
-/** The `hidden` of a named model. A worker of an earlier release refuses it, where it would overlook the name. */
+/** The `hidden` of a named model. Every order has that field, and this value stands for no built-in model. */
 export const noHidden = -1;
 
 /** The payload of a packet with the intent `compute`. */

@@ -151,7 +151,7 @@ function load(
     means: [...means],
     deviations: [...deviations],
   };
-  return { ...split, description, notes: [`The classes are in column "${table.reading.label}".`, ...table.notes] };
+  return { ...split, description, notes: table.notes };
 }
 
 export const splitTask = defineTask(

@@ -40,7 +40,7 @@ export const flightsPerWindow = 3;
 
 /**
  * Below this weight, a carrier sends no acknowledgement of its own, and only adds one to other records. The limit
- * leaves its peer room for a piece of the largest size. That also holds for a peer of an earlier release, whose
+ * leaves its peer room for a piece of the largest size. That also holds for a peer with a smaller `buffer`, whose
  * narrower window shows that it allows less in flight.
  */
 export const unreceiptedMax = (options: Buffered, peerWindowBytes = Infinity): number =>

@@ -277,9 +277,9 @@ function adviceOnPrivacy({ routes, policy, policyOf, privacyFloor }: TunnelOptio
 }
 
 /** The workload uses keys that follow from node ids, which the vault of a deployed node refuses. */
-export function warnOfWorkload(section: ValueMap, carriers: readonly string[]): string | undefined {
+export function whyNoTunnelOpens(section: ValueMap, carriers: readonly string[]): string | undefined {
   if ((section as TunnelOptions).owner !== 'workload' || carriers.includes('tunnels')) return undefined;
-  return 'deployed ends will open no tunnel, because the workload has only keys for tests: add carry, or use orrery tunnel init';
+  return 'deployed ends would open no tunnel, because the workload has only keys for tests: add carry, or use orrery tunnel init';
 }
 
 function onlyUnder(wanted: readonly string[], key: string): IdleKeys {

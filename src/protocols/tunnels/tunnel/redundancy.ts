@@ -2,9 +2,8 @@
  * A redundant session sends each piece on two links at once, so the loss of one link leaves no gap. Each link keeps its
  * own order, so the receiver drops a copy as it drops any repeated piece.
  *
- * An earlier release closes a link on a record or field that it does not know. So the ends agree inside two names that
- * every release accepts: the client marks the name of its session, and a server that can send on two
- * links marks the `epoch` of its answer `welcome`.
+ * The client asks for that with a mark in the name of its session. The server confirms it with the same mark in the
+ * `epoch` of its answer `welcome`, which a client of Orrery 0.5.0 waits for.
  */
 import { allowsCopy, rank, type Situation } from './choice.ts';
 import type { Route } from './options.ts';
@@ -15,11 +14,11 @@ const mark = '-redundant';
 /** Marks the name of a session, or an epoch. */
 export const markAsRedundant = (name: string): string => name + mark;
 
-/** Whether the name of a session, or an epoch, has the mark. */
+/** Whether the name of a session has the mark. */
 export const isMarkedAsRedundant = (name: string): boolean => name.endsWith(mark);
 
 /** `on` means that two routes answer and carry the session. Every other state is a reason why only one does. */
-export const redundancyStates = ['on', 'oneRoute', 'policy', 'lowBattery', 'oldServer', 'noSecondRoute'] as const;
+export const redundancyStates = ['on', 'oneRoute', 'policy', 'lowBattery', 'noSecondRoute'] as const;
 export type RedundancyState = (typeof redundancyStates)[number];
 
 /** For each reason, the words that follow "because", and what the user can do. */
@@ -32,7 +31,6 @@ export const redundancyObstacles: Readonly<
     remedy: 'add a route that the policy ranks as high, or choose the policy adaptive',
   },
   lowBattery: { because: 'the battery is below lowBattery', remedy: 'charge it, or lower lowBattery' },
-  oldServer: { because: 'the server is too old to send on two routes', remedy: 'upgrade Orrery at the server' },
   noSecondRoute: { because: 'no second route answers', remedy: 'the client keeps trying the others' },
 };
 

@@ -3,6 +3,9 @@ import { chmodSync, existsSync, globSync, readFileSync, statSync, writeFileSync 
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { parse } from 'yaml';
+import { systems } from '../../../../src/actors/systems.ts';
+import { firstCheckpointOf, planIn } from '../../../../src/apps/chain/cli/init.ts';
+import { loadScenario } from '../../../../src/scenario/load.ts';
 import { sectionOf } from '../../../protocols/chain/ledger/test-chain.ts';
 import { checkWith } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -46,7 +49,7 @@ it('makes private secrets once, shows none, and never replaces a chain', async (
   expect((await chain('init', file('chain.yaml'), '--validators', '3')).json['chain']).toBe(made.json['chain']);
 });
 
-it('founds a chain whose vote keys can be replaced, and leaves one of 0.4.0 under its rules', async () => {
+it('founds a chain whose vote keys can be replaced, and leaves one with the first rules as it is', async () => {
   const rulesIn = ({ file }: ReturnType<typeof network>): unknown =>
     (parse(readFileSync(file('chain.yaml'), 'utf8')) as { ledger: { rules: number } }).ledger.rules;
   const [fresh, earlier] = [network(), network()];
@@ -57,6 +60,40 @@ it('founds a chain whose vote keys can be replaced, and leaves one of 0.4.0 unde
   expect(made.words).toContain('cannot be replaced');
   expect((await earlier.chain('init', '--validators', '1')).json).toEqual(made.json);
   expect(rulesIn(earlier)).toBe(1);
+});
+
+/** Founds the market of a user's scenario, which names no rules. */
+async function foundOwnMarket(market: object, ...flags: string[]) {
+  const [founded, source] = [network(), join(temporaryFolder(), 'own.yaml')];
+  const expected = [{ sometimes: 'member-joined' }];
+  writeFileSync(source, JSON.stringify({ name: 'own', nodes: { validator: 1 }, ledger: { market }, expect: expected }));
+  const made = await founded.chain('init', source, ...flags);
+  expect(made.exitCode, made.words).toBe(0);
+  const words = parse(readFileSync(founded.file('chain.yaml'), 'utf8')) as {
+    ledger: { rules?: number; market: { rules?: number } };
+  };
+  return { ...founded, source, words, digest: made.json['chain'] };
+}
+
+it("gives a user's scenario the newest rules, and writes them out", async () => {
+  const { words } = await foundOwnMarket({});
+  expect(words.ledger).toMatchObject({ rules: 2, market: { rules: 5, auditRateBps: 1_000 } });
+  expect(words).not.toHaveProperty('edition');
+});
+
+// Only the first rules allow fewer samples than segments.
+it.each([{}, { segments: 9 }])('keeps a market %j that was founded under the first rules', async (market) => {
+  const firstRules = ['--set', 'ledger.rules=1', '--set', 'ledger.market.rules=1'];
+  const { chain, file, source, words, digest } = await foundOwnMarket(market, ...firstRules);
+  expect((await chain('init', source)).json['chain']).toBe(digest);
+  expect((await chain('init', source, '--set', 'ledger.rules=2')).exitCode).toBe(2);
+
+  // A stored chain.yaml may name neither rules nor an edition.
+  delete words.ledger.rules;
+  delete words.ledger.market.rules;
+  writeFileSync(file('chain.yaml'), JSON.stringify(words));
+  const loaded = await loadScenario({ file: file('chain.yaml'), overrides: [], systems });
+  expect(loaded.kind === 'loaded' && firstCheckpointOf(planIn(loaded)).chain).toBe(digest);
 });
 
 it('writes every default into the files of a new market, which has the newest rules', async () => {

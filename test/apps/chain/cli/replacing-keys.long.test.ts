@@ -24,7 +24,7 @@ const settings = [
   'chain.statusEvery=300ms',
   'ledger.epochBlocks=5',
   'ledger.timelockBlocks=1',
-  // The chain that the same command founded in 0.4.0.
+  // Under the first rules, no vote key can be replaced.
   'ledger.rules=1',
 ].flatMap((one) => ['--set', one]);
 

@@ -132,16 +132,16 @@ test('under rules 2, an estimate warns of a lease for which a closed seal would 
   expect((await withReward(50, 5_000)).warnings).toEqual([expect.stringContaining('may gain by not checking')]);
 });
 
-test("a scenario's post matches its providers from edition 6 on, and the estimate shows the price", async () => {
-  const ofEdition = async (edition: number) => {
+test("a scenario's post matches its providers unless it is scaled, and the estimate shows the price", async () => {
+  const estimate = async (...flags: string[]) => {
     const post = 'operate.0.input={ table: fruit, layers: [8], providers: 3 }';
-    return JSON.parse(await estimated('first-job', '--set', post, '--set', `edition=${edition}`, '--json'));
+    return JSON.parse(await estimated('first-job', '--set', post, ...flags, '--json'));
   };
-  const [earlier, matched] = [await ofEdition(5), await ofEdition(6)];
-  expect(earlier).toMatchObject({ tuning: 'scaled', rounds: 2, steps: 500, batch: 32 });
-  expect(earlier.warnings).toEqual([expect.stringContaining('requesters.tuning: matched')]);
+  const [scaled, matched] = [await estimate('--set', 'requesters.tuning=scaled'), await estimate()];
+  expect(scaled).toMatchObject({ tuning: 'scaled', rounds: 2, steps: 500, batch: 32 });
+  expect(scaled.warnings).toEqual([expect.stringContaining('requesters.tuning: matched')]);
   expect(matched).toMatchObject({ tuning: 'matched', rounds: 4, steps: 1_000, batch: 16, warnings: [] });
-  expect(matched.onOneProvider).toEqual(earlier.onOneProvider);
+  expect(matched.onOneProvider).toEqual(scaled.onOneProvider);
   expect(matched.now.total).toBeGreaterThan(matched.onOneProvider.total);
 });
 

@@ -25,7 +25,7 @@ const scenario = {
   simplex: { steadyBlocks: true, emptyBlockAfter: '400ms' },
   ledger: { market: { ...patient, rules: 2, beaconMembers: 2, sweepBlocks: 2, probationLeases: 0 } },
   market: { jobs: 0 },
-  requesters: { result: 'full', tuning: 'scaled' },
+  requesters: { tuning: 'scaled' },
   expect: [{ sometimes: 'member-joined' }],
 };
 

@@ -48,11 +48,8 @@ const bytes = patternedBytes(100_000);
 const ref = new BlobStore(sha256Node).put(bytes);
 const [first, rest, confirmation] = [bytes.subarray(0, 64_000), bytes.subarray(64_000), new Uint8Array(0)];
 
-it.each([
-  ['confirms the offset', [confirmation, rest]],
-  ['ignores the offset', [first, rest]],
-])('takes the second answer of a peer that %s', async (_what, answer) => {
-  const { node, offsets, fetch } = await startAnswering([[first], answer]);
+it('takes the second answer of a peer that confirms the offset', async () => {
+  const { node, offsets, fetch } = await startAnswering([[first], [confirmation, rest]]);
   await expect(fetch()).rejects.toThrow('the connection broke');
   await fetch();
   expect(offsets).toEqual([undefined, 64_000]);
@@ -61,6 +58,7 @@ it.each([
 
 it.each([
   ['a wrong beginning', [[new Uint8Array(64_000)], [confirmation, rest]]],
+  ['an unconfirmed offset', [[first], [first, rest]]],
   ['too long a rest', [[first], [confirmation, first]]],
 ])('stores nothing after %s, and starts again', async (_what, answers) => {
   const { node, offsets, fetch } = await startAnswering([...answers, [first, rest]]);

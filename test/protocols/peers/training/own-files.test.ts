@@ -56,7 +56,7 @@ test.each([
 test('the user is told how the table is read, and of a bundle that is not trained', () => {
   const notesOf = (words: object) => section.notesOnFiles!(decode(words), { files, indices, gunzip: (bytes) => bytes });
   const onLabel = notesOf({ csv: 'plants.csv' }).filter((note) => note.includes('"species"'));
-  expect(onLabel).toEqual(['The classes are in column "species".']);
+  expect(onLabel).toEqual(['The column "species" is what is learned.']);
   expect(notesOf({ csv: 'plants.csv', label: 'genus' })).toEqual([]);
   expect(section.advise!(decode({ bundle }), {})).toEqual([expect.stringContaining('set peerWork.model to trainer')]);
   expect(section.advise!(decode({ bundle, model: 'trainer' }), {})).toEqual([]);

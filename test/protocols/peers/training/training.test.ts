@@ -123,13 +123,15 @@ test('the model of a table names its classes and features', () => {
   });
 });
 
-test.each([0, 4])('a file that does not name its model of %i hidden units predicts', (hidden) => {
+test.each([0, 4])('a file names its model of %i hidden units, and a stored one without that mark predicts', (hidden) => {
   const network = new WorkNetwork('ann', ['bob']);
   network.ask('ann', 'dataset.distribute', { csv: network.blobs.write(table), label: 'pet' });
   network.ask('ann', 'training.start', { rounds: 5, rate: 0.5, hidden });
   network.run(1);
-  const file = modelOf(network);
-  expect(file.metadata['orrery.model']).toBeUndefined();
+  const marked = modelOf(network);
+  const { 'orrery.model': mark, ...metadata } = marked.metadata;
+  expect(mark).toContain(hidden === 0 ? 'softmax' : 'mlp');
+  const file = { ...marked, metadata };
 
   const predict = predictorOf({ ...file, path: 'pets', bytes: new Uint8Array(), encoding: encodingIn(file.metadata)! });
   const dogChances = [-1, 13].map((weight) => predict(Float64Array.of(weight, 0))[1]!);

@@ -142,13 +142,6 @@ describe('policies', () => {
   });
 });
 
-test('with a server that overlooks the mark, as an earlier one does, the client says so and sends on one route', () => {
-  const unmarked = rewriting((record) => (record.type === 'hello' ? { ...record, session: 'plain' } : record));
-  const { rig, carrying, status, states } = connected({}, unmarked);
-  expect([carrying(), status().redundancy, states()]).toEqual([['a'], 'oldServer', ['active', 'warm', 'idle']]);
-  expect(rig.rejected).toEqual([]);
-});
-
 test('a link is closed if its client confirms more than was sent on it', () => {
   const rig = new TunnelRig(redundant);
   rig.connect(

@@ -112,12 +112,6 @@ type Listed = { readonly leases: readonly LeaseReport[]; readonly joint?: readon
 
 const allOf = ({ leases, joint = [] }: Listed): LeaseReport[] => [...leases, ...joint];
 
-/** A node of an earlier release lacks the operation, and finds no lease by its name. */
-function noneIfUnserved(error: unknown): Listed {
-  if (error instanceof ChainFailed && ['notParty', 'unknownOperation'].includes(error.reason)) return { leases: [] };
-  throw error;
-}
-
 async function findById(call: Call, written: string): Promise<LeaseReport | undefined> {
   if (!/^[0-9a-f]{4,64}$/iu.test(written)) return undefined;
   const all = allOf(await leasingNodeOf(call).ask('market.leases', {}));
@@ -129,7 +123,7 @@ async function findById(call: Call, written: string): Promise<LeaseReport | unde
 /** An attempt that ended without cost counts only if there is no other. */
 async function findByName(call: Call, name: string): Promise<LeaseReport | undefined> {
   if (!Schema.is(Name)(name)) return undefined;
-  const named = allOf(await leasingNodeOf(call).ask('market.leasesNamed', { name }).catch(noneIfUnserved));
+  const named = allOf(await leasingNodeOf(call).ask('market.leasesNamed', { name }));
   const found = named.filter(({ hasEnded, spent }) => !hasEnded || toBigInt(spent) > 0n);
   if (found.length <= 1) return found[0] ?? named.at(-1);
 

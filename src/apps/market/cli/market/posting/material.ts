@@ -38,14 +38,13 @@ export type MaterialFlags = Partial<
 
 /**
  * Rewrites a message of the data loader so that it names flags instead of scenario keys, and drops the advice that no
- * flag can follow: on editions, on partitions, and on `training.targets`.
+ * flag can follow: on partitions, and on `training.targets`.
  */
 const scenarioKeysToFlags = (text: string): string =>
   text
     .replaceAll(/training\.(label|predict|ignore|categories|decimal|missing|colour)\b:?/gu, '--$1')
     .replaceAll(/training\.imageSize: \[(\d+), (\d+)\]/gu, '--image-size $1x$2')
     .replaceAll('training.imageSize', '--image-size')
-    .replace(/ With edition: 7, .*/u, '')
     .replace(/ If these are clients .*/u, '')
     .replaceAll('training.dataset', 'the data set')
     .replaceAll('training.testData', '--test-data')
