@@ -21,7 +21,7 @@ import type { Revoked } from '../../personal-data/revocation.ts';
 import { personalRowsKey } from '../../personal-data/store.ts';
 import { answersScore, continueScore } from '../private-training/site-score.ts';
 import { replaceSpending, spendingOf } from '../private-training/spending.ts';
-import { countSteps, type OwnSpending } from '../private-training/step-count.ts';
+import type { OwnSpending } from '../private-training/step-count.ts';
 import { describeActRefusal, type Paid } from '../private-training/worker-acts.ts';
 import type { SiteReport } from '../training/site-figures.ts';
 import { batchOfSteps, siteDataOf } from '../training/site-options.ts';
@@ -41,7 +41,7 @@ import {
   type RowAccessStage,
 } from './row-access.ts';
 import { judgeEvaluation, observeEvaluation, siteEvaluationCommand, type EvaluatedModel } from './site-evaluation.ts';
-import { countingTicket, countsSpending, spendingCalls } from './site-limit.ts';
+import { countingTicket, spendingCalls } from './site-limit.ts';
 import { costsBudget, guardsRows, hostSettingsOf, type CommonTrainingOptions, type TrainingNode } from './site.ts';
 
 /** What a learner with sites, consents or noise adds to its role's state. */
@@ -163,7 +163,7 @@ export function requestGuardedTraining(
   assert(whyNoUpdate(options) === undefined, 'a site that has refused a training does not train');
   assert(options.privacy?.mechanism !== 'dp-fedavg', 'only federated rounds add the noise of dp-fedavg');
   changeState(step, { round: order.round });
-  const furthest = countsSpending(options) && { furthestRound: order.furthestRound ?? order.round };
+  const furthest = costsBudget(options) && { furthestRound: order.furthestRound ?? order.round };
   const pending = { key, round: order.round, steps: order.steps, input: order.input, ...furthest };
   const needsSealing = options.consent?.rows === 'dealt' && localOf(step).sealedRows === null;
   if (!needsSealing) return void step.commands.push(beginAccess(accessOf(step, pending)));
@@ -189,22 +189,19 @@ function askVault(step: LocalStep, ticket: Ticket | typeof countingTicket, calls
   step.commands.push({ type: 'vault', ticket, calls });
 }
 
-function countingCall(step: LocalStep, steps: number, round: number = 1): VaultCall {
-  const { options } = step.state;
-  const { host } = localOf(step);
-  const [call] = spendingCalls({ options, host }, { steps, round });
-  return call ?? countSteps.call({ training: host.trainingNumber ?? 1, steps: costsBudget(options) ? steps : 0 });
+/** No call if the training costs no budget. */
+function countingCalls(step: LocalStep, steps: number, round: number = 1): VaultCall[] {
+  return spendingCalls({ options: step.state.options, host: localOf(step).host }, { steps, round });
 }
 
 function takeCount(step: LocalStep, [count]: readonly Value[]): void {
-  const spending = typeof count === 'number' ? { stepsCharged: count } : spendingOf(count as OwnSpending);
-  step.state.local = replaceSpending(localOf(step), spending);
+  step.state.local = replaceSpending(localOf(step), spendingOf(count as OwnSpending));
 }
 
 function accessOf(step: LocalStep, pending: Pending): Access {
   const { unfinished } = localOf(step);
   const paid = unfinished?.isInterrupted && unfinished.steps === pending.steps ? unfinished.paid : undefined;
-  const callsWithCharge = [countingCall(step, paid ? 0 : pending.steps, pending.furthestRound)];
+  const callsWithCharge = countingCalls(step, paid ? 0 : pending.steps, pending.furthestRound);
   const ticketOf = (awaits: RowAccessStage): Ticket => ({ ...pending, awaits });
   return { ...pending, site: siteOf(step, pending), clock: step, paid, callsWithCharge, ticketOf };
 }
@@ -235,7 +232,7 @@ function restore(step: LocalStep, records: ValueMap): void {
   if (options.consent?.rows === 'enrolled') {
     changeState(step, { sealedRows: (records[personalRowsKey] ?? null) as BlobRef | null });
   }
-  if (costsBudget(options)) askVault(step, countingTicket, [countingCall(step, 0)]);
+  if (costsBudget(options)) askVault(step, countingTicket, countingCalls(step, 0));
 }
 
 function takeVaultResults(step: LocalStep, ticket: Value, results: readonly Value[]): void {
@@ -245,7 +242,7 @@ function takeVaultResults(step: LocalStep, ticket: Value, results: readonly Valu
     changeState(step, { sealedRows: results[0] as BlobRef });
     return void step.commands.push(beginAccess(accessOf(step, pending)));
   }
-  if (awaits === 'opening') takeCount(step, results);
+  if (awaits === 'opening' && costsBudget(step.state.options)) takeCount(step, results);
   if (awaits === 'opening' && step.state.options.consent !== undefined) {
     const { persons } = results.at(-1) as Paid;
     changeState(step, { unfinished: { paid: { persons }, steps: pending.steps, isInterrupted: false } });

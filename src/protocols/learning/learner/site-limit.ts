@@ -8,7 +8,7 @@ import { isAtSites } from '../private-training/options.ts';
 import { chargedSiteAccount, siteAccountIn, type SiteUse } from '../private-training/site-budget.ts';
 import { countSpending, type StepCount } from '../private-training/step-count.ts';
 import { describeActRefusal } from '../private-training/worker-acts.ts';
-import { trainsAtSites, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
+import { noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
 import { siteDataOf } from '../training/site-options.ts';
 import { costsBudget, hostSettingsOf, type CommonTrainingOptions, type TrainingNode } from './site.ts';
 
@@ -27,21 +27,12 @@ export const siteUseOf = ({ options, host }: Pick<TrainingNode, 'options' | 'hos
   ...(noisesMetrics(options) && { trainedRows: digestTrainedRows(options) }),
 });
 
-/**
- * Whether a site calls `countSpending`. A simulated site does so only under `result: full`, because earlier traces lack
- * the call.
- */
-export function countsSpending(options: CommonTrainingOptions): boolean {
-  const isDeployed = options.namesPersons !== undefined || options.consent?.rows === 'enrolled';
-  return costsBudget(options) && (isDeployed || trainsAtSites(options));
-}
-
-/** The call that adds to the site's spending; no call if the site does not count its spending. */
+/** The call that adds to the site's spending; no call if the training costs no budget. */
 export function spendingCalls(
   { options, host }: Pick<TrainingNode, 'options' | 'host'>,
   count: Pick<StepCount, 'steps' | 'round' | 'isFinished'>,
 ): VaultCall[] {
-  if (!countsSpending(options)) return [];
+  if (!costsBudget(options)) return [];
   const { mechanism, noiseMultiplier } = options.privacy!;
   const isByPerson = mechanism === 'dp-sgd' && options.policy?.person !== undefined;
   const budget = isAtSites(options) && { privacy: options.privacy! };

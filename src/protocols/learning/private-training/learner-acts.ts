@@ -4,7 +4,7 @@
  */
 import type { AnyAct } from '../../../crypto/acts.ts';
 import { grantScore } from './site-score.ts';
-import { countSpending, countSteps } from './step-count.ts';
+import { countSpending } from './step-count.ts';
 import { applyWithdrawals, chargeSite, openShard, sealShard } from './worker-acts.ts';
 
 /** The vault's acts for trainings and scores. A role that takes revocations also needs `revokeSubject`. */
@@ -15,5 +15,4 @@ export const learnerActs: readonly AnyAct[] = [
   chargeSite,
   grantScore,
   countSpending,
-  countSteps,
 ];

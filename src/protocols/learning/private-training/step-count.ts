@@ -85,13 +85,6 @@ export const countSpending = defineAct('privacy/count-spending', (charging: Char
   return { stepsCharged: steps, ...(isByPerson && { isByPerson }), spansReset };
 });
 
-/** `countSpending` without restores and `isByPerson`, for simulated learners whose pinned traces contain this act. */
-export const countSteps = defineAct('privacy/count-steps', (charge: StepCount, vault): number => {
-  const steps = charge.steps + (findCount(vault, charge)?.steps ?? 0);
-  if (charge.steps > 0) vault.put(stepCountHandle, { ...charge, steps }, 'disk');
-  return steps;
-});
-
 /**
  * Notes `orrery privacy reset`. Returns the steps of an unfinished training, which the next training will count too.
  */
