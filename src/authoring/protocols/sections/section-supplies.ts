@@ -15,9 +15,6 @@ interface DataFiles {
   readonly edition?: number | undefined;
 }
 
-/** Begins a note on a section's files that puts the result in doubt. `orrery run` prints it in the final summary. */
-export const dataWarningPrefix = 'warning: in the data set ';
-
 /** What a node needs of a section whose files it does not read. */
 export interface SummaryUse {
   readonly callsProgram: boolean;

@@ -1,6 +1,5 @@
 /** `orrery run SCENARIO`: loads and executes a scenario, and prints its verdict. */
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
-import { dataWarningPrefix } from '../../../authoring/protocols/sections/section-supplies.ts';
 import { whyNotCompiled } from '../../../host/step.ts';
 import { BackendUnavailable } from '../../../kernel/node/tasks.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
@@ -149,11 +148,10 @@ async function execute(
   const uncompiled = flags.stepper === 'reference' ? [] : notesOfCharts(scenario, registry);
   const attacks = countLadderSeeds(root, registry) > 0 ? scenario.wrap.filter(({ nodes }) => nodes.length > 0) : [];
   const chosen = attacks.map((attack) => `The attack of this seed is ${describeAttack(attack, registry)}.`);
-  const lateWarnings = notes.filter((note) => note.startsWith(dataWarningPrefix));
   const title = [
     `Running ${scenario.name} with seed ${scenario.seed}: ${size}.`,
     ...chosen,
-    ...notes.filter((note) => !lateWarnings.includes(note)),
+    ...notes,
     ...uncompiled,
   ].join('\n');
   const progress = new ProgressWriter(terminal, flags.quiet ?? false, title);
@@ -192,11 +190,10 @@ async function execute(
       webgpu: flags.webgpu,
     }),
   });
-  const ended = await running.finally(() => progress.end());
-  const result = { ...ended, notes: [...lateWarnings, ...(ended.notes ?? [])] };
+  const result = { ...(await running.finally(() => progress.end())) };
   // The writer of the report reads these tables in passing, so a run without a report has to read them itself.
-  if (flags.report === false && flags.quiet !== true && ended.folder !== null) {
-    result.reportLines = (await readSummaryTables?.(ended.folder, scenario, registry, terminal.words)) ?? [];
+  if (flags.report === false && flags.quiet !== true && result.folder !== null) {
+    result.reportLines = (await readSummaryTables?.(result.folder, scenario, registry, terminal.words)) ?? [];
   }
 
   const isWritten = (path: string): boolean => isDecided(root, path);

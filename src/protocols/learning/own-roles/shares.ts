@@ -75,10 +75,7 @@ export function cutShares(source: ShareSource): Shares {
         });
   const publicRows = writeRows(all, dealt.publicRows, blobs);
 
-  const dataset = present(
-    findDataset(raw.dataset, readingOptionsOf(raw, input.files, input.edition)),
-    `dataset ${raw.dataset}`,
-  );
+  const dataset = present(findDataset(raw.dataset, readingOptionsOf(raw, input.files)), `dataset ${raw.dataset}`);
   const findRow = makeRowFinder(dataset, { ...input, seed: raw.seed }, all.labels.length + testSamples);
   return {
     testSamples,

@@ -62,7 +62,7 @@ const scenarioSource = { name: "the scenario's data set", missingKey: 'training.
  */
 export function rowFormOf(
   words: Parameters<typeof loadTrainAndTest>[0],
-  input: Pick<PrepareInput, 'files' | 'gunzip' | 'edition'>,
+  input: Pick<PrepareInput, 'files' | 'gunzip'>,
 ): RowForm {
   const { train, scales, encoding } = loadTrainAndTest(words, input);
   if (encoding?.kind === 'text') {
@@ -70,7 +70,7 @@ export function rowFormOf(
     throw new SectionRefused(`text cannot be enrolled person by person: ${remedy}`, ['text']);
   }
   const definition = present(
-    findDataset(words.dataset, readingOptionsOf(words, input.files, input.edition)),
+    findDataset(words.dataset, readingOptionsOf(words, input.files)),
     `dataset ${words.dataset}`,
   );
   const samples = definition.samples?.(input);

@@ -1,7 +1,6 @@
 /** Loads the data of a training, in the encoding of the model that it starts from (docs/learning/data.md). */
 import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
-import { dataWarningPrefix } from '../../../authoring/protocols/sections/section-supplies.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
@@ -15,7 +14,6 @@ import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
 import { modelColumnsOf } from '../../../ml/data/table/earlier-model.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
 import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-sets/words.ts';
-import { isEnabled } from '../editions.ts';
 import {
   readStartMetadata,
   encodingIn,
@@ -43,14 +41,13 @@ export interface DataOptions {
 export const dataFiles = (raw: ReadingWords & Pick<RawDataOptions, 'model'>): readonly string[] =>
   raw.model === 'bowl' ? [] : (findDataset(raw.dataset, ownOptionsOf(raw))?.files ?? []);
 
-/** The scenario's options, with the rules of its edition, and the columns of the model of `start` or `resume`. */
-export function readingOptionsOf(raw: RawDataOptions, files: PrepareInput['files'], edition?: number): OwnOptions {
+/** The scenario's options, with the columns of the model of `start` or `resume`. */
+export function readingOptionsOf(raw: RawDataOptions, files: PrepareInput['files']): OwnOptions {
   const metadata = readStartMetadata(raw, files) ?? {};
   const columns = modelColumnsOf(encodingIn(metadata), 'orrery.version' in metadata);
   return {
     ...ownOptionsOf(raw),
     tellsOfRepeatedPersons: true,
-    ...(isEnabled('dataSetsApplyConsent', edition) && { appliesQuestions: true }),
     ...(columns.size > 0 && { modelColumns: [...columns] }),
   };
 }
@@ -105,13 +102,13 @@ function provenanceOf(
  */
 export function notesOnData(
   raw: RawDataOptions,
-  input: WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules' | 'edition'>>,
+  input: WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>,
 ): readonly string[] {
   if (raw.model === 'bowl') return [];
   try {
     if (hasSites(raw)) return notesOnSites(raw, input);
-    const samples = findDataset(raw.dataset, readingOptionsOf(raw, input.files, input.edition))?.samples?.(input);
-    const notes = samples?.notes.map((note) => nameDataSet(samples.name, note)) ?? [];
+    const samples = findDataset(raw.dataset, readingOptionsOf(raw, input.files))?.samples?.(input);
+    const notes = samples?.notes.map((note) => `${samples.name}: ${note}`) ?? [];
     return [...notes, ...notesOnEarlierModel(raw, input)].map((note) => printable(note));
   } catch (error) {
     if (error instanceof DatasetRefused || error instanceof SectionRefused) return [];
@@ -119,20 +116,8 @@ export function notesOnData(
   }
 }
 
-/** The only warning of a data set is that it uses rows without a consent, for which a scenario has further remedies. */
-function nameDataSet(name: string, note: string): string {
-  if (!note.startsWith('warning: ')) return `${name}: ${note}`;
-  const remedies =
-    'With edition: 7, a scenario does so by itself. If the column is something else, write ' +
-    'training.consentColumns: { COLUMN: ignore }.';
-  return `${dataWarningPrefix}${name}: ${note.slice('warning: '.length)} ${remedies}`;
-}
-
 /** How the data differ from those of the model that the training starts from. */
-function notesOnEarlierModel(
-  raw: RawDataOptions,
-  input: Pick<PrepareInput, 'files' | 'gunzip' | 'edition'>,
-): readonly string[] {
+function notesOnEarlierModel(raw: RawDataOptions, input: Pick<PrepareInput, 'files' | 'gunzip'>): readonly string[] {
   const metadata = readStartMetadata(raw, input.files);
   if (metadata === undefined) return [];
   const format = ownName(raw.dataset)?.format;
@@ -173,11 +158,11 @@ function fittedParts(parts: DatasetSplit, own: Encoding, earlier: Encoding | und
 /** The training and the test set, encoded as the model of `start` or `resume` needs them. Throws `SectionRefused`. */
 export function loadTrainAndTest(
   raw: RawDataOptions,
-  { files, gunzip, edition }: Pick<PrepareInput, 'files' | 'gunzip' | 'edition'>,
+  { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>,
 ): LoadedParts {
   if (hasSites(raw)) throw new SectionRefused('this needs a data set, and sites keep their data', ['dataset']);
   requireFittingWords(raw);
-  const definition = present(findDataset(raw.dataset, readingOptionsOf(raw, files, edition)), `dataset ${raw.dataset}`);
+  const definition = present(findDataset(raw.dataset, readingOptionsOf(raw, files)), `dataset ${raw.dataset}`);
   try {
     const parts = definition.load({ files, gunzip, seed: raw.seed });
     refuseTooMany(parts.train.labels.length);

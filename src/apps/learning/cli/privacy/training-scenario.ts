@@ -90,11 +90,10 @@ export async function loadTraining(
   }
 }
 
-export const rowFormIn = ({ words, files, scenario }: LoadedTraining): RowForm =>
+export const rowFormIn = ({ words, files }: LoadedTraining): RowForm =>
   rowFormOf(words as unknown as Parameters<typeof rowFormOf>[0], {
     files,
     gunzip: gunzipData,
-    edition: scenario.draws,
   });
 
 /** The error for a scenario whose training has no key `privacy`. */
