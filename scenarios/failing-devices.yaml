@@ -8,7 +8,7 @@ faults:
   - { id: shaky-workers, at: round 2, compute: { nodes: { worker: 0..7 }, fail: 50% }, for: 12s }
   - { id: dead-workers, at: round 4, compute: { nodes: { worker: 8..10 }, fail: 100% }, for: 6s }
   - { id: shaky-members, at: round 2, compute: { nodes: { aggregator: 0..2 }, fail: 30% }, for: 12s }
-  - { id: failing-leader, at: { record: round-merging, where: { round: 8 } }, compute: { nodes: { aggregator: leader }, fail: 100% }, for: 10s }
+  - { id: failing-leader, at: { observe: round-merging, where: { round: 8 } }, compute: { nodes: { aggregator: leader }, fail: 100% }, for: 10s }
 expect:
   - always: one model per round
   - sometimes: a round was overdue

@@ -5,11 +5,11 @@ nodes: { bootstrap: 3, aggregator: 5, worker: 20, client: 2 }
 training: { dataset: digits, model: mlp, rounds: 12 }
 network: { profile: wan, loss: 0.5% }
 faults:
-  - { id: before-adding-up, at: { record: round-merging, where: { round: 2 } }, kill: { aggregator: leader }, restart: 3s }
-  - { id: before-proposing, at: { record: round-proposed, where: { round: 4 } }, kill: { aggregator: leader }, restart: 3s }
-  - { id: while-saving, at: { record: round-proposed, where: { round: 6 }, after: 1ms }, powerOff: { aggregator: leader }, restart: 3s }
-  - { id: while-sending, at: { record: round-proposed, where: { round: 8 }, after: 30ms }, kill: { aggregator: leader }, restart: 3s }
-  - { id: once-decided, at: { record: round-closed, where: { round: 10 } }, kill: { aggregator: leader }, restart: 3s }
+  - { id: before-adding-up, at: { observe: round-merging, where: { round: 2 } }, kill: { aggregator: leader }, restart: 3s }
+  - { id: before-proposing, at: { observe: round-proposed, where: { round: 4 } }, kill: { aggregator: leader }, restart: 3s }
+  - { id: while-saving, at: { observe: round-proposed, where: { round: 6 }, after: 1ms }, powerOff: { aggregator: leader }, restart: 3s }
+  - { id: while-sending, at: { observe: round-proposed, where: { round: 8 }, after: 30ms }, kill: { aggregator: leader }, restart: 3s }
+  - { id: once-decided, at: { observe: round-closed, where: { round: 10 } }, kill: { aggregator: leader }, restart: 3s }
 expect:
   - always: one model per round
   - always: committed rounds only grow

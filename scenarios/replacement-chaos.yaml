@@ -10,12 +10,12 @@ faults:
   - { id: first-removal, at: round 2, leave: { id: aggregator-01 }, roster: true }
   - { id: first-replacement, at: round 2, join: { id: aggregator-03 }, roster: true }
   - id: second-replacement
-    at: { record: round-closed, where: { round: 4 } }
+    at: { observe: round-closed, where: { round: 4 } }
     join: { id: aggregator-04 }
     roster: true
   # A member may go only once the others are a majority without it.
   - id: second-removal
-    at: { record: members-changed, where: { added: aggregator-03 } }
+    at: { observe: members-changed, where: { added: aggregator-03 } }
     leave: { id: aggregator-00 }
     roster: true
 chaos:

@@ -6,7 +6,7 @@ lease: { leases: 20, holdFor: 200ms }
 network: { profile: wan, loss: 0.5% }
 disk: { save: 60ms }
 faults:
-  - { id: crash, at: { record: lease-lent, where: { lease: 9 }, after: 50ms }, kill: { lease-keeper: 1 }, restart: 150ms }
+  - { id: crash, at: { observe: lease-lent, where: { lease: 9 }, after: 50ms }, kill: { lease-keeper: 1 }, restart: 150ms }
 expect:
   - always: a lease has one borrower
   - sometimes: somebody asked for the lease in vain

@@ -5,8 +5,8 @@ nodes: { ticket-office: 3, ticket-buyer: 4 }
 tickets: { each: 30 }
 network: { profile: wan }
 faults:
-  - { id: fire, at: { record: ticket-bought, where: { request: 5 } }, kill: { ticket-office: leader }, restart: 3s }
-  - { id: second-fire, at: { record: ticket-bought, where: { request: 20 } }, kill: { ticket-office: leader }, restart: 3s }
+  - { id: fire, at: { observe: ticket-bought, where: { request: 5 } }, kill: { ticket-office: leader }, restart: 3s }
+  - { id: second-fire, at: { observe: ticket-bought, where: { request: 20 } }, kill: { ticket-office: leader }, restart: 3s }
 expect:
   - always: each ticket is sold once
   - sometimes: a leader was elected again

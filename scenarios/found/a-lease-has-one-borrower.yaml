@@ -16,7 +16,7 @@ roles:
 nodes: { lease-borrower: [ 3, 4, 7, 9, 11 ], lease-keeper: 1 }
 disk: { save: 60ms }
 faults:
-  - { id: crash, at: { record: lease-lent, where: { lease: 9 }, after: 50ms }, kill: { id: lease-keeper-00 }, restart: 1ms }
+  - { id: crash, at: { observe: lease-lent, where: { lease: 9 }, after: 50ms }, kill: { id: lease-keeper-00 }, restart: 1ms }
 expect:
   - always: a lease has one borrower
   - sometimes: somebody asked for the lease in vain

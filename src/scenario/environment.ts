@@ -86,11 +86,11 @@ const NetworkWords = Schema.Struct({
   dialTimeout: described(optional(DurationUs), 'Time limit for opening a connection.'),
   assumeSlow: described(
     optional(Schema.Boolean),
-    'From edition 5 on: whether default time-outs also allow for 100 kbit/s and 600ms. By default they do for sites and deployed nodes.',
+    'Whether default time-outs also allow for 100 kbit/s and 600ms. By default they do for sites and deployed nodes.',
   ),
   keepTimeouts: described(
     optional(Schema.Array(Schema.String)),
-    'From edition 5 on: the time-outs that are not raised for a slow line; by default those that the file states.',
+    'The time-outs that are not raised for a slow line; by default those that the file states.',
   ),
   guarded: described(
     optional(Schema.Boolean),

@@ -10,7 +10,6 @@ import type { RoleDefinition } from '../authoring/actors/define.ts';
 import type { SystemDefinition } from '../authoring/actors/system.ts';
 import { present } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import { firstEdition } from '../kernel/editions.ts';
 import { limits } from '../kernel/limits.ts';
 import { decodeText } from '../kernel/text/text-encoding.ts';
 import { isModulePath, type OwnModule } from '../kernel/user-code/modules.ts';
@@ -18,7 +17,6 @@ import { programFileName } from '../kernel/user-code/programs.ts';
 import { recordingName } from '../simulator/playback/recording.ts';
 import { isPublishedFile, isShipped } from './data/data-sources.ts';
 import type { KeyRemark } from './direct.ts';
-import { describeUnnamedEdition, namesEdition } from './edition-key.ts';
 import { nearestWord } from './nearest-word.ts';
 import { isUnloaded, loadStewards, loadSystems, roleNamesIn } from './needed-systems.ts';
 import { inOrderOfPlace, type KeyPath, type Problem } from './problems.ts';
@@ -38,30 +36,29 @@ import {
   youngerKey,
   type Registry,
 } from './registry.ts';
-import { openScenario, resolveScenario, type Opened, type ResolveOptions } from './resolve.ts';
-import { isResolvedText, wrongWithMark } from './resolved-mark.ts';
+import { openScenario, resolveScenario, type Opened } from './resolve.ts';
+import { isFindText, isResolvedText, wrongWithMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { builtInName } from './roles/beside-own.ts';
 import { importModules, importRole, locateSetModules, ownRolesOf, textsOfRoles } from './roles/role-files.ts';
 import { notesOnVersions, versionFilesIn } from './roles/role-versions.ts';
 import { withGivenCopies } from './roles/second-copies.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './roles/stored-roles.ts';
-import { mayPredatePolicies } from './site-rules.ts';
+import { describeEdition, withBeginning, type BeginningRequest, type Origin } from './stored/beginning.ts';
+import type { KeptDefaults } from './stored/kept-defaults.ts';
 import { switchedIn, type Variables } from './switches.ts';
 import { folderWords, otherKind } from './text/file-kinds.ts';
 import { findProjectSystem, withChange, type Change } from './text/overrides.ts';
-import { nodeAt, parseSource, placeOf, plainValue, positionOf, type SourceNode } from './text/source.ts';
+import { nodeAt, parseSource, placeOf, plainValue, positionOf, withoutKey, type SourceNode } from './text/source.ts';
 import { adviceOf, idleKeysOf, warningText } from './warnings.ts';
 
-export interface LoadRequest extends ResolveOptions {
+export interface LoadRequest extends BeginningRequest {
   /** The path of the scenario file, as the user wrote it. */
   readonly file: string;
   /**
    * The file's text, if the caller already has it. `file` then only locates the role files, and appears in messages.
    */
   readonly text?: string;
-  /** Whether `text` is what a user wrote into the file. Only such a text gets a note if it names no edition. */
-  readonly isTextOfFile?: boolean;
   /** The values of the `--set` flags, in their order. */
   readonly overrides: readonly string[];
   /** Values from another file, which are applied after the flags. */
@@ -97,6 +94,8 @@ export type Loaded =
       readonly root: SourceNode;
       /** The file's own keys and values, with every change and without any default. */
       readonly words: ValueMap;
+      /** The value of the key `resolved` with which a later version gives this scenario the same values. */
+      readonly recordDefaults: () => KeptDefaults;
       /** The paths of the keys that variables set to true. */
       readonly switched: readonly string[];
       /** Locates a key in the file, for problems that are found later. */
@@ -133,13 +132,7 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   if (verdict?.problem !== undefined) return { kind: 'refused', problems: [verdict.problem] };
   if (verdict?.refuseModule !== undefined) {
     // The text is passed on, so that the file cannot change between its approval and its loading.
-    const isTextOfFile = request.isTextOfFile ?? request.text === undefined;
-    return loadScenario({
-      ...requestWithoutApproval,
-      refuseModule: verdict.refuseModule,
-      text: text.text,
-      isTextOfFile,
-    });
+    return loadScenario({ ...requestWithoutApproval, refuseModule: verdict.refuseModule, text: text.text });
   }
   const completed = await withProjectWords(changed, request);
   const written = withExpectation(completed, request.orExpects);
@@ -150,7 +143,7 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   const versions = await loadVersions(written.root, request);
   if (versions.kind === 'refused') return versions;
   const roles = [...givenRoles, ...own.roles.map((role) => withGivenCopies(role, givenRoles)), ...versions.roles];
-  const parts = { written, roles, isStored: isResolvedText(text.text) };
+  const parts = { written, roles, origin: originOf(text.text) };
   const needed = await loadSystems(request.systems, roleNamesIn(written.root).concat(request.strangerRole ?? []));
   let loaded = await loadAmong(needed, parts, request);
   // The file may name an adversary of another system, so try again with all systems. Messages then offer all names too.
@@ -158,30 +151,20 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
     loaded = await loadAmong(await loadSystems(needed), parts, request);
   }
   if (loaded.kind === 'refused') return loaded;
-  if (parts.isStored && mayPredatePolicies(loaded.scenario, loaded.registry)) {
-    const added = (await import('./stored-site-rules.ts')).inferSiteRules(file, loaded.root, loaded.available);
-    if (added !== undefined) return loadScenario({ ...request, changes: [...changes, added] });
-  }
 
-  const editionNotes = parts.isStored ? [] : notesOnEdition(written.root, loaded, request);
   const approvalWarnings = verdict?.warning === undefined ? [] : [`warning: ${verdict.warning}`];
-  loaded = { ...loaded, notes: [...approvalWarnings, ...editionNotes, ...(completed.notes ?? []), ...loaded.notes] };
+  loaded = { ...loaded, notes: [...approvalWarnings, ...(completed.notes ?? []), ...loaded.notes] };
   if (loaded.scenario.carry === undefined) return loaded;
   return (await import('./machines/carrier-warnings.ts')).withCarrierWarnings(loaded, request.isDeployed === true);
 }
 
+function originOf(text: string): Origin {
+  if (isResolvedText(text)) return 'run';
+  return isFindText(text) ? 'find' : 'user';
+}
+
 /** Whether a path may be that of a project's own file, which is no scenario file. */
 const mayBeProjectFile = (file: string): boolean => /\.(?:toml|project)$/u.test(file);
-
-/** A note that says which defaults a scenario file without an edition gets. `written` has no defaults yet. */
-function notesOnEdition(
-  written: SourceNode,
-  { scenario, available }: Extract<Loaded, { kind: 'loaded' }>,
-  { file, text, isTextOfFile = text === undefined }: LoadRequest,
-): string[] {
-  if (!isTextOfFile || mayBeProjectFile(file) || namesEdition(written, available)) return [];
-  return [describeUnnamedEdition(file, scenario.draws ?? firstEdition, available)];
-}
 
 /** The text of a scenario file, or of the scenario that the file of a project stands for. */
 export async function readScenarioText(file: string): ReturnType<typeof readText> {
@@ -206,16 +189,16 @@ async function withProjectWords(
 interface ScenarioParts {
   readonly written: Extract<Opened, { kind: 'opened' }>;
   readonly roles: readonly RoleDefinition[];
-  /** Whether the file is that of a stored run. */
-  readonly isStored: boolean;
+  readonly origin: Origin;
 }
 
 async function loadAmong(
   systems: readonly SystemDefinition[],
-  { written, roles, isStored }: ScenarioParts,
+  { written, roles, origin }: ScenarioParts,
   request: LoadRequest,
 ): Promise<Loaded> {
   const { file } = request;
+  const isStored = origin === 'run';
   const joined = registryOf(systems, roles, written.root);
   if (joined.kind === 'refused') return joined;
   const invited = await loadStewards(joined.registry, written.root, request);
@@ -234,7 +217,9 @@ async function loadAmong(
   );
   if (opened.kind === 'refused') return opened;
   // A stored run whose file has no stall limit was made before that limit existed, so it is replayed without the limit.
-  const resolution = resolveScenario(opened.root, available, isStored ? { ...request, stalledAfterUs: null } : request);
+  const options = isStored ? { ...request, stalledAfterUs: null } : request;
+  const begun = withBeginning(opened.root, origin, available, options);
+  const resolution = resolveScenario(begun, available, options);
   if (resolution.kind === 'refused') {
     const other = otherKind(opened.root, 'scenario');
     return other === undefined ? resolution : { kind: 'refused', problems: [other] };
@@ -265,11 +250,13 @@ async function loadAmong(
     registry,
     available,
     root: resolution.root,
-    words: plainValue(resolution.root) as ValueMap,
+    words: plainValue(withoutKey(resolution.writtenRoot, youngerKey('resolved', available))) as ValueMap,
+    recordDefaults: resolution.recordDefaults,
     switched: keys.map(({ path }) => path),
     place: (path) => placeOf(opened.root, path),
     idleKeys,
     notes: [
+      ...(isStored ? [] : describeEdition(begun, available, file)),
       ...directCheck.notes,
       ...seedNotes(request.seed, scenario.seed),
       ...notesOnStoredRoles(scenario.roles, file),

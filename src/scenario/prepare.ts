@@ -5,7 +5,6 @@ import { allNewcomersOf } from '../faults/members.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { present } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
-import { firstEdition, isEnabled, type Edition } from '../kernel/editions.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import { blobsAttachedTo } from '../kernel/storage/attached-blobs.ts';
@@ -130,7 +129,6 @@ export function prepareSections(
   blobs: Pick<BlobStore, 'put'>,
 ): Record<string, ValueMap> {
   const { counts } = membersOf(scenario);
-  const { siteRules, draws: edition } = scenario;
   const attackers = { withoutData: listWithoutData(scenario), rowClaimers: listRowClaimers(scenario) };
   const sections: Record<string, ValueMap> = {};
   const module = (path: string): OwnModule => registry.modules.get(path) ?? withoutModules(path);
@@ -138,10 +136,7 @@ export function prepareSections(
     const definition = present(registry.sections.get(key), `the section "${key}"`);
     const write = (bytes: Uint8Array) => blobs.put(bytes);
     const input = { files, counts, indices: scenario.nodes, beside: scenario.sections, gunzip, write, module };
-    sections[key] = underKeys(
-      [key],
-      () => definition.prepare?.(section, { ...input, edition, siteRules, ...attackers }) ?? section,
-    );
+    sections[key] = underKeys([key], () => definition.prepare?.(section, { ...input, ...attackers }) ?? section);
   }
 
   const fitted = fitTimeouts(scenario, registry, sections);
@@ -165,7 +160,6 @@ export function specificationsOf(
   supplies: Pick<Supplies, 'publicKeyOf' | 'honestRole'> & OpenRoster,
 ): NodeSpecification[] {
   const { counts, ids, all } = membersOf(scenario);
-  const edition: Edition = scenario.draws ?? firstEdition;
   const nodeSpecificSections = Object.entries(sections)
     .filter(([, section]) => section?.['ofNodes'] !== undefined)
     .map(([key, section]) => [registry.sections.get(key)?.configures ?? key, section] as const);
@@ -173,8 +167,6 @@ export function specificationsOf(
     const common = configurationOf(role, sections, counts, ids);
     refuseUnfitRole(role, sections);
     if (scenario.carry?.some(({ over }) => over === role.carrier?.name) === true) common['carrying'] = true;
-    // A program's state holds the edition, so the edition is left out until the first edition that changes programs.
-    if (role.isProgram === true && isEnabled('blockingTakesTime', edition)) common['draws'] = edition;
     if (role.knowsKeysOf !== undefined) {
       common['publicKeys'] = keysOf(role.knowsKeysOf, supplies.withKeys ?? ids, supplies.publicKeyOf);
     }
@@ -185,8 +177,8 @@ export function specificationsOf(
     return nodes.map((id) => {
       const config = withOwnOptions(common, nodeSpecificSections, id);
       const wrapping = wrappings.get(id);
-      if (wrapping === undefined) return { id, role: honest, config, draws: edition, ...ownRoleFields };
-      return { id, role: withActsOf(wrapping, role), config, draws: edition, wrapping, ...ownRoleFields };
+      if (wrapping === undefined) return { id, role: honest, config, ...ownRoleFields };
+      return { id, role: withActsOf(wrapping, role), config, wrapping, ...ownRoleFields };
     });
   };
   return Object.entries(supplies.only ?? all).flatMap(([name, nodes]) => {

@@ -25,7 +25,6 @@ import type { Fault } from '../faults/faults.ts';
 import { honestService } from '../faults/kinds/flood.ts';
 import { taskNameOf } from '../host/task-runner.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import { firstEdition } from '../kernel/editions.ts';
 import type { TaskDefinition } from '../kernel/node/tasks.ts';
 import { irrelevant, type Property } from '../kernel/properties.ts';
 import { isModulePath, type OwnModule } from '../kernel/user-code/modules.ts';
@@ -128,6 +127,7 @@ export type YoungerKey =
   | 'edition'
   | 'draws'
   | 'siteRules'
+  | 'resolved'
   | 'warm'
   | 'vary'
   | 'knownFailures'
@@ -151,8 +151,8 @@ export const youngerKey = (name: YoungerKey, { sections }: Pick<Registry, 'secti
   sections.has(name) ? builtInName(name) : name;
 
 /**
- * The key under which a scenario names its edition, and its other spelling. A user's section may also have put the name
- * `edition` at the top of the file.
+ * The key that marks a stored scenario (stored/edition.ts), and its earlier spelling. A user's section may also have
+ * put the name `edition` at the top of the file.
  */
 export function editionKeys(registry: Pick<Registry, 'sections'>): readonly [key: string, otherKey: string] {
   const isLifted = [...registry.sections.values()].some(({ topLevel = {} }) => Object.hasOwn(topLevel, 'edition'));
@@ -180,20 +180,21 @@ export const isVaryingSeed = (seed: number): boolean => seed % 2 === 0;
 export const dataFolderKey = (registry: Pick<Registry, 'sections'>): string => youngerKey('dataFolder', registry);
 
 /**
- * A scenario's values without its paths, which differ between machines. The edition is spelled `draws`, and the first
- * edition is left out, so that a live network keeps its id when that line is added or respelled.
+ * A scenario's values without its paths, which differ between machines, and without its kept defaults. The ids of stored
+ * networks hash the result, so a mark is spelled `draws`, and the mark 1 is left out.
  */
 export function wordsWithoutPaths(words: ValueMap, registry: Pick<Registry, 'sections'>): ValueMap {
   const {
     roles: _,
     [dataFolderKey(registry)]: __,
     [youngerKey('programFolder', registry)]: ___,
+    [youngerKey('resolved', registry)]: ____,
     ...withoutPaths
   } = words;
   const [key, storedKey] = editionKeys(registry);
   const { [key]: writtenEdition, [storedKey]: storedEdition, ...withoutEdition } = withoutPaths;
-  const edition = writtenEdition ?? storedEdition ?? firstEdition;
-  return edition === firstEdition ? withoutEdition : { ...withoutEdition, [storedKey]: edition };
+  const edition = writtenEdition ?? storedEdition ?? 1;
+  return edition === 1 ? withoutEdition : { ...withoutEdition, [storedKey]: edition };
 }
 
 /** A map that refuses a second definition under a name that is taken. */

@@ -6,13 +6,11 @@
  * load.ts imports role files beforehand.
  */
 import { SectionRefused } from '../authoring/protocols/define.ts';
-import type { DefaultsInput } from '../authoring/protocols/sections/section-defaults.ts';
 import { generatorsOf } from '../faults/calls/plan.ts';
 import type { NetworkEnvironment } from '../faults/environment.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import type { ValueMap } from '../kernel/codec.ts';
 import { seedKey } from '../kernel/draws.ts';
-import { firstEdition, type Edition } from '../kernel/editions.ts';
 import { makeNodeId } from '../kernel/ids.ts';
 import { limits } from '../kernel/limits.ts';
 import type { Micros } from '../kernel/time.ts';
@@ -22,7 +20,6 @@ import { hasCalls, resolveCalls, resolveInvite } from './calls/calls.ts';
 import { drawChaos, drawSingle } from './chaos/draw.ts';
 import { drawMidCall } from './chaos/mid-call.ts';
 import { readChaos, type ChaosPlan } from './chaos/read.ts';
-import { readEdition, withOneEdition } from './edition-key.ts';
 import { resolveEnvironment } from './environment.ts';
 import { checkStops } from './faults/stop-refusals.ts';
 import { resolveAttackMeasures, resolveWrap } from './faults/wrap.ts';
@@ -43,8 +40,9 @@ import type { ResolveContext } from './resolve-context.ts';
 import { isLiveWorld, type ResolvedScenario, type WarmStart } from './resolved.ts';
 import { codeFiles, versionFilesIn, withOptionsOfVersions, wrongWithVersion } from './roles/role-versions.ts';
 import { eventsDefault, resolveCertainStall, resolveStalledAfter, resolveVirtualTime } from './run-limits.ts';
-import { withSiteRules } from './site-rules.ts';
-import { decodeSource, type DecodedSource } from './text/decode-source.ts';
+import { applyKeptValues, digestSettings, listDefaults, type KeptDefaults } from './stored/kept-defaults.ts';
+import { rewriteStored, type Rewritten } from './stored/rewrite.ts';
+import { decodeSource } from './text/decode-source.ts';
 import { isUsable } from './text/misplaced-keys.ts';
 import { withOverride, withProjectDefaults, withSeed } from './text/overrides.ts';
 import { decodeStrictly, keysOf } from './text/schema-problems.ts';
@@ -63,6 +61,10 @@ export type Resolution =
       readonly kind: 'resolved';
       readonly scenario: ResolvedScenario;
       readonly root: SourceNode;
+      /** Like `root`, but with the deleted keys that a stored file has. */
+      readonly writtenRoot: SourceNode;
+      /** The value of the key `resolved` with which a later version gives this scenario the same values. */
+      readonly recordDefaults: () => KeptDefaults;
       readonly notes?: readonly string[];
     }
   | { readonly kind: 'refused'; readonly problems: readonly Problem[] };
@@ -81,6 +83,8 @@ export interface ResolveOptions {
   readonly isUnjudged?: boolean;
   /** Whether the scenario is read for a deployed node. Some defaults of sections differ there. */
   readonly isDeployed?: boolean;
+  /** Set if the scenario is that of a live training, which keeps the defaults that it began with. */
+  readonly underWay?: object | undefined;
   /** Where the file does not say after how long a run is stalled: the default if left out, or null for never. */
   readonly stalledAfterUs?: null;
   /** Is told what the section `chaos` permits, and which faults the file has beside it. */
@@ -112,27 +116,44 @@ export function openScenario(
     : { kind: 'opened', root: withBuiltInServerRoles(withProgramTexts(root), givenRoles) };
 }
 
-function decodeScenario(root: SourceNode, registry: Registry): DecodedSource {
+interface DecodedScenario extends Omit<Rewritten, 'root'> {
+  readonly kind: 'decoded';
+  readonly words: ScenarioWords & Record<string, unknown>;
+  readonly root: SourceNode;
+  /** The tree before anything was rewritten or added. */
+  readonly opened: SourceNode;
+}
+
+function decodeScenario(
+  opened: SourceNode,
+  registry: Registry,
+): DecodedScenario | Extract<Opened, { kind: 'refused' }> {
   const schema = scenarioSchema(registry);
-  const completed = withProjectDefaults(withOneEdition(root, registry), registry);
+  const rewritten = rewriteStored(opened, registry);
+  const completed = withProjectDefaults(rewritten.root, registry);
   const expanded = expandShortForms(schema.ast, withOptionsOfVersions(completed, registry));
-  return decodeSource(schema, expanded, (section, key) => isUsable(section, key, root, registry));
+  const decoded = decodeSource(schema, expanded, (section, key) => isUsable(section, key, opened, registry));
+  if (decoded.kind === 'refused') return decoded;
+  return {
+    ...rewritten,
+    kind: 'decoded',
+    words: decoded.value as DecodedScenario['words'],
+    root: decoded.root,
+    opened,
+  };
 }
 
 /** Decodes and resolves an opened file; every problem found is reported, in the order of the file. */
 export function resolveScenario(root: SourceNode, registry: Registry, options: ResolveOptions = {}): Resolution {
   const decoded = decodeScenario(root, registry);
-  if (decoded.kind === 'refused') return decoded;
-  return new Resolver(decoded.root, registry, options).resolve(
-    decoded.value as ScenarioWords & Record<string, unknown>,
-  );
+  return decoded.kind === 'refused' ? decoded : new Resolver(decoded, registry, options).resolve(decoded.words);
 }
 
 /** Decodes an opened file once, and resolves it for any seed in place of its own, as a hunt does. */
 export function resolverOfSeeds(root: SourceNode, registry: Registry): (seed: number) => Resolution {
   const decoded = decodeScenario(withSeed(root, 1), registry);
   if (decoded.kind === 'refused') return () => decoded;
-  return (seed) => new Resolver(decoded.root, registry, {}).resolve({ ...(decoded.value as ScenarioWords), seed });
+  return (seed) => new Resolver(decoded, registry, {}).resolve({ ...decoded.words, seed });
 }
 
 interface CastInUse extends Pick<ResolvedScenario, 'nodes' | 'sections'> {
@@ -143,14 +164,17 @@ interface CastInUse extends Pick<ResolvedScenario, 'nodes' | 'sections'> {
 }
 
 class Resolver {
+  readonly #decoded: DecodedScenario;
   readonly #root: SourceNode;
   readonly #registry: Registry;
   readonly #options: ResolveOptions;
   readonly #problems: Problem[] = [];
-  readonly #notes: string[] = [];
+  readonly #notes: string[];
 
-  constructor(root: SourceNode, registry: Registry, options: ResolveOptions) {
-    this.#root = root;
+  constructor(decoded: DecodedScenario, registry: Registry, options: ResolveOptions) {
+    this.#decoded = decoded;
+    this.#root = decoded.root;
+    this.#notes = [...decoded.notes];
     this.#registry = registry;
     this.#options = options;
   }
@@ -164,14 +188,14 @@ class Resolver {
   resolve(words: ScenarioWords & Record<string, unknown>): Resolution {
     const seed = words.seed ?? this.#options.seed ?? 1;
     const salt = words.salt ?? 0;
-    const edition: Edition = Math.max(7, readEdition(words, this.#registry, this.#report)) as Edition;
     const cast = this.#cast(words);
     const vocabulary = vocabularyOf(this.#registry, [...cast.selectable.keys()]);
     checkOutcomes(vocabulary, this.#report);
     const sections = this.#sections({ ...words, ...cast.sections }, vocabulary);
     const virtualTimeMaxUs = resolveVirtualTime(words, this.#report);
     const environment = { ...resolveEnvironment(words, this.#report), ...this.#radio(words) };
-    this.#addDefaults(sections, environment.network, { draws: edition, nodes: cast.selectable });
+    const kept = this.#keptDefaults(words);
+    this.#addDefaults(sections, environment.network, cast.selectable, kept);
     this.#varySections(sections, words, seed);
     const warm = this.#warm(words, seed, virtualTimeMaxUs);
     const unplaced: ResolveContext = {
@@ -183,7 +207,7 @@ class Resolver {
       latency: environment.network.latency,
       report: this.#report,
     };
-    const placing = this.#placing(words, edition, unplaced);
+    const placing = this.#placing(words, unplaced);
     const context = { ...unplaced, ...placing, nodes: cast.selectable };
     const hasOwners = this.#options.isDeployed === true || hasCalls(words, this.#registry);
     const written =
@@ -201,7 +225,6 @@ class Resolver {
       about: words.about ?? '',
       seed,
       salt,
-      ...(edition === firstEdition ? {} : { draws: edition }),
       ...(words[youngerKey('cryptography', this.#registry)] === 'real' ? { cryptography: 'real' } : {}),
       ...(warm === undefined ? {} : { warm }),
       world: this.#options.world ?? words.world ?? 'sim',
@@ -234,18 +257,29 @@ class Resolver {
       this.#report(['reseed'], 'names a moment after the end of the run');
     }
     const applicable = resolveAttackMeasures(expect, scenario.wrap, words.wrap ?? {}, wrapContext);
-    return this.#conclude({ ...scenario, expect: applicable }, words);
+    return this.#conclude({ ...scenario, expect: applicable }, kept);
   }
 
-  #conclude(resolved: ResolvedScenario, words: ScenarioWords): Resolution {
-    const isRun = this.#options.isDeployed !== true;
-    const unplaced = isRun ? withSiteRules(resolved, words, this.#registry, this.#isSimulated(words)) : resolved;
+  #conclude(unplaced: ResolvedScenario, { edition }: KeptDefaults): Resolution {
     const scenario = this.#problems.length > 0 ? unplaced : withPlacedSections(unplaced, this.#registry, this.#report);
     if (this.#problems.length === 0 && scenario.invite) {
       this.#registry.stewardship?.checkScenario(scenario, this.#registry, this.#report);
     }
     if (this.#problems.length > 0) return { kind: 'refused', problems: inOrderOfPlace(this.#problems) };
-    return { kind: 'resolved', scenario, root: this.#root, ...(this.#notes.length > 0 && { notes: this.#notes }) };
+
+    const recordDefaults = (): KeptDefaults => {
+      if (edition !== undefined) return { edition };
+      const values = listDefaults(unplaced.sections, this.#root, this.#registry);
+      return { settings: digestSettings(this.#decoded.opened, this.#registry), values };
+    };
+    const roots = { root: this.#root, writtenRoot: this.#decoded.undo(this.#root) };
+    return {
+      kind: 'resolved',
+      scenario,
+      ...roots,
+      recordDefaults,
+      ...(this.#notes.length > 0 && { notes: this.#notes }),
+    };
   }
 
   /**
@@ -290,13 +324,11 @@ class Resolver {
 
   #placing(
     words: ScenarioWords & Record<string, unknown>,
-    edition: Edition,
     context: ResolveContext,
   ): Pick<ResolvedScenario, 'machines' | 'carry' | 'lines'> {
     const input = {
       isWritten: this.#isWritten,
       isDeployed: this.#options.isDeployed === true,
-      draws: edition,
     };
     return {
       ...resolvePlacing(words, this.#registry, context, this.#isWritten),
@@ -425,17 +457,36 @@ class Resolver {
     return keys.length === 1 ? `${fitting.key}.${keys[0]}` : fitting.key;
   }
 
+  /** What counts of the key `resolved`. The values of a live training hold only for it, and while its settings stay. */
+  #keptDefaults(words: Readonly<Record<string, unknown>>): KeptDefaults {
+    const kept = (words[youngerKey('resolved', this.#registry)] ?? {}) as KeptDefaults;
+    if (kept.settings === undefined) return kept;
+
+    const isLive = this.#options.underWay !== undefined;
+    return isLive && kept.settings === digestSettings(this.#decoded.opened, this.#registry) ? kept : {};
+  }
+
   #addDefaults(
     sections: Record<string, ValueMap>,
     network: NetworkEnvironment,
-    run: Pick<DefaultsInput, 'draws' | 'nodes'>,
+    nodes: ResolveContext['nodes'],
+    { edition, values = {} }: KeptDefaults,
   ): void {
     const line = { bandwidthBitsPerSecond: network.bandwidthBitsPerSecond, latencyUs: usualLatencyUs(network.latency) };
     const isDeployed = this.#options.isDeployed === true;
-    const input = { isWritten: this.#isWritten, beside: sections, ...line, isDeployed, ...run };
+    const input = { isWritten: this.#isWritten, beside: sections, ...line, isDeployed, nodes };
     for (const [key, section] of Object.entries(sections)) {
+      const definition = this.#registry.sections.get(key)!;
       try {
-        sections[key] = this.#registry.sections.get(key)!.withDefaults?.(section, input) ?? section;
+        if (edition !== undefined && definition.migration?.withDefaults !== undefined) {
+          sections[key] = definition.migration.withDefaults(section, input, edition);
+        } else if (values[key] === undefined) {
+          sections[key] = definition.withDefaults?.(section, input) ?? section;
+        } else {
+          const applied = applyKeptValues({ definition, section, root: this.#root, input }, values[key]);
+          if (applied.ok) sections[key] = applied.section;
+          else this.#report([youngerKey('resolved', this.#registry), 'values', key], applied.reason);
+        }
       } catch (error) {
         if (!(error instanceof SectionRefused)) throw error;
         this.#report([key, ...error.path], error.message);

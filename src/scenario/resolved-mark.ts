@@ -5,6 +5,9 @@
  * a mark, in format 1. What people write has none and needs none, because words of scenarios are only added.
  */
 
+/** The name of the file in the folder of a run. */
+export const resolvedFileName = 'scenario.resolved.yaml';
+
 /** This version is raised when a word of resolved scenarios changes its meaning. */
 export const resolvedFormat = 1;
 
@@ -18,6 +21,9 @@ const pattern = new RegExp(`^${resolvedMark(0).replace(/0$/u, String.raw`(\d{1,9
  */
 export const isResolvedText = (text: string): boolean =>
   pattern.test(text) || text.startsWith('# Every value of one run, written by Orrery');
+
+/** Whether a hunt or `orrery shrink` wrote a text. Both name that command in the comment at its top. */
+export const isFindText = (text: string): boolean => /orrery[\s#]+shrink/u.test(/^(?:#.*\n)*/u.exec(text)![0]);
 
 /** What is wrong with the mark of a text, as the end of a sentence; undefined where nothing is. */
 export function wrongWithMark(text: string): string | undefined {

@@ -35,7 +35,7 @@ export class SectionCache {
     const hasOwnCode = registry.own.size > 0 || registry.modules.size > 0;
     const guarded = (bytes: Uint8Array): Uint8Array => (hasOwnCode ? new Uint8Array(bytes) : bytes);
     const newcomers = [...allNewcomersOf(scenario)];
-    const { machines = [], carry, siteRules = null, draws: edition = null } = scenario;
+    const { machines = [], carry } = scenario;
     const carried = carry?.map((rule) => ({ ...rule, machines, ...figuresOf(rule, scenario, registry) })) ?? [];
     const { latency, bandwidthBitsPerSecond } = scenario.weather.network;
     const lines =
@@ -46,8 +46,6 @@ export class SectionCache {
       newcomers,
       carried,
       lines,
-      siteRules,
-      edition,
       listWithoutData(scenario),
       listRowClaimers(scenario),
     ]);

@@ -10,7 +10,6 @@
 import * as Schema from 'effect/Schema';
 import { DurationUs, DurationUsOrOff, Share, described } from '../authoring/protocols/schemas/quantities.ts';
 import { assert } from '../kernel/assert.ts';
-import { editions, firstEdition, newestEdition } from '../kernel/editions.ts';
 import { limits } from '../kernel/limits.ts';
 import { callKeys } from './calls/call-words.ts';
 import { chaosWords, type ChaosWords } from './chaos/words.ts';
@@ -27,6 +26,8 @@ import { expectationWords, type ExpectationWords } from './properties/expectatio
 import { linearizableWords } from './properties/linearizable.ts';
 import { dataFolderKey, editionKeys, youngerKey, type Registry } from './registry.ts';
 import { worldNames } from './resolved.ts';
+import { Edition } from './stored/edition.ts';
+import { KeptDefaults } from './stored/kept-defaults.ts';
 import { warmWords } from './warm.ts';
 
 const optional = Schema.optionalKey;
@@ -199,17 +200,8 @@ const knownFailuresWord = optional(
 );
 
 const editionWord = optional(
-  Schema.Literals(editions).annotate({
-    description: `Selects the defaults, and how a run follows from its seed; ${firstEdition} when left out. Write ${newestEdition} in new scenarios.`,
-  }),
-);
-
-const drawsWord = optional(Schema.Literals(editions).annotate({ description: 'Another spelling of edition.' }));
-
-const siteRulesWord = optional(
-  Schema.Literals(['protected', 'lenient', 'strict']).annotate({
-    description:
-      'For a run of training whose sites have no policy. protected: the default policy, as in a deployment. lenient: no minimum counts, and sites.heldOut applies; the default of simulations before edition 4. strict: the same, but one unfit value refuses its site.',
+  Edition.annotate({
+    description: 'The mark of a stored file. It selects no behaviour, and your own files need none.',
   }),
 );
 
@@ -237,13 +229,12 @@ function makeSchema(registry: Registry): LooseSchema {
       return [key, optional(schema.annotate({ description: about }))];
     }),
   );
-  const [editionKey, drawsKey] = editionKeys(registry);
+  const [editionKey] = editionKeys(registry);
   const younger = {
     [dataFolderKey(registry)]: dataFolderWord,
     [youngerKey('programFolder', registry)]: programFolderWord,
     [editionKey]: editionWord,
-    [drawsKey]: drawsWord,
-    [youngerKey('siteRules', registry)]: siteRulesWord,
+    [youngerKey('resolved', registry)]: optional(KeptDefaults),
     [youngerKey('cryptography', registry)]: cryptographyWord,
     ...callKeys(registry, selectorSchemas([...registry.roles.keys()])),
     [youngerKey('linearizable', registry)]: optional(linearizableWords),

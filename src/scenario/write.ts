@@ -12,10 +12,8 @@ import type { Fault } from '../faults/faults.ts';
 import { waitsForWrite } from '../faults/kinds/kill.ts';
 import { faultKindOf } from '../faults/registry.ts';
 import { assert } from '../kernel/assert.ts';
-import { firstEdition } from '../kernel/editions.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import { callWordsOf } from './calls/call-words.ts';
-import { namesEdition } from './edition-key.ts';
 import { environmentWordsOf } from './environment.ts';
 import { shortFault } from './faults/short-words.ts';
 import { triggerWordsOf } from './faults/triggers.ts';
@@ -29,7 +27,7 @@ import { expectationWordsOf } from './properties/expectations.ts';
 import { dataFolderKey, editionKeys, youngerKey, type Registry } from './registry.ts';
 import { resolvedFormat, resolvedMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
-import { parseSource } from './text/source.ts';
+import { lastEdition } from './stored/edition.ts';
 import { yamlText } from './text/yaml-text.ts';
 import { scenarioSchema } from './words.ts';
 
@@ -46,27 +44,12 @@ const nodesOf = ({ nodes }: ResolvedScenario): NodeId[] =>
 
 /** The text of a resolved scenario. The registry is the one that it was resolved with. */
 export function toYaml(scenario: ResolvedScenario, registry: Registry): string {
-  const words = scenarioWordsOf(scenario, registry);
+  // A stored file without a mark counts as one of the first edition.
+  const words: PlainWords = { [editionKeys(registry)[0]]: lastEdition, ...scenarioWordsOf(scenario, registry) };
   const nodes = nodesOf(scenario);
   if (nodes.length <= listedNodesMax) return heading + yamlText(words);
   const faults = (words['faults'] as readonly PlainWords[]).map((fault) => ({ ...fault, ...shortFault(fault, nodes) }));
   return heading + yamlText({ ...words, faults });
-}
-
-/**
- * A user's scenario text for a copy that Orrery writes: with `draws: 1` where it names no edition, and otherwise
- * unchanged. Nodes that are not upgraded yet may read the copy, and they know only this spelling.
- */
-export function withEditionNamed(text: string, registry: Registry): string {
-  const key = youngerKey('draws', registry);
-  const asBlock = `${text}${text.endsWith('\n') ? '' : '\n'}${key}: ${firstEdition}\n`;
-  const asFlow = text.replace(/^\{/mu, `{ "${key}": ${firstEdition},`);
-  return (
-    [text, asBlock, asFlow].find((candidate) => {
-      const parsed = parseSource(candidate, '');
-      return parsed.kind === 'parsed' && namesEdition(parsed.root, registry);
-    }) ?? text
-  );
 }
 
 /** What a file says, as plain values. */
@@ -85,8 +68,6 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
     about: scenario.about,
     seed: scenario.seed,
     salt: scenario.salt,
-    [editionKeys(registry)[0]]: scenario.draws ?? firstEdition,
-    ...(scenario.siteRules && { [youngerKey('siteRules', registry)]: scenario.siteRules }),
     ...(scenario.cryptography === undefined ? {} : { [youngerKey('cryptography', registry)]: scenario.cryptography }),
     ...(warm === undefined ? {} : { [youngerKey('warm', registry)]: { until: warm.untilUs, seed: warm.seed } }),
     world: scenario.world,

@@ -8,7 +8,7 @@ import { join, relative, resolve, sep } from 'node:path';
 import { gitIgnoreName } from '../platform/git-ignore.ts';
 import { orRefuse } from '../platform/refused.ts';
 import { createFile, isDraft } from '../platform/whole-file.ts';
-import { loadScenario, type Loaded } from '../scenario/load.ts';
+import { loadScenario, type Loaded, type LoadRequest } from '../scenario/load.ts';
 import { problemText } from '../scenario/problems.ts';
 import { programsAmong } from '../scenario/programs/program-roles.ts';
 import { CommandRefused } from './command-refused.ts';
@@ -21,18 +21,15 @@ export async function loadForDeployment(
   file: string,
   flags: DeployFlags,
   { terminal, engine }: Surroundings,
-  purpose: 'hunt' | 'network' = 'hunt',
+  request: Pick<LoadRequest, 'isDeployed' | 'text' | 'underWay'> = {},
 ): Promise<Extract<Loaded, { kind: 'loaded' }>> {
   const { systems } = await engine();
-  const loaded = await loadScenario({ file, overrides: flags.set, systems, isDeployed: purpose === 'network' });
+  const loaded = await loadScenario({ file, overrides: flags.set, systems, ...request });
   if (loaded.kind === 'loaded' && programsAmong(loaded.scenario.roles).length > 0) {
     const advice = 'run `orrery hunt` on each machine, with its own --seeds';
     throw new CommandRefused(`${file} has programs, which the workers of a queue do not run: ${advice}`);
   }
-  if (loaded.kind === 'loaded') {
-    for (const note of loaded.notes) terminal.words(note);
-    return loaded;
-  }
+  if (loaded.kind === 'loaded') return loaded;
   for (const problem of loaded.problems) terminal.words(problemText(problem));
   throw new CommandRefused(`${file} is invalid and cannot be deployed`);
 }

@@ -15,7 +15,7 @@ beforeAll(async () => {
   const struck = ringScenario('struck', endless).replace(
     /faults:\n.*\n/u,
     `faults:
-  - { id: blow, at: { record: token-taken, where: { hop: 24 } }, kill: { id: ring-member-03 }, restart: 100ms }
+  - { id: blow, at: { observe: token-taken, where: { hop: 24 } }, kill: { id: ring-member-03 }, restart: 100ms }
 `,
   );
   client.writeScenario('struck.yaml', struck);

@@ -14,7 +14,7 @@ const scenario = `name: whispers
 roles: { speaker: ./whispers.ts, listener: ./whispers.ts }
 nodes: { speaker: 1, listener: 1 }
 faults:
-  - { id: crash, at: { record: heard }, kill: { speaker: 1 }, restart: 50ms }
+  - { id: crash, at: { observe: heard }, kill: { speaker: 1 }, restart: 50ms }
 expect:
   - sometimes: heard
 `;

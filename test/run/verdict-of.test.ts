@@ -26,7 +26,7 @@ it('names only the scenario where there is no folder', async () => {
 });
 
 it('has no causes to tell of a run that was only vacuous', async () => {
-  const late = 'faults=[{ id: late, at: { record: lease-lent, where: { lease: 999 } }, kill: { lease-keeper: 1 } }]';
+  const late = 'faults=[{ id: late, at: { observe: lease-lent, where: { lease: 999 } }, kill: { lease-keeper: 1 } }]';
   const calm: LeaseRun = { seed: 1, overrides: [late] };
   const lines = await screenOf(calm, 'runs/lease/1');
   expect(lines).toContain('  npx orrery replay runs/lease/1');

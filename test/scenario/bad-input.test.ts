@@ -92,7 +92,7 @@ describe('bad input is named with file, line, key and the nearest right word', (
     [
       'an unknown observation',
       'round 5',
-      '{ record: round-opend }',
+      '{ observe: round-opend }',
       'unknown observation "round-opend" in this scenario; did you mean "round-opened"?',
     ],
     [

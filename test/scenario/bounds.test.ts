@@ -110,7 +110,7 @@ describe('faults that cannot fire', () => {
   it.each([
     ['{ id: a, at: round 1 + 2500000h, kill: { worker: 1 } }', 'a.at: cannot fire: 2500000h later the run is over'],
     [
-      '{ id: a, at: { record: round-opened, after: 2h }, kill: { worker: 1 } }',
+      '{ id: a, at: { observe: round-opened, after: 2h }, kill: { worker: 1 } }',
       'a.at: cannot fire: 2h later the run is over',
     ],
     [

@@ -97,7 +97,7 @@ describe('a resolved scenario', () => {
     const trigger = (at: string): unknown => resolved(withFault(`{ id: a, at: ${at}, kill: all }`)).faults[0]!.trigger;
     expect(trigger('12s')).toEqual({ kind: 'time', atUs: 12_000_000 });
     expect(trigger('round 5 + 200ms')).toMatchObject({ where: { round: 5 }, offsetUs: 200_000 });
-    expect(trigger('{ record: update-counted, where: { worker: worker-03 }, after: 10ms }')).toEqual({
+    expect(trigger('{ observe: update-counted, where: { worker: worker-03 }, after: 10ms }')).toEqual({
       kind: 'record',
       record: 'update-counted',
       where: { worker: 'worker-03' },

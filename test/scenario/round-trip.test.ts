@@ -21,9 +21,9 @@ const moment = fc.oneof(
   fc.integer({ min: 1, max: 20 }).map((round) => `round ${round}`),
   fc.tuple(fc.integer({ min: 1, max: 20 }), duration).map(([round, offset]) => `round ${round} + ${offset}`),
   duration.map(
-    (after) => `{ record: update-counted, where: { worker: worker-03, late: true, round: 3 }, after: ${after} }`,
+    (after) => `{ observe: update-counted, where: { worker: worker-03, late: true, round: 3 }, after: ${after} }`,
   ),
-  duration.map((before) => `{ record: round-opened, where: { round: 3 }, before: ${before} }`),
+  duration.map((before) => `{ observe: round-opened, where: { round: 3 }, before: ${before} }`),
 );
 const effect = fc.oneof(
   nodes.map((who) => `kill: ${who}`),

@@ -242,7 +242,6 @@ export async function planScenario(
   const loaded = await loadScenario({
     file,
     text: read.text,
-    isTextOfFile: true,
     overrides: [...request.overrides, ...assumed],
     changes,
     systems,

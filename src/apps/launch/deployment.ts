@@ -17,6 +17,7 @@ import { lastingNetworkId, systemAskedBy } from '../../live/service/control/work
 import { sharedMachineOf } from '../../live/service/machine/member-places.ts';
 import { keyFileOf, tokenFile } from '../../live/service/network/key-files.ts';
 import { readRoster } from '../../live/service/network/roster.ts';
+import { readUnderWay } from '../../live/service/start/last-defaults.ts';
 import { orRefuse } from '../../platform/refused.ts';
 import { networkId } from '../../scenario/identity.ts';
 import { loadScenario } from '../../scenario/load.ts';
@@ -185,6 +186,7 @@ async function networkOf(
     overrides,
     systems,
     isDeployed: true,
+    underWay: readUnderWay(configuration),
     ...(seed !== undefined && { seed }),
   });
   if (loaded.kind === 'refused') return loaded.problems;

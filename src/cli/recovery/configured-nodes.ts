@@ -18,6 +18,7 @@ import { configurationsIn } from '../../live/service/control/control-addresses.t
 import { machineFolderOf, sharedMachineOf } from '../../live/service/machine/member-places.ts';
 import { readRoster } from '../../live/service/network/roster.ts';
 import { requireApproval } from '../../live/service/start/approve-code.ts';
+import { readUnderWay } from '../../live/service/start/last-defaults.ts';
 import { strangerRoleOf } from '../../live/service/start/open-node.ts';
 import { ed25519Node } from '../../platform/ed25519.ts';
 import { loadScenario } from '../../scenario/load.ts';
@@ -56,6 +57,7 @@ async function networkOf(configuration: NodeConfiguration, variables: Environmen
     variables,
     ...requireApproval(configuration, systems),
     isDeployed: true,
+    underWay: readUnderWay(configuration),
     strangerRole: strangerRoleOf(id),
     ...(seed === undefined ? {} : { seed }),
   });

@@ -22,6 +22,7 @@ import { refusalAt } from './membership/roster-store.ts';
 import { logNotes, NodeLog } from './monitoring/node-log.ts';
 import type { NodeEnd } from './node-end.ts';
 import { NodeRefused, refusalOf } from './node-refused.ts';
+import { saveLastDefaults } from './start/last-defaults.ts';
 import { loadNodeOf, loadOwnScenario, type LoadNodeOptions } from './start/load-node.ts';
 import { namedMemberOf, superviseMachine, type MachineOptions } from './supervisor/machine.ts';
 import type { LoadMember, MachineLoaded } from './supervisor/member.ts';
@@ -90,7 +91,7 @@ export async function prepareNode(
     dataFolders,
     variables: environment,
     givenRoles,
-  });
+  }).catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
   if (loading.kind === 'refused') return loading;
   const { id, log: form, logLevel: level } = configuration;
   const tokenFile = configuration.tokenFile ?? ensureOwnerToken(loading.machine, configuration);
@@ -125,7 +126,7 @@ async function loadConfiguredMachine(
   if (membership?.invitedMate !== undefined) {
     const { loadRoutedSite } = await import('./machine/load-routed-site.ts');
     const site = { configuration, scenario, membership, mate: membership.invitedMate };
-    return loadRoutedSite(site, loadMember).catch((error: unknown) => Promise.reject(refusalOf(error) ?? error));
+    return loadRoutedSite(site, loadMember);
   }
 
   const machine = membership?.ways?.machineOf(id) ?? sharedMachineOf(scenario?.scenario.machines, id) ?? [id];
@@ -146,7 +147,7 @@ async function loadConfiguredMachine(
 
 /** Under a signed roster, a system may decide which scenarios a node runs. Any other node runs its own scenario. */
 function memberLoaderOf(request: NodeConfigurationRequest, options: LoadNodeOptions): LoadMember {
-  return async (configuration, scenario, layout = scenario) => {
+  const load: LoadMember = async (configuration, scenario, layout = scenario) => {
     const opened = await openMembership(configuration, layout);
     if (opened.kind === 'refused') return opened;
 
@@ -161,5 +162,11 @@ function memberLoaderOf(request: NodeConfigurationRequest, options: LoadNodeOpti
 
     const loading = await loadNodeOf(scenario, configuration, { ...options, membership });
     return loading.kind === 'refused' ? loading : { kind: 'loaded', member: { configuration, loaded: loading.node } };
+  };
+  return async (configuration, scenario, layout) => {
+    const loading = await load(configuration, scenario, layout);
+    if (loading.kind === 'loaded' && scenario !== undefined)
+      saveLastDefaults(configuration.data, scenario.recordDefaults());
+    return loading;
   };
 }

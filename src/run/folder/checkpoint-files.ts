@@ -2,10 +2,11 @@
  * Writes checkpoints into the folder of a run. Each is renamed into place when complete, so a killed run leaves no
  * partial checkpoint.
  */
-import { mkdirSync, readdirSync, rmdirSync } from 'node:fs';
+import { mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
 import { join } from 'node:path';
 import {
   checkpointFile,
+  checkpointScenarioFile,
   checkpointsFolder,
   type CheckpointFile,
 } from '../../authoring/protocols/results/checkpoints.ts';
@@ -26,6 +27,7 @@ export function writeCheckpointFiles(run: string, checkpoint: CheckpointFile, st
   const next = join(all, 'next');
   orRefuse('write', all, () => {
     mkdirSync(stays ? roundFolder : all, { recursive: true });
+    if (stays) replaceFile(join(roundFolder, checkpointScenarioFile), readFileSync(join(run, runFiles.scenario)));
     for (const folder of stays ? [run, roundFolder] : [run]) {
       replaceThrough(next, join(folder, checkpointFile), (draft) => writePieces(draft, pieces));
     }

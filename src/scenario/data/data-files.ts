@@ -101,8 +101,8 @@ export async function readDataFiles(
     sectionNotes.push(...read.notes);
     problems.push(...read.problems.map((message) => ({ ...place([key]), message: describeNeed(message, names) })));
     if (read.problems.length === 0) {
-      const { nodes: indices, siteRules, draws: edition } = scenario;
-      const input = { files: read.files, gunzip: gunzipData, indices, siteRules, edition };
+      const { nodes: indices } = scenario;
+      const input = { files: read.files, gunzip: gunzipData, indices };
       if (nodeFiles === undefined) sectionNotes.push(...(definition?.notesOnMissingFiles?.(section, input) ?? []));
       sectionNotes.push(...(definition?.notesOnFiles?.(section, input) ?? []));
     }

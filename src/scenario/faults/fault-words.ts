@@ -24,8 +24,7 @@ export const At = Schema.Union([
     Schema.isPattern(momentPattern, { expected: momentForm }),
   ),
   Schema.Struct({
-    observe: optional(Schema.String.annotate({ description: 'The kind of observation that begins the fault.' })),
-    record: optional(Schema.String.annotate({ description: 'Another name for observe.' })),
+    observe: Schema.String.annotate({ description: 'The kind of observation that begins the fault.' }),
     where: described(
       optional(Schema.Record(Schema.String, Schema.Union([Schema.String, Schema.Finite, Schema.Boolean]))),
       'Values that fields of the observation must have.',

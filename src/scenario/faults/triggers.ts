@@ -16,10 +16,6 @@ export function resolveTrigger(
   virtualTimeMaxUs: number,
   context: ResolveContext,
 ): Trigger {
-  if (typeof words !== 'string' && [words.observe, words.record].filter((kind) => kind !== undefined).length !== 1) {
-    context.report(path, 'needs one kind of observation: write { observe: KIND }');
-    return { kind: 'time', atUs: 0 };
-  }
   const trigger = typeof words === 'string' ? momentOf(words, path, context) : observationOf(words);
   if (trigger.kind === 'time') {
     if (trigger.atUs > virtualTimeMaxUs) {
@@ -68,7 +64,7 @@ function momentOf(text: string, path: KeyPath, context: ResolveContext): Trigger
 }
 
 function observationOf(words: Exclude<AtWords, string>): Trigger {
-  const { observe, record = observe!, where = {}, after: offsetUs = 0, occurrence, since, before, atOnce } = words;
+  const { observe: record, where = {}, after: offsetUs = 0, occurrence, since, before, atOnce } = words;
   return {
     kind: 'record',
     record,
@@ -93,7 +89,7 @@ export function triggerWordsOf(trigger: Trigger, progress: Registry['progress'])
     return offsetUs === 0 ? `round ${round}` : `round ${round} + ${writeQuantity(offsetUs, dimensions.duration)}`;
   }
   return {
-    record,
+    observe: record,
     where: where as { readonly [field: string]: string | number | boolean },
     after: offsetUs,
     ...(occurrence === undefined ? {} : { occurrence }),

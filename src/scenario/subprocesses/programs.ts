@@ -209,7 +209,7 @@ export async function openProgram(
       : await started(
           { ...definition, isHunt, isLive: deployed.node !== undefined },
           folder,
-          definition.opening({ files, gunzip: gunzipData, counts: countsOf(scenario), edition: scenario.draws }),
+          definition.opening({ files, gunzip: gunzipData, counts: countsOf(scenario) }),
           findSites(),
           signal,
         );

@@ -13,14 +13,12 @@
 import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import { assert } from '../../kernel/assert.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
-import { isEnabled } from '../../kernel/editions.ts';
 import { isModulePath } from '../../kernel/user-code/modules.ts';
-import { namesEdition, readProjectEdition } from '../edition-key.ts';
 import { nearestWord } from '../nearest-word.ts';
 import type { Position, Problem } from '../problems.ts';
 import { progressKeys } from '../properties/expectations.ts';
 import type { Registry } from '../registry.ts';
-import { idOf, nodeAt, parseSource, plainValue, type SourceEntry, type SourceNode } from './source.ts';
+import { idOf, nodeAt, parseSource, plainValue, type SourceNode } from './source.ts';
 
 export type Overridden =
   | { readonly kind: 'overridden'; readonly root: SourceNode }
@@ -122,15 +120,11 @@ export function withProjectDefaults(root: SourceNode, registry: Registry): Sourc
   if (defaults === undefined) return written !== undefined && chaos === false ? { ...root, entries } : root;
 
   // Nodes come with the project's file, so that a variant of `shrink` does not get back a role that it has removed.
-  const { nodes: _, edition, ...others } = defaults.words;
-  const words = edition === undefined || namesEdition(root, registry) ? others : { edition, ...others };
+  const { nodes: _, ...words } = defaults.words;
   const expected = entries.get('expect');
   if (expected !== undefined) entries.set('expect', { ...expected, node: withProgress(expected.node, words) });
 
-  // The commands that earlier hunts have printed set `chaos` and name no edition. They keep their traces.
-  const mayBeEarlierFind = written !== undefined && !namesEdition(root, registry);
-  const endsAtStall = !mayBeEarlierFind && isEnabled('stalledProjectsEnd', readProjectEdition(root, registry));
-  const limited = withDefaults({ ...root, entries }, endsAtStall ? { limits: { stalledAfter: 'certain' } } : {});
+  const limited = withDefaults({ ...root, entries }, { limits: { stalledAfter: 'certain' } });
   return withDefaults(limited, { ...words, ...(chaos !== false && { chaos: defaults.chaos }) });
 }
 
@@ -148,9 +142,10 @@ export function withDefaults(root: SourceNode, defaults: ValueMap): SourceNode {
   return merge(root, treeOf(defaults, root.at.file), 2);
 }
 
-function treeOf(defaults: ValueMap, file: string): SourceNode {
-  const parsed = parseSource(JSON.stringify(defaults), file);
-  assert(parsed.kind === 'parsed', 'defaults written as JSON are YAML');
+/** The tree of plain values that stand in no line of `file`. */
+export function treeOf(words: ValueMap, file: string): SourceNode {
+  const parsed = parseSource(JSON.stringify(words), file);
+  assert(parsed.kind === 'parsed', 'values written as JSON are YAML');
   return placedAt(parsed.root, { file });
 }
 
@@ -202,12 +197,8 @@ function put(
   const child: SourceNode = old?.node ?? { kind: 'map', at, entries: new Map() };
   const replaced = put(child, rest, value, at, depth + 1);
   const keyAt = old === undefined || rest.length === 0 ? at : old.keyAt;
-  entries.set(step, { keyAt, node: replaced, ...(depth === 0 && { overrideNumber: nextOverrideNumber(entries) }) });
+  entries.set(step, { keyAt, node: replaced });
   return { ...node, entries };
-}
-
-function nextOverrideNumber(entries: ReadonlyMap<string, SourceEntry>): number {
-  return 1 + [...entries.values()].reduce((highest, { overrideNumber = 0 }) => Math.max(highest, overrideNumber), 0);
 }
 
 function putIntoList(
@@ -226,16 +217,6 @@ function putIntoList(
     throw new PathRefused(`no item of this list has the id "${step}"`, nearestWord(step, known));
   }
   const items = [...list.items];
-  items[index] = put(rest[0] === 'eventually' ? asEventually(item) : item, rest, value, at, Infinity);
+  items[index] = put(item, rest, value, at, Infinity);
   return { ...list, items };
-}
-
-/**
- * Turns an `atEnd` line into an `eventually`. Shipped scenarios had the latter up to 0.2.0, and commands such as
- * `--set expect.2.eventually.within=5s` must keep working on them.
- */
-function asEventually(line: SourceNode): SourceNode {
-  if (line.kind !== 'map' || line.entries.size !== 1) return line;
-  const bound = line.entries.get('atEnd');
-  return bound === undefined ? line : { ...line, entries: new Map([['eventually', bound]]) };
 }

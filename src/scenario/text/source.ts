@@ -29,8 +29,6 @@ export interface SourceEntry {
   readonly keyAt: Position;
   /** The word that stood in place of this map before an override set a key under it. */
   readonly isImplied?: true;
-  /** On a top-level key that an override has set. A later override has a higher number. */
-  readonly overrideNumber?: number;
   readonly node: SourceNode;
 }
 

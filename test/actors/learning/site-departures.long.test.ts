@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { HospitalProject } from '../../support/learning/hospital-project.ts';
 
 const last = { id: 'worker-03' };
-const delay = { id: 'delay', at: { record: 'worker-admitted' }, pause: last, for: '1s' };
+const delay = { id: 'delay', at: { observe: 'worker-admitted' }, pause: last, for: '1s' };
 
 async function expectDeparture(project: HospitalProject, findings: object[] = []): Promise<void> {
   const story = await project.simulate();
@@ -21,6 +21,6 @@ test('the site is refused', async () => {
 });
 
 test('the site is removed from the roster', async () => {
-  const removal = { id: 'removal', at: { record: 'update-counted' }, leave: last, roster: true };
+  const removal = { id: 'removal', at: { observe: 'update-counted' }, leave: last, roster: true };
   await expectDeparture(new HospitalProject({}, { ...slowDisks, faults: [delay, removal] }));
 });

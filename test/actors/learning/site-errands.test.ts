@@ -26,7 +26,7 @@ const receivers = (story: Story): string[] =>
     .map(({ node }) => node)
     .sort();
 const privacy = { mechanism: 'dp-sgd', epsilon: 99, noiseMultiplier: 2, samplingRate: '50%' };
-const inRound = (record: string, round: number): object => ({ record, where: { round } });
+const inRound = (record: string, round: number): object => ({ observe: record, where: { round } });
 
 /** worker-03 sends this report in place of its own. */
 const lying = (report: ValueMap): RoleAction<WorkerContext, WorkerEvent> =>

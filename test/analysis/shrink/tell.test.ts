@@ -80,7 +80,7 @@ describe('a scenario that is told', () => {
   - { id: a, at: 1s, kill: { ids: [worker-03] } }
   - { id: b, at: 1s, pause: { ids: [worker-02, worker-03, worker-04] }, for: 2s }
   - { id: c, at: 1s, partition: [{ ids: [aggregator-00] }, rest], for: 2s }
-  - { id: d, at: { record: round-proposed, where: { round: 2 }, after: 0us }, restart: { aggregator: leader } }
+  - { id: d, at: { observe: round-proposed, where: { round: 2 }, after: 0us }, restart: { aggregator: leader } }
   - { id: e, frame: { identity: "worker-00#0>aggregator-00 UpdateSubmitted round=3 /0", verdict: drop } }
   - { id: f, at: round 3, slow: { nodes: { worker: all, client: all }, factor: 3 } }
   - { id: g, at: 4s, gate: { from: { ids: [worker-01, worker-05] }, to: all }, for: 1500ms }
@@ -89,7 +89,7 @@ describe('a scenario that is told', () => {
       '  - { id: a, at: 1s, kill: { id: worker-03 } }',
       '  - { id: b, at: 1s, for: 2s, pause: { worker: 2..4 } }',
       '  - { id: c, at: 1s, for: 2s, partition: [ { id: aggregator-00 }, rest ] }',
-      '  - { id: d, at: { record: round-proposed, where: { round: 2 } }, restart: { aggregator: leader } }',
+      '  - { id: d, at: { observe: round-proposed, where: { round: 2 } }, restart: { aggregator: leader } }',
       '  - { id: e, frame: { identity: worker-00#0>aggregator-00 UpdateSubmitted round=3 /0, verdict: drop } }',
       '  - { id: f, at: round 3, slow: { nodes: { client: all, worker: all }, factor: 3 } }',
       '  - { id: g, at: 4s, for: 1500ms, gate: { from: { ids: [ worker-01, worker-05 ] }, to: all } }',

@@ -113,7 +113,7 @@ test("deployed without data, a live committee gives a site Flower's model", asyn
 
 test("a strategy named by its class takes Flower's steps behind masks, after a first round that is skipped", async () => {
   const faults = [
-    { id: 'site', at: { record: 'sum-step-begun', where: { step: 'mask' } }, kill: 'worker-01', restart: '1s' },
+    { id: 'site', at: { observe: 'sum-step-begun', where: { step: 'mask' } }, kill: 'worker-01', restart: '1s' },
   ];
   const strategy = { name: 'flower:FedAvgM', server_momentum: 0.7 };
   const training = { trainer: 'flower:lists:client_fn', strategy, secureAggregation: {}, rounds: 5, batch: 4 };

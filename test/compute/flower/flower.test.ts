@@ -15,11 +15,11 @@ test("a strategy with state gives Flower's model, although a leader and a worker
   const faults = [
     {
       id: 'leader',
-      at: { record: 'round-proposed', where: { round: 2 } },
+      at: { observe: 'round-proposed', where: { round: 2 } },
       kill: { aggregator: 'leader' },
       restart: '3s',
     },
-    { id: 'site', at: { record: 'round-merging', where: { round: 3 } }, kill: 'worker-01', restart: '1s' },
+    { id: 'site', at: { observe: 'round-merging', where: { round: 3 } }, kill: 'worker-01', restart: '1s' },
   ];
   const training = { trainer: 'flower:messages:client', strategy: 'flower:messages:server', trainerConfig };
   const project = new FlowerProject(training, { faults }).withPyproject('messages');

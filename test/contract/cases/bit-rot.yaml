@@ -6,7 +6,7 @@ network: { profile: lan }
 parcels: { count: 75 }
 faults:
   - { id: rot, at: 10ms, disk: { nodes: { courier: all }, bitRot: 100% } }
-  - { id: fall, at: { record: parcel-received }, kill: { courier: 1 }, restart: 100ms }
+  - { id: fall, at: { observe: parcel-received }, kill: { courier: 1 }, restart: 100ms }
 expect:
   - sometimes: a parcel arrived
   - sometimes: a note could not be saved

@@ -5,7 +5,7 @@ nodes: { courier: 1, depot: 1 }
 network: { profile: lan, keepAlive: 600ms }
 parcels: { count: 75 }
 faults:
-  - { id: cut, at: { record: parcel-received }, for: 2500ms, partition: [{ courier: all }, { depot: all }] }
+  - { id: cut, at: { observe: parcel-received }, for: 2500ms, partition: [{ courier: all }, { depot: all }] }
 expect:
   - sometimes: a parcel arrived
   - sometimes: a connection broke

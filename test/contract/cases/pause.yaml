@@ -5,7 +5,7 @@ nodes: { courier: 1, depot: 1 }
 network: { profile: lan }
 parcels: { count: 75 }
 faults:
-  - { id: nap, at: { record: parcel-received }, pause: { depot: 1 }, for: 400ms }
+  - { id: nap, at: { observe: parcel-received }, pause: { depot: 1 }, for: 400ms }
 expect:
   - sometimes: a parcel arrived
   - eventually: every parcel arrived

@@ -4,7 +4,7 @@ roles: { courier: ../courier.ts, depot: ../depot.ts }
 nodes: { courier: 1, depot: 1 }
 network: { profile: lan }
 faults:
-  - { id: fall, at: { record: parcel-received, where: { number: 9 } }, kill: { courier: 1 }, restart: 100ms }
+  - { id: fall, at: { observe: parcel-received, where: { number: 9 } }, kill: { courier: 1 }, restart: 100ms }
 expect:
   - sometimes: a parcel arrived
   - sometimes: a courier returned

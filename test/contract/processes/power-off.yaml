@@ -5,7 +5,7 @@ nodes: { courier: 1, depot: 1 }
 network: { profile: lan, keepAlive: 600ms }
 parcels: { count: 75 }
 faults:
-  - { id: dark, at: { record: parcel-received }, powerOff: { courier: 1 }, restart: 1500ms }
+  - { id: dark, at: { observe: parcel-received }, powerOff: { courier: 1 }, restart: 1500ms }
 expect:
   - sometimes: a parcel arrived
   - sometimes: a courier returned

@@ -78,7 +78,7 @@ test('a peer and a worker share a process, its end and its return', async () => 
     'chat={ groups: 1, messages: 2, every: 50ms }',
     'expect=[{ eventually: every chat message reaches every member }]',
   );
-  const killing = sets('faults=[{ id: crash, at: { record: chat-sent }, kill: { peer: 1..1 }, restart: 1s }]');
+  const killing = sets('faults=[{ id: crash, at: { observe: chat-sent }, kill: { peer: 1..1 }, restart: 1s }]');
   await command(project, 'run', 'both.yaml', ...chatting, ...killing, '--out', 'simulated', '--no-report', '--quiet');
   const { stdout: events } = await orrery(['export', 'simulated', '--format', 'jsonl', '--out', '-'], project);
   const killed = events.split('\n').filter((line) => line.includes('"world-killed"'));

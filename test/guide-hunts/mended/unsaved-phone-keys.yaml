@@ -8,7 +8,7 @@ operate:
   - { id: call-1, at: 1s, node: phone-00, name: send, input: { to: phone-02, text: hello } }
   - { id: call-2, at: 10s, node: phone-02, name: send, input: { to: phone-00, text: hello to you } }
   - { id: call-3, at: 21s, node: phone-00, name: send, input: { to: phone-02, text: still there? }, expect: answered }
-  - { id: call-4, at: { record: world-operation-ended, where: { call: call-3 }, after: 1ms }, node: phone-02, name: receive, input: { waitMs: 9000 } }
+  - { id: call-4, at: { observe: world-operation-ended, where: { call: call-3 }, after: 1ms }, node: phone-02, name: receive, input: { waitMs: 9000 } }
 disk: { save: 100ms }
 faults:
   - { id: disk-phone-00, at: 0us, for: 1ms, drawn: true, disk: { nodes: { id: phone-00 }, full: true } }

@@ -18,7 +18,7 @@ test.for([1, 2, 9])('with --pack %i a machine has one process to itself', (pack)
 
 test.for(['memory', 'tcp'] as const)('in the world %s, each kill of a node ends its machine once', async (world) => {
   const file = join(temporaryFolder(), 'machines.yaml');
-  const lifeOf = (life: number): string => `{ record: began, where: { life: ${life} } }`;
+  const lifeOf = (life: number): string => `{ observe: began, where: { life: ${life} } }`;
   writeFileSync(
     file,
     `name: machines
@@ -26,7 +26,7 @@ roles: { left: ${roles}, right: ${roles} }
 nodes: { left: 1, right: 2 }
 machines: [[${machine}]]
 faults:
-  - { id: first, at: { record: heard }, kill: { right: 0..0 }, restart: 100ms }
+  - { id: first, at: { observe: heard }, kill: { right: 0..0 }, restart: 100ms }
   - { id: starting, at: ${lifeOf(1)}, restart: { left: all } }
 expect: [{ sometimes: heard }]
 `,

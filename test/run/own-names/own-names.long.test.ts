@@ -132,7 +132,7 @@ nodes: { chat: 2, bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
 training: { words: hello }
 built-in-training: { model: bowl, dimensions: 8, rounds: 3 }
 faults:
-  - { id: late, at: { record: built-in-round-opened, where: { round: 2 } }, pause: { worker: 1 }, for: 100ms }
+  - { id: late, at: { observe: built-in-round-opened, where: { round: 2 } }, pause: { worker: 1 }, for: 100ms }
 expect:
   - always: one model per round
   - always: one model per round (built in)

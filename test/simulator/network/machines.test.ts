@@ -78,7 +78,7 @@ describe.each(['{ left: 0..0 }', '{ ids: [left-00, right-00] }', '{ right: first
 });
 
 it('a fault that strikes while a machine starts stops all its nodes', async () => {
-  const ran = await run('faults: [{ id: it, at: { record: began }, kill: { left: 0..0 }, restart: 1s }]');
+  const ran = await run('faults: [{ id: it, at: { observe: began }, kill: { left: 0..0 }, restart: 1s }]');
   const early = of(ran, 'heard').filter(({ at, data }) => at < 1_000_000 && machine.includes(data['from'] as string));
   expect(early).toEqual([]);
   expect(pairsOf(meanwhile(ran)).size).toBe(30);

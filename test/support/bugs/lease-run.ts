@@ -23,7 +23,7 @@ export const lentTwice: LeaseRun = { seed: 5, overrides: ['lease.answer=beforeSa
 export const heldTooLong: LeaseRun = {
   seed: 3,
   overrides: [
-    'faults=[{ id: nap, at: { record: lease-held, where: { lease: 4 }, after: 10ms },' +
+    'faults=[{ id: nap, at: { observe: lease-held, where: { lease: 4 }, after: 10ms },' +
       ' pause: { lease-borrower: holding }, for: 5s }]',
     'expect=[{ always: one borrower holds the lease at a time }, { sometimes: somebody asked for the lease in vain }]',
   ],
@@ -33,7 +33,7 @@ export const heldTooLong: LeaseRun = {
 export const keeperGone: LeaseRun = {
   seed: 2,
   overrides: [
-    'faults=[{ id: gone, at: { record: lease-lent, where: { lease: 5 } }, kill: { lease-keeper: 1 } }]',
+    'faults=[{ id: gone, at: { observe: lease-lent, where: { lease: 5 } }, kill: { lease-keeper: 1 } }]',
     'limits={ virtualTime: 12s }',
   ],
 };
@@ -42,7 +42,7 @@ export const keeperGone: LeaseRun = {
 export const nothingHeard: LeaseRun = {
   seed: 2,
   overrides: [
-    'faults=[{ id: deaf, at: { record: lease-held, where: { lease: 5 } },' +
+    'faults=[{ id: deaf, at: { observe: lease-held, where: { lease: 5 } },' +
       ' gate: { from: { lease-borrower: all }, to: { lease-keeper: 1 } } }]',
     'limits={ virtualTime: 8s }',
   ],

@@ -6,7 +6,6 @@ import type { NodeSpecification } from '../../../host/node.ts';
 import type { OperationOutcome } from '../../../host/operations.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
-import { isEnabled } from '../../../protocols/learning/editions.ts';
 import type { TrainingEntry } from '../../../protocols/learning/queue/list.ts';
 import type { PreparedRun } from '../../../scenario/invitations/stewardship.ts';
 import { youngerKey } from '../../../scenario/registry.ts';
@@ -61,22 +60,19 @@ export class SimulatedOwner implements OwnerPort {
   readonly #parts: SupervisorParts;
   /** The numbers of the trainings for which a line answers. */
   readonly #scripted: readonly number[];
-  /** Before edition 5, a run asks no owner whom no line names. */
-  readonly #followsPolicy: boolean;
 
-  constructor(node: NodeId, { calls, draws }: ResolvedScenario, parts: SupervisorParts) {
+  constructor(node: NodeId, { calls }: ResolvedScenario, parts: SupervisorParts) {
     const isOwn = ({ name, who }: WrittenCall): boolean =>
       isOwnerOperation(name) && who.kind === 'nodes' && who.nodes.includes(node);
     this.#node = node;
     this.#parts = parts;
     this.#scripted = calls?.written.filter(isOwn).map(({ input }) => Number(input['number'])) ?? [];
-    this.#followsPolicy = isEnabled('ownersFollowPolicy', draws);
   }
 
   /** Whether the site needs its owner's approval for the training of this specification. */
   mustApprove(specification: NodeSpecification): boolean {
     if (this.#scripted.length > 0) return true;
-    return this.#followsPolicy && findSiteSection(specification)?.policy?.approval === 'required';
+    return findSiteSection(specification)?.policy?.approval === 'required';
   }
 
   /** Takes a call of the scenario. If the site has not asked yet, the owner answers as soon as it does. */

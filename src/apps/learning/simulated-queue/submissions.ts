@@ -2,18 +2,17 @@
 import { dirname, resolve } from 'node:path';
 import { expectsAnswer } from '../../../faults/calls/plan.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
-import { isEnabled } from '../../../protocols/learning/editions.ts';
 import type { LoadRefusal } from '../../../protocols/learning/queue/supervision.ts';
-import { withOneEdition } from '../../../scenario/edition-key.ts';
 import { planOf } from '../../../scenario/invitations/check.ts';
 import type { OpenedSource } from '../../../scenario/invitations/stewardship.ts';
 import { readText } from '../../../scenario/load.ts';
 import { timeoutPathsOf } from '../../../scenario/machines/carry.ts';
 import { withPlacedSections } from '../../../scenario/machines/placed-sections.ts';
 import type { Problem, ReportProblem } from '../../../scenario/problems.ts';
-import { editionKeys, vocabularyOf, youngerKey, type Registry } from '../../../scenario/registry.ts';
+import { vocabularyOf, youngerKey, type Registry } from '../../../scenario/registry.ts';
 import { openScenario, resolveScenario, type Resolution } from '../../../scenario/resolve.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { rewriteStored } from '../../../scenario/stored/rewrite.ts';
 import { programKey } from '../../../scenario/subprocesses/programs.ts';
 import { withChange } from '../../../scenario/text/overrides.ts';
 import { keysOf } from '../../../scenario/text/schema-problems.ts';
@@ -39,21 +38,10 @@ function keysOfTraining(vocabulary: Registry): string[] {
   return ['name', 'network', ...sections.flatMap(({ key, topLevel = {} }) => [key, ...Object.keys(topLevel)])];
 }
 
-/**
- * Also keeps an edition that decides defaults of a training. The words may become part of the scenario, and so of its
- * id, so the edition always has the same spelling in them.
- */
+/** The keys that `isKept` wants. The file may be a stored one, whose deleted keys no training takes. */
 function wordsWhere(root: SourceNode, registry: Registry, isKept: (key: string) => boolean): ValueMap {
-  const spellings = editionKeys(registry);
-  const words = plainValue(withOneEdition(root, registry)) as ValueMap;
-  const isAmbiguous = new Set(spellings.flatMap((key) => words[key] ?? [])).size > 1;
-  const entries = Object.entries(words).flatMap(([key, value]) => {
-    if (!spellings.includes(key)) return isKept(key) ? [[key, value]] : [];
-    // Spellings that disagree stay as they are, so that they are refused.
-    if (isAmbiguous) return [[key, value]];
-    return isEnabled('submissionsKeepEdition', Number(value)) ? [[youngerKey('draws', registry), value]] : [];
-  });
-  return Object.fromEntries(entries);
+  const words = plainValue(rewriteStored(root, registry).root) as ValueMap;
+  return Object.fromEntries(Object.entries(words).filter(([key]) => isKept(key)));
 }
 
 /** Replaces a path, or a missing `scenario`, by the text. A stored run then needs no other file. */

@@ -14,6 +14,7 @@ import { dataSourceOf, isPublishedFile, isShipped } from '../../../scenario/data
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario, type LoadRequest } from '../../../scenario/load.ts';
 import { ownRolesOf } from '../../../scenario/roles/role-files.ts';
+import { firstEdition } from '../../../scenario/stored/edition.ts';
 import { namedProgram } from '../../../scenario/subprocesses/programs.ts';
 import { folderKeys, TrainingRefused } from './submission.ts';
 
@@ -46,11 +47,15 @@ function refuse(path: string, message: string): never {
   throw new TrainingRefused([{ at: { file: fileName }, path, message }]);
 }
 
-/** `hasSummary` says whether one comes with the scenario. Throws `TrainingRefused`. */
+/**
+ * `hasSummary` says whether one comes with the scenario. A scenario that `isNew` gets today's defaults, and any other
+ * those that it was submitted with. Throws `TrainingRefused`.
+ */
 export async function admitScenario(
   words: ValueMap,
   hasSummary: boolean,
   installation: Installation,
+  { isNew = false }: { readonly isNew?: boolean } = {},
 ): Promise<LoadedScenario> {
   const { node, folder, deployed } = installation;
   const pathKey = [...folderKeys, 'recording'].find((key) => Object.hasOwn(words, key));
@@ -68,6 +73,7 @@ export async function admitScenario(
     overrides: [],
     systems: installation.systems,
     isUnjudged: true,
+    underWay: isNew ? undefined : { unmarkedEdition: firstEdition },
     refuseModule,
   });
   if (loaded.kind === 'refused') throw new TrainingRefused(loaded.problems);

@@ -17,7 +17,7 @@ import { toAsciiName } from '../../../scenario/name.ts';
 import { admitScenario } from './installed-code.ts';
 import { placingWordsFor } from './network-placing.ts';
 import type { Participant } from './participant.ts';
-import { forNodes, TrainingRefused, travellingText, wordsOf } from './submission.ts';
+import { forNodes, TrainingRefused, travellingText, withResolvedDefaults, wordsOf } from './submission.ts';
 import { describeFile, type TrainingFiles } from './training-files.ts';
 
 const scenarioFile = 'scenario.json';
@@ -36,7 +36,10 @@ export async function storeDeployed(
   if (read.kind === 'refused') throw new TrainingRefused(read.problems);
 
   const changes = set.filter((change) => !leadsToDeployedCode(change));
-  const text = travellingText(wordsOf(read.text, file, changes));
+  const words = wordsOf(read.text, file, changes);
+  // The list of a network from an earlier version names the words alone, and their mark gives the defaults.
+  const isEarlier = deployed!.recordDefaults().edition !== undefined;
+  const text = travellingText(isEarlier ? words : withResolvedDefaults(words, deployed!));
   const scenario = files.putInput(scenarioFile, text);
   // A backup has the list, but not the inputs that it names.
   const isNeeded = first === undefined || !hasTrainingEnded(first);
@@ -70,15 +73,17 @@ export async function storeSubmission(
     const written = wordsOf(text, 'the scenario', set);
     // A summary fits only the words that it was made from.
     const words = sha256 === undefined ? forNodes(written, nodes, placingWordsFor(nodes, participant)) : written;
-    const { name } = (await admitScenario(words, sha256 !== undefined, await participant.installation())).scenario;
+    // The command that has made a summary has also chosen the defaults.
+    const isNew = sha256 === undefined;
+    const loaded = await admitScenario(words, !isNew, await participant.installation(), { isNew });
 
     const summary = sha256 === undefined ? undefined : await describeFile(files.uploadPath(sha256), summaryFile);
     if (summary?.sha256 !== sha256) return declined('noSummary', 'the summary has not arrived whole: submit again');
     if (summary !== undefined) files.takeUpload(summary);
 
-    const scenario = files.putInput(scenarioFile, travellingText(words));
+    const scenario = files.putInput(scenarioFile, travellingText(isNew ? withResolvedDefaults(words, loaded) : words));
     return {
-      submission: { name: toAsciiName(name), scenario, summary: summary ?? null },
+      submission: { name: toAsciiName(loaded.scenario.name), scenario, summary: summary ?? null },
       takenNames: files.modelNames(),
     };
   } catch (error) {

@@ -11,8 +11,8 @@ import { needsOf, type LoadedScenario } from '../../../live/service/data/node-ne
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { stopIdlePrograms } from '../../../platform/subprocesses/program-pool.ts';
 import { readDataFiles } from '../../../scenario/data/data-files.ts';
-import { withOneEdition } from '../../../scenario/edition-key.ts';
 import { problemText, type Problem } from '../../../scenario/problems.ts';
+import { youngerKey } from '../../../scenario/registry.ts';
 import { openScenario } from '../../../scenario/resolve.ts';
 import { warningsOfProgram } from '../../../scenario/subprocesses/programs.ts';
 import { plainValue } from '../../../scenario/text/source.ts';
@@ -51,7 +51,7 @@ export const withoutRunKeys = (words: ValueMap): ValueMap => without(words, runK
 export function wordsOf(text: string, file: string, set: readonly string[] = []): ValueMap {
   const opened = openScenario(text, file, set);
   if (opened.kind === 'refused') throw new TrainingRefused(opened.problems);
-  return plainValue(withOneEdition(opened.root, { sections: new Map() })) as ValueMap;
+  return plainValue(opened.root) as ValueMap;
 }
 
 /** The value of a scenario's `nodes` for these nodes. */
@@ -82,6 +82,12 @@ export function foundersOf(scenario: LoadedScenario['scenario']): NodeId[] {
   const newcomers = allNewcomersOf(scenario);
   return nodeIdsOf(scenario.nodes).filter((node) => !newcomers.has(node));
 }
+
+/** Adds the defaults of `loaded`, so that all nodes train with the same values, also after an upgrade. */
+export const withResolvedDefaults = (words: ValueMap, loaded: LoadedScenario): ValueMap => ({
+  ...words,
+  [youngerKey('resolved', loaded.available)]: loaded.recordDefaults(),
+});
 
 export const travellingText = (words: ValueMap): string => JSON.stringify(without(words, folderKeys), null, 1);
 

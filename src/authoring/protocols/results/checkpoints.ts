@@ -9,6 +9,9 @@ import type { Observation } from '../../../kernel/properties.ts';
 export const checkpointFile = 'checkpoint';
 export const checkpointsFolder = 'checkpoints';
 
+/** In the folder of an earlier checkpoint: a copy of the run's resolved scenario, whose values a resumed run keeps. */
+export const checkpointScenarioFile = 'settings.yaml';
+
 /** The bytes of a blob by its name; undefined if the blob is gone. */
 export type BlobsByName = (name: string) => Uint8Array | undefined;
 

@@ -102,6 +102,7 @@ async function readScenarios(
   const read: ImagedScenario[] = [];
   for (const file of scenarios) {
     const loaded = await loadForDeployment(file, flags, surroundings);
+    for (const note of loaded.notes) surroundings.terminal.words(note);
     for (const sentence of describeMisbehaviours(loaded)) {
       surroundings.terminal.words(`${file}: ${sentence}, within the runs of the hunt.`);
     }

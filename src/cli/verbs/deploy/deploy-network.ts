@@ -28,7 +28,6 @@ import { toAsciiName } from '../../../scenario/name.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
 import { warningText } from '../../../scenario/warnings.ts';
-import { withEditionNamed } from '../../../scenario/write.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import {
   imageOf,
@@ -47,6 +46,7 @@ import { chooseKeys, type ChosenKeys } from './deployment-keys.ts';
 import { warnOfPolicies } from './deployment-policies.ts';
 import { addedBySystems, withAddedFiles } from './deployment-systems.ts';
 import { networkTarget } from './network-targets.ts';
+import { copyScenario } from './scenario-copy.ts';
 import { signedDeployment } from './signed-deployment.ts';
 
 /** Writes the files of a live network, and the missing keys. */
@@ -60,7 +60,12 @@ export async function deployNetwork(
     throw new CommandRefused(`a live network runs one scenario: leave out ${second}, or deploy it by itself`);
   }
   refuseForeignFolder(flags.out);
-  const loaded = await loadForDeployment(file!, flags, surroundings, 'network');
+  const asWritten = await loadForDeployment(file!, flags, surroundings, { isDeployed: true });
+  const { text: scenarioText, continues } = await copyScenario(await textOf(file!), asWritten, flags.out);
+  // Summaries and shares must fit the values with which the nodes will read the copy.
+  const asCopied = { isDeployed: true, text: scenarioText, underWay: {} };
+  const loaded = continues ? await loadForDeployment(file!, flags, surroundings, asCopied) : asWritten;
+  for (const note of loaded.notes) surroundings.terminal.words(note);
   const [unsafe] = deploymentProblems(loaded);
   if (unsafe !== undefined) throw new CommandRefused(problemText(unsafe));
   for (const note of unappliedKeyNotes(loaded, 'deployment')) surroundings.terminal.words(note);
@@ -94,7 +99,7 @@ export async function deployNetwork(
     operated: [...registry.roles.values()]
       .filter((role) => isOperated(role) || hostedOf(role) !== undefined)
       .map(({ name }) => name),
-    scenarioText: withEditionNamed(await textOf(file!), registry),
+    scenarioText,
     overrides: [...flags.set, ...codeOverrides(loaded, file!, flags.target)],
     folder: flags.out,
     isCheckout: isOwnRepository(),

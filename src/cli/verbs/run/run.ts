@@ -52,6 +52,7 @@ export async function runScenario(file: string, flags: RunFlags, surroundings: S
       variables: terminal.environment,
       systems,
       recreates: live !== undefined,
+      resumedFolder: earlier?.folder,
       ...(seed === undefined ? {} : { seed }),
       ...(world === undefined ? {} : { world }),
     });

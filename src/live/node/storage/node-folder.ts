@@ -23,6 +23,9 @@ export const carrierFolderName = 'site-carrier';
 /** An empty file that marks a vault as required: the node must not start without that vault (vault-mark.ts). */
 export const vaultMarkName = 'needs-vault';
 
+/** The defaults of a deployed node's last start (live/service/start/last-defaults.ts). */
+export const lastDefaultsName = 'defaults.json';
+
 /** The files that any node or peer stores in its folder, as patterns of a .gitignore. Systems add their own files. */
 export const nodeFileNames: readonly string[] = [
   'identity.pem*',
@@ -37,6 +40,7 @@ export const nodeFileNames: readonly string[] = [
   `${ownerTokenName}*`,
   carrierFolderName,
   'prepared.cbor*',
+  `${lastDefaultsName}*`,
   'addresses.txt*',
   'settings.json*',
   'control.json*',

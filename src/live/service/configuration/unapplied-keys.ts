@@ -67,7 +67,6 @@ const unappliedKeys: readonly UnappliedKeys[] = [
   { keys: ['cryptography'], because: 'live nodes always use real cryptography' },
   { keys: ['warm', 'limits.events', 'limits.stalledAfter'], because: 'only the world sim does that' },
   { keys: ['knownFailures'], because: 'only a hunt reads this list' },
-  { keys: ['siteRules'], uses: ['deployment'], because: 'a deployed site always follows a policy' },
   { keys: ['finally'], uses: ['soak'], because: 'its faults and calls go on to its end' },
   { keys: ['limits.virtualTime', 'limits.afterCalls'], uses: ['soak'], because: 'the command sets the duration' },
   {
@@ -89,7 +88,6 @@ const unappliedKeys: readonly UnappliedKeys[] = [
 
 const youngerKeys: readonly YoungerKey[] = [
   'cryptography',
-  'siteRules',
   'warm',
   'knownFailures',
   'radio',

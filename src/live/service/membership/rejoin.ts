@@ -31,6 +31,7 @@ import { identityFileName, readKey } from '../../node/storage/identity.ts';
 import {
   carrierFolderName,
   earlierMembershipsName,
+  lastDefaultsName,
   ownerTokenName,
   restoreMarkName,
   vaultMarkName,
@@ -67,6 +68,7 @@ export const namesByFate = {
     'records.sqlite',
     'journal',
     'prepared.cbor',
+    lastDefaultsName,
     carrierFolderName,
     'addresses.txt',
     'settings.json',

@@ -44,6 +44,7 @@ import { refusalAt } from '../membership/roster-store.ts';
 import { attachedFor, specificationOf, wallClock, type LiveNetwork } from '../network/live-network.ts';
 import { readRoster, type RosterRead } from '../network/roster.ts';
 import { requireApproval } from './approve-code.ts';
+import { readUnderWay } from './last-defaults.ts';
 import { strangerIn, strangerRoleOf } from './open-node.ts';
 
 export interface LoadedNode {
@@ -99,6 +100,7 @@ export async function loadOwnScenario(
     ...request,
     ...requireApproval(configuration, systems),
     isDeployed: true,
+    underWay: readUnderWay(configuration),
     ...(seed === undefined ? {} : { seed }),
   });
 }

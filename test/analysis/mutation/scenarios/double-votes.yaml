@@ -7,8 +7,8 @@ network: { profile: wan }
 disk: { save: 100ms }
 faults:
   - { id: death, at: round 2, kill: { aggregator: leader } }
-  - { id: pause, at: { record: leader-elected, where: { term: 2 }, after: 1ms }, pause: { aggregator: leader }, for: 4s }
-  - { id: crash, at: { record: leader-elected, where: { term: 2 }, after: 2ms }, kill: { aggregator: follower }, restart: 200ms }
+  - { id: pause, at: { observe: leader-elected, where: { term: 2 }, after: 1ms }, pause: { aggregator: leader }, for: 4s }
+  - { id: crash, at: { observe: leader-elected, where: { term: 2 }, after: 2ms }, kill: { aggregator: follower }, restart: 200ms }
 expect:
   - always: one vote a term
   - sometimes: a leader was elected again

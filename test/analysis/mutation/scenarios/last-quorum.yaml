@@ -8,7 +8,7 @@ network: { profile: wan, loss: 0.5%, keepAlive: 500ms, stallLimit: 500ms, dialTi
 disk: { save: 20ms }
 faults:
   - { id: death, at: round 2 + 100ms, kill: { aggregator: leader } }
-  - { id: full, at: { record: round-closed, where: { round: 4 }, after: 0s }, for: 3s, disk: { nodes: { aggregator: all }, full: true } }
+  - { id: full, at: { observe: round-closed, where: { round: 4 }, after: 0s }, for: 3s, disk: { nodes: { aggregator: all }, full: true } }
   - { id: split, at: round 6, for: 4s, partition: [{ id: aggregator-00 }, { id: aggregator-01 }, { id: aggregator-02 }, rest] }
   - { id: split-again, at: round 8, for: 4s, partition: [{ id: aggregator-00 }, { id: aggregator-01 }, { id: aggregator-02 }, rest] }
 expect:

@@ -7,7 +7,7 @@ worker: { leaveAfterRound: 2 }
 client: { stopAfterRound: 2 }
 network: { profile: wan }
 faults:
-  - { id: leader-dies, at: { record: round-closed, where: { round: 2 }, after: 100ms }, kill: { aggregator: leader } }
+  - { id: leader-dies, at: { observe: round-closed, where: { round: 2 }, after: 100ms }, kill: { aggregator: leader } }
   - { id: slow-link, at: 3s, link: { from: { client: all }, to: { aggregator: all }, delay: 2s } }
 expect:
   - always: one model per round

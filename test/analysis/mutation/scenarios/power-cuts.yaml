@@ -7,10 +7,10 @@ committee: { checkpointEvery: 1 }
 network: { profile: wan }
 disk: { save: 150ms }
 faults:
-  - { id: cut-2, at: { record: round-closed, where: { round: 2 }, after: 1ms }, powerOff: { aggregator: all }, restart: 300ms }
-  - { id: cut-4, at: { record: round-closed, where: { round: 4 }, after: 30ms }, powerOff: { aggregator: all }, restart: 300ms }
-  - { id: cut-5, at: { record: round-closed, where: { round: 5 }, after: 100ms }, powerOff: { aggregator: all }, restart: 300ms }
-  - { id: cut-6, at: { record: leader-elected, where: { term: 3 }, after: 1ms }, powerOff: { aggregator: all }, restart: 200ms }
+  - { id: cut-2, at: { observe: round-closed, where: { round: 2 }, after: 1ms }, powerOff: { aggregator: all }, restart: 300ms }
+  - { id: cut-4, at: { observe: round-closed, where: { round: 4 }, after: 30ms }, powerOff: { aggregator: all }, restart: 300ms }
+  - { id: cut-5, at: { observe: round-closed, where: { round: 5 }, after: 100ms }, powerOff: { aggregator: all }, restart: 300ms }
+  - { id: cut-6, at: { observe: leader-elected, where: { term: 3 }, after: 1ms }, powerOff: { aggregator: all }, restart: 200ms }
 expect:
   - always: one model per round
   - always: committed rounds only grow

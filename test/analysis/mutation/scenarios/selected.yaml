@@ -6,7 +6,7 @@ training: { model: bowl, dimensions: 8, rounds: 10, roundTimeout: 1s, suspectAt:
 network: { profile: lan }
 device: { speed: 0.05 MFLOP/s, spread: 0 }
 faults:
-  - { id: draws, at: { record: round-closed, where: { round: 2 } }, for: 300ms, compute: { nodes: { aggregator: leader }, fail: 100% } }
+  - { id: draws, at: { observe: round-closed, where: { round: 2 } }, for: 300ms, compute: { nodes: { aggregator: leader }, fail: 100% } }
   - { id: most, at: round 5, kill: { worker: 0..2 } }
   - { id: all, at: round 8, for: 6s, pause: { worker: 3..4 } }
 expect:

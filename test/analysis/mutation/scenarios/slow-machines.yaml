@@ -8,7 +8,7 @@ client: { stopAfterRound: 4 }
 network: { profile: wan }
 device: { speed: 0.4 MFLOP/s, spread: 2 }
 faults:
-  - { id: death, at: { record: training-stopped, after: 0s }, kill: { aggregator: leader } }
+  - { id: death, at: { observe: training-stopped, after: 0s }, kill: { aggregator: leader } }
 expect:
   - always: one model per round
   - sometimes: a round was overdue

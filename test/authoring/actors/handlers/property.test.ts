@@ -82,9 +82,8 @@ test('a scenario without a `sometimes` is shown one of its own, unless it has an
   await expect(run([], { expect: [{ eventually: 'answered' }] })).resolves.toHaveProperty('verdict', 'pass');
 });
 
-test('a fault begins at `observe`, or at its former name `record`', async () => {
+test('a fault begins at the observation that `observe` names', async () => {
   const from = (at: object): Promise<ScenarioRun> => run([], { faults: [{ id: 'end', at, kill: { ponger: 1 } }] });
-  expect((await from({ observe: 'answered' })).trace).toBe((await from({ record: 'answered' })).trace);
-  await expect(from({ after: '1s' })).rejects.toThrow('needs one kind of observation');
-  await expect(from({ observe: 'answered', record: 'answered' })).rejects.toThrow('needs one kind of observation');
+  expect((await from({ observe: 'answered' })).trace).not.toBe((await run([], {})).trace);
+  await expect(from({ after: '1s' })).rejects.toThrow('observe');
 });

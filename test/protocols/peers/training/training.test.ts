@@ -123,20 +123,28 @@ test('the model of a table names its classes and features', () => {
   });
 });
 
-test.each([0, 4])('a file names its model of %i hidden units, and a stored one without that mark predicts', (hidden) => {
-  const network = new WorkNetwork('ann', ['bob']);
-  network.ask('ann', 'dataset.distribute', { csv: network.blobs.write(table), label: 'pet' });
-  network.ask('ann', 'training.start', { rounds: 5, rate: 0.5, hidden });
-  network.run(1);
-  const marked = modelOf(network);
-  const { 'orrery.model': mark, ...metadata } = marked.metadata;
-  expect(mark).toContain(hidden === 0 ? 'softmax' : 'mlp');
-  const file = { ...marked, metadata };
+test.each([0, 4])(
+  'a file names its model of %i hidden units, and a stored one without that mark predicts',
+  (hidden) => {
+    const network = new WorkNetwork('ann', ['bob']);
+    network.ask('ann', 'dataset.distribute', { csv: network.blobs.write(table), label: 'pet' });
+    network.ask('ann', 'training.start', { rounds: 5, rate: 0.5, hidden });
+    network.run(1);
+    const marked = modelOf(network);
+    const { 'orrery.model': mark, ...metadata } = marked.metadata;
+    expect(mark).toContain(hidden === 0 ? 'softmax' : 'mlp');
+    const file = { ...marked, metadata };
 
-  const predict = predictorOf({ ...file, path: 'pets', bytes: new Uint8Array(), encoding: encodingIn(file.metadata)! });
-  const dogChances = [-1, 13].map((weight) => predict(Float64Array.of(weight, 0))[1]!);
-  expect(dogChances.map(Math.round)).toEqual([0, 1]);
-});
+    const predict = predictorOf({
+      ...file,
+      path: 'pets',
+      bytes: new Uint8Array(),
+      encoding: encodingIn(file.metadata)!,
+    });
+    const dogChances = [-1, 13].map((weight) => predict(Float64Array.of(weight, 0))[1]!);
+    expect(dogChances.map(Math.round)).toEqual([0, 1]);
+  },
+);
 
 test.each(['Cat', 'cat.', 'ｃａｔ'])('the owner is told that the label %s makes a class of its own', (label) => {
   const network = new WorkNetwork('ann', ['bob']);

@@ -59,7 +59,7 @@ export async function loadTraining(
 ): Promise<LoadedTraining> {
   const file = await scenarioFile(argument);
   const { systems } = await engine();
-  const loaded = await loadScenario({ file, overrides, systems });
+  const loaded = await loadScenario({ file, overrides, systems, underWay: use === 'deployed' ? {} : undefined });
   if (loaded.kind === 'refused') throw refused(loaded.problems);
   const { scenario, registry, place } = loaded;
   const way = findWay(scenario, registry);

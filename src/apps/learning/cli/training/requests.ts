@@ -31,6 +31,7 @@ import {
   placingKeys,
   TrainingRefused,
   travellingText,
+  withResolvedDefaults,
   withoutRunKeys,
   wordsOf,
 } from '../../trainings/submission.ts';
@@ -87,11 +88,12 @@ async function prepare(
   for (const warning of listMisbehaviourWarnings(loaded)) terminal.words(warning);
   const placed = { ...loaded, place: written.place };
   const warn = (warning: string): void => terminal.words(warning);
-  return { words, summary: await makeSummary(placed, dataFoldersOf(terminal.environment), terminal.interrupted, warn) };
+  const summary = await makeSummary(placed, dataFoldersOf(terminal.environment), terminal.interrupted, warn);
+  return { words: withResolvedDefaults(words, loaded), summary };
 }
 
 async function load(file: string, text: string, overrides: readonly string[]): Promise<LoadedScenario> {
-  const loaded = await loadScenario({ file, text, isTextOfFile: true, overrides, systems, isUnjudged: true });
+  const loaded = await loadScenario({ file, text, overrides, systems, isUnjudged: true });
   if (loaded.kind === 'refused') throw new TrainingRefused(loaded.problems);
   const problems = deploymentProblems(loaded);
   if (problems.length > 0) throw new TrainingRefused(problems);
