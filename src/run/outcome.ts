@@ -33,7 +33,7 @@ import type { RunProgress } from './result.ts';
 
 export interface Outcome extends Pick<
   DeliveredResult,
-  'legacyMeasures' | 'whyOmitted' | 'filesOfNodes' | 'rowList' | 'unusedRule'
+  'whyOmitted' | 'filesOfNodes' | 'rowList' | 'unusedRule'
 > {
   /** The number of finished rounds; null if the scenario has no rounds. */
   readonly rounds: number | null;
@@ -155,7 +155,7 @@ export class OutcomeWatch {
     const outcome = this.#protocol?.outcome;
     this.#artifact = outcome?.artifact?.isWanted(this.#section) === true ? outcome.artifact : undefined;
     this.#statistics = outcome?.statistics?.isWanted(this.#section) === true ? outcome.statistics : undefined;
-    this.#result = outcome?.result?.watch(this.#section, scenario.draws ?? 1);
+    this.#result = outcome?.result?.watch(this.#section);
     const measured = scenario.wrap.find((wrap) => wrap.measure !== undefined);
     const attackMeasure = measured && findAdversary(vocabulary, measured.role, measured.as)?.measure;
     this.#attack = attackMeasure && { measure: attackMeasure, options: measured.options, sections: prepared };

@@ -154,7 +154,7 @@ export async function runLoaded(
       throw new ScenarioRefused(problemText({ ...place(error.path), message: error.message }), { cause: error });
     });
   const { faultHits, sometimes } = execution.summary;
-  const measures = { ...execution.outcome.measures, ...execution.outcome.legacyMeasures };
+  const { measures } = execution.outcome;
   const { trace } = execution.hashes;
   return {
     ...trialEnd(execution),

@@ -95,7 +95,7 @@ const siteAnswered = defineMessage(
   {
     poll: CountSchema,
     leftOut: Schema.NullOr(LeftOutSchema),
-    /** Under `result: full`: set if the worker's latest training has failed. */
+    /** At sites: set if the worker's latest training has failed. */
     isFailing: Schema.optionalKey(Schema.Literal(true)),
     evaluation: Schema.NullOr(
       Schema.Struct({ version, digest: DigestSchema, report: Schema.NullOr(SiteReportSchema) }),

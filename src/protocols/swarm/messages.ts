@@ -25,7 +25,7 @@ const PeerSiteStatusSchema = Schema.Struct({
   isByPerson: spendingFields.isByPerson,
   /** Why the sender no longer trains. */
   leftOut: Schema.optionalKey(ShortTextSchema),
-  /** Under `result: full`: set if the sender's latest training has failed. */
+  /** At sites: set if the sender's latest training has failed. */
   isFailing: Schema.optionalKey(Schema.Literal(true)),
   /** The metrics of the sender's latest evaluation, if the training lets sites send metrics. */
   evaluated: Schema.optionalKey(ModelReportSchema),

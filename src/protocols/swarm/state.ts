@@ -7,7 +7,7 @@
  * A private training has version 2, with `stepsCharged` as a float64 after the samples. So no checkpoint or transfer can
  * separate the weights from their cost. Version 3 is the same, and says that all steps protect whole persons.
  *
- * Under `result: full` the header ends with two float64 for each peer in id order: its rounds, and its summed shares.
+ * At sites the header ends with two float64 for each peer in id order: its rounds, and its summed shares.
  */
 import * as Schema from 'effect/Schema';
 import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';

@@ -55,7 +55,7 @@ export const isTrialTask = ({ event }: WorkerArguments): boolean =>
 function endTrial(step: WorkerStep, event: EventOf<'computed' | 'computeFailed'>): void {
   if (event.type === 'computed' || event.reason === deviceFailed) return step.set({ trial: 'passed' });
 
-  const remedy = 'correct it, and start the node again. If it needs real rows, training.result: brief omits this trial';
+  const remedy = 'make it accept any rows of the declared shape, and start the node again';
   const warning = `the trainer of ${step.state.presence.self} fails on made-up rows, so this site does not train: ${remedy}`;
   step.set({ trial: 'failed' });
   step.observe('task-failed', { task: event.task, round: 0, reason: event.reason, warning });

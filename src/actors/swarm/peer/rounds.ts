@@ -158,7 +158,7 @@ function sharedOptimizerOf(options: SwarmOptions, round: number) {
 }
 
 /**
- * The sites that count in this round under `result: full`. With `byzantine` these are all members, because a Byzantine
+ * The sites that count in this round. With `byzantine` these are all members, because a Byzantine
  * reducer could name other contributors to each member, and so split their states.
  */
 function listCounted({ options, group }: Peer, contributors: readonly NodeId[]): { counted?: WeighedSite[] } {

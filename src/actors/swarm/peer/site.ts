@@ -48,7 +48,7 @@ export function stoppedField({ site, held, options }: Peer): { readonly stopped?
   return typeof site?.stopped === 'string' && held!.round < options.rounds ? { stopped: site.stopped } : {};
 }
 
-/** Under `result: full`: the sites that have contributed to the peer's model, and why others fail or are left out. */
+/** At sites: the sites that have contributed to the peer's model, and why others fail or are left out. */
 export function lineageField({ self, site, held }: Peer): { readonly lineage?: ModelLineage } {
   const { contributions, weights } = held!;
   if (contributions === undefined) return {};

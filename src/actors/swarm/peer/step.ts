@@ -66,7 +66,7 @@ export type SiteState = {
   readonly stepsCharged: number;
   readonly isByPerson?: true;
   /**
-   * Consecutive failed trainings. Under `result: full`, uncharged trainings count too. The name stays because it is
+   * Consecutive failed trainings. At sites, uncharged trainings count too. The name stays because it is
    * stored.
    */
   readonly chargedFailures: number;
@@ -77,7 +77,7 @@ export type SiteState = {
   readonly tooFewSince: Micros | null;
   /** Why the training ends before its last round. */
   readonly stopped: string | null;
-  /** Under `result: full`: the digest of the first weights, and the other sites whose latest training has failed. */
+  /** At sites: the digest of the first weights, and the other sites whose latest training has failed. */
   readonly firstDigest?: string;
   readonly failing?: readonly NodeId[];
   /** Under `figures: all`: the earlier metrics with which the last model's metrics are compared. */

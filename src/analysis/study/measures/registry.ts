@@ -37,7 +37,7 @@ function takeLastValue({ name, about, unit, bounds }: Measure): StudyMeasure {
     worksDirectly: true,
     ...(bounds === undefined ? {} : { bounds }),
     parameters: noParameters,
-    start: () => ({ end: ({ outcome }) => outcome.legacyMeasures?.[name] ?? outcome.measures[name] ?? null }),
+    start: () => ({ end: ({ outcome }) => outcome.measures[name] ?? null }),
   };
 }
 

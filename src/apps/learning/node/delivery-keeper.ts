@@ -106,7 +106,7 @@ export class DeliveryKeeper {
    * shares.
    */
   #makeMetrics(): Uint8Array | undefined {
-    const watch = this.#outcome.result?.watch(this.#section, 1);
+    const watch = this.#outcome.result?.watch(this.#section);
     for (const { kind, data } of this.#deliveries.values()) watch?.observe({ kind, data, honest: true } as Observation);
     const model = this.#deliveries.get(modelFile);
     const read = (blob: string): Uint8Array | undefined =>

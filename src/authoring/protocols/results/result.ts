@@ -36,8 +36,6 @@ export interface DeliveredResult {
   readonly unusedRule?: string;
   /** The run's measures, of which those of a model describe the delivered one. */
   readonly measures: Measures;
-  /** Values that studies read in place of `measures`, so that existing scenarios keep their results. */
-  readonly legacyMeasures?: Measures;
   /** For a measure that was observed but is left out of `measures`: why, and what to do. */
   readonly whyOmitted?: Readonly<Record<string, string>>;
   /** Lines for the end of the run's summary. */
@@ -58,7 +56,7 @@ export interface ResultWatch {
 /** `section` is the protocol's prepared section. */
 export interface ResultDefinition {
   /** Undefined if the section has no such result. */
-  readonly watch: (section: ValueMap, draws: number) => ResultWatch | undefined;
+  readonly watch: (section: ValueMap) => ResultWatch | undefined;
   /** Undefined for a document that is damaged, or another protocol's. */
   readonly describe: (document: unknown) => ResultSummary | undefined;
 }

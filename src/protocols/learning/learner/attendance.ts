@@ -60,7 +60,7 @@ export type LeftOutReason = typeof LeftOutSchema.Type;
 export const LeftOutSchema = Schema.Struct({
   reason: ShortTextSchema,
   wantsModel: Schema.Boolean,
-  /** Under `result: full`: set if only the site's training fails, so that its held-out rows still count. */
+  /** At sites: set if only the site's training fails, so that its held-out rows still count. */
   evaluates: Schema.optionalKey(Schema.Literal(true)),
 });
 

@@ -12,7 +12,7 @@ import type { TrainerReport } from '../../../ml/training/trainer-reports.ts';
 import { evaluatePrivatelyTask, requestScore, type ScoreResult } from '../private-training/site-score.ts';
 import { figuresRefused, scoringFailed } from '../training/site-delivery.ts';
 import { figuresByName, faultOfFigures, measuredFiguresOf, type SiteReport } from '../training/site-figures.ts';
-import { hasAllFigures, trainsAtSites, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
+import { hasAllFigures, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
 import { policyOf, siteDataOf } from '../training/site-options.ts';
 import { observation, taskFailed } from './observations.ts';
 import { warnOfSmallCount } from './releases.ts';
@@ -28,7 +28,7 @@ export type EvaluatedModel = { readonly round: number; readonly weights: BlobRef
  * beyond the planned rounds gets no groups.
  */
 function chooseFigures(options: CommonTrainingOptions, { round, skipsGroups = false }: EvaluatedModel): ValueMap {
-  if (!hasAllFigures(options)) return trainsAtSites(options) && sharesMetrics(options) ? { wantsSums: true } : {};
+  if (!hasAllFigures(options)) return sharesMetrics(options) ? { wantsSums: true } : {};
 
   const mayBeLast = options.earlyStopping === undefined ? round === options.rounds : round <= options.rounds;
   const grouping = mayBeLast && !skipsGroups && sharesMetrics(options) && { groupMin: policyOf(options).groupMin };
@@ -111,11 +111,10 @@ function judgeFigures(site: Pick<TrainingNode, 'self' | 'options'>, round: numbe
 
   const fault = faultOfFigures(test, present(site.options.sites, 'the options of sites'));
   if (fault !== undefined) return { report: { hasFailed: true }, warnings: [figuresRefused(round, site.self, fault)] };
-  const nameField = trainsAtSites(site.options) && { isNamed: true as const };
   const scoringWarnings =
     measured.whyUnscored === undefined ? [] : [scoringFailed(round, site.self, measured.whyUnscored)];
   return {
-    report: { test: { ...test, ...nameField } },
+    report: { test: { ...test, isNamed: true } },
     warnings: [...warnOfSmallCount(site, test.samples), ...scoringWarnings],
   };
 }

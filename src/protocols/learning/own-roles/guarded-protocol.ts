@@ -24,10 +24,10 @@ function addGuardsToOutcome(outcome: RunOutcome): RunOutcome {
     artifact: ownRolesArtifact,
     result: {
       describe,
-      watch: (section, edition) =>
+      watch: (section) =>
         isAtSites(section)
-          ? new OwnSitesWatch(section, watch({ ...section, ofNodes: {} }, edition)!)
-          : watch(section, edition),
+          ? new OwnSitesWatch(section, watch({ ...section, ofNodes: {} })!)
+          : watch(section),
     },
   };
 }

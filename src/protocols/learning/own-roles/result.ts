@@ -27,7 +27,6 @@ const { isKind } = observing<LearningData>();
 
 class OwnRolesWatch implements ResultWatch {
   readonly #section: Section;
-  readonly #edition: number;
   /** Undefined where the result lists no learners, because they are too many. */
   readonly #lineage: VectorLineage | undefined;
   /** The models of the highest round, by their SHA-256. Each node of a decentralised training may deliver its own. */
@@ -42,9 +41,8 @@ class OwnRolesWatch implements ResultWatch {
   /** Whether a job that may apply the aggregation rule has failed. The rule then does not count as unused. */
   #mayRuleHaveFailed = false;
 
-  constructor(section: ValueMap, edition: number) {
+  constructor(section: ValueMap) {
     this.#section = section as Section;
-    this.#edition = edition;
     const { ofNodes, labelsAt } = this.#section;
     // The shares of a vertical partition have no whole rows, on which the run could compute the training loss.
     const shards = labelsAt !== undefined ? [] : Object.values(ofNodes).map(({ share }) => share?.train ?? null);
@@ -160,7 +158,6 @@ class OwnRolesWatch implements ResultWatch {
       section as ValueMap & DealtOptions,
       { round, weights, scores: delivery },
       read,
-      this.#edition,
     );
     const lineage = { sites: this.#countLearners(model), hasMoved: model !== section.firstWeights.blob };
     const history = this.#losses.findHistory(scored.evaluation, weights, read);
@@ -192,7 +189,7 @@ export const learningOutcome: RunOutcome = {
   prefersFirstNode: true,
   namedKind: 'model-evaluated',
   result: {
-    watch: (section, edition) => new OwnRolesWatch(section, edition),
+    watch: (section) => new OwnRolesWatch(section),
     describe: (document) => (isTrainingResult(document) ? describeResult(document) : undefined),
   },
 };

@@ -53,7 +53,7 @@ export function deltaAdvice(raw: RawOptions, workers: number): string[] {
 }
 
 /** What follows from the number of dealt rows. */
-export function notesOnDelta(raw: RawOptions, input: Pick<PrepareInput, 'files' | 'gunzip' | 'edition'>): string[] {
+export function notesOnDelta(raw: RawOptions, input: Pick<PrepareInput, 'files' | 'gunzip'>): string[] {
   if (isAtSites(raw)) return [];
   const { privacy, consent, model, dataset } = raw;
   const rowsPerPerson = rowsPerPersonOf(raw);

@@ -53,7 +53,7 @@ const RawPrivacy = Schema.Struct({
   delta: described(withDefault(Delta, 1e-5), 'δ of the guarantee; keep it well below 1 / persons.'),
   clip: described(
     withDefault(numberBetween(clipRange.minimum, clipRange.maximum), 1),
-    "The largest norm of a row's gradient, or of an update. Tables at sites have 4 under dp-sgd from edition 6 on.",
+    "The largest norm of a row's gradient, or of an update. Tables at sites have 4 under dp-sgd.",
   ),
   noiseMultiplier: optional(
     numberBetween(...noiseRange),
@@ -61,7 +61,7 @@ const RawPrivacy = Schema.Struct({
   ),
   samplingRate: optional(
     Share,
-    'Poisson sampling. dp-sgd: of persons in a step, by default batch / persons, or at sites 10%, and 100% for tables from edition 6 on. dp-fedavg: of workers.',
+    'Poisson sampling. dp-sgd: of persons in a step, by default batch / persons, or at sites 10%, and 100% for tables. dp-fedavg: of workers.',
   ),
   drift: optional(
     numberBetween(0.000_001, 1_000),

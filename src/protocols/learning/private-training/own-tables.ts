@@ -39,7 +39,7 @@ function readManifests({ name, bytes }: NamedFile): AnyConsent[] {
   });
 }
 
-type Files = Pick<PrepareInput, 'files' | 'gunzip' | 'edition'>;
+type Files = Pick<PrepareInput, 'files' | 'gunzip'>;
 type RawTableOptions = Parameters<typeof rowFormOf>[0] & RawPrivateOptions;
 type Verdicts = ReadonlyMap<string, Verdict>;
 

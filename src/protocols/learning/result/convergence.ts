@@ -95,7 +95,6 @@ function warnOfLastingDrift({ evaluation }: TrainingResult, section: ValueMap, k
   const sentences = [
     `The sites drift towards their own rows, or the model overfits: they have a loss of ${losses}.`,
     `Against drift, write ${key}.strategy: { name: scaffold, repair: 1 }${optimizer}.`,
-    ...(section['trainer'] === undefined ? ['From edition: 6 on, the defaults for tables correct drift.'] : []),
   ];
   return [sentences.join(' ')];
 }

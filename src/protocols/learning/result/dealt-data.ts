@@ -15,7 +15,6 @@ import { isPackedPredictor } from '../../../ml/models/predictor-file.ts';
 import { scoreHeldOut, type WantedScores } from '../../../ml/training/held-out-scores.ts';
 import { computeRSquared, type HeldOutSums } from '../../../ml/training/held-out-sums.ts';
 import { evaluateLocally, outputsOf } from '../../../ml/training/local-training.ts';
-import { isEnabled } from '../editions.ts';
 import { defined } from '../round-commit/carried.ts';
 import type { LearningOptions } from '../training/learning.ts';
 import type { Received } from './training-result.ts';
@@ -89,7 +88,6 @@ export function scoreDeliveredModel(
   { model, test, seed, figures }: DealtOptions,
   delivered: { readonly round: number; readonly weights: Uint8Array; readonly scores: TestScores | undefined },
   read: BlobReader,
-  edition?: number,
 ): Pick<Received, 'evaluation' | 'sums'> {
   const { round, weights, scores: observed } = delivered;
   const data = readData(test, read);
@@ -107,7 +105,7 @@ export function scoreDeliveredModel(
     };
   }
 
-  const wantsAllFigures = figures === undefined ? isEnabled('trainingsStateAllFigures', edition) : figures === 'all';
+  const wantsAllFigures = figures !== 'basic';
   const measured =
     data && measureModel(model, floatsOfBytes(weights), data, { seed, observed, wantsAllFigures, groupMin: 1 });
   return measured ? { sums: measured.sums, evaluation: { round, sites: 0, ...measured.figures } } : {};

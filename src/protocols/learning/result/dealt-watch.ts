@@ -8,7 +8,6 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
-import { isEnabled } from '../editions.ts';
 import { defined, type CarriedState } from '../round-commit/carried.ts';
 import { listedSitesMax, type Contributions } from '../training/contributions.ts';
 import { countRows, differsFromFirst, scoreDeliveredModel, type DealtOptions, type TestScores } from './dealt-data.ts';
@@ -25,7 +24,6 @@ const { isKind } = observing<{ 'round-closed': { readonly carried?: CarriedState
 export class DealtWatch implements ResultWatch {
   readonly #section: ValueMap & DealtOptions;
   readonly #way: ResultWay;
-  readonly #edition: number;
   readonly #rounds = new ObservedRounds();
   readonly #storedRows = new Map<NodeId, number>();
   /** The models of the highest round, by their SHA-256. Gossip, and a swarm that has split, have several. */
@@ -39,11 +37,10 @@ export class DealtWatch implements ResultWatch {
   #hasLearned = false;
   #firstFailure: string | undefined;
 
-  constructor(section: ValueMap, way: ResultWay, edition: number) {
+  constructor(section: ValueMap, way: ResultWay) {
     this.#section = section as ValueMap & DealtOptions;
     this.#losses = new DealtLosses(this.#section, [this.#section.train]);
     this.#way = way;
-    this.#edition = edition;
   }
 
   /** Whether the result lists the workers: not if they are too many, or for the quadratic model, which has no data. */
@@ -95,9 +92,7 @@ export class DealtWatch implements ResultWatch {
 
   end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult {
     const described = model === null ? { measures: latest } : this.#describe(model, latest, read);
-    // Scenarios of earlier editions may expect a training to end without a model, so that alone does not fail them.
-    const isJudged = model !== null || isEnabled('failedTrainingsDoNotPass', this.#edition);
-    if (this.#hasLearned || this.#firstFailure === undefined || !isJudged) return described;
+    if (this.#hasLearned || this.#firstFailure === undefined) return described;
     return { ...described, whyFruitless: `no worker contributed to the training (${this.#firstFailure})` };
   }
 
@@ -110,7 +105,7 @@ export class DealtWatch implements ResultWatch {
       return scores === undefined ? { measures: latest } : replaceScores(latest, scores);
     }
 
-    const scored = scoreDeliveredModel(section, { round, weights, scores }, read, this.#edition);
+    const scored = scoreDeliveredModel(section, { round, weights, scores }, read);
     const hasMoved = differsFromFirst(section, weights, read);
     const lineage = { sites: this.#countWorkers(holder, read), ...defined({ hasMoved }) };
     const received = { round, ...defined({ bestRound: this.#bestRound }), ...scored, lineage };
@@ -160,7 +155,7 @@ export function replaceScores(latest: Measures, scores: TestScores | undefined):
   if (observed === undefined) return { measures: latest };
   if (scores === undefined) {
     const why = 'only an earlier model was evaluated, and not the delivered one';
-    return { measures: others, legacyMeasures: latest, whyOmitted: { accuracy: why, loss: why } };
+    return { measures: others, whyOmitted: { accuracy: why, loss: why } };
   }
   // The summary shows the measures in the order of `latest`.
   const { accuracy, loss } = scores;

@@ -75,10 +75,7 @@ function suggestRemedy({ bestRound, round }: TrainingResult, section: ValueMap, 
   if (section['trainer'] !== undefined) return `Regularise the trainer's model, or lower ${key}.rounds.`;
   if (section['l2Penalty'] === undefined) return `Raise ${key}.weightDecay, or take a smaller model.`;
   if (nameOf(section['model']) !== 'mlp') return `Raise ${key}.l2Penalty.`;
-
-  const raise = `Raise ${key}.l2Penalty, or write ${key}.model: softmax.`;
-  if (section['adaptivePenalty'] !== undefined) return raise;
-  return `${raise} From edition: 7 on, the defaults for tables adapt the penalty to the noise.`;
+  return `Raise ${key}.l2Penalty, or write ${key}.model: softmax.`;
 }
 
 /**

@@ -17,7 +17,7 @@ import { defined } from '../round-commit/carried.ts';
 import { findContribution, LineageSchema, sumWeights } from '../training/contributions.ts';
 import { asTrainedSection } from '../training/provenance.ts';
 import { EarlierFigures, siteMeanNames } from '../training/site-figures.ts';
-import { hasAllFigures, trainsAtSites, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
+import { hasAllFigures, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
 import { warnOfConvergence } from './convergence.ts';
 import { addMarginToMetrics, readScoreGroups, ResultCurves } from './curves.ts';
 import type { WeighUpdates } from './observed-rounds.ts';
@@ -200,8 +200,8 @@ export function makeResult(
 }
 
 /**
- * Reads the lowest earlier loss and the training loss. Without `trackLowestLoss`, a node knows the loss of only one
- * earlier round, which then counts as the lowest.
+ * Reads the lowest earlier loss and the training loss. Stored figures may lack the lowest loss. That of their one
+ * earlier round then counts as the lowest.
  */
 function readHistory({ earlier, evaluation }: Received): LossHistory {
   return { lowest: earlier?.lowest ?? earlier, trainingLoss: evaluation?.metrics?.['train.loss'] };
@@ -215,11 +215,11 @@ function selectsSites({ selection, privacy }: ValueMap): boolean {
 }
 
 /**
- * The figures that must be renamed (`siteMeanNames`) under `result: brief`. They are means of the sites' R² or of the
- * sites' own models' scores, and so are not the score of one model on all rows.
+ * The figures that must be renamed (`siteMeanNames`) in a stored evaluation that has neither sums nor the names of its
+ * sites. They are means of the sites' R² or of their own models' scores, and so not the score of one model on all rows.
  */
-export function listMisnamed(section: ValueMap, way: ResultWay): (keyof typeof siteMeanNames)[] {
-  if (trainsAtSites(section) || section['sites'] === undefined) return [];
+function listMisnamed(received: Received, section: ValueMap, way: ResultWay): (keyof typeof siteMeanNames)[] {
+  if (section['sites'] === undefined || (received.sums ?? received.evaluators) !== undefined) return [];
   if (way.hasOwnModels?.(section) === true) return ['accuracy', 'loss'];
   return parseEncoding(asTrainedSection(section).modelProvenance?.encoding)?.predicts === 'numbers' ? ['accuracy'] : [];
 }
@@ -243,7 +243,7 @@ function makeFigures(received: Received, section: ValueMap, way: ResultWay): Res
   }
 
   const figures = { ...evaluation };
-  for (const name of listMisnamed(section, way)) {
+  for (const name of listMisnamed(received, section, way)) {
     const mean = figures[name];
     if (mean !== undefined) figures.metrics = { ...figures.metrics, [siteMeanNames[name]]: mean };
     delete figures[name];
@@ -399,7 +399,7 @@ function noteOnMasks(section: ValueMap): string | undefined {
     const why = "a training that fails on a site's rows counts as an update of zero, and noise alone moves the weights";
     return `${doubt}: ${why}. Each owner finds such rounds in the site's log, in the lines failure-hidden.`;
   }
-  if (!trainsAtSites(section) || section['secureAggregation'] === undefined) return undefined;
+  if (section['secureAggregation'] === undefined) return undefined;
   const sharesNote =
     "Masks hide each site's share. Where a site hides a failed training, that round counts for it too.";
   if (!noisesMetrics(section)) return sharesNote;
@@ -417,8 +417,7 @@ function noteOnFigures(section: ValueMap, way: ResultWay, figures: ResultFigures
   if (figures === undefined || figures.sites === 0) return undefined;
 
   const meanNote = `${siteMeanNames.accuracy} is a mean of the sites' own scores, not this model's score on all rows.`;
-  if (listMisnamed(section, way).length > 0) return `${meanNote} For that, write ${key}.result: full.`;
-  if (!trainsAtSites(section) || figures.ofText === 'tokens') return undefined;
+  if (figures.ofText === 'tokens') return undefined;
   if ((section['sites'] as ValueMap)['format'] === null && figures.isRegression !== true) {
     const mean = "The accuracy is the mean of the sites' own, by their rows. For an R², that is not the R² of all rows";
     return figures.accuracy === undefined ? undefined : `${mean}: let evaluate return score_regression(y, predicted).`;

@@ -41,7 +41,7 @@ export function listWarnings(result: TrainingResult, training: Training): string
 
 function warnOfLostTensors({ lostTensors = [] }: Training): string[] {
   if (lostTensors.length === 0) return [];
-  const remedy = 'With edition: 7, such tensors are saved with the model.';
+  const remedy = 'A new training saves such tensors with the model.';
   return [`The model file lacks frozen tensors that were drawn at random: ${fewOf(lostTensors)}. ${remedy}`];
 }
 

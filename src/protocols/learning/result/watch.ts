@@ -12,13 +12,11 @@ import { observing, type Observation } from '../../../kernel/properties.ts';
 import { defined } from '../round-commit/carried.ts';
 import { isBeforeLastQuarter, keepLowest } from '../training/earlier-figures.ts';
 import { EarlierFigures, siteMeanNames, type LowestLoss, type ShownEvaluation } from '../training/site-figures.ts';
-import { trainsAtSites } from '../training/site-metrics.ts';
 import { DealtWatch } from './dealt-watch.ts';
 import { describeResult, isTrainingResult, listResultLines } from './description.ts';
 import { ObservedRounds } from './observed-rounds.ts';
 import { SiteResultsWatch } from './site-results.ts';
 import {
-  listMisnamed,
   makeResult,
   readReceived,
   type Received,
@@ -90,23 +88,19 @@ class SitesWatch implements ResultWatch {
   end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult {
     const filesOfNodes = this.#ofSites.makeFiles(model === null ? undefined : read(model), read);
     const delivered = { ...this.#describeModel(model, latest), ...(filesOfNodes.size > 0 && { filesOfNodes }) };
-    const isFull = trainsAtSites(this.#section);
-    const remedy = isFull ? 'see the note in metrics.json' : `write ${this.#way.key}.result: full`;
+    const remedy = 'see the note in metrics.json';
     const reasons = Object.entries(siteMeanNames)
       .filter(([name, mean]) => !(name in delivered.measures) && `metrics.${mean}` in delivered.measures)
       .map(([name]) => [name, `${name} is known only as a mean of the sites' own scores; ${remedy}`] as const);
-    return { ...delivered, whyOmitted: Object.fromEntries(reasons), ...(!isFull && { legacyMeasures: latest }) };
+    return { ...delivered, whyOmitted: Object.fromEntries(reasons) };
   }
 
   #describeModel(model: string | null, latest: Measures): DeliveredResult {
     const whyFruitless = this.#firstFailure === undefined ? fruitless : `${fruitless} (${this.#firstFailure})`;
     const receipt = this.#receipts.get(model);
     if (receipt === undefined) {
-      // Scenarios without `result: full` may expect a training to end without a model, so that alone does not fail
-      // them.
-      const isJudged = trainsAtSites(this.#section) || this.#rounds.hasHiddenFailures;
-      const hasFailed = isJudged && model === null && this.#firstFailure !== undefined;
-      return { measures: this.#renameMeans(latest), ...(hasFailed && { whyFruitless }) };
+      const hasFailed = model === null && this.#firstFailure !== undefined;
+      return { measures: latest, ...(hasFailed && { whyFruitless }) };
     }
 
     const { node, received } = receipt;
@@ -121,21 +115,14 @@ class SitesWatch implements ResultWatch {
       ...(isEmpty && { whyFruitless }),
     };
   }
-
-  #renameMeans(latest: Measures): Measures {
-    const names = new Map<string, string>(
-      listMisnamed(this.#section, this.#way).map((name) => [name, `metrics.${siteMeanNames[name]}`]),
-    );
-    return Object.fromEntries(Object.entries(latest).map(([name, value]) => [names.get(name) ?? name, value]));
-  }
 }
 
 /** The `result` of a protocol's outcome. */
 export const defineResult = (way: ResultWay): ResultDefinition => ({
-  watch(section, draws) {
+  watch(section) {
     if (section['statistics'] !== undefined) return undefined;
     if (section['sites'] !== undefined) return new SitesWatch(section, way);
-    return new DealtWatch(section, way, draws);
+    return new DealtWatch(section, way);
   },
   describe: (document) => (isTrainingResult(document) ? describeResult(document) : undefined),
 });

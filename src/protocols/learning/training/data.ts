@@ -102,7 +102,7 @@ function provenanceOf(
  */
 export function notesOnData(
   raw: RawDataOptions,
-  input: WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules'>>,
+  input: WithWay<Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>>,
 ): readonly string[] {
   if (raw.model === 'bowl') return [];
   try {

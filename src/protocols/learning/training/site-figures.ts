@@ -30,7 +30,7 @@ const FiguresSchema = Schema.Struct({
   loss: optionalFigure,
   accuracy: optionalFigure,
   metrics: Schema.optionalKey(OwnMetrics),
-  /** `sums` and `isNamed` come only with `result: full`. `isNamed` asks a pool to list the site. */
+  /** `isNamed` asks a pool to list the site. */
   sums: Schema.optionalKey(HeldOutSums),
   isNamed: Schema.optionalKey(Schema.Literal(true)),
   /** Only with `figures: all`, and for a model with two classes. */

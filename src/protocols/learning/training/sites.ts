@@ -37,7 +37,7 @@ import { tableFiles, type RawPrivateOptions } from '../private-training/options.
 import { chooseSteps } from './local-work.ts';
 import { readStartMetadata, encodingIn, asTrainedSection, type RawStartOptions } from './provenance.ts';
 import { nameOfSite, notesOnSiteFeature, refuseSiteFeature, refuseSwappedNames } from './site-feature.ts';
-import { hasAllFigures, trainsAtSites, noisesMetrics } from './site-metrics.ts';
+import { hasAllFigures, noisesMetrics } from './site-metrics.ts';
 import {
   batchAtSite,
   samplesForDistinct,
@@ -319,7 +319,7 @@ function writeSiteData(
   const owners = hasAllFigures(raw) && parts.testedPersons && { owners: parts.testedPersons };
   const test = testSamples === 0 ? null : write(encodeDataset({ ...owners, ...parts.test }));
   const testFiguresField = test !== null && !parts.isTestReleasable && ({ keepsTestFigures: true } as const);
-  const classesField = trainsAtSites(raw) && parts.areClassesReleasable && ({ releasesClasses: true } as const);
+  const classesField = parts.areClassesReleasable && ({ releasesClasses: true } as const);
   const { rowsMin = 0, batchMin } = parts;
   const minimumFields = { ...(rowsMin > plannedRows && { rowsMin }), ...(batchMin !== undefined && { batchMin }) };
   const scoredField = parts.scored && { scored: write(encodeDataset(parts.scored)) };

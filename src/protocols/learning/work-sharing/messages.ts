@@ -37,7 +37,7 @@ export type FailedWorkers = typeof FailedWorkersSchema.Type;
 const FailedWorkersSchema = Schema.Struct({
   workers: CountSchema,
   reason: ShortTextSchema,
-  /** Under `result: full`: the names of the first of these workers. */
+  /** At sites: the names of the first of these workers. */
   sites: Schema.optionalKey(listOf(NodeIdSchema, listedSitesMax)),
 });
 

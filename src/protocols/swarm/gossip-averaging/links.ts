@@ -31,7 +31,7 @@ export type Link = {
   readonly wantsWhole: boolean;
   /** In a training at sites: the neighbour's number of rows, once it has trained. */
   readonly samples?: number;
-  /** Under `result: full`: the sites that have contributed to the neighbour's model. */
+  /** At sites: the sites that have contributed to the neighbour's model. */
   readonly contributions?: Contributions;
 };
 

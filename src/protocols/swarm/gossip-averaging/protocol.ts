@@ -32,7 +32,7 @@ const siteFields = {
   ...spendingFields,
   /** The metrics of the site's latest evaluation, if the site may send them. */
   figures: Schema.optionalKey(ModelReportSchema),
-  /** Under `result: full`: which sites are in the model. */
+  /** At sites: which sites are in the model. */
   contributions: Schema.optionalKey(ContributionsSchema),
 } as const;
 

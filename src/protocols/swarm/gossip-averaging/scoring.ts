@@ -1,5 +1,5 @@
 /**
- * Gossiping sites end with different models. With `result: full`, all other sites score each site's last model, so that
+ * Gossiping sites end with different models. All other sites score each site's last model, so that
  * the metrics (*figures*) beside a model's file describe that model on the rows of all sites.
  *
  * The model's *owner* asks for scores in its status, which also counts the copies of the model that the owner has sent.

@@ -69,11 +69,11 @@ export type SiteState = {
   /** The round of the model on this site's disk. */
   readonly savedRound: number;
   readonly isDelivered: boolean;
-  /** Under `result: full`: how much each site has contributed to this site's model. */
+  /** At sites: how much each site has contributed to this site's model. */
   readonly contributions?: Contributions;
-  /** Under `result: full`: the same for each neighbour's model that entered the latest mix. */
+  /** At sites: the same for each neighbour's model that entered the latest mix. */
   readonly countsInMix?: Readonly<Record<NodeId, Contributions>>;
-  /** The progress of scoring each other's last models. Only under `result: full`, if metrics may leave sites. */
+  /** The progress of scoring each other's last models. Only if metrics may leave sites. */
   readonly scoring?: Scoring;
   /** Under `figures: all`: the pooled metrics of earlier rounds, with which the last model's metrics are compared. */
   readonly earlier?: EarlierFigures;

@@ -32,7 +32,7 @@ const profile = {
   samples: CountSchema,
   /** In a private training: the most noisy steps that the member knows any site to have paid for. */
   ...spendingFields,
-  /** Under `result: full`: what its update weighs in the mean. */
+  /** At sites: what its update weighs in the mean. */
   weight: Schema.optionalKey(between(0, 1e12)),
   /** Names the member's state, in at most 64 characters. Only peers with the same step and digest form a group. */
   digest: text(64),

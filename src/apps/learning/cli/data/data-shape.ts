@@ -1,6 +1,5 @@
 /** `orrery data show FILE --sites`: the shape of one site's data, as a first draft of the scenario that all share. */
 import { Document, isCollection, isPair, visit } from 'yaml';
-import { newestEdition } from '../../../../kernel/editions.ts';
 import { printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import type { DatasetSplit } from '../../../../ml/data/dataset.ts';
 import { placedColumns, type Encoding, type Scaling } from '../../../../ml/data/encoding.ts';
@@ -141,10 +140,6 @@ export function showShape(words: ReadingWords, read: Read, asJson: boolean, term
   };
   for (const note of notes) terminal.words(printable(note));
   terminal.words('All sites will see these names and scales. Add the categories and classes that only others have.');
-  // The draft may be appended to a file that has the key already.
-  terminal.words(
-    `Write edition: ${newestEdition} at the top of the scenario, for the defaults that suit unequal sites.`,
-  );
   if (asJson) terminal.result(printableJson({ training }));
   else for (const line of yamlLines({ training })) terminal.result(printable(line));
   return exitCodes.pass;
