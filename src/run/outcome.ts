@@ -31,10 +31,7 @@ import { findAdversary, measuresUnder, vocabularyOf, type Registry } from '../sc
 import type { Expectation, ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 
-export interface Outcome extends Pick<
-  DeliveredResult,
-  'whyOmitted' | 'filesOfNodes' | 'rowList' | 'unusedRule'
-> {
+export interface Outcome extends Pick<DeliveredResult, 'whyOmitted' | 'filesOfNodes' | 'rowList' | 'unusedRule'> {
   /** The number of finished rounds; null if the scenario has no rounds. */
   readonly rounds: number | null;
   /** The last value of the measure that says how good the result is; null without such a measure. */

@@ -37,7 +37,12 @@ import { evaluateCommand, firstWeightsCommand } from '../../protocols/learning/l
 import { roundEvaluated, roundFinished, roundOpened } from '../../protocols/learning/learner/observations.ts';
 import { learnersOf } from '../../protocols/learning/learner/options.ts';
 import { joinCounts } from '../../protocols/learning/private-training/spending.ts';
-import { countRound, firstLineage, type ModelLineage } from '../../protocols/learning/training/contributions.ts';
+import {
+  countRound,
+  firstLineage,
+  uncountedLineage,
+  type ModelLineage,
+} from '../../protocols/learning/training/contributions.ts';
 import { trainsAtSites } from '../../protocols/learning/training/site-metrics.ts';
 import { faultOfCount } from '../../protocols/learning/training/site-options.ts';
 import { mergeFields } from '../../protocols/learning/training/strategy.ts';
@@ -447,7 +452,7 @@ export function holdNext(step: ServerStep, { result }: EventOf<'computed'>): voi
 
 /** Weighs the updates as `applyBufferTask` does. */
 function extendLineage(server: Server, next: SavedModel): ModelLineage {
-  const { lineage = firstLineage, weights, version: newest } = server.model!;
+  const { weights, version: newest, lineage = newest === 0 ? firstLineage : uncountedLineage } = server.model!;
   const updates = fullBuffer(server).map(({ worker, version, samples = 1 }) => ({
     site: worker,
     weight: samples * stalenessWeight(newest - version, server.options.stalenessExponent),

@@ -99,6 +99,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     label: learned.join(', '),
     classes: classes.names.map((one, index) => ({ name: one, rows: classes.counts[index]! })),
     features: columns.features.map(({ column, kind, texts }) => ({ column, kind, texts })),
+    ...(screened.questions.length > 0 && { askingConsent: screened.questions }),
     columnsLeftOut: columns.leftOut,
     rowsLeftOut: { rows: kept.withGaps, columns: kept.gaps },
     ...(filled && { rowsFilled: filled }),

@@ -8,6 +8,7 @@
  * separate the weights from their cost. Version 3 is the same, and says that all steps protect whole persons.
  *
  * At sites the header ends with two float64 for each peer in id order: its rounds, and its summed shares.
+ * A stored state may lack them. The states that follow from it then lack them too, and the result lists no sites.
  */
 import * as Schema from 'effect/Schema';
 import { makeValidator } from '../../authoring/protocols/schemas/acceptance.ts';
@@ -63,6 +64,12 @@ type Shape = {
 export const stateBytes = ({ model, moments, countsSteps, countedSites }: Shape): number =>
   formatOf(countsSteps, countedSites?.length).headerBytes + 4 * (1 + moments) * parameterCount(model);
 
+/** The shape of a state with so many bytes: the given one, or else that without the counts of sites. */
+export function fitShape(shape: Shape, bytes: number): Shape {
+  const { countedSites: _, ...uncounted } = shape;
+  return bytes === stateBytes(uncounted) ? uncounted : shape;
+}
+
 function writeState({ weights, moments, steps: round }: SharedState, counts: Counts, context: TaskContext): Held {
   const { samples, stepsCharged, contributions = [] } = counts;
   const { formatVersion, fixedBytes, headerBytes } = formatOf(stepsCharged !== undefined, contributions.length);
@@ -83,9 +90,11 @@ function readState(
   input: Shape & { readonly state: BlobRef },
   context: TaskContext,
 ): SharedState & { readonly counts: Counts } {
-  const { model, moments, state, countsSteps, countedSites } = input;
+  const { state } = input;
+  const fitted = fitShape(input, state.bytes);
+  const { model, moments, countsSteps, countedSites } = fitted;
   const { formatVersion, fixedBytes, headerBytes } = formatOf(countsSteps, countedSites?.length);
-  if (state.bytes !== stateBytes(input)) {
+  if (state.bytes !== stateBytes(fitted)) {
     throw new TaskRefused(
       `the state has ${state.bytes} bytes, but that of this model and optimiser has ${stateBytes(input)}`,
     );

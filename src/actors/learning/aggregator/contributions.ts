@@ -33,6 +33,19 @@ function maskedUpdatesAreZero({ options, ledger }: AggregatorContext, merged: Bl
   return merged.blob === ledger.model?.blob && hyperparametersOf(options, ledger.round + 1).rate > 0;
 }
 
+/**
+ * Whether a stored training has rounds with updates whose sites were not counted. Its last round has changed the model,
+ * which a skipped round does not.
+ */
+function hasUncountedRounds({ ledger, options }: AggregatorContext): boolean {
+  const { lineage, round, model, modelBefore } = ledger;
+  return lineage === undefined && round > (options.resumed?.round ?? 0) && model?.blob !== modelBefore?.blob;
+}
+
+/** Whether a round of this training at sites has had updates. Unlike a leader's own counts, this outlasts its term. */
+export const haveSitesContributed = (context: AggregatorContext): boolean =>
+  context.ledger.lineage !== undefined || hasUncountedRounds(context);
+
 /** The field `sites` of the command that closes a round. */
 export function listRoundSites(
   context: AggregatorContext,
@@ -40,7 +53,7 @@ export function listRoundSites(
   merged: BlobRef,
 ): { readonly sites?: RoundSites } {
   if (!trainsAtSites(context.options)) return {};
-  if (context.ledger.workers.length > listedSitesMax) return { sites: null };
+  if (context.ledger.workers.length > listedSitesMax || hasUncountedRounds(context)) return { sites: null };
 
   const updates = maskedUpdatesAreZero(context, merged) ? [] : parts.flatMap((part) => part.counted);
   const counted = updates.map(({ worker, samples }) => ({ site: worker, weight: samples }));
@@ -48,11 +61,9 @@ export function listRoundSites(
 }
 
 /** Joins the privacy spending of earlier rounds, of these parts, and of the updates that the leader has seen. */
-export function totalSpending(
-  { ledger, options, spending }: AggregatorContext,
-  parts: readonly OfferedPart[],
-): PrivacySpending {
-  const hasRoundWithUpdates = trainsAtSites(options) ? ledger.lineage !== undefined : ledger.round > 0;
+export function totalSpending(context: AggregatorContext, parts: readonly OfferedPart[]): PrivacySpending {
+  const { ledger, options, spending } = context;
+  const hasRoundWithUpdates = trainsAtSites(options) ? haveSitesContributed(context) : ledger.round > 0;
   const partsWithSpending = parts.filter(
     ({ counted, stepsCharged }) => counted.length > 0 || stepsCharged !== undefined,
   );
@@ -70,10 +81,7 @@ export function totalSpending(
  */
 export function firstMergeIsEmpty({ context, event }: AggregatorArguments): boolean {
   if (event.type !== 'computed' || event.key !== context.merging?.key) return false;
-  const { ledger, options } = context;
-  const isModelStillInitial = trainsAtSites(options)
-    ? ledger.lineage?.hasMoved !== true
-    : ledger.round === (options.resumed?.round ?? 0);
+  const isModelStillInitial = context.ledger.lineage?.hasMoved !== true && !hasUncountedRounds(context);
   return isModelStillInitial && maskedUpdatesAreZero(context, mergeResultWith(context, event.result).weights);
 }
 

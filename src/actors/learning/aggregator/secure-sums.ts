@@ -46,7 +46,7 @@ import {
   type AggregatorContext,
   type SecureSumState,
 } from './context.ts';
-import { totalSpending } from './contributions.ts';
+import { haveSitesContributed, totalSpending } from './contributions.ts';
 import { proposeCommand } from './raft-member.ts';
 import { selectionIsDue } from './selecting.ts';
 import { offeredParts } from './serving-members.ts';
@@ -376,9 +376,10 @@ function skipRound(step: AggregatorStep, reason: string, { isFailure = true } = 
   if (isFailure && failedSums + 1 >= failuresMax) {
     return step.set({ stopReason: toShortText(`${failuresMax} rounds in a row failed: ${reason}`) });
   }
-  // Whether every round so far was skipped. The ledger has a `lineage`, the record of contributing sites, only after a
-  // round with updates. Unlike `failedSums`, that record outlasts a change of the leader.
-  const areAllEmpty = trainsAtSites(options) ? ledger.lineage === undefined : isFailure && failedSums + 1 === round;
+  // Whether every round so far was skipped. Statistics keep no record of their sites.
+  const areAllEmpty = trainsAtSites(options)
+    ? !haveSitesContributed(step.state)
+    : isFailure && failedSums + 1 === round;
   if (options.sites !== undefined && round >= options.rounds && areAllEmpty) {
     return step.set({ stopReason: toShortText(`no site contributed: ${reason}`) });
   }

@@ -7,7 +7,6 @@
  */
 import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import { tryTrainerTask } from '../../../protocols/learning/private-training/trial.ts';
-import { trainsAtSites } from '../../../protocols/learning/training/site-metrics.ts';
 import { siteDataOf } from '../../../protocols/learning/training/site-options.ts';
 import type { WorkerArguments, WorkerContext } from './context.ts';
 import { hidesFailures } from './privacy.ts';
@@ -25,7 +24,7 @@ function needsTrial(context: WorkerContext): boolean {
   const { options } = context;
   const { model } = options;
   if (model.name !== 'process' || model.plan !== undefined || siteDataOf(options).train === null) return false;
-  return trainsAtSites(options) && hidesFailures(context);
+  return hidesFailures(context);
 }
 
 /** Starts the trial, if the site needs one. */

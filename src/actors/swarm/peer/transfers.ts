@@ -3,7 +3,7 @@ import { uniform } from '../../../kernel/draws.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { doubled } from '../../../protocols/swarm/rules.ts';
-import { stateBytes } from '../../../protocols/swarm/state.ts';
+import { fitShape, stateBytes } from '../../../protocols/swarm/state.ts';
 import { sendStatus, isVouchedFor, missesOf } from './presence.ts';
 import { awaitTask, enterPhase, stateCommand, type PeerStep } from './step.ts';
 
@@ -29,7 +29,7 @@ export function openState(step: PeerStep, state: BlobRef, from: NodeId): void {
 
 export function receiveState(step: PeerStep, from: NodeId, state: BlobRef): void {
   if (!step.state.asked.includes(from)) return step.reject('stateUnasked', from);
-  const expectedBytes = stateBytes(step.state.options);
+  const expectedBytes = stateBytes(fitShape(step.state.options, state.bytes));
   if (state.bytes !== expectedBytes) {
     return step.reject('stateOfWrongLength', { from, bytes: state.bytes, expectedBytes });
   }

@@ -26,6 +26,8 @@ export interface TableReading {
   readonly label: string;
   readonly classes: readonly { readonly name: string; readonly rows: number }[];
   readonly features: readonly FeatureReading[];
+  /** The columns that ask for consent, if there are any. */
+  readonly askingConsent?: readonly string[];
   /** The dropped columns, with reasons. */
   readonly columnsLeftOut: readonly { readonly column: string; readonly why: string }[];
   /** Rows without a value that is needed; `columns` says where values are missing, and how many. */

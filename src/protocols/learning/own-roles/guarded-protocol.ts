@@ -25,9 +25,7 @@ function addGuardsToOutcome(outcome: RunOutcome): RunOutcome {
     result: {
       describe,
       watch: (section) =>
-        isAtSites(section)
-          ? new OwnSitesWatch(section, watch({ ...section, ofNodes: {} })!)
-          : watch(section),
+        isAtSites(section) ? new OwnSitesWatch(section, watch({ ...section, ofNodes: {} })!) : watch(section),
     },
   };
 }

@@ -154,11 +154,7 @@ class OwnRolesWatch implements ResultWatch {
     if (weights === undefined || section.test === null) return undefined;
 
     const { round } = delivery;
-    const scored = scoreDeliveredModel(
-      section as ValueMap & DealtOptions,
-      { round, weights, scores: delivery },
-      read,
-    );
+    const scored = scoreDeliveredModel(section as ValueMap & DealtOptions, { round, weights, scores: delivery }, read);
     const lineage = { sites: this.#countLearners(model), hasMoved: model !== section.firstWeights.blob };
     const history = this.#losses.findHistory(scored.evaluation, weights, read);
     return makeResult({ round, ...scored, lineage }, section, { key: 'training' }, history);

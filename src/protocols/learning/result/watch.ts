@@ -16,13 +16,7 @@ import { DealtWatch } from './dealt-watch.ts';
 import { describeResult, isTrainingResult, listResultLines } from './description.ts';
 import { ObservedRounds } from './observed-rounds.ts';
 import { SiteResultsWatch } from './site-results.ts';
-import {
-  makeResult,
-  readReceived,
-  type Received,
-  type ResultFigures,
-  type ResultWay,
-} from './training-result.ts';
+import { makeResult, readReceived, type Received, type ResultFigures, type ResultWay } from './training-result.ts';
 
 type Measures = DeliveredResult['measures'];
 

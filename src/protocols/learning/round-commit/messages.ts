@@ -69,7 +69,7 @@ const roundFindings = {
   earlyEnd: Schema.optionalKey(EarlyEndSchema),
 };
 
-/** At sites: the sites that count in a round, and those that failed. Null if they are too many to list. */
+/** At sites: the sites that count in a round, and those that failed. Null if they are too many, or earlier ones are unknown. */
 export type RoundSites = typeof RoundSitesSchema.Type;
 const RoundSitesSchema = Schema.NullOr(
   Schema.Struct({ counted: listOf(WeighedSiteSchema, listedSitesMax), failed: listOf(NodeIdSchema, listedSitesMax) }),

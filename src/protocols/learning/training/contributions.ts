@@ -25,12 +25,15 @@ const ContributionSchema = Schema.Struct({
 export type Contributions = typeof ContributionsSchema.Type;
 export const ContributionsSchema = listOf(ContributionSchema, listedSitesMax);
 
-/** Which sites a model has learned from. `sites` is null once there are more than `listedSitesMax`. */
+/** Which sites a model has learned from. `sites` is null beyond `listedSitesMax`, or if rounds were not counted. */
 export type ModelLineage = typeof LineageSchema.Type;
 export const LineageSchema = Schema.Struct({ hasMoved: Schema.Boolean, sites: Schema.NullOr(ContributionsSchema) });
 
 /** The lineage of the first weights, to which no site has contributed. */
 export const firstLineage: ModelLineage = { hasMoved: false, sites: [] };
+
+/** The lineage of a stored model whose rounds were not counted. Counting only its later rounds would mislead. */
+export const uncountedLineage: ModelLineage = { hasMoved: true, sites: null };
 
 /** The site of an update, and the update's weight relative to the other updates of its round. */
 export type WeighedSite = typeof WeighedSiteSchema.Type;

@@ -14,6 +14,7 @@ import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
 import { modelColumnsOf } from '../../../ml/data/table/earlier-model.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
 import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-sets/words.ts';
+import { describeConsentFeature } from './consent-features.ts';
 import {
   readStartMetadata,
   encodingIn,
@@ -85,13 +86,14 @@ function prepareSites(
 }
 
 function provenanceOf(
-  { encoding, misfit }: Pick<LoadedParts, 'encoding' | 'misfit'>,
+  { encoding, misfit, askingConsent }: Pick<LoadedParts, 'encoding' | 'misfit' | 'askingConsent'>,
   raw: RawDataOptions,
   input: PrepareInput,
 ): Pick<DataOptions, 'modelProvenance'> {
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
     ...(misfit !== undefined && { misfit }),
+    ...(askingConsent && { askingConsent }),
     ...(isPersonal(readStartMetadata(raw, input.files) ?? {}) && { startsPersonal: true }),
   };
   return Object.keys(modelProvenance).length > 0 ? { modelProvenance } : {};
@@ -140,6 +142,7 @@ export interface LoadedParts extends DatasetSplit {
   /** Sentences on what differs from the data of the earlier model. */
   readonly differences?: readonly string[];
   readonly misfit?: string;
+  readonly askingConsent?: readonly string[];
 }
 
 function fittedParts(parts: DatasetSplit, own: Encoding, earlier: Encoding | undefined): LoadedParts {
@@ -169,11 +172,22 @@ export function loadTrainAndTest(
     const samples = definition.samples?.({ files, gunzip });
     if (samples === undefined) return parts;
     const earlier = encodingIn(readStartMetadata(raw, files) ?? {});
-    return fittedParts(parts, encodingOf(samples, parts, ownOptionsOf(raw)), earlier);
+    const askingConsent = samples.reading?.askingConsent;
+    refuseConsentFeature(raw, earlier, askingConsent);
+    const fitted = fittedParts(parts, encodingOf(samples, parts, ownOptionsOf(raw)), earlier);
+    return { ...fitted, ...(askingConsent && { askingConsent }) };
   } catch (error) {
     if (error instanceof DatasetRefused) throw new SectionRefused(error.message, ['dataset']);
     throw error;
   }
+}
+
+function refuseConsentFeature(raw: RawDataOptions, earlier: Encoding | undefined, asking?: readonly string[]): void {
+  const cause = describeConsentFeature(earlier, asking);
+  if (cause === undefined) return;
+  const key = raw.resume === undefined ? 'start' : 'resume';
+  const remedy = `Otherwise, begin a new training without ${key}. The earlier model stays as it is`;
+  throw new SectionRefused(`the earlier model ${cause}. ${remedy}`, [key]);
 }
 
 /** Updates are weighted by sample count, so beyond this limit no round could merge the updates of all workers. */

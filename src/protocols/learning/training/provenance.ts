@@ -41,6 +41,8 @@ export type SectionProvenance = {
   readonly encoding?: string;
   /** Why the data could not be matched to the model that the training starts from. */
   readonly misfit?: string;
+  /** The columns of the data set that ask for consent. */
+  readonly askingConsent?: readonly string[];
   /** Whether the first weights have learned from enrolled rows. */
   readonly startsPersonal?: boolean;
   /** The frozen tensors that are drawn at random, and that the model file lacks. */

@@ -16,6 +16,7 @@ import { personalRowsKey, readRowEncodings } from '../../personal-data/store.ts'
 import { guardsRows } from '../learner/site.ts';
 import { noiseDifference, trainingTermsOf, type TrainingTerms } from '../private-training/terms.ts';
 import { blobsIn } from './checkpoint-file.ts';
+import { describeConsentFeature } from './consent-features.ts';
 import { TrainingProvenance } from './node-provenance.ts';
 import type { TrainingConfig } from './options.ts';
 import { buildMetadata, provenanceMetadataKeys, asTrainedSection } from './provenance.ts';
@@ -59,11 +60,20 @@ function progressOf({ role, records }: NodeAtStart, earlierProvenance: StoredPro
   };
 }
 
-function refusal({ role, section }: NodeAtStart, difference: string): string {
+function describeNewStart({ role, section }: NodeAtStart): string {
   const isLearner = isTrainingRole(role) || (section['learners'] as ValueMap | undefined)?.['role'] === role;
   const mayHaveBudget = role === 'worker' || (isLearner && guardsRows(section));
   const remedy = mayHaveBudget ? 'run `orrery privacy reset` on it' : 'move its records.sqlite and journal away';
-  return `${difference}. Nothing was changed: restore the scenario and its data, or ${remedy} to begin a new training`;
+  return `${remedy} to begin a new training`;
+}
+
+const refusal = (node: NodeAtStart, difference: string): string =>
+  `${difference}. Nothing was changed: restore the scenario and its data, or ${describeNewStart(node)}`;
+
+function refuseConsentFeature(node: NodeAtStart, earlierProvenance: StoredProvenance | undefined): string | undefined {
+  const storedEncoding = parseEncoding(earlierProvenance?.marks[provenanceMetadataKeys.encoding]);
+  const cause = describeConsentFeature(storedEncoding, asTrainedSection(node.section).modelProvenance?.askingConsent);
+  return cause && `its model ${cause}. Otherwise, ${describeNewStart(node)}. Nothing was changed`;
 }
 
 function whyOtherModel(
@@ -210,6 +220,9 @@ function openProvenance(node: NodeAtStart, isFederated: boolean): ReturnType<Ope
   }
   const progress = progressOf(node, stored);
   const earlierProvenance = progress.hasState ? stored : undefined;
+  const consentRefusal = refuseConsentFeature(node, earlierProvenance);
+  if (consentRefusal !== undefined) return consentRefusal;
+
   const warnings: string[] = [];
   const section = continuedSection(node, earlierProvenance, warnings);
   if (typeof section === 'string') return refusal(node, `its model does not fit the scenario's data: ${section}`);

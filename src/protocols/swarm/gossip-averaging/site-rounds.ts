@@ -80,6 +80,12 @@ function hearSpending(step: GossipStep, stated: PrivacySpending): void {
   changeSite(step, { stepsHeard: stepsCharged, isHeardByPerson: isByPerson });
 }
 
+/** A stored model may lack its contributions. They then stay unknown, because counting only later rounds would mislead. */
+function restoreContributions(step: GossipStep, { contributions }: Saved): void {
+  const { contributions: _, ...site } = siteOf(step.state);
+  step.set({ site: { ...site, ...(contributions && { contributions }) } });
+}
+
 /** Goes on from the saved model, and tells the others whether this site takes part. */
 export function restoreSite(step: GossipStep, event: Extract<LearnerEvent, { type: 'restored' }>): void {
   handleLearnerEvent(step, event);
@@ -91,7 +97,7 @@ export function restoreSite(step: GossipStep, event: Extract<LearnerEvent, { typ
   const { samples = null, figures = null, evaluation = null } = saved;
   hearSpending(step, saved);
   changeSite(step, { samples, figures, evaluation, savedRound: step.state.round });
-  if (saved.contributions !== undefined) changeSite(step, { contributions: saved.contributions });
+  if (step.state.round > 0) restoreContributions(step, saved);
   keepFigures(step, step.state.self, saved.figures);
   announceStatus(step);
   relink(step);
