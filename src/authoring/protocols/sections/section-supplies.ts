@@ -35,6 +35,8 @@ export type ShareUse = Pick<SummaryUse, 'callsProgram' | 'blobsUnder'>;
  */
 export interface DeployedShares {
   useOf(node: string): ShareUse;
+  /** Why no node may use the prepared section of a stored share, in words that continue "its share". */
+  whyUnusable(prepared: ValueMap): string | undefined;
   /** Sentences that say who gets which rows. */
   describe(prepared: ValueMap): readonly string[];
 }

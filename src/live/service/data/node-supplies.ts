@@ -54,6 +54,12 @@ export async function readSupplies(loaded: LoadedScenario, node: NodeId, places:
 
   const sections = new Map(loaded.registry.sections);
   for (const { key } of needs) {
+    const shares = sections.get(key)!.shares!(loaded.scenario.sections[key]!, loaded.scenario.nodes)!;
+    const whyUnusable = shares.whyUnusable(share.sections[key] ?? {});
+    if (whyUnusable !== undefined) {
+      const message = `${node} does not start, because its share ${whyUnusable}`;
+      return { kind: 'refused', problems: [{ at: { file }, path: '', message }] };
+    }
     sections.set(key, { ...fromSummary(sections.get(key)!, share), shares: () => undefined });
   }
   const others = await readFiles({ ...loaded, registry: { ...loaded.registry, sections } }, node, places);

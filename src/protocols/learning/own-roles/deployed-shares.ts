@@ -3,6 +3,7 @@ import type { DeployedShares } from '../../../authoring/protocols/sections/secti
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
+import { whyShareLacksConsent } from '../training/consent-features.ts';
 import type { PreparedTraining } from './section.ts';
 import type { Shares } from './shares.ts';
 
@@ -63,6 +64,7 @@ export function makeDeployedShares(
       const callsProgram = allCallProgram || hasTestRows || role === learners;
       return { callsProgram, blobsUnder: hasTestRows ? readByTesters : readByAll };
     },
+    whyUnusable: whyShareLacksConsent,
     describe: (prepared) => describeRows(prepared as Section),
   };
 }
