@@ -2,22 +2,11 @@
  * A table that may hold all nodes of a network: a persistent B-tree whose leaves are `NodeTable`s (roster.ts).
  *
  * Adding or replacing a row copies one path, where a `NodeTable` copies all rows. A small tree is one `NodeTable`.
- * `tableOfTree` shows a tree as a `NodeTable`, for a field of a context whose shape users' code relies on.
  * "Roster" in these names means such a table, and not the network's signed list of members.
  */
 import { memoizeByIdentity } from '../../authoring/protocols/remembered.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
-import { addLate } from '../../kernel/values/late-fields.ts';
-import {
-  makeNodeTable,
-  mapRows,
-  placesOf,
-  rowOf,
-  withoutRow,
-  withRow,
-  type NodeTable,
-  type RosterRow,
-} from './roster.ts';
+import { makeNodeTable, mapRows, rowOf, withoutRow, withRow, type NodeTable, type RosterRow } from './roster.ts';
 
 export type RosterTree<R extends RosterRow> = NodeTable<R> | Branch<R>;
 
@@ -41,17 +30,18 @@ export function listRosterRows<R extends RosterRow>(tree: RosterTree<R>): readon
 
 const concatenate = <R>(lists: readonly (readonly R[])[]): readonly R[] => ([] as R[]).concat(...lists);
 
-/** A filter of rows that looks only at the leaves that have changed since it last saw a tree. */
+/**
+ * A filter of rows that looks only at the leaves that have changed since it last saw a tree. A single leaf is filtered
+ * faster than it is looked up.
+ */
 export function treeFilter<R extends RosterRow>(isWanted: (row: R) => boolean): (tree: RosterTree<R>) => readonly R[] {
   const filter = memoizeByIdentity((tree: RosterTree<R>): readonly R[] =>
     'rows' in tree ? tree.rows.filter(isWanted) : concatenate(tree.children.map(filter)),
   );
-  return filter;
+  return (tree) => ('rows' in tree ? tree.rows.filter(isWanted) : filter(tree));
 }
 
-/**
- * Like `treeFilter`, but only tells whether any row is wanted. A single leaf is searched faster than it is looked up.
- */
+/** Like `treeFilter`, but only tells whether any row is wanted. */
 export function treeSearch<R extends RosterRow>(isWanted: (row: R) => boolean): (tree: RosterTree<R>) => boolean {
   const search = memoizeByIdentity((tree: RosterTree<R>): boolean =>
     'rows' in tree ? tree.rows.some(isWanted) : tree.children.some(search),
@@ -140,39 +130,11 @@ function splitIntoRuns<Item>(items: readonly Item[]): readonly (readonly Item[])
   return Array.from({ length: count }, (_, run) => items.slice(run * widthMax, (run + 1) * widthMax));
 }
 
-function buildTree<R extends RosterRow>(rows: readonly R[]): RosterTree<R> {
-  let level: readonly RosterTree<R>[] = splitIntoRuns(rows).map(makeNodeTable);
+/** The tree of these rows, which may be in any order. */
+export function makeRosterTree<R extends RosterRow>(rows: readonly R[]): RosterTree<R> {
+  const table = makeNodeTable(rows);
+  if (rows.length <= widthMax) return table;
+  let level: readonly RosterTree<R>[] = splitIntoRuns(table.rows).map(makeNodeTable);
   while (level.length > 1) level = splitIntoRuns(level).map(branchOf);
   return level[0]!;
-}
-
-/** The tree behind each table that is larger than a leaf. */
-const treesOfTables = new WeakMap<NodeTable<RosterRow>, RosterTree<RosterRow>>();
-
-/**
- * A table with the rows of a tree. Its `rows` and `place` are computed only if code reads them, as a checkpoint does,
- * so code that goes through `treeOfTable` never pays for all rows.
- */
-export function tableOfTree<R extends RosterRow>(tree: RosterTree<R>): NodeTable<R> {
-  if ('rows' in tree) return tree;
-  const table = addLate({}, ['rows', 'place'], computeField) as NodeTable<R>;
-  treesOfTables.set(table, tree);
-  return table;
-}
-
-function computeField(table: object, name: keyof NodeTable<RosterRow>): unknown {
-  const rows = listRosterRows(treesOfTables.get(table as NodeTable<RosterRow>)!);
-  return name === 'rows' ? rows : placesOf(rows);
-}
-
-/**
- * The tree with the rows of a table. It is built if the table is a plain one, such as that of a restored checkpoint.
- */
-export function treeOfTable<R extends RosterRow>(table: NodeTable<R>): RosterTree<R> {
-  const known = treesOfTables.get(table) as RosterTree<R> | undefined;
-  if (known !== undefined) return known;
-  if (table.rows.length <= widthMax) return table;
-  const tree = buildTree(table.rows);
-  treesOfTables.set(table, tree);
-  return tree;
 }

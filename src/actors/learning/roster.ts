@@ -23,7 +23,7 @@ function tableOfOrderedRows<R extends RosterRow>(rows: readonly R[]): NodeTable<
 }
 
 /** The index of each node among these rows. */
-export function placesOf(rows: readonly RosterRow[]): NodeTable<RosterRow>['place'] {
+function placesOf(rows: readonly RosterRow[]): NodeTable<RosterRow>['place'] {
   // Without a prototype V8 begins with a hash table, and makes no hidden class for each set of nodes: 6 times as fast.
   const place = Object.create(null) as Record<NodeId, number>;
   for (let index = 0; index < rows.length; index += 1) place[rows[index]!.node] = index;

@@ -3,18 +3,16 @@ import { expect, it } from 'vitest';
 import {
   findRow,
   listRosterRows,
+  makeRosterTree,
   putRow,
   removeRow,
   rowCountOf,
-  tableOfTree,
   treeFilter,
-  treeOfTable,
   treeSearch,
   treeUpdate,
   type RosterTree,
 } from '../../../src/actors/learning/roster-tree.ts';
 import { makeNodeTable } from '../../../src/actors/learning/roster.ts';
-import { encode } from '../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../src/kernel/ids.ts';
 
 type Row = { readonly node: string; readonly turn: number };
@@ -46,7 +44,7 @@ it('every version of a tree of three levels holds what a roster of the same rows
 const rowsUpTo = (count: number): Row[] =>
   Array.from({ length: count }, (_, index) => ({ node: makeNodeId('worker', index), turn: 0 }));
 
-it('a table with a tree behind it has the bytes of a plain one, after any changes', () => {
+it('a tree has the rows of a plain table, after any changes', () => {
   const isMarked = ({ turn }: Row): boolean => turn === 1;
   const hasMarked = treeSearch(isMarked);
   const updateMarked = treeUpdate(isMarked);
@@ -55,10 +53,9 @@ it('a table with a tree behind it has the bytes of a plain one, after any change
   });
   fc.assert(
     fc.property(fc.nat(200), changes, (count, drawn) => {
-      let table = makeNodeTable(rowsUpTo(count));
-      const expected = new Map(table.rows.map((row) => [row.node, row]));
+      let tree = makeRosterTree(rowsUpTo(count).toReversed());
+      const expected = new Map(rowsUpTo(count).map((row) => [row.node, row]));
       for (const [change, first, length] of drawn) {
-        let tree = treeOfTable(table);
         const nodes = Array.from({ length }, (_, offset) => makeNodeId('worker', first + offset));
         if (change === 'update') {
           tree = updateMarked(tree, (row) => ({ ...row, turn: 2 }));
@@ -72,9 +69,8 @@ it('a table with a tree behind it has the bytes of a plain one, after any change
           tree = removeRow(tree, node);
           expected.delete(node);
         }
-        table = tableOfTree(tree);
         const rows = [...expected.values()];
-        expect(encode(table)).toEqual(encode(makeNodeTable(rows)));
+        expect(listRosterRows(tree)).toEqual(makeNodeTable(rows).rows);
         expect(hasMarked(tree)).toBe(rows.some(isMarked));
         expect(rows.filter((row) => findRow(tree, row.node)?.turn !== row.turn)).toEqual([]);
       }
@@ -89,12 +85,12 @@ it('after a change of one row among thousands, a search looks only at the rows o
     looks += 1;
     return turn === 1;
   });
-  const table = makeNodeTable(rowsUpTo(5_000));
-  expect([hasMarked(treeOfTable(table)), looks]).toEqual([false, 5_000]);
+  const table = makeRosterTree(rowsUpTo(5_000));
+  expect([hasMarked(table), looks]).toEqual([false, 5_000]);
 
   looks = 0;
-  const changed = tableOfTree(putRow(treeOfTable(table), { node: 'worker-4000', turn: 1 }));
-  expect(hasMarked(treeOfTable(changed))).toBe(true);
-  expect(hasMarked(removeRow(treeOfTable(changed), 'worker-4000'))).toBe(false);
+  const changed = putRow(table, { node: 'worker-4000', turn: 1 });
+  expect(hasMarked(changed)).toBe(true);
+  expect(hasMarked(removeRow(changed, 'worker-4000'))).toBe(false);
   expect(looks).toBeLessThanOrEqual(2 * 64);
 });

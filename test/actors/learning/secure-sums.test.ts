@@ -245,7 +245,7 @@ test.each(['SumAnswered', 'SumDeclined'])(
   (type) => {
     const place = { round: 2, attempt: 7, step: 'shares' };
     const serving = { ...place, asked: { 'worker-00': {}, 'worker-01': {}, 'worker-02': {} } };
-    const context = { summing: { serving, answers: { 'worker-01': {} }, declined: { 'worker-02': 'no' } } };
+    const context = { secureSum: { serving, answers: { 'worker-01': {} }, declined: { 'worker-02': 'no' } } };
     const takes = (from: string, other = {}) =>
       isAwaitedSumAnswer({ context, event: { type, from, message: { ...place, ...other } } } as never);
     expect(['worker-00', 'worker-01', 'worker-02', 'worker-03'].map((from) => takes(from))).toEqual([

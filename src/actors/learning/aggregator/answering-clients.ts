@@ -3,7 +3,7 @@
  * records why a training must stop: a client has asked, or one of the leader's tasks has failed.
  *
  * The leader answers, and the other members redirect clients to it. Clients repeat their requests from time to time. So
- * no message here needs a retry, and a new leader learns of the subscribed clients (`followers`) from their next
+ * no message here needs a retry, and a new leader learns of the subscribed clients from their next
  * request.
  */
 import { assert, present } from '../../../kernel/assert.ts';
@@ -31,12 +31,12 @@ import { initialModelTaskName } from './verifying.ts';
 type ClientRequest = EventOf<'TrainingRequested' | 'TrainingFollowed' | 'StopRequested'>;
 
 function addSubscriber(step: AggregatorStep, node: NodeId): void {
-  const { followers } = step.state;
-  if (!followers.includes(node)) step.set({ followers: inIdOrder([...followers, node]) });
+  const { subscribers } = step.state;
+  if (!subscribers.includes(node)) step.set({ subscribers: inIdOrder([...subscribers, node]) });
 }
 
 function sendToSubscribers(step: AggregatorStep, message: AggregatorMessage): void {
-  for (const client of step.state.followers) step.send(client, message);
+  for (const client of step.state.subscribers) step.send(client, message);
 }
 
 /** Subscribes a client that asks before there is a model. `announceStart` answers it once the training has begun. */

@@ -92,7 +92,7 @@ export function roundFindingsOf(
 export function reportEvaluation(step: AggregatorStep, round: number, evaluation: RoundEvaluation): void {
   const { accuracy, loss } = evaluation;
   step.observe('round-evaluated', { round, accuracy, loss, ...readTrainerScores(evaluation) });
-  for (const client of step.state.followers) {
+  for (const client of step.state.subscribers) {
     step.send(client, { kind: 'RoundReported', round, accuracy });
   }
 }

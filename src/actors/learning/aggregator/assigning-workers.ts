@@ -1,10 +1,3 @@
-/**
- * Works out which workers this aggregator serves, cuts their shards of the data, and sends them the open round.
- *
- * The assignment follows from the committed list of workers and from the leader's list of serving members, so every
- * member computes the same assignment without further messages. A member that takes over a worker asks it for its
- * update again. It recomputes the worker's shard from the same list of workers, which gives the same bytes.
- */
 import { present } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -25,7 +18,14 @@ import {
   workersOf,
   type ServedWorker,
 } from '../../../protocols/learning/work-sharing/rules.ts';
-import { makeNodeTable, mapRows } from '../roster.ts';
+/**
+ * Works out which workers this aggregator serves, cuts their shards of the data, and sends them the open round.
+ *
+ * The assignment follows from the committed list of workers and from the leader's list of serving members, so every
+ * member computes the same assignment without further messages. A member that takes over a worker asks it for its
+ * update again. It recomputes the worker's shard from the same list of workers, which gives the same bytes.
+ */
+import { listRosterRows, makeRosterTree } from '../roster-tree.ts';
 import { requestHeartbeatsOfSelected, withHeartbeatsExpected, withRestingFlag, withRestingFlags } from './cohort.ts';
 import { isLargeTraining, isOver, leads, type AggregatorContext } from './context.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
@@ -56,12 +56,12 @@ export function membersOfWorker(
 
 /** Reassigns workers when the participants or the serving members have changed. */
 export function reassignWorkers(step: AggregatorStep, contextBefore: AggregatorContext): void {
-  const { agreement, ledger, dividedBy } = step.state;
+  const { agreement, ledger, assignedUnder } = step.state;
   const { bulletin, leader } = agreement;
   // Until the new term has a leader, the list is still the last leader's list. It keeps its old term, because the next
   // leader may give its first list the same version.
-  const currentList = leader === null ? dividedBy : { term: agreement.term, version: bulletin.version };
-  const isSameList = dividedBy.term === currentList.term && dividedBy.version === currentList.version;
+  const currentList = leader === null ? assignedUnder : { term: agreement.term, version: bulletin.version };
+  const isSameList = assignedUnder.term === currentList.term && assignedUnder.version === currentList.version;
   if (bulletin.serving.length === 0 || (isSameList && ledger.workers === contextBefore.ledger.workers)) return;
   if (isSameList && isLargeTraining(step.state)) {
     return reassignChangedWorkers(step, changedWorkers(contextBefore.ledger, ledger));
@@ -76,7 +76,7 @@ export function reassignWorkers(step: AggregatorStep, contextBefore: AggregatorC
     ({ node }) => findWorker(step.state.workers, node) === undefined && takesPart(contextBefore.ledger, node),
   );
   const excusedWorkers = listExcused(step.state.workers);
-  step.set({ workers: makeNodeTable(rows), dividedBy: currentList });
+  step.set({ workers: makeRosterTree(rows), assignedUnder: currentList });
   redirectHandedOver(step, excusedWorkers);
   if (takenOver.length > 0) step.observe('workers-taken-over', { workers: takenOver.map(({ node }) => node) });
   // A resting worker may get no round for a long time. Unless it is told of its new member, its heartbeats go to the
@@ -160,20 +160,21 @@ function shardTaskFields({
 const lacksShard = ({ cut }: ServedWorker): boolean => cut === 'wanted';
 const hasMissingShard = workerSearch(lacksShard);
 const listMissingShards = workerFilter(lacksShard);
+const updateMissingShards = workerUpdate(lacksShard);
 
 /** Starts computing the missing shards, up to the concurrency limit. */
 export function cutMissingShards(step: AggregatorStep): void {
   const { ledger, options, workers } = step.state;
   if (!hasMissingShard(workers)) return;
   if (isLargeTraining(step.state)) return cutShardsTogether(step);
-  let underWay = step.state.workers.rows.filter(({ cut }) => cut === 'underWay').length;
-  for (const row of step.state.workers.rows) {
+  let underWay = listRosterRows(step.state.workers).filter(({ cut }) => cut === 'underWay').length;
+  for (const row of listRosterRows(step.state.workers)) {
     if (row.cut !== 'wanted' || underWay >= shardTasksMax || ledger.workers.length < row.among) continue;
     underWay += 1;
-    const attempts = step.state.attempts + 1;
-    step.set({ attempts, workers: withWorker(step.state.workers, { ...row, cut: 'underWay' }) });
+    const keyCount = step.state.keyCount + 1;
+    step.set({ keyCount, workers: withWorker(step.state.workers, { ...row, cut: 'underWay' }) });
     const input = { ...shardTaskFields(options), workers: workersOfPartition(ledger, row.among), worker: row.node };
-    step.compute(cutTaskName, cutKey(row.node, attempts), input);
+    step.compute(cutTaskName, cutKey(row.node, keyCount), input);
   }
 }
 
@@ -186,14 +187,16 @@ function cutShardsTogether(step: AggregatorStep): void {
   if (isAnyBeingCut(workers)) return;
   const among = listMissingShards(workers).find((row) => row.among <= ledger.workers.length)?.among;
   if (among === undefined) return;
-  const markedWorkers = mapRows(workers, (row): ServedWorker =>
-    row.cut === 'wanted' && row.among === among ? { ...row, cut: 'underWay' } : row,
+  const markedWorkers = updateMissingShards(workers, (row) =>
+    row.among === among ? { ...row, cut: 'underWay' } : row,
   );
-  const attempts = step.state.attempts + 1;
-  step.set({ attempts, workers: markedWorkers });
-  const owners = markedWorkers.rows.filter(isBeingCut).map(({ node }) => node);
+  const keyCount = step.state.keyCount + 1;
+  step.set({ keyCount, workers: markedWorkers });
+  const owners = listRosterRows(markedWorkers)
+    .filter(isBeingCut)
+    .map(({ node }) => node);
   const input = { ...shardTaskFields(options), workers: workersOfPartition(ledger, among), owners };
-  step.compute(cutManyTaskName, `shares-${attempts}`, input);
+  step.compute(cutManyTaskName, `shares-${keyCount}`, input);
 }
 
 /** Whether a task is computing the shard of a worker that still takes part. */

@@ -10,7 +10,7 @@ import type { Micros } from '../../../kernel/time.ts';
 import { giveUpLead } from '../../../protocols/learning/round-commit/committee.ts';
 import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import { retransmissionTimeoutUs } from '../../../protocols/learning/training/transfers.ts';
-import { findRow, putRow } from '../roster-tree.ts';
+import { listRosterRows, findRow, putRow } from '../roster-tree.ts';
 import { makeNodeTable } from '../roster.ts';
 import { openNextRound, reassignWorkers, membersOfWorker } from './assigning-workers.ts';
 import { isSelected } from './cohort.ts';
@@ -72,7 +72,11 @@ function trackAndReportStray(step: AggregatorStep, node: NodeId, round: number):
 
 /** How long the model may take to reach a worker, estimated from the link to one of this member's own workers. */
 function estimateModelTransferUs({ ledger, workers }: AggregatorContext): Micros {
-  return retransmissionTimeoutUs({ bytes: ledger.model?.bytes ?? 0, tries: 1 }, workers.rows[0]?.pace ?? null, 0);
+  return retransmissionTimeoutUs(
+    { bytes: ledger.model?.bytes ?? 0, tries: 1 },
+    listRosterRows(workers)[0]?.pace ?? null,
+    0,
+  );
 }
 
 // What a member does when a node cannot reach it.

@@ -40,7 +40,7 @@ import {
 } from './context.ts';
 import { listRoundSites, totalSpending } from './contributions.ts';
 import { stopIfQuorumIsLost } from './failures.ts';
-import { fetchUpdates, heldUpdates } from './fetching-updates.ts';
+import { fetchUpdates, findHeldUpdates } from './fetching-updates.ts';
 import { enoughWorkersAskedToJoin } from './joining.ts';
 import { hasUnreadList, readParts } from './list-tasks.ts';
 import { isProposed, proposeCommand } from './raft-member.ts';
@@ -57,10 +57,10 @@ export const mergeSumsTaskName = 'learning/merge-sums';
 const initialModelKeyPrefix = 'begin-';
 
 function computeInitialModel(step: AggregatorStep): void {
-  const attempts = step.state.attempts + 1;
+  const keyCount = step.state.keyCount + 1;
   const { model, seed, start } = step.state.options;
-  step.set({ attempts });
-  step.compute(initialModelTaskName, `${initialModelKeyPrefix}${attempts}`, { model, seed, start });
+  step.set({ keyCount });
+  step.compute(initialModelTaskName, `${initialModelKeyPrefix}${keyCount}`, { model, seed, start });
 }
 
 export const isInitialModelTask = ({ event }: AggregatorArguments): boolean =>
@@ -129,7 +129,7 @@ function heldUpdatesOf(
   context: AggregatorContext,
   parts: readonly OfferedPart[],
 ): readonly WeighedUpdateRef[] | undefined {
-  return heldUpdates(
+  return findHeldUpdates(
     context,
     parts.flatMap(({ counted }) => counted),
   );
@@ -154,13 +154,17 @@ export const roundIsComplete = ({ context }: AggregatorArguments): boolean => {
 export const requestsAwaitedMax = 3;
 
 /** Whether each serving member has offered a complete part, or has answered the newest request. */
-export const allHaveAnswered = ({ requests, agreement }: AggregatorContext, parts: readonly OfferedPart[]): boolean =>
-  parts.filter(({ complete, attempt }) => complete || attempt >= requests).length === agreement.bulletin.serving.length;
+export const allHaveAnswered = (
+  { partRequests, agreement }: AggregatorContext,
+  parts: readonly OfferedPart[],
+): boolean =>
+  parts.filter(({ complete, attempt }) => complete || attempt >= partRequests).length ===
+  agreement.bulletin.serving.length;
 
 /** Whether all members that can answer the newest request have done so, and their parts can be merged. */
 export const partRequestIsAnswered = ({ context }: AggregatorArguments): boolean => {
   const parts = offeredParts(context);
-  return (allHaveAnswered(context, parts) || context.requests > requestsAwaitedMax) && canMerge(context, parts);
+  return (allHaveAnswered(context, parts) || context.partRequests > requestsAwaitedMax) && canMerge(context, parts);
 };
 
 const noDataReason = 'no worker was given data to learn from';
@@ -174,12 +178,12 @@ export function whyTooFewAreLeft({ ledger, options }: AggregatorContext): string
 /** After the round's time-out, asks each serving member for a part of the updates that it has so far. */
 function requestParts(step: AggregatorStep): void {
   const { agreement, ledger, openRound, overdue } = step.state;
-  const attempt = step.state.requests + 1;
+  const attempt = step.state.partRequests + 1;
   const round = ledger.round + 1;
   const { term, bulletin, self } = agreement;
   // Workers are removed only for lasting reasons, so no round can close if too few remain for the rule.
   const refusal = whyTooFewAreLeft(step.state);
-  step.set({ requests: attempt, overdue: true });
+  step.set({ partRequests: attempt, overdue: true });
   if (refusal !== undefined) step.set({ stopReason: refusal });
   const attendance = updateCountOf(offeredParts(step.state));
   if (!overdue) step.observe('round-overdue', { round, attendance, admitted: countTakingPart(ledger) });
@@ -195,14 +199,14 @@ function requestParts(step: AggregatorStep): void {
 function merge(step: AggregatorStep): void {
   const context = step.state;
   const { options, ledger } = context;
-  const { totals, exposed = 0 } = context.summing ?? {};
-  const parts = totals === undefined ? offeredParts(context) : unmaskedParts(context.summing!);
+  const { totals, exposed = 0 } = context.secureSum ?? {};
+  const parts = totals === undefined ? offeredParts(context) : unmaskedParts(context.secureSum!);
   const round = ledger.round + 1;
-  const attempts = context.attempts + 1;
+  const keyCount = context.keyCount + 1;
   const weights = present(ledger.model, 'the model before a merge');
   const common = { model: options.model, weights, ...mergeFields(options, round, ledger.carried?.state ?? null) };
-  const key = mergeKey(round, attempts);
-  step.set({ attempts, merging: { key, parts } });
+  const key = mergeKey(round, keyCount);
+  step.set({ keyCount, merging: { key, parts } });
   step.observe('round-merging', { round, parts: parts.length });
   if (totals !== undefined) {
     // Secure aggregation: only the unmasked total of each group is known.
@@ -212,7 +216,7 @@ function merge(step: AggregatorStep): void {
       exposed,
       ...defined({ clip: clipOf(context), expected: expectedUpdatesPerGroup(context) }),
     } as const;
-    step.set({ summing: null, merging: { key, parts, evidence } });
+    step.set({ secureSum: null, merging: { key, parts, evidence } });
     const input = { ...common, before: ledger.modelBefore, ...totalsFields(context, evidence) };
     step.compute(mergeTotalsTask.name, key, input);
   } else if (!needsEachUpdate(context)) {
@@ -242,7 +246,7 @@ function unmaskedParts({ parts, totals = [] }: SecureSumState): readonly Offered
   });
 }
 
-const mergeKey = (round: number, attempts: number): string => `round-${round}-${attempts}`;
+const mergeKey = (round: number, keyCount: number): string => `round-${round}-${keyCount}`;
 
 export const isMergeTask = ({ context, event }: AggregatorArguments): boolean =>
   (event.type === 'computed' || event.type === 'computeFailed') && event.key === context.merging?.key;

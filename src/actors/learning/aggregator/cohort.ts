@@ -16,7 +16,7 @@ import { firstPulse } from '../../../protocols/learning/membership/suspicion.ts'
 import { openSelection } from '../../../protocols/learning/round-commit/ledger.ts';
 import { restsSilently } from '../../../protocols/learning/training/participation.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
-import type { NodeTable } from '../roster.ts';
+import type { RosterTree } from '../roster-tree.ts';
 import { isOver, type AggregatorContext, type DrawOfRound } from './context.ts';
 import type { AggregatorStep } from './step.ts';
 import { findWorker, withWorker, workerFilter, workerUpdate } from './worker-table.ts';
@@ -49,8 +49,8 @@ const updateSelectedWorkers = workerUpdate(({ resting }) => resting !== true);
 /** Applies `withRestingFlag` to a table. Only the workers of the last cohort and of the present cohort can change. */
 export function withRestingFlags(
   context: AggregatorContext,
-  workers: NodeTable<ServedWorker>,
-): NodeTable<ServedWorker> {
+  workers: RosterTree<ServedWorker>,
+): RosterTree<ServedWorker> {
   if (context.options.selection === undefined) return workers;
   let markedWorkers = updateSelectedWorkers(workers, (row) => withRestingFlag(context, row));
   if (context.cohort?.round !== context.ledger.round + 1) return markedWorkers;

@@ -5,8 +5,6 @@
  * Only committed state is durable (protocols/learning/round-commit keeps it on disk): the model of each round, the
  * admitted workers, and the end of the training. The updates of an open round are held in memory. A worker keeps its
  * update until the next round opens, so an aggregator that takes the worker over can ask for the update again.
- *
- * Users' programs read the keys of the context, and stored runs contain them, so the keys cannot be renamed.
  */
 import type { GuardArguments, RoleEvent } from '../../../authoring/actors/define.ts';
 import type { SignedFrame } from '../../../authoring/protocols/signed-frames.ts';
@@ -118,13 +116,13 @@ export type SecureSumState = {
 };
 /** Names one selection of workers. A round has further draws if the first draw yields too few workers. */
 export type DrawOfRound = { readonly round: number; readonly draw: number };
-/** The draw that a leader began last. `requests` is how often it had requested the round's parts by then. */
+/** The draw that a leader began last. `partRequests` is how often it had requested the round's parts by then. */
 export type PendingDraw = {
   readonly key: string;
   readonly term: number;
   readonly round: number;
   readonly atUs: Micros;
-  readonly requests: number;
+  readonly partRequests: number;
 };
 /** A checkpoint without its list of workers, and the key of the task that writes or reads that list. */
 export type ListedCheckpoint = { readonly key: string; readonly checkpoint: CheckpointState };
@@ -163,13 +161,13 @@ export interface AggregatorContext extends WithPresence, SiteContext {
   /**
    * The last leader that this member has heard of; null if it has heard of no leader, or if it was the leader itself.
    */
-  readonly ledBy: NodeId | null;
+  readonly lastLeader: NodeId | null;
 
   // As a member.
   /** The workers that this member serves. */
-  readonly workers: NodeTable<ServedWorker>;
+  readonly workers: RosterTree<ServedWorker>;
   /** The term and version of the list of serving members from which `workers` was computed. */
-  readonly dividedBy: { readonly term: number; readonly version: number };
+  readonly assignedUnder: { readonly term: number; readonly version: number };
   /** The round whose updates this member collects; 0 while no round is open. */
   readonly openRound: number;
   /** The last round that this member opened without observing `round-opened`, since it neither served nor led. */
@@ -193,15 +191,15 @@ export interface AggregatorContext extends WithPresence, SiteContext {
     readonly summed?: PartSum;
   } | null;
   /** Numbers tasks and requests, so that no two of them have the same key. */
-  readonly attempts: number;
+  readonly keyCount: number;
   /** Updates of recent rounds, for rules that are not sums: from its own workers, and fetched from other members. */
-  readonly held: readonly { readonly round: number; readonly update: BlobRef }[];
+  readonly heldUpdates: readonly { readonly round: number; readonly update: BlobRef }[];
   /** Requests for updates, at most one per peer. */
   readonly fetches: NodeTable<UpdateFetch>;
   /** Which peers failed to supply which updates. */
   readonly lacking: readonly { readonly node: NodeId; readonly digest: string }[];
   /** The newest claim of each worker whose witness this member is (removing.ts). */
-  readonly claims: NodeTable<WitnessClaim>;
+  readonly claims: RosterTree<WitnessClaim>;
   readonly proofs: NodeTable<EquivocationProof>;
   /** The entry that is being recomputed, or null. */
   readonly verifying: { readonly index: number; readonly term: number; readonly key: string } | null;
@@ -211,12 +209,6 @@ export interface AggregatorContext extends WithPresence, SiteContext {
    */
   readonly writing?: ListedCheckpoint | null;
   readonly reading?: ListedCheckpoint | null;
-  /**
-   * In a large training, these trees replace `claims` and `applicants`. Those two stay flat tables, because users' code
-   * reads them.
-   */
-  readonly manyClaims?: RosterTree<WitnessClaim>;
-  readonly manyApplicants?: RosterTree<JoiningWorker>;
   /** Only with selection: the workers of the draw that was read last, and when its round's first draw was read. */
   readonly cohort?: DrawOfRound & { readonly workers: readonly NodeId[]; readonly sinceUs: Micros };
   readonly readingCohort?: (DrawOfRound & { readonly key: string }) | null;
@@ -243,18 +235,18 @@ export interface AggregatorContext extends WithPresence, SiteContext {
    * Only with secure sums: the sum under way, the workers that sent no keys for the last sum, and the number of sums
    * that have failed in a row.
    */
-  readonly summing?: SecureSumState | null;
+  readonly secureSum?: SecureSumState | null;
   readonly absent?: readonly NodeId[];
   readonly failedSums?: number;
   /** Attempts in the open round that failed before masking, although enough workers sent keys. */
   readonly failedAttempts?: number;
   /** The workers that have asked to join, and whose admission the leader has yet to propose. */
-  readonly applicants: NodeTable<JoiningWorker>;
+  readonly applicants: RosterTree<JoiningWorker>;
   /** The other members, as the leader's failure detector sees them. */
   readonly watched: NodeTable<WatchedMember>;
   readonly parts: NodeTable<OfferedPart>;
   /** Counts requests for parts in one round. */
-  readonly requests: number;
+  readonly partRequests: number;
   /** Whether the open round has timed out. */
   readonly overdue: boolean;
   /** The merge that is under way, with its parts, or null. */
@@ -265,8 +257,8 @@ export interface AggregatorContext extends WithPresence, SiteContext {
     /** Only a secure sum sets this field, because its evidence cannot be derived from the parts. */
     readonly evidence?: MergeEvidence;
   } | null;
-  /** The clients that have subscribed to reports of the rounds and of the end. They are not Raft's followers. */
-  readonly followers: readonly NodeId[];
+  /** The clients that have subscribed to reports of the rounds and of the end. */
+  readonly subscribers: readonly NodeId[];
   /** The round whose model is being evaluated; 0 while no evaluation runs. */
   readonly evaluating: number;
   /** The newest round whose evaluation has ended, with a result or with a lasting failure. */
@@ -302,16 +294,16 @@ export function firstAggregatorContext(input: StartInput): AggregatorContext {
     ...declinersOf(config),
     agreement: initialRaftState(input),
     ledger: firstLedger(),
-    ledBy: null,
+    lastLeader: null,
     workers: makeNodeTable<ServedWorker>([]),
-    dividedBy: { term: 0, version: 0 },
+    assignedUnder: { term: 0, version: 0 },
     openRound: 0,
     offered: null,
     offers: [],
     requested: { term: 0, round: 0, attempt: 0 },
     making: null,
-    attempts: 0,
-    held: [],
+    keyCount: 0,
+    heldUpdates: [],
     fetches: makeNodeTable<UpdateFetch>([]),
     lacking: [],
     claims: makeNodeTable<WitnessClaim>([]),
@@ -320,10 +312,10 @@ export function firstAggregatorContext(input: StartInput): AggregatorContext {
     applicants: makeNodeTable<JoiningWorker>([]),
     watched: makeNodeTable<WatchedMember>([]),
     parts: makeNodeTable<OfferedPart>([]),
-    requests: 0,
+    partRequests: 0,
     overdue: false,
     merging: null,
-    followers: [],
+    subscribers: [],
     evaluating: 0,
     evaluated: options.resumed?.round ?? 0,
     failedSaves: 0,
@@ -381,9 +373,3 @@ export function clipOf({ options: { privacy }, ledger }: AggregatorContext): num
 /** Whether the end of the training is committed. */
 export const isOver = (context: AggregatorContext): boolean =>
   context.ledger.stopReason !== null || hasAllRounds(context);
-
-/** The claims that this member holds as a witness, whatever the size of the training. */
-export const claimsOf = ({ claims, manyClaims }: AggregatorContext): RosterTree<WitnessClaim> => manyClaims ?? claims;
-/** The workers that have asked to join, whatever the size of the training. */
-export const applicantsOf = ({ applicants, manyApplicants }: AggregatorContext): RosterTree<JoiningWorker> =>
-  manyApplicants ?? applicants;

@@ -5,7 +5,7 @@ import { lostRoundsAdvice } from '../../../protocols/learning/training/rules.ts'
 import { heldIndex } from '../../../protocols/raft/rules.ts';
 import { listRosterRows } from '../roster-tree.ts';
 import { rowOf } from '../roster.ts';
-import { applicantsOf, isOver, leads, type AggregatorContext } from './context.ts';
+import { isOver, leads, type AggregatorContext } from './context.ts';
 import { listAwaitedWorkers } from './secure-sums.ts';
 import { offeredParts } from './serving-members.ts';
 import { awaitedSites, siteRequestOf, isSameSiteRequest } from './site-requests.ts';
@@ -29,7 +29,7 @@ export function describeAggregatorWait(context: AggregatorContext): string | und
 function hasWorkersAhead(context: AggregatorContext): boolean {
   const { agreement, ledger, workers } = context;
   const isUpToDate = leads(context) && heldIndex(agreement) === ledger.index;
-  return isUpToDate && workers.rows.some(({ knownRound }) => knownRound > ledger.round + 1);
+  return isUpToDate && listRosterRows(workers).some(({ knownRound }) => knownRound > ledger.round + 1);
 }
 
 /** Names the members that a recovering one still needs (protocols/raft/returning.ts). */
@@ -99,7 +99,7 @@ function describeSiteWait(context: AggregatorContext): string | undefined {
 function describeMissingJoins(context: AggregatorContext): string | undefined {
   if (!leads(context)) return undefined;
   const { publicKeys, decliners = [], removedWorkers = [] } = context;
-  const applicants = listRosterRows(applicantsOf(context)).map(({ node }) => node);
+  const applicants = listRosterRows(context.applicants).map(({ node }) => node);
   const notAwaited = new Set([...applicants, ...decliners, ...removedWorkers]);
   const absent = Object.keys(publicKeys).filter(
     (node) => parseNodeId(node)?.role === 'worker' && !notAwaited.has(node),
@@ -112,10 +112,10 @@ function describeMissingJoins(context: AggregatorContext): string | undefined {
  */
 function describeMissingAnswers(context: AggregatorContext): string | undefined {
   if (!leads(context)) return undefined;
-  const { summing, ledger, absent = [] } = context;
+  const { secureSum, ledger, absent = [] } = context;
   const withoutKeys = openSelection(ledger) === undefined ? absent : [];
-  const workers = listNodes(context, summing ? listAwaitedWorkers(summing) : withoutKeys);
-  return workers && `${workers} in the step "${summing?.serving?.step ?? 'keys'}" of its secure sum`;
+  const workers = listNodes(context, secureSum ? listAwaitedWorkers(secureSum) : withoutKeys);
+  return workers && `${workers} in the step "${secureSum?.serving?.step ?? 'keys'}" of its secure sum`;
 }
 
 /**
@@ -123,7 +123,7 @@ function describeMissingAnswers(context: AggregatorContext): string | undefined 
  * return.
  */
 function describeMissingUpdates(context: AggregatorContext): string | undefined {
-  const owing = context.workers.rows
+  const owing = listRosterRows(context.workers)
     .filter(({ update, leaving, resting }) => update === null && leaving === null && resting !== true)
     .map(({ node }) => node);
   const workers = listNodes(context, owing);

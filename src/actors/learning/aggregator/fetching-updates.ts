@@ -33,31 +33,33 @@ const bytesPerAnswerMax = 786_432;
 const committedRoundsKept = 1;
 
 const byDigest = memoizeByIdentity(
-  (held: AggregatorContext['held']) => new Map(held.map(({ update }) => [update.blob, update])),
+  (heldUpdates: AggregatorContext['heldUpdates']) => new Map(heldUpdates.map(({ update }) => [update.blob, update])),
 );
 
 /** Keeps an update of a round, for this member and for others that ask for it. */
 export function holdUpdate(step: AggregatorStep, round: number, update: BlobRef): void {
-  const { held } = step.state;
-  if (!held.some((one) => one.update.blob === update.blob)) step.set({ held: [...held, { round, update }] });
+  const { heldUpdates } = step.state;
+  if (!heldUpdates.some((one) => one.update.blob === update.blob)) {
+    step.set({ heldUpdates: [...heldUpdates, { round, update }] });
+  }
 }
 
 /** Releases the updates of rounds that are over. */
 export function releaseOldUpdates(step: AggregatorStep): void {
-  const { held, ledger } = step.state;
+  const { heldUpdates, ledger } = step.state;
   const roundsKept = mergesAlone(step.state) ? 0 : committedRoundsKept;
-  const kept = held.filter(({ round }) => round > ledger.round - roundsKept);
-  if (kept.length < held.length) step.set({ held: kept });
+  const kept = heldUpdates.filter(({ round }) => round > ledger.round - roundsKept);
+  if (kept.length < heldUpdates.length) step.set({ heldUpdates: kept });
 }
 
 /** The updates with these digests, in the form that a rule takes; undefined while this member lacks any. */
-export function heldUpdates(
-  { held }: AggregatorContext,
+export function findHeldUpdates(
+  { heldUpdates }: AggregatorContext,
   counted: readonly CountedUpdate[],
 ): readonly WeighedUpdateRef[] | undefined {
   const updates: WeighedUpdateRef[] = [];
   for (const { worker, digest, samples } of counted) {
-    const found = byDigest(held).get(digest);
+    const found = byDigest(heldUpdates).get(digest);
     if (found === undefined) return undefined;
     updates.push({ worker, update: found, samples });
   }
@@ -68,8 +70,8 @@ type WantedUpdate = { readonly round: number; readonly digest: string; readonly 
 
 /** The updates that this member still needs, each with the peers to ask, in order. */
 function wantedUpdates(context: AggregatorContext): readonly WantedUpdate[] {
-  const { held, agreement, parts } = context;
-  const isLacking = ({ digest }: CountedUpdate): boolean => !byDigest(held).has(digest);
+  const { heldUpdates, agreement, parts } = context;
+  const isLacking = ({ digest }: CountedUpdate): boolean => !byDigest(heldUpdates).has(digest);
   const offered = leads(context) && needsEachUpdate(context) ? partsNow(parts.rows, currentPartScope(context)) : [];
   const neededToMerge = offered.flatMap(({ node, round, counted }) =>
     counted.filter(isLacking).map(({ digest }) => ({ round, digest, peers: [node] })),
@@ -120,8 +122,8 @@ export function fetchUpdates(step: AggregatorStep): void {
 
 /** Sends a request whose digests `fetchUpdates` has just collected. */
 function sendFetch(step: AggregatorStep, row: UpdateFetch): void {
-  const attempt = step.state.attempts + 1;
-  step.set({ attempts: attempt, fetches: withRow(step.state.fetches, { ...row, attempt }) });
+  const attempt = step.state.keyCount + 1;
+  step.set({ keyCount: attempt, fetches: withRow(step.state.fetches, { ...row, attempt }) });
   step.send(row.node, { kind: 'UpdatesRequested', round: row.round, attempt, digests: row.digests });
 }
 
@@ -129,7 +131,7 @@ function sendFetch(step: AggregatorStep, row: UpdateFetch): void {
 function sendRequestedUpdates(step: AggregatorStep, { from, message }: EventOf<'UpdatesRequested'>): void {
   if (!isPeer(step.state.agreement, from)) return step.reject('foreignMember', from);
   const { round, attempt, digests } = message;
-  const updates = step.state.held.map(({ update }) => update).filter(({ blob }) => digests.includes(blob));
+  const updates = step.state.heldUpdates.map(({ update }) => update).filter(({ blob }) => digests.includes(blob));
   step.send(from, { kind: 'UpdatesSent', round, attempt, updates });
 }
 
@@ -150,7 +152,7 @@ function receiveFetchedUpdates(step: AggregatorStep, { from, message }: EventOf<
 
 /** Records which updates a peer did not send, so that it is not asked for them before the next periodic check. */
 function recordMissingUpdates(step: AggregatorStep, { node, digests }: UpdateFetch): void {
-  const missing = digests.filter((digest) => !byDigest(step.state.held).has(digest));
+  const missing = digests.filter((digest) => !byDigest(step.state.heldUpdates).has(digest));
   if (missing.length > 0) {
     step.set({ lacking: [...step.state.lacking, ...missing.map((digest) => ({ node, digest }))] });
   }

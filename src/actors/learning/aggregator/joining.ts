@@ -19,7 +19,7 @@ import { countQuorum } from '../../../protocols/learning/training/rules.ts';
 import { isUnderWay, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { putRow, listRosterRows, rowCountOf } from '../roster-tree.ts';
-import { makeNodeTable, withRow } from '../roster.ts';
+import { makeNodeTable } from '../roster.ts';
 import {
   cutManyTaskName,
   cutMissingShards,
@@ -33,7 +33,6 @@ import {
 import { trackStrayHeartbeat, trackStrayRequest } from './bypassing-members.ts';
 import { grantRest } from './cohort.ts';
 import {
-  applicantsOf,
   isLargeTraining,
   leads,
   type AggregatorArguments,
@@ -100,10 +99,8 @@ function sendEmptyShard(step: AggregatorStep, worker: NodeId, attempt: number): 
 /** Handles a worker that no member serves yet. The leader registers it, and other members redirect it. */
 function registerJoiningWorker(step: AggregatorStep, from: NodeId, { attempt }: JoinRequested): void {
   if (!leads(step.state)) return redirectWorker(step, from);
-  const applicant = { node: from, attempt };
-  if (isLargeTraining(step.state)) return step.set({ manyApplicants: putRow(applicantsOf(step.state), applicant) });
-  step.set({ applicants: withRow(step.state.applicants, applicant) });
-  admitLateWorkers(step);
+  step.set({ applicants: putRow(step.state.applicants, { node: from, attempt }) });
+  if (!isLargeTraining(step.state)) admitLateWorkers(step);
 }
 
 /**
@@ -116,7 +113,7 @@ export function admitLateWorkers(step: AggregatorStep): void {
   // The workers of the first admission may all have been removed from the roster since.
   const hasBegun =
     countTakingPart(ledger) > 0 || removedWorkers.some((node) => admissionOf(ledger, node) !== undefined);
-  if (leads(context) && rowCountOf(applicantsOf(context)) > 0 && hasBegun && !ledgerLags(context)) {
+  if (leads(context) && rowCountOf(context.applicants) > 0 && hasBegun && !ledgerLags(context)) {
     admitJoiningWorkers(step);
   }
 }
@@ -136,14 +133,12 @@ export function redirectWorker(step: AggregatorStep, from: NodeId): void {
 
 /** Proposes the admission of all workers that have asked to join, in as few log entries as possible. */
 function admitJoiningWorkers(step: AggregatorStep): void {
-  const { ledger } = step.state;
-  const applicants = applicantsOf(step.state);
+  const { ledger, applicants } = step.state;
   const proposed = new Set(proposedWorkers(step.state));
   const newcomers = listRosterRows(applicants)
     .map(({ node }) => node)
     .filter((node) => !proposed.has(node) && !takesPart(ledger, node));
-  if (isLargeTraining(step.state)) step.set({ manyApplicants: makeNodeTable<JoiningWorker>([]) });
-  else step.set({ applicants: makeNodeTable<JoiningWorker>([]) });
+  step.set({ applicants: makeNodeTable<JoiningWorker>([]) });
   // The data are divided among this many workers: all that were admitted before, and all that are being admitted.
   const among =
     ledger.workers.length +
@@ -169,9 +164,9 @@ const areEnoughToBegin = (count: number, { options, declaredWorkers }: Aggregato
   count >= countQuorum(options.quorum, declaredWorkers) && refusalOf(options.aggregate, count) === undefined;
 
 export const allWorkersAskedToJoin = ({ context }: AggregatorArguments): boolean =>
-  rowCountOf(applicantsOf(context)) >= context.declaredWorkers;
+  rowCountOf(context.applicants) >= context.declaredWorkers;
 export const enoughWorkersAskedToJoin = ({ context }: Pick<AggregatorArguments, 'context'>): boolean =>
-  areEnoughToBegin(rowCountOf(applicantsOf(context)), context);
+  areEnoughToBegin(rowCountOf(context.applicants), context);
 export const hasParticipants = ({ context }: AggregatorArguments): boolean => countTakingPart(context.ledger) > 0;
 
 // Shards.
@@ -222,7 +217,11 @@ function removeWorkerWithoutData(step: AggregatorStep, worker: NodeId): void {
 function handleFailedShardTask(step: AggregatorStep, { task, key, reason }: EventOf<'computeFailed'>): void {
   assert(isShardTaskName(task), 'the failed task does not cut a shard');
   const owners =
-    task === cutTaskName ? [workerOfCut(key)] : step.state.workers.rows.filter(isBeingCut).map(({ node }) => node);
+    task === cutTaskName
+      ? [workerOfCut(key)]
+      : listRosterRows(step.state.workers)
+          .filter(isBeingCut)
+          .map(({ node }) => node);
   for (const worker of owners) {
     step.observe('task-failed', { task, worker, reason });
     const row = findWorker(step.state.workers, worker);

@@ -25,9 +25,9 @@ const listKeyPrefix = 'list-';
 
 /** Begins a task, and returns its key. */
 function startListTask(step: AggregatorStep, { name }: TaskDefinition, input: Value): string {
-  const attempts = step.state.attempts + 1;
-  const key = `${listKeyPrefix}${attempts}`;
-  step.set({ attempts });
+  const keyCount = step.state.keyCount + 1;
+  const key = `${listKeyPrefix}${keyCount}`;
+  step.set({ keyCount });
   step.compute(name, key, input);
   return key;
 }

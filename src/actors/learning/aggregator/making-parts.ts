@@ -13,7 +13,7 @@ import { deviceFailed } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { joinSpending } from '../../../protocols/learning/private-training/spending.ts';
 import { addMaskedTask } from '../../../protocols/learning/private-training/tasks.ts';
-import type { CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
+import type { CountedUpdate, WeighedUpdateRef } from '../../../protocols/learning/round-commit/messages.ts';
 import { countedLists } from '../../../protocols/learning/round-commit/worker-lists.ts';
 import { compressionField, describeWrongLength } from '../../../protocols/learning/training/compression.ts';
 import type { UpdateSubmitted } from '../../../protocols/learning/training/messages.ts';
@@ -133,33 +133,32 @@ function isRequested({ requested, agreement, openRound }: AggregatorContext): bo
 
 /** Whether to make a part now: no update is awaited, or the leader has requested those received so far. */
 export const partIsDue = ({ context }: AggregatorArguments): boolean => {
-  const { agreement, openRound, dividedBy } = context;
+  const { agreement, openRound, assignedUnder } = context;
   if (openRound === 0 || isOver(context) || agreement.leader === null || !knowsCohort(context)) return false;
   if (!agreement.bulletin.serving.includes(agreement.self)) return false;
-  if (dividedBy.term !== agreement.term || dividedBy.version !== agreement.bulletin.version) return false;
+  if (assignedUnder.term !== agreement.term || assignedUnder.version !== agreement.bulletin.version) return false;
   return (awaitsNoWorker(context) || isRequested(context)) && !isOfferCurrent(context);
 };
 
-/**
- * Whether a part belongs to the present term, serving members and round, and holds exactly the `count` accepted
- * updates.
- */
+/** Whether a part belongs to the present term, serving members, round and draw, and holds exactly these updates. */
 function holdsSameUpdates(
-  { agreement, openRound, workers }: AggregatorContext,
-  part: PartOffered,
-  count: number,
+  { agreement, openRound, cohort }: AggregatorContext,
+  { term, version, round, draw, counted }: PartOffered,
+  updates: readonly WeighedUpdateRef[],
 ): boolean {
-  if (part.term !== agreement.term || part.version !== agreement.bulletin.version || part.round !== openRound) {
-    return false;
-  }
-  return part.counted.length === count && includesAllUpdates(workers, part.counted);
+  const isCurrent = term === agreement.term && version === agreement.bulletin.version && round === openRound;
+  if (!isCurrent || draw !== cohort?.draw || counted.length !== updates.length) return false;
+  // Both lists are in the order of the workers' ids.
+  return updates.every(
+    ({ worker, update }, at) => counted[at]!.worker === worker && counted[at]!.digest === update.blob,
+  );
 }
 
 /** Starts the task that makes a part of the accepted updates. An empty or unchanged part is offered at once. */
 function makePart(step: AggregatorStep): void {
   const context = step.state;
   const { openRound: round, options, agreement, requested } = context;
-  const attempts = context.attempts + 1;
+  const keyCount = context.keyCount + 1;
   const { term, bulletin } = agreement;
   const attempt = requested.term === term && requested.round === round ? requested.attempt : 0;
   const updates = listWorkersWithUpdate(context.workers).map(({ node, update: taken }) => ({
@@ -168,11 +167,11 @@ function makePart(step: AggregatorStep): void {
     samples: taken.samples,
   }));
   const workers = updates.map(({ worker }) => worker);
-  const making = { key: `part-${round}-${attempts}`, term, version: bulletin.version, round, attempt, workers };
-  step.set({ attempts, making });
+  const making = { key: `part-${round}-${keyCount}`, term, version: bulletin.version, round, attempt, workers };
+  step.set({ keyCount, making });
   if (updates.length === 0) return offerPart(step, { sum: null, samples: 0, fingerprint: 0, counted: [], refused: [] });
   const { offered } = context;
-  if (offered !== null && holdsSameUpdates(context, offered, updates.length)) {
+  if (offered !== null && holdsSameUpdates(context, offered, updates)) {
     return offerPart(step, { ...offered, counted: workers, refused: [] }, offered.list);
   }
   if (options.secureAggregation !== undefined) {

@@ -16,7 +16,7 @@ import { mapRows } from '../roster.ts';
 import { cutMissingShards, openNextRound, reassignWorkers } from './assigning-workers.ts';
 import { handOverIfProbeUnanswered } from './bypassing-members.ts';
 import { isLargeTraining, type AggregatorContext } from './context.ts';
-import { retryFetches, heldUpdates } from './fetching-updates.ts';
+import { retryFetches, findHeldUpdates } from './fetching-updates.ts';
 import { dropRemovedWorkers } from './following-roster.ts';
 import { admitLateWorkers, setWorker } from './joining.ts';
 import { readCheckpointList, readCohort, readParts, writeCheckpointList } from './list-tasks.ts';
@@ -68,7 +68,7 @@ function watchWorkers(step: AggregatorStep): void {
 function dropUnverifiable(step: AggregatorStep): void {
   const { agreement, lacking } = step.state;
   const evidence = nextEntryToVerify(agreement)?.evidence;
-  if (evidence?.kind !== 'updates' || heldUpdates(step.state, evidence.updates) !== undefined) return;
+  if (evidence?.kind !== 'updates' || findHeldUpdates(step.state, evidence.updates) !== undefined) return;
 
   const leaderLacksUpdates = lacking.some(({ node }) => node === agreement.leader);
   applyRaftOutcome(step, forgetUnverified(agreement, leaderLacksUpdates));

@@ -80,7 +80,7 @@ function followCommits(step: AggregatorStep, before: AggregatorContext): void {
 /** Begins or ends this member's work as the leader, if a Raft step has changed its role. */
 function followLeadership(step: AggregatorStep, before: AggregatorContext): void {
   const { leader, self } = step.state.agreement;
-  if (leader !== null && leader !== self && leader !== before.ledBy) step.set({ ledBy: leader });
+  if (leader !== null && leader !== self && leader !== before.lastLeader) step.set({ lastLeader: leader });
   const wasLeader = leads(before);
   const isLeader = leads(step.state);
   if (wasLeader && isLeader && before.agreement.term === step.state.agreement.term) return;

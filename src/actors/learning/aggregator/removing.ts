@@ -21,7 +21,7 @@ import { areEquivocal, statementOf } from '../../../protocols/learning/work-shar
 import { findRow, putRow } from '../roster-tree.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { membersOfWorker } from './assigning-workers.ts';
-import { claimsOf, isLargeTraining, leads, type AggregatorContext } from './context.ts';
+import { isLargeTraining, leads, type AggregatorContext } from './context.ts';
 import { isProposed, proposeCommand } from './raft-member.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 import { findWorker, withWorker, workerFilter } from './worker-table.ts';
@@ -115,12 +115,9 @@ function receiveWitnessClaim(step: AggregatorStep, { from, message, signed }: Ev
   if (message.round > newestPossibleRound) return step.reject('futureClaim', { from, round: message.round });
   const frame = present(signed, 'the signed frame of a claim');
   accuseIfContradicted(step, from, frame);
-  const knownClaim = findRow(claimsOf(step.state), from);
+  const knownClaim = findRow(step.state.claims, from);
   if (knownClaim !== undefined && knownClaim.round > message.round) return;
-  const context = step.state;
-  const claim = { node: from, round: message.round, frame };
-  if (isLargeTraining(context)) step.set({ manyClaims: putRow(claimsOf(context), claim) });
-  else step.set({ claims: withRow(context.claims, claim) });
+  step.set({ claims: putRow(step.state.claims, { node: from, round: message.round, frame }) });
   compareLateClaim(step, from, message.round);
 }
 
@@ -133,7 +130,7 @@ export function accuseIfContradicted(step: AggregatorStep, worker: NodeId, frame
   const row = findWorker(step.state.workers, worker);
   const acceptedFrame =
     row === undefined || row.update === null || row.update === 'refused' ? undefined : row.update.frame;
-  const earlierFrames = [acceptedFrame, row?.previous ?? undefined, findRow(claimsOf(step.state), worker)?.frame];
+  const earlierFrames = [acceptedFrame, row?.previous ?? undefined, findRow(step.state.claims, worker)?.frame];
   const contradictedFrame = earlierFrames.find(
     (earlierFrame) => earlierFrame !== undefined && areEquivocal(earlierFrame, frame),
   );
@@ -161,7 +158,7 @@ export function compareClaims(step: AggregatorStep, round: number, evidence: Mer
 }
 
 function reportClaimIfMismatched(step: AggregatorStep, round: number, { worker, digest }: UpdateDigest): void {
-  const claim = findRow(claimsOf(step.state), worker);
+  const claim = findRow(step.state.claims, worker);
   if (claim === undefined || claim.round !== round || claim.frame.message['digest'] === digest) return;
   const server = membersOfWorker(step.state, worker)?.server;
   if (server === step.state.agreement.self) accuseIfContradicted(step, worker, claim.frame);

@@ -69,9 +69,10 @@ const attemptsPerTerm = 4_294_967_296;
 
 const optionsOf = ({ options }: AggregatorContext): SecureSumOptions =>
   present(options.secureAggregation, 'the options of secure sums');
-const currentSumOf = ({ summing }: AggregatorContext): SecureSumState => present(summing, 'the secure sum under way');
+const currentSumOf = ({ secureSum }: AggregatorContext): SecureSumState =>
+  present(secureSum, 'the secure sum under way');
 const updateSum = (step: AggregatorStep, fields: Partial<SecureSumState>): void =>
-  step.set({ summing: { ...currentSumOf(step.state), ...fields } });
+  step.set({ secureSum: { ...currentSumOf(step.state), ...fields } });
 const poissonRateOf = ({ options: { privacy } }: AggregatorContext): number =>
   privacy?.mechanism === 'dp-fedavg' ? privacy.samplingRate : 1;
 
@@ -83,10 +84,10 @@ export const secureSumIsDue = (given: AggregatorArguments): boolean =>
 export const secureSumIsDueAfterTimeout = (given: AggregatorArguments): boolean =>
   given.context.options.secureAggregation !== undefined && (secureSumIsDue(given) || partRequestIsAnswered(given));
 
-export const sumIsUnmasked = ({ context }: AggregatorArguments): boolean => context.summing?.totals !== undefined;
+export const sumIsUnmasked = ({ context }: AggregatorArguments): boolean => context.secureSum?.totals !== undefined;
 export const sumIsProposed = (given: AggregatorArguments): boolean =>
-  given.context.summing === null && !noProposalPending(given);
-export const noSecureSumInProgress = ({ context }: AggregatorArguments): boolean => context.summing === null;
+  given.context.secureSum === null && !noProposalPending(given);
+export const noSecureSumInProgress = ({ context }: AggregatorArguments): boolean => context.secureSum === null;
 
 /** Begins the exchange of keys if the round has no selection yet, and otherwise the unmasking of its parts. */
 function beginSecureSum(step: AggregatorStep): void {
@@ -95,7 +96,7 @@ function beginSecureSum(step: AggregatorStep): void {
   const transcript = openSelection(context.ledger)?.sum;
   const invited = quorumBaseOf(context.ledger);
   step.set({
-    summing: { parts, invited, serving: null, answers: {}, declined: {}, unsent: [], inFlight: [], tries: 0 },
+    secureSum: { parts, invited, serving: null, answers: {}, declined: {}, unsent: [], inFlight: [], tries: 0 },
   });
   if (transcript === undefined) return inviteToSum(step);
   if (!partsHaveQuorum(context, parts)) {
@@ -105,7 +106,7 @@ function beginSecureSum(step: AggregatorStep): void {
     const stopReason = trainsAtSites(context.options)
       ? whyTooManyFailed(context, countTakingPart(context.ledger), failed)
       : undefined;
-    if (stopReason !== undefined && failed.length > 0) return step.set({ summing: null, stopReason });
+    if (stopReason !== undefined && failed.length > 0) return step.set({ secureSum: null, stopReason });
     return skipRound(step, describeTooFewWorkers(context, invited, failed));
   }
   const survivors = parts.flatMap(({ counted }) => counted.map(({ worker }) => worker));
@@ -129,7 +130,7 @@ function retryWithoutMember(step: AggregatorStep, member: NodeId | undefined): b
   if (member === undefined || !hasRoomToBypass(step, member)) return false;
   if (member === step.state.agreement.self) handOverWorkersAndLead(step);
   else bypassMember(step, member);
-  step.set({ summing: null });
+  step.set({ secureSum: null });
   return true;
 }
 
@@ -138,7 +139,7 @@ function inviteToSum(step: AggregatorStep): void {
   const context = step.state;
   const { options, ledger, agreement } = context;
   const round = ledger.round + 1;
-  const attempts = context.attempts + 1;
+  const keyCount = context.keyCount + 1;
   const workers = takingPart(ledger);
   const clients = inIdOrder(
     sampleWorkers(workers, workersPerRound(options, workers.length), selectionKey(options.seed, round)),
@@ -150,12 +151,12 @@ function inviteToSum(step: AggregatorStep): void {
   };
   const sum = {
     round,
-    attempt: agreement.term * attemptsPerTerm + attempts,
+    attempt: agreement.term * attemptsPerTerm + keyCount,
     clients,
     length: maskedLengthOf(options),
     about,
   };
-  step.set({ attempts });
+  step.set({ keyCount });
   step.vault('sum', inviteWorkers.call({ options: optionsOf(context), sum, rate: poissonRateOf(context) }));
 }
 
@@ -206,10 +207,10 @@ function areEnoughWorkers(context: AggregatorContext, count: number): boolean {
 /** Hands the step's answers to the vault, which computes the next step. Abandons the sum if they are too few. */
 function endSumStep(step: AggregatorStep): void {
   const context = step.state;
-  const summing = currentSumOf(context);
-  const { answers } = summing;
-  const serving = present(summing.serving, 'the step of a sum');
-  if (serving.step === 'keys') step.set({ absent: inIdOrder(listAwaitedWorkers(summing)) });
+  const secureSum = currentSumOf(context);
+  const { answers } = secureSum;
+  const serving = present(secureSum.serving, 'the step of a sum');
+  if (serving.step === 'keys') step.set({ absent: inIdOrder(listAwaitedWorkers(secureSum)) });
   if (!areEnoughWorkers(context, Object.keys(answers).length)) return abandonSum(step);
   updateSum(step, { hadKeys: true });
   const isWeighted = context.options.privacy?.mechanism !== 'dp-fedavg';
@@ -218,10 +219,10 @@ function endSumStep(step: AggregatorStep): void {
 }
 
 /** Whether the event is a worker's first answer to the step that is under way. */
-export const isAwaitedSumAnswer = ({ context: { summing }, event }: AggregatorArguments): boolean => {
-  if ((event.type !== 'SumAnswered' && event.type !== 'SumDeclined') || !summing?.serving) return false;
+export const isAwaitedSumAnswer = ({ context: { secureSum }, event }: AggregatorArguments): boolean => {
+  if ((event.type !== 'SumAnswered' && event.type !== 'SumDeclined') || !secureSum?.serving) return false;
   const { from, message } = event;
-  const { serving, answers, declined } = summing;
+  const { serving, answers, declined } = secureSum;
   const isOfStep =
     message.round === serving.round && message.attempt === serving.attempt && message.step === serving.step;
   return isOfStep && from in serving.asked && !(from in answers) && !(from in declined);
@@ -254,15 +255,15 @@ function recordLateSumAnswer(step: AggregatorStep, { from }: EventOf<'SumAnswere
 
 /** No answer has come for `stepTimeout`. Ends the sum's step if waiting is pointless, and otherwise asks again. */
 function handleSumStepTimeout(step: AggregatorStep): void {
-  const summing = currentSumOf(step.state);
-  const { unsent, answers, declined, tries } = summing;
+  const secureSum = currentSumOf(step.state);
+  const { unsent, answers, declined, tries } = secureSum;
   const hasNoAnswer = unsent.length === 0 && tries >= triesMax && Object.keys({ ...answers, ...declined }).length === 0;
   if (hasNoAnswer && retryWithoutMember(step, step.state.agreement.self)) return;
   if (unsent.length === 0 && (tries >= triesMax || areEnoughWorkers(step.state, Object.keys(answers).length))) {
     return endSumStep(step);
   }
   if (unsent.length > 0) updateSum(step, { inFlight: [] });
-  else updateSum(step, { inFlight: [], unsent: inIdOrder(listAwaitedWorkers(summing)), tries: tries + 1 });
+  else updateSum(step, { inFlight: [], unsent: inIdOrder(listAwaitedWorkers(secureSum)), tries: tries + 1 });
   sendRequests(step);
 }
 
@@ -285,7 +286,7 @@ function proposeCohort(
   if (!areEnoughWorkers(step.state, count)) return abandonSum(step);
   const round = step.state.ledger.round + 1;
   const size = currentSumOf(step.state).invited;
-  step.set({ summing: null, failedAttempts: 0 });
+  step.set({ secureSum: null, failedAttempts: 0 });
   step.observe('sum-step-begun', { round, step: 'mask', workers: count });
   proposeCommand(step, {
     kind: 'workersSelected',
@@ -348,7 +349,7 @@ function abandonSum(step: AggregatorStep): void {
   const admitted = countTakingPart(ledger);
   if (admitted < secureSumWorkersMin(context) && ledger.workers.length >= declaredWorkers) {
     const needed = `${leastUpdates(options.aggregate)} × the threshold of ${optionsOf(context).threshold}`;
-    return step.set({ summing: null, stopReason: `${admitted} workers are left, and a round needs ${needed}` });
+    return step.set({ secureSum: null, stopReason: `${admitted} workers are left, and a round needs ${needed}` });
   }
   const isSampled = poissonRateOf(context) < 1 || workersPerRound(options, admitted) < admitted;
   // The Poisson sample was too small. To draw again would bias the sampling, on which the privacy accountant relies.
@@ -364,14 +365,14 @@ function abandonSum(step: AggregatorStep): void {
   if (reason === undefined) {
     step.observe('sum-postponed', { round: ledger.round + 1, reason: describeTooFewWorkers(context, invited, []) });
   }
-  step.set({ summing: null, failedAttempts: failedAttempts + Number(hadKeys), ...defined({ stopReason: reason }) });
+  step.set({ secureSum: null, failedAttempts: failedAttempts + Number(hadKeys), ...defined({ stopReason: reason }) });
 }
 
 /** Closes the open round without changing the model or the strategy's state. */
 function skipRound(step: AggregatorStep, reason: string, { isFailure = true } = {}): void {
   const { ledger, options, failedSums = 0 } = step.state;
   const round = ledger.round + 1;
-  step.set({ summing: null, failedAttempts: 0, failedSums: failedSums + Number(isFailure) });
+  step.set({ secureSum: null, failedAttempts: 0, failedSums: failedSums + Number(isFailure) });
   step.observe('round-skipped', { round, reason });
   if (isFailure && failedSums + 1 >= failuresMax) {
     return step.set({ stopReason: toShortText(`${failuresMax} rounds in a row failed: ${reason}`) });

@@ -52,24 +52,25 @@ export const replacementsAreDue = (given: AggregatorArguments): boolean => {
   // No worker can join a secure sum once its keys are exchanged.
   if (context.options.secureAggregation !== undefined) return false;
   if (openSelection(context.ledger) === undefined) return selectionIsDue(given);
-  const { requests, drawing, ledger, agreement } = context;
+  const { partRequests, drawing, ledger, agreement } = context;
   const parts = offeredParts(context);
-  const earlierRequests = drawing?.term === agreement.term && drawing.round === ledger.round + 1 ? drawing.requests : 0;
-  const hasWaited = allHaveAnswered(context, parts) || requests - earlierRequests > requestsAwaitedMax;
+  const earlierRequests =
+    drawing?.term === agreement.term && drawing.round === ledger.round + 1 ? drawing.partRequests : 0;
+  const hasWaited = allHaveAnswered(context, parts) || partRequests - earlierRequests > requestsAwaitedMax;
   return hasWaited && !parts.some(hasUnreadList) && !partsHaveQuorum(context, parts);
 };
 
 /** Starts the task that draws the round's workers, or further workers if the round has a selection already. */
 function selectWorkers(step: AggregatorStep): void {
   const context = step.state;
-  const { options, ledger, requests, firstSelectionUs = step.mono } = context;
+  const { options, ledger, partRequests, firstSelectionUs = step.mono } = context;
   const { term } = context.agreement;
   const earlier = openSelection(ledger);
   const round = ledger.round + 1;
-  const attempts = context.attempts + 1;
-  const key = `select-${round}-${attempts}`;
+  const keyCount = context.keyCount + 1;
+  const key = `select-${round}-${keyCount}`;
   const atUs = Math.round(step.mono - firstSelectionUs);
-  step.set({ attempts, firstSelectionUs, drawing: { key, term, round, atUs, requests } });
+  step.set({ keyCount, firstSelectionUs, drawing: { key, term, round, atUs, partRequests } });
   const size =
     earlier?.size ?? Math.max(workersPerRound(options, countTakingPart(ledger)), leastUpdates(options.aggregate));
   const input: SelectInput = {

@@ -19,24 +19,24 @@ import { storeRaftOutcome, type AggregatorStep } from './step.ts';
  * one is alive, its next reply shows it, and it serves from the next round on.
  */
 export function beginLeading(step: AggregatorStep): void {
-  const { agreement, committee, ledBy: previousLeader } = step.state;
+  const { agreement, committee, lastLeader } = step.state;
   const { self, members } = agreement;
   const watched = members
     .filter((node) => node !== self)
     .map((node): WatchedMember => ({
       node,
       pulse: firstPulse(step.mono, committee.heartbeatEvery),
-      suspected: node === previousLeader,
+      suspected: node === lastLeader,
     }));
   step.set({
     watched: makeNodeTable(watched),
     parts: makeNodeTable<OfferedPart>([]),
-    requests: 0,
+    partRequests: 0,
     overdue: false,
     merging: null,
-    ledBy: null,
+    lastLeader: null,
   });
-  if (previousLeader !== null) step.observe('aggregator-suspected', { aggregator: previousLeader });
+  if (lastLeader !== null) step.observe('aggregator-suspected', { aggregator: lastLeader });
   publishServing(step);
 }
 
@@ -61,7 +61,7 @@ export function endLeading(step: AggregatorStep): void {
     merging: null,
     overdue: false,
   });
-  if (step.state.summing !== undefined) step.set({ summing: null });
+  if (step.state.secureSum !== undefined) step.set({ secureSum: null });
 }
 
 /**
@@ -71,7 +71,7 @@ export function endLeading(step: AggregatorStep): void {
 export function prepareNextRound(step: AggregatorStep): void {
   const { parts, ledger } = step.state;
   const early = parts.rows.filter(({ round }) => round > ledger.round);
-  step.set({ parts: makeNodeTable(early), requests: 0, overdue: false, merging: null });
+  step.set({ parts: makeNodeTable(early), partRequests: 0, overdue: false, merging: null });
   republishServing(step);
 }
 

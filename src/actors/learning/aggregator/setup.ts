@@ -165,7 +165,7 @@ export function aggregatorSetup() {
       watchEvery: ({ context }) => checkIntervalUs(context) / 1_000,
       requestAgain: ({ context, event }) =>
         perhapsSooner(
-          retryDelayMs(context.options.retryAfter, context.requests, event.dice),
+          retryDelayMs(context.options.retryAfter, context.partRequests, event.dice),
           event.dice,
           'part requested again early',
         ),

@@ -15,7 +15,7 @@ import {
 } from '../../../protocols/learning/training/site-figures.ts';
 import { hasQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
 import { rowCountOf } from '../roster-tree.ts';
-import { applicantsOf, leads, type AggregatorArguments, type AggregatorContext } from './context.ts';
+import { leads, type AggregatorArguments, type AggregatorContext } from './context.ts';
 import { firstMergeIsEmpty } from './contributions.ts';
 import { proposeCommand } from './raft-member.ts';
 import type { OfferedPool } from './site-context.ts';
@@ -71,14 +71,14 @@ function proposeEvaluation(step: AggregatorStep): void {
  * sending it.
  */
 function reportSiteEvaluation(step: AggregatorStep): void {
-  const { ledger, evaluated, followers } = step.state;
+  const { ledger, evaluated, subscribers } = step.state;
   const { evaluation } = ledger;
   if (evaluation === undefined || evaluation.round <= evaluated) return;
   const shown = shownEvaluation(evaluation);
   const { round, accuracy = 0 } = shown;
   step.set({ evaluated: round });
   if (evaluation.sites > 0 || evaluation.failed === 0) step.observe('round-evaluated', shown);
-  for (const client of followers) {
+  for (const client of subscribers) {
     step.send(client, { kind: 'RoundReported', round, accuracy, evaluation });
   }
 }
@@ -93,7 +93,7 @@ function endDelivery(step: AggregatorStep): void {
 
 function warnOfAbsentSites(step: AggregatorStep): void {
   const context = step.state;
-  const absent = context.declaredWorkers - rowCountOf(applicantsOf(context));
+  const absent = context.declaredWorkers - rowCountOf(context.applicants);
   if (context.options.sites === undefined || absent <= 0) return;
   const plan = 'Rounds begin with a quorum, and others join later; training.joinTimeout: off waits for all';
   step.observe('sites-absent', { absent, warning: `${counted(absent, 'site')} did not come yet. ${plan}` });

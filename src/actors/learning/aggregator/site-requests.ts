@@ -1,11 +1,3 @@
-/**
- * How a member asks its sites, the workers with data of their own, to evaluate each committed model and to keep the
- * last one. The member pools their reports, and offers the pool to the leader (site-leading.ts).
- *
- * The current request follows from the ledger, so it survives any change of leader. Reports are held in memory only,
- * because a site repeats its report to whichever member asks. The request to keep the final model stays open, so a site
- * that returns or joins later also gets that model.
- */
 import type { NodeId } from '../../../kernel/ids.ts';
 import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
@@ -20,6 +12,15 @@ import {
 } from '../../../protocols/learning/training/site-figures.ts';
 import type { SiteRequest, FinishedModel } from '../../../protocols/learning/training/site-messages.ts';
 import { isAwaitedInRound } from '../../../protocols/learning/work-sharing/rules.ts';
+/**
+ * How a member asks its sites, the workers with data of their own, to evaluate each committed model and to keep the
+ * last one. The member pools their reports, and offers the pool to the leader (site-leading.ts).
+ *
+ * The current request follows from the ledger, so it survives any change of leader. Reports are held in memory only,
+ * because a site repeats its report to whichever member asks. The request to keep the final model stays open, so a site
+ * that returns or joins later also gets that model.
+ */
+import { listRosterRows } from '../roster-tree.ts';
 import { isOver, leads, type AggregatorContext } from './context.ts';
 import type { SiteSurvey } from './site-context.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
@@ -51,7 +52,7 @@ export function finishedModelOf(context: AggregatorContext): FinishedModel | und
 
 /** The sites that seem alive and have yet to answer the request. */
 export const awaitedSites = ({ workers }: AggregatorContext, { reports }: SiteSurvey): NodeId[] =>
-  workers.rows
+  listRosterRows(workers)
     .filter(({ node, suspected, leaving }) => !suspected && leaving === null && !(node in reports))
     .map(({ node }) => node);
 
@@ -59,9 +60,9 @@ export const awaitedSites = ({ workers }: AggregatorContext, { reports }: SiteSu
 function offerPool(step: AggregatorStep, survey: SiteSurvey): void {
   const context = step.state;
   const { self, leader } = context.agreement;
-  const pools = context.workers.rows.map(({ node }) => poolOfSite(node, survey.reports[node] ?? {}));
+  const pools = listRosterRows(context.workers).map(({ node }) => poolOfSite(node, survey.reports[node] ?? {}));
   const complete = awaitedSites(context, survey).length === 0;
-  const offer = { ...survey.errand, ...context.dividedBy, complete, pool: joinPools(pools) };
+  const offer = { ...survey.errand, ...context.assignedUnder, complete, pool: joinPools(pools) };
   if (leads(context)) step.set({ pools: { ...context.pools, [self]: offer } });
   else if (leader !== null) step.send(leader, { kind: 'PoolOffered', ...offer });
 }
@@ -153,7 +154,7 @@ function warnOfMissedSites(step: AggregatorStep, phase: 'a round' | 'an evaluati
 export function warnOfMissedUpdates(step: AggregatorStep): void {
   const { options, workers, ledger } = step.state;
   if (options.sites === undefined) return;
-  const missed = workers.rows.filter((row) => isAwaitedInRound(row) && row.opened?.round === ledger.round);
+  const missed = listRosterRows(workers).filter((row) => isAwaitedInRound(row) && row.opened?.round === ledger.round);
   const sites = missed.map(({ node }) => node);
   warnOfMissedSites(step, 'a round', sites);
 }

@@ -34,13 +34,12 @@ import { mergeFields } from '../../../protocols/learning/training/strategy.ts';
 import { isWitnessOf } from '../../../protocols/learning/work-sharing/rules.ts';
 import { listRosterRows } from '../roster-tree.ts';
 import {
-  claimsOf,
   ruleForRemainingGroups,
   type AggregatorArguments,
   type AggregatorContext,
   type MergeResult,
 } from './context.ts';
-import { fetchUpdates, heldUpdates } from './fetching-updates.ts';
+import { fetchUpdates, findHeldUpdates } from './fetching-updates.ts';
 import { applyRaftOutcome } from './raft-member.ts';
 import { compareClaims } from './removing.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
@@ -55,7 +54,7 @@ function nextEntry(context: AggregatorContext): CommitteeEntry | undefined {
   if (entry?.decree.kind !== 'roundClosed') return entry;
   const { evidence } = entry;
   if (evidence === null) return undefined;
-  return evidence.kind === 'updates' && heldUpdates(context, evidence.updates) === undefined ? undefined : entry;
+  return evidence.kind === 'updates' && findHeldUpdates(context, evidence.updates) === undefined ? undefined : entry;
 }
 
 export const hasEntryToVerify = ({ context }: AggregatorArguments): boolean => nextEntry(context) !== undefined;
@@ -84,9 +83,9 @@ function beginVerifying(step: AggregatorStep): void {
   const entry = nextEntry(context);
   if (entry === undefined) return;
   const { index, term, decree, evidence } = entry;
-  const attempts = context.attempts + 1;
-  const key = `verify-${index}-${attempts}`;
-  step.set({ attempts, verifying: { index, term, key } });
+  const keyCount = context.keyCount + 1;
+  const key = `verify-${index}-${keyCount}`;
+  step.set({ keyCount, verifying: { index, term, key } });
   const { model, seed, start } = context.options;
   if (evidence?.kind === 'model') return acceptOrDispute(step, { model: evidence.model, server: evidence });
   if (decree.kind === 'trainingBegun') return step.compute(initialModelTaskName, key, { model, seed, start });
@@ -101,7 +100,7 @@ function beginVerifying(step: AggregatorStep): void {
   const strategyFields = mergeFields(context.options, decree.round, state);
   compareClaims(step, decree.round, evidence);
   if (evidence.kind === 'updates') {
-    const updates = present(heldUpdates(context, evidence.updates), 'the updates of an entry that is recomputed');
+    const updates = present(findHeldUpdates(context, evidence.updates), 'the updates of an entry that is recomputed');
     const input = {
       model,
       weights,
@@ -152,7 +151,7 @@ function listWitnessedWorkers(context: AggregatorContext): readonly NodeId[] {
   const { agreement, ledger } = context;
   const { self, bulletin } = agreement;
   const isWitnessed = isWitnessOf(self, bulletin.serving);
-  const claimed = new Set(listRosterRows(claimsOf(context)).map(({ node }) => node));
+  const claimed = new Set(listRosterRows(context.claims).map(({ node }) => node));
   return takingPart(ledger).filter((worker) => claimed.has(worker) || isWitnessed(worker));
 }
 

@@ -1,12 +1,10 @@
 /**
  * Reads and changes the table of an aggregator's workers, and tells which of them have delivered in the open round.
  *
- * An aggregator may serve thousands of workers, of which a heartbeat concerns one and a round a few. So the table has a
- * tree behind it (roster-tree.ts), and these functions touch only the rows that they need. Reading `workers.rows` gives
- * the same rows, but lists them all.
+ * An aggregator may serve thousands of workers, of which a heartbeat concerns one and a round a few. So the table is a
+ * tree (roster-tree.ts), and these functions touch only the rows that they need.
  */
 import { memoizeByIdentity } from '../../../authoring/protocols/remembered.ts';
-import type { NodeId } from '../../../kernel/ids.ts';
 import type { CountedUpdate } from '../../../protocols/learning/round-commit/messages.ts';
 import {
   isAwaitedInRound,
@@ -18,54 +16,34 @@ import {
   putRow,
   removeRow,
   rowCountOf,
-  tableOfTree,
   treeFilter,
-  treeOfTable,
   treeSearch,
   treeUpdate,
+  type RosterTree,
 } from '../roster-tree.ts';
-import type { NodeTable } from '../roster.ts';
 
-type Workers = NodeTable<ServedWorker>;
-type Condition = (row: ServedWorker) => boolean;
+type Workers = RosterTree<ServedWorker>;
 
 /** The row of a worker; undefined if this member does not serve it. */
-export const findWorker = (workers: Workers, node: NodeId): ServedWorker | undefined =>
-  findRow(treeOfTable(workers), node);
+export const findWorker = findRow<ServedWorker>;
 
 /** How many workers this member serves. */
-export const countWorkers = (workers: Workers): number => rowCountOf(treeOfTable(workers));
+export const countWorkers: (workers: Workers) => number = rowCountOf;
 
 /** The table with one worker's row replaced or added. */
-export const withWorker = (workers: Workers, row: ServedWorker): Workers =>
-  tableOfTree(putRow(treeOfTable(workers), row));
+export const withWorker = putRow<ServedWorker>;
 
 /** The table without one worker's row. */
-export const withoutWorker = (workers: Workers, node: NodeId): Workers =>
-  tableOfTree(removeRow(treeOfTable(workers), node));
+export const withoutWorker = removeRow<ServedWorker>;
 
 /** Makes a function that lists the workers that meet a condition, in id order. It has a cache, so make it only once. */
-export function workerFilter(isWanted: Condition): (workers: Workers) => readonly ServedWorker[] {
-  const filter = treeFilter(isWanted);
-  return (workers) => {
-    const tree = treeOfTable(workers);
-    return 'rows' in tree ? tree.rows.filter(isWanted) : filter(tree);
-  };
-}
+export const workerFilter = treeFilter<ServedWorker>;
 
 /** Like `workerFilter`, for a function that tells whether any worker meets the condition. */
-export function workerSearch(isWanted: Condition): (workers: Workers) => boolean {
-  const search = treeSearch(isWanted);
-  return (workers) => search(treeOfTable(workers));
-}
+export const workerSearch = treeSearch<ServedWorker>;
 
 /** Like `workerFilter`, for a function that changes the rows that meet the condition. Its result is a new table. */
-export function workerUpdate(
-  isWanted: Condition,
-): (workers: Workers, change: (row: ServedWorker) => ServedWorker) => Workers {
-  const update = treeUpdate(isWanted);
-  return (workers, change) => tableOfTree(update(treeOfTable(workers), change));
-}
+export const workerUpdate = treeUpdate<ServedWorker>;
 
 /** Whether the open round waits for any of these workers. */
 export const awaitsAnyWorker: (workers: Workers) => boolean = workerSearch(isAwaitedInRound);

@@ -56,8 +56,8 @@ function useCompressedUpdate(step: WorkerStep, { result }: EventOf<'computed'>):
  * without any receipt. The chart runs this action before it takes the receipt or the new round.
  */
 function restoreResidual(step: WorkerStep, event: EventOf<'UpdateReceived' | 'RoundOpened'>): void {
-  const { kept, trained, update, round, answered } = step.state;
-  if (kept?.residual === undefined || update === null || answered === round) return;
+  const { kept, trained, update, round, acknowledgedRound } = step.state;
+  if (kept?.residual === undefined || update === null || acknowledgedRound === round) return;
   if (event.type === 'UpdateReceived' && event.message.late !== true) return;
   const { residualBefore } = present(trained?.compressed, 'the compression of the update that was sent');
   const { residual: _, ...rest } = kept;

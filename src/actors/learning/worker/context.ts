@@ -1,8 +1,4 @@
-/**
- * The worker's context, its events, its two records on disk, and its section of a scenario.
- *
- * Users' programs read the keys of the context, and stored runs contain them, so the keys cannot be renamed.
- */
+/** The worker's context, its events, its two records on disk, and its section of a scenario. */
 import * as Schema from 'effect/Schema';
 import type { GuardArguments, RoleEvent } from '../../../authoring/actors/define.ts';
 import type { SectionDefinition } from '../../../authoring/protocols/define.ts';
@@ -106,7 +102,7 @@ export interface WorkerContext extends WithPresence, HostSettings {
   /** A second aggregator, which receives the digest of the update. */
   readonly witness: NodeId | null;
   /** The worker's shard; null until it has received a shard. For the quadratic model, a shard has no data. */
-  readonly held: StoredShard | null;
+  readonly storedShard: StoredShard | null;
   /** Attempts of the current request, from 1; the count continues from seeking an aggregator through joining. */
   readonly attempt: number;
   /** The newest round that was opened for this worker, and the model of that round. */
@@ -134,11 +130,11 @@ export interface WorkerContext extends WithPresence, HostSettings {
   /** How long updates take to reach the aggregator; null until a transfer has been measured. */
   readonly pace: TransferPace | null;
   /** The number of heartbeats that the worker has sent since it last heard from an aggregator. */
-  readonly unheard: number;
+  readonly unansweredHeartbeats: number;
   /** Whether the worker's aggregator is silent, so that the worker is about to ask another aggregator who serves it. */
-  readonly wondering: boolean;
+  readonly isLookingForAggregator: boolean;
   /** The newest round in which the worker's update was acknowledged. */
-  readonly answered: number;
+  readonly acknowledgedRound: number;
   /** The number of heartbeats sent so far, which is also the sequence number of the last heartbeat. */
   readonly heartbeats: number;
   /** The last round that the worker refused after a restart, because its disk has a later round. */
@@ -154,7 +150,7 @@ export interface WorkerContext extends WithPresence, HostSettings {
   /** The model that the site has asked an aggregator to send. The site does not ask again before `untilUs`. */
   readonly wanted?: SiteRequest & { readonly untilUs: Micros };
   /** The round of the finished model that the site has received. */
-  readonly keptRound?: number;
+  readonly finishedModelRound?: number;
   /** The finished model while the site compares it, and the aggregator that awaits the site's confirmation. */
   readonly comparing?: { readonly round: number; readonly weights: BlobRef; readonly asker: NodeId } | null;
   /** The round of the model that the site has compared. */
@@ -168,7 +164,12 @@ export type WorkerArguments = GuardArguments<WorkerContext, WorkerEvent>;
 export type ShardHeld = { readonly type: 'ShardHeld' };
 
 /** The fields that any answer of an aggregator resets. Spread them last, because V8 is slow to add fields to a copy. */
-export const resetOnAnswer = { unheard: 0, wondering: false, avoided: [], redirects: 0 } as const;
+export const resetOnAnswer = {
+  unansweredHeartbeats: 0,
+  isLookingForAggregator: false,
+  avoided: [],
+  redirects: 0,
+} as const;
 
 /** The aggregator that serves a worker. Call it only once the worker has found an aggregator. */
 export const aggregatorOf = ({ aggregator }: WorkerContext): NodeId =>
@@ -190,7 +191,7 @@ export function firstWorkerContext(input: StartInput): WorkerContext {
     avoided: [],
     redirects: 0,
     witness: null,
-    held: null,
+    storedShard: null,
     attempt: 0,
     round: 0,
     weights: null,
@@ -199,9 +200,9 @@ export function firstWorkerContext(input: StartInput): WorkerContext {
     failure: null,
     submitted: null,
     pace: options.firstPace ?? null,
-    unheard: 0,
-    wondering: false,
-    answered: 0,
+    unansweredHeartbeats: 0,
+    isLookingForAggregator: false,
+    acknowledgedRound: 0,
     heartbeats: 0,
     ...(kept && { kept }),
     ...hostSettingsOf(input.config),
@@ -241,7 +242,7 @@ export const basisOf = ({ round, weights, broadcast }: WorkerContext): TrainingB
 
 /** Describes this worker for the functions of protocols/learning/learner, which all learning roles share. */
 export function learnerSiteOf(context: WorkerContext): TrainingNode {
-  const { presence, options, enrolled, held } = context;
-  const sealedRows = options.consent?.rows === 'enrolled' ? enrolled : held?.sealed?.rows;
+  const { presence, options, enrolled, storedShard } = context;
+  const sealedRows = options.consent?.rows === 'enrolled' ? enrolled : storedShard?.sealed?.rows;
   return { self: presence.self, options, host: context, sealedRows: sealedRows ?? null };
 }

@@ -41,7 +41,12 @@ function chooseAggregator(step: WorkerStep, { message: { peers } }: EventOf<'Pee
  * answers.
  */
 function followRedirect(step: WorkerStep, { message }: EventOf<'Redirected'>): void {
-  step.set({ aggregator: message.to, unheard: 0, wondering: false, redirects: step.state.redirects + 1 });
+  step.set({
+    aggregator: message.to,
+    unansweredHeartbeats: 0,
+    isLookingForAggregator: false,
+    redirects: step.state.redirects + 1,
+  });
 }
 
 // Getting a shard.
@@ -50,7 +55,7 @@ function followRedirect(step: WorkerStep, { message }: EventOf<'Redirected'>): v
 function restoreShard(step: WorkerStep, { records }: EventOf<'restored'>): void {
   const storedShard = storedShardOf(records);
   if (storedShard === undefined) return;
-  step.set({ held: storedShard, aggregator: storedShard.aggregator });
+  step.set({ storedShard, aggregator: storedShard.aggregator });
   step.observe('worker-resumed', { samples: storedShard.samples });
 }
 
@@ -58,7 +63,11 @@ function askToJoin(step: WorkerStep): void {
   const attempt = step.state.attempt + 1;
   step.set({ attempt, submitted: null });
   reportDevice(step);
-  step.send(aggregatorOf(step.state), { kind: 'JoinRequested', attempt, holding: heldDigestOf(step.state.held) });
+  step.send(aggregatorOf(step.state), {
+    kind: 'JoinRequested',
+    attempt,
+    holding: heldDigestOf(step.state.storedShard),
+  });
 }
 
 /**
@@ -66,24 +75,24 @@ function askToJoin(step: WorkerStep): void {
  * disk.
  */
 function acceptShard(step: WorkerStep, { from, message }: EventOf<'JoinAccepted'>): void {
-  const previousShard = step.state.held;
+  const previousShard = step.state.storedShard;
   const storedShard: StoredShard = {
     aggregator: from,
     shard: message.kept ? (previousShard?.shard ?? null) : message.shard,
     samples: message.samples,
     ...(previousShard?.sealed && { sealed: previousShard.sealed }),
   };
-  step.set({ held: storedShard, aggregator: from, ...resetOnAnswer });
+  step.set({ storedShard, aggregator: from, ...resetOnAnswer });
 }
 
 function saveShard(step: WorkerStep): void {
   if (step.state.options.consent !== undefined) return storePrivately(step);
-  step.save(shardKey, present(step.state.held, 'the shard to be saved'));
+  step.save(shardKey, present(step.state.storedShard, 'the shard to be saved'));
 }
 
 /** Confirms that the shard is on disk. Only then may the aggregator count on this worker. */
 function confirmJoin(step: WorkerStep): void {
-  const { held: storedShard, attempt, options } = step.state;
+  const { storedShard, attempt, options } = step.state;
   const assignedSamples = present(storedShard, 'the shard that was saved').samples;
   // A site has its own rows. The aggregator's number is only the most samples that the site may claim.
   const samples = options.sites === undefined ? assignedSamples : siteDataOf(options).samples;
@@ -135,13 +144,13 @@ export const heartbeatsPerDeviceReport = 8;
 /** After this many submissions without a receipt, the worker concludes that it cannot reach its aggregator. */
 const submissionsUnansweredMax = 4;
 
-const nextHeartbeat = ({ heartbeats, round, answered }: WorkerContext) =>
-  ({ kind: 'HeartbeatSent', sequence: heartbeats + 1, round, answered }) as const;
+const nextHeartbeat = ({ heartbeats, round, acknowledgedRound }: WorkerContext) =>
+  ({ kind: 'HeartbeatSent', sequence: heartbeats + 1, round, answered: acknowledgedRound }) as const;
 
 function sendHeartbeat(step: WorkerStep): void {
-  const { heartbeats, unheard } = step.state;
+  const { heartbeats, unansweredHeartbeats } = step.state;
   step.send(aggregatorOf(step.state), nextHeartbeat(step.state));
-  step.set({ heartbeats: heartbeats + 1, unheard: unheard + 1 });
+  step.set({ heartbeats: heartbeats + 1, unansweredHeartbeats: unansweredHeartbeats + 1 });
   reportFailure(step);
   if (heartbeats % heartbeatsPerDeviceReport === 0) reportDevice(step);
   reportOngoingWork(step);
@@ -163,7 +172,7 @@ export function reportFailure(step: WorkerStep): void {
  * the answer.
  */
 function requestAggregatorList(step: WorkerStep): void {
-  step.set({ wondering: true });
+  step.set({ isLookingForAggregator: true });
   askForPeers(step, 'aggregator', step.state.attempt + step.state.heartbeats);
 }
 
@@ -181,7 +190,7 @@ function probeAnotherAggregator(step: WorkerStep, { message }: EventOf<'PeersFou
   // for it, and takes the update.
   const isStuck = (submitted?.tries ?? 0) >= submissionsUnansweredMax;
   step.send(otherAggregator, { ...nextHeartbeat(step.state), round: isStuck ? round - 1 : round });
-  step.set({ wondering: false, heartbeats: heartbeats + 1 });
+  step.set({ isLookingForAggregator: false, heartbeats: heartbeats + 1 });
 }
 
 // Under `resting: silent`, a worker that no round needs sends no heartbeats. aggregator/cohort.ts has the other side.
@@ -196,7 +205,7 @@ function pauseHeartbeats(step: WorkerStep, { from }: EventOf<'RestGranted'>): vo
  * keep the worker from looking for another aggregator.
  */
 function answerHeartbeatRequest(step: WorkerStep, { from }: EventOf<'HeartbeatRequested'>): void {
-  if (from !== step.state.aggregator) step.set({ aggregator: from, unheard: 0 });
+  if (from !== step.state.aggregator) step.set({ aggregator: from, unansweredHeartbeats: 0 });
   sendHeartbeat(step);
 }
 

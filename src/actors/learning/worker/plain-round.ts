@@ -196,7 +196,7 @@ function finishRound(step: WorkerStep): void {
   const { submitted, pace, round } = step.state;
   const isMeasured = submitted !== null && submitted.bytes > 0;
   const nextPace = isMeasured ? paceAfter(pace, submitted, step.mono) : pace;
-  step.set({ answered: round, submitted: null, pace: nextPace, ...resetOnAnswer });
+  step.set({ acknowledgedRound: round, submitted: null, pace: nextPace, ...resetOnAnswer });
 }
 
 /**

@@ -110,28 +110,28 @@ function restoreEnrolledRows(step: WorkerStep, { records }: EventOf<'restored'>)
  * are sealed already stay, so that another shard cannot bring other persons or fresh budgets.
  */
 export function storePrivately(step: WorkerStep): void {
-  const storedShard = present(step.state.held, 'the shard to be saved');
+  const storedShard = present(step.state.storedShard, 'the shard to be saved');
   const needsSealing = step.state.options.consent?.rows === 'dealt' && storedShard.sealed === undefined;
   if (needsSealing) step.vault('seal', sealingCall(learnerSiteOf(step.state), step.at, storedShard.shard));
   else saveWithoutPlaintext(step, storedShard);
 }
 
 function saveSealedRows(step: WorkerStep, event: VaultAnswer): void {
-  const storedShard = present(step.state.held, 'the shard that was sealed');
+  const storedShard = present(step.state.storedShard, 'the shard that was sealed');
   const rows = event.type === 'vaultDone' ? (event.results.at(-1) as BlobRef | null) : null;
   saveWithoutPlaintext(step, { ...storedShard, sealed: { rows, of: storedShard.shard?.blob ?? null } });
 }
 
 function saveWithoutPlaintext(step: WorkerStep, stored: StoredShard): void {
   const storedShard = { ...stored, shard: null };
-  step.set({ held: storedShard });
+  step.set({ storedShard });
   step.save(shardKey, storedShard);
 }
 
 // A person revokes a consent while the worker runs, through the operation `privacy.revoke`.
 
 function revokeConsent(step: WorkerStep, operation: EventOf<'operation'>): void {
-  const { enrolled, held: storedShard } = step.state;
+  const { enrolled, storedShard } = step.state;
   step.issue(beginRevocation(enrolled ?? storedShard?.sealed?.rows ?? null, operation, step.at));
 }
 

@@ -91,7 +91,7 @@ const isShardSave = ({ event }: WorkerArguments): boolean =>
 
 /** Whether the worker has just joined again while its update is still unacknowledged. */
 const rejoinsWithUpdate = ({ context, event }: WorkerArguments): boolean =>
-  isShardSave({ context, event }) && context.update !== null && context.answered < context.round;
+  isShardSave({ context, event }) && context.update !== null && context.acknowledgedRound < context.round;
 
 const privacyGuards = {
   isTrialTask,
@@ -136,7 +136,7 @@ const guards = {
   providesShard: ({ context, event }: WorkerArguments) =>
     event.type === 'JoinAccepted' &&
     isAggregator(event.from) &&
-    (!event.message.kept || heldDigestOf(context.held) !== null),
+    (!event.message.kept || heldDigestOf(context.storedShard) !== null),
   isShardEmpty: ({ event }: WorkerArguments) =>
     event.type === 'JoinAccepted' && isAggregator(event.from) && event.message.samples === 0,
   // Every fourth attempt asks the bootstraps again, in case the aggregator has changed.
@@ -153,11 +153,11 @@ const guards = {
   // Whether the round is opened again although its update is ready. An update that is still in flight is not resent.
   shouldResendUpdate: ({ context, event }: WorkerArguments) =>
     repeatsRound({ context, event }) && context.update !== null && !isUpdateInFlight({ context, event }),
-  isAggregatorSilent: ({ context }: WorkerArguments) => context.unheard >= heartbeatsUnansweredMax,
+  isAggregatorSilent: ({ context }: WorkerArguments) => context.unansweredHeartbeats >= heartbeatsUnansweredMax,
   // The worker ignores a permission to rest that arrives after a later round has opened.
   mayRest: ({ context, event }: WorkerArguments) =>
     event.type === 'RestGranted' && isAggregator(event.from) && event.message.round === context.round,
-  isLookingForAggregator: ({ context }: WorkerArguments) => context.wondering,
+  isLookingForAggregator: ({ context }: WorkerArguments) => context.isLookingForAggregator,
   isTrainingTask,
   isSiteRefused,
   // Whether a site's trainer has counted more samples than the scenario allows, or fewer than the policy requires.

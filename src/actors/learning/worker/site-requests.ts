@@ -25,9 +25,9 @@ import type { EventOf, WorkerStep } from './step.ts';
 
 /** Answers an announced request if the site has the result or the model already, and otherwise asks for the model. */
 function answerAnnouncement(step: WorkerStep, { from, message: { round, purpose } }: EventOf<'ModelAnnounced'>): void {
-  const { options, evaluation, keptRound, wanted, weights, pace } = step.state;
+  const { options, evaluation, finishedModelRound, wanted, weights, pace } = step.state;
   if (options.sites === undefined) return;
-  if (purpose === 'keep' && keptRound === round) return confirmFinalModel(step, from, round);
+  if (purpose === 'keep' && finishedModelRound === round) return confirmFinalModel(step, from, round);
   if (purpose === 'evaluate') {
     if (evaluation !== undefined && evaluation.round > round) return;
     const known = evaluation?.round === round ? evaluation : undefined;
@@ -147,10 +147,10 @@ export function reportOngoingWork(step: WorkerStep): void {
 
 /** A live node writes the model's files when it observes `model-received`. A restarted site is sent the model again. */
 function keepFinalModel(step: WorkerStep, { from, message: { result } }: EventOf<'ModelDelivered'>): void {
-  const { options, keptRound, spending } = step.state;
+  const { options, finishedModelRound, spending } = step.state;
   if (options.sites === undefined) return;
-  if (keptRound !== result.round) {
-    step.set({ keptRound: result.round });
+  if (finishedModelRound !== result.round) {
+    step.set({ finishedModelRound: result.round });
     const isFinished = true;
     step.issue(...requestSpending(learnerSiteOf(step.state), isFinished));
     step.issue(modelReceived(replaceSpending(result, joinSpending([result, spending]))));

@@ -30,9 +30,19 @@ export const trainTaskName = 'learning/train';
 const evaluateTask = 'learning/evaluate';
 
 /** The input of `learning/train` for the present round. */
-export function trainingInput({ options, weights, round, held, presence, kept, broadcast }: WorkerContext): ValueMap {
+export function trainingInput({
+  options,
+  weights,
+  round,
+  storedShard,
+  presence,
+  kept,
+  broadcast,
+}: WorkerContext): ValueMap {
   const { model, seed, strategy, clientTest, workerMomentum } = options;
-  const shard = options.sites ? siteDataOf(options).train : present(held, 'the shard of a worker that trains').shard;
+  const shard = options.sites
+    ? siteDataOf(options).train
+    : present(storedShard, 'the shard of a worker that trains').shard;
   // The residual belongs to the compression, which adds it to the update after the training.
   const { residual: _, ...trainingState } = kept ?? {};
   const measure = whatToMeasure(options);
@@ -41,7 +51,7 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
   // A site chooses its batch size, unless DP-SGD draws the batches, or a trainer that reads the data itself does.
   const siteChoosesBatch = samples > 0 && options.privacy?.mechanism !== 'dp-sgd';
   const needsTrainingState = Boolean(workerMomentum || strategy || kept?.trainer);
-  const rows = options.sites ? samples : held!.samples;
+  const rows = options.sites ? samples : storedShard!.samples;
   // Only the vault knows the number of enrolled rows, and `chooseSteps` takes 0 for an unknown number.
   const knownRows = options.consent?.rows === 'enrolled' ? 0 : rows;
   const steps = options.privacy?.mechanism === 'dp-sgd' ? undefined : chooseSteps(options, knownRows);
@@ -56,7 +66,7 @@ export function trainingInput({ options, weights, round, held, presence, kept, b
     ...(siteChoosesBatch && { batch: batchAtSite(hyperparameters.batch, samples, policyOf(options), batchMin) }),
     ...(steps !== undefined && localStepsFields(options, steps, rows)),
     ...(workerMomentum ? { workerMomentum } : {}),
-    ...(options.withoutData?.includes(presence.self) && { claimedSamples: held!.samples }),
+    ...(options.withoutData?.includes(presence.self) && { claimedSamples: storedShard!.samples }),
     ...(strategy && { strategy, ...(broadcast && { broadcast }) }),
     ...(kept && needsTrainingState && { kept: trainingState }),
     ...(clientTest !== undefined && { heldOut: clientTest }),
