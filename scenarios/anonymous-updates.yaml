@@ -4,7 +4,7 @@ about: >-
   Three workers train through a mixnet, beside two clients that only send cover, while machines and links fail. An observer
   of all links can seldom tell who sent a piece of an update.
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3, mix-directory: 1, mix: 4, mix-client: 6, mix-observer: 1 }
-training: { model: quadratic, dimensions: 500, rounds: 3, roundTimeout: 20s, joinTimeout: 20s }
+training: { model: bowl, dimensions: 500, rounds: 3, roundTimeout: 20s, joinTimeout: 20s }
 mixnet: { layers: 2, size: 4 KiB, delay: 200ms, sendEvery: 250ms, loopEvery: 2s, mixLoopEvery: 4s, announceEvery: 2s }
 machines:
   - { worker: 0..2, mix-client: 0..2 }

@@ -2,7 +2,7 @@
 name: committee-chaos
 about: Each seed draws other faults for a committee of five, at the steps of its commits too; then a healed core must come to its end.
 nodes: { bootstrap: 3, aggregator: 5, worker: 8, client: 2 }
-training: { model: quadratic, dimensions: 16, rounds: 20, quorum: 50% }
+training: { model: bowl, dimensions: 16, rounds: 20, quorum: 50% }
 committee: { checkpointEvery: 2 }
 network: { profile: wan, loss: 0.5% }
 disk: { save: 80ms }

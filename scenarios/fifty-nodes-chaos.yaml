@@ -3,7 +3,7 @@ name: fifty-nodes-chaos
 about: Fifty nodes on slow devices train a surrogate for a minute of virtual time, with other faults for each seed, and come to their end.
 nodes: { bootstrap: 3, aggregator: 5, worker: 40, client: 2 }
 training:
-  model: quadratic
+  model: bowl
   dimensions: 64
   rounds: 4
   quorum: 50%

@@ -11,7 +11,7 @@ lightClients:
   script:
     - { at: 2, account: validator-00, do: { stake: 100 } }
     - { at: 5, account: validator-01, do: { unstake: 100000 }, refused: insufficientStake }
-chainTraining: { model: quadratic, dimensions: 8, rounds: 2, roundTimeout: 1s }
+chainTraining: { model: bowl, dimensions: 8, rounds: 2, roundTimeout: 1s }
 wrap: { validator: [{ ids: [validator-03], as: forger }] }
 chaos:
   until: 6s

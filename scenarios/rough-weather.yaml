@@ -2,7 +2,7 @@
 name: rough-weather
 about: One small training meets every kind of weather, from a slow processor to a torn disk, and still comes to its end.
 nodes: { bootstrap: 3, aggregator: 5, worker: 12, client: 2 }
-training: { model: quadratic, rounds: 12, quorum: 50%, roundTimeout: 3s }
+training: { model: bowl, rounds: 12, quorum: 50%, roundTimeout: 3s }
 network: { profile: wan, loss: 1% }
 clock: { skew: 200ms, drift: 50ppm }
 disk: { save: 5ms }

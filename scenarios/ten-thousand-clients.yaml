@@ -4,7 +4,7 @@ about: Ten thousand workers join, and a seeded 1% of them trains the quadratic m
 nodes: { bootstrap: 1, aggregator: 3, worker: 10000, client: 1 }
 start: { stagger: 50us }
 training:
-  model: quadratic
+  model: bowl
   dimensions: 64
   rounds: 10
   selection: { fraction: 1% }

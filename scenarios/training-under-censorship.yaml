@@ -10,7 +10,7 @@ machines:
 carry:
   - { nodes: worker, over: tunnels }
 # A model of 24 kB, so that it needs more than one piece.
-training: { model: quadratic, dimensions: 6000, rounds: 10 }
+training: { model: bowl, dimensions: 6000, rounds: 10 }
 network: { latency: { logNormal: { median: 15ms, sigma: 0.2 } } }
 tunnels:
   policy: cost-aware

@@ -4,7 +4,7 @@ about: >-
   One of five aggregators runs twice under one key: each copy is honest and hears its own half of the committee.
   When the halves are cut apart, both have three votes. Raft tolerates no such liar, so one round gets two models.
 nodes: { bootstrap: 3, aggregator: 5, worker: 40, client: 2 }
-training: { model: quadratic, rounds: 20, quorum: 30% }
+training: { model: bowl, rounds: 20, quorum: 30% }
 network: { profile: wan }
 wrap:
   aggregator: { ids: [aggregator-04], as: twins, sides: [[aggregator-00, aggregator-01], [aggregator-02, aggregator-03]] }

@@ -30,6 +30,6 @@ charts:
   - { chart: study-magnitudes, title: Traffic, x: method, y: bytes }
 limits: { time: 1h }
 small:
-  set: { swarm: { model: quadratic, dimensions: 100 } }
+  set: { swarm: { model: bowl, dimensions: 100 } }
   axes: { method: [synchronous steps, DiLoCo] }
   seeds: 1

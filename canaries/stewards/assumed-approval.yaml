@@ -3,7 +3,7 @@ about: A training begins while a site is down. After its restart, the site takes
 roles: { worker-follower: ./assumed-approval.ts }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 }
 invite: worker
-training: { model: quadratic, rounds: 3, quorum: 50% }
+training: { model: bowl, rounds: 3, quorum: 50% }
 operate:
   - { at: 2s, node: worker-01, name: training.approve, input: { number: 1 } }
   - { node: client-00, name: training.submit }

@@ -3,7 +3,7 @@ about: A follower that takes a running training for new tells its aggregator to 
 roles: { aggregator-follower: ./begun-again.ts }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 }
 invite: worker
-training: { model: quadratic, rounds: 4 }
+training: { model: bowl, rounds: 4 }
 disk: { save: 50ms }
 chaos:
   until: 8s

@@ -3,7 +3,7 @@ about: Two sites try one invitation. A registrar that checks it only on arrival 
 roles: { registrar: ./invitation-race.ts }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3 }
 invite: worker
-training: { model: quadratic, rounds: 4 }
+training: { model: bowl, rounds: 4 }
 disk: { save: 50ms }
 operate:
   - { at: 1s, node: client-00, name: roster.invite, input: { role: worker } }

@@ -3,7 +3,7 @@ about: The registrar's key is replaced. A follower that does not save the new ke
 roles: { worker-follower: ./unsaved-key.ts }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 }
 invite: worker
-training: { model: quadratic, rounds: 4 }
+training: { model: bowl, rounds: 4 }
 operate:
   - { at: 1s, node: client-00, name: roster.prepareKeys }
   - { at: 2s, node: client-00, name: roster.replaceKey }

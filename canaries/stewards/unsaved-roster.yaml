@@ -3,7 +3,7 @@ about: Two sites join. A registrar that uses a roster before it is saved loses i
 roles: { registrar: ./unsaved-roster.ts }
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 }
 invite: worker
-training: { model: quadratic, rounds: 4 }
+training: { model: bowl, rounds: 4 }
 disk: { save: 400ms }
 chaos:
   until: 4s

@@ -11,7 +11,7 @@ name: newcomers-uncounted
 about: Workers that are admitted while a round is open count in it, where it cannot close without them.
 seed: 1
 nodes: { bootstrap: 1, aggregator: 5, worker: 6, client: 1 }
-training: { model: quadratic, dimensions: 8, rounds: 3, quorum: 50%, joinTimeout: 2s, roundTimeout: off }
+training: { model: bowl, dimensions: 8, rounds: 3, quorum: 50%, joinTimeout: 2s, roundTimeout: off }
 network: { profile: wan }
 faults:
   - { id: late, at: 20ms, kill: { worker: 3..5 }, restart: 6500ms }

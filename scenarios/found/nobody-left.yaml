@@ -10,7 +10,7 @@ name: nobody-left
 about: All workers leave, and the leader dies before the client hears of the last round. The training ends with a reason.
 seed: 17
 nodes: { bootstrap: 1, aggregator: 3, worker: 4, client: 1 }
-training: { model: quadratic, dimensions: 8, rounds: 9, quorum: 50%, joinTimeout: 3s, roundTimeout: 2s }
+training: { model: bowl, dimensions: 8, rounds: 9, quorum: 50%, joinTimeout: 3s, roundTimeout: 2s }
 worker: { leaveAfterRound: 2 }
 client: { stopAfterRound: 2 }
 network: { profile: wan }

@@ -116,7 +116,7 @@ test.for([
   'README.txt has --listen if others dial a %s, also when deployed again',
   async ([role, nodes, key, isDialled]) => {
     const project = new Project();
-    const words = { name: 'small', nodes, [key]: { model: 'quadratic' }, expect: [{ sometimes: 'round-opened' }] };
+    const words = { name: 'small', nodes, [key]: { model: 'bowl' }, expect: [{ sometimes: 'round-opened' }] };
     project.write('small.yaml', JSON.stringify(words));
     for (const time of ['first', 'again']) {
       await project.deploy('systemd', `--invite ${role}`);

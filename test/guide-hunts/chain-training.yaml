@@ -3,7 +3,7 @@ about: >-
   systems/chain/light-clients.md: a sponsor pays three contributors, of which two may leave for good.
 nodes: { validator: 4, sponsor: 1, contributor: 3, light-client: 1 }
 simplex: { delta: 1s, emptyBlockAfter: 500ms }
-chainTraining: { model: quadratic, dimensions: 8, rounds: 4 }
+chainTraining: { model: bowl, dimensions: 8, rounds: 4 }
 disk: { save: 100ms }
 chaos:
   until: 20s

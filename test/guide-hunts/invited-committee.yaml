@@ -3,7 +3,7 @@ about: >-
   An aggregator is replaced by invitation, and the committee runs one training after another, as in operate/joining.md.
 nodes: { bootstrap: 1, aggregator: 4, client: 1, worker: 2 }
 invite: worker
-training: { model: quadratic, rounds: 4 }
+training: { model: bowl, rounds: 4 }
 network: { latency: 40ms }
 disk: { save: 30ms }
 operate:

@@ -3,7 +3,7 @@ about: >-
   Sites join and are removed while trainings are submitted and stopped, as in guides/membership.md.
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 4 }
 invite: worker
-training: { model: quadratic, rounds: 4, quorum: 50% }
+training: { model: bowl, rounds: 4, quorum: 50% }
 network: { latency: 40ms }
 disk: { save: 30ms }
 operate:

@@ -2,7 +2,7 @@ name: machines-tunnels
 about: >-
   guides/machines.md: three workers train through tunnels, with a tiny model.
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3, tunnel-client: 3, tunnel-server: 1, gateway: 2 }
-training: { model: quadratic, dimensions: 8, rounds: 6 }
+training: { model: bowl, dimensions: 8, rounds: 6 }
 machines:
   - { worker: 0..2, tunnel-client: 0..2 }
   - { bootstrap: 0, aggregator: 0, client: 0, tunnel-server: 0 }

@@ -4,7 +4,7 @@ about: >-
   down or cut off meanwhile, and the sites may come back from backups that have an earlier key.
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 4 }
 invite: worker
-training: { model: quadratic, rounds: 3, quorum: 50% }
+training: { model: bowl, rounds: 3, quorum: 50% }
 network: { latency: 40ms }
 disk: { save: 30ms }
 operate:

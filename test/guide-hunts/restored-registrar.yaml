@@ -4,7 +4,7 @@ about: >-
   operate/joining.md and operate/trainings.md. A restore may fail a training, but the queue must go on.
 nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 4 }
 invite: worker
-training: { model: quadratic, rounds: 3, quorum: 50% }
+training: { model: bowl, rounds: 3, quorum: 50% }
 network: { latency: 40ms }
 disk: { save: 30ms }
 operate:

@@ -10,5 +10,5 @@ test('without SIMD the backend says what to do', async () => {
   const validate = vi.spyOn(WebAssembly, 'validate').mockReturnValue(false);
   onTestFinished(() => validate.mockRestore());
   await expect(startBackend()).rejects.toThrow(BackendUnavailable);
-  await expect(startBackend()).rejects.toThrow(/no WebAssembly SIMD.*training\.model to quadratic/u);
+  await expect(startBackend()).rejects.toThrow(/no WebAssembly SIMD.*training\.model to bowl/u);
 });

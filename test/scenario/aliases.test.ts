@@ -11,12 +11,12 @@ const run = (model: string, always: string) =>
     expect: [{ always }, { sometimes: 'round-closed' }],
   });
 
-test('both spellings of a model and of a property give the same trace', async () => {
-  const plain = await run('quadratic', 'one log entry at each index');
+test('both spellings of a property give the same trace', async () => {
+  const plain = await run('bowl', 'one log entry at each index');
   expect(plain.verdict).toBe('pass');
   expect(plain.trace).toBe((await run('bowl', 'one decree at each index')).trace);
 });
 
 test('a misspelt model gets a suggestion', async () => {
-  await expect(run('quadratik', 'one log entry at each index')).rejects.toThrow('quadratic');
+  await expect(run('bovl', 'one log entry at each index')).rejects.toThrow('bowl');
 });

@@ -121,7 +121,7 @@ test("a run's own file and a deployment's summary give the same time-outs; an ea
 test('a submitted training keeps the time-outs that it states, and not those of the first one', async () => {
   const set = { invite: ['worker'], 'training.joinTimeout': '1m' };
   const { scenario, registry } = await scenarioOf(carried('rounds', 'tunnels'), { set });
-  const text = '{ name: second, training: { model: quadratic, roundTimeout: 2s } }';
+  const text = '{ name: second, training: { model: bowl, roundTimeout: 2s } }';
   expect(resolveSubmission({ scenario: text }, scenario, registry)).toMatchObject({
     carry: [{ keepTimeouts: ['training.roundTimeout'] }],
   });

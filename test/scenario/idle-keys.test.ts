@@ -92,7 +92,7 @@ const files = {
     'training:',
     '  clippingRadius: 1',
     '  smoothing: 1',
-    '  model: quadratic',
+    '  model: bowl',
     '  rounds: 1',
     'expect: [{ sometimes: round-evaluated }]',
   ].join('\n'),

@@ -8,7 +8,7 @@ const standing = { mesh: {}, radio: { width: 70, height: 1, range: 25, restFor: 
 
 const wordsOver = (carrier: 'mesh' | 'tunnels') => ({
   ...scenarioFor({ ...plain('rounds'), machines: 'some shared', carrier }),
-  training: { model: 'quadratic', dimensions: 4, rounds: 1 },
+  training: { model: 'bowl', dimensions: 4, rounds: 1 },
   limits: { virtualTime: '20s' },
 });
 

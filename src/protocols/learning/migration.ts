@@ -76,6 +76,9 @@ function keepDrawnInBase(section: ValueMap, _: DefaultsInput, edition: number): 
   return edition < 7 && typeof model === 'string' && isModulePath(model) ? { ...section, drawnInBase: true } : section;
 }
 
+/** The migration of a section that has only the keys of data and model, as a job on the chain does. */
+export const modelMigration: SectionMigration = { rewrite, withDefaults: keepDrawnInBase };
+
 /** The migration of the section `training` of federated rounds. */
 export const roundsMigration: SectionMigration = {
   rewrite,

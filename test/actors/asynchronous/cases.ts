@@ -9,18 +9,18 @@ export const cases: SystemCases = {
   appliedKeys: {
     asynchronous: `dataset label ignore categories verbatim consentColumns
       decimal missing predict targets features text testData testLabel
-      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
+      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase start rate trainer
       trainerConfig trainerTimeout trainerProcesses
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty
-      adaptivePenalty trackLowestLoss
+      adaptivePenalty
       evaluateEvery compression buffer stalenessMax stalenessExponent concurrency patience retryAfter aggregate
       byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize dncFilter
       clippingNorm dncCoordinates dncIterations rootSamples aggregateOptions strategy strategies serverRate serverRateSchedule
-      sites siteMetrics privacy consent secureAggregation awaitSites result figures trainAlone weighting`,
+      sites siteMetrics privacy consent secureAggregation awaitSites figures trainAlone weighting`,
   },
   storingScenarios: {
     'scenarios/half-of-them-slow.yaml': ['asynchronous.model=bowl'],
-    'scenarios/private-fedbuff.yaml': ['asynchronous.siteMetrics=noised', 'asynchronous.result=full'],
+    'scenarios/private-fedbuff.yaml': ['asynchronous.siteMetrics=noised'],
   },
   cuts: [
     {
@@ -41,7 +41,7 @@ export const cases: SystemCases = {
     idleCase(
       'a parameter server with consents',
       { 'parameter-server': 1, 'async-worker': 2 },
-      { asynchronous: { model: 'quadratic', rounds: 2, buffer: 1, consent: { rows: 'dealt' } } },
+      { asynchronous: { model: 'bowl', rounds: 2, buffer: 1, consent: { rows: 'dealt' } } },
       { asynchronous: { 'consent.rowsAt': { 'async-worker-00': 9 } } },
     ),
     idleCase(

@@ -39,7 +39,7 @@ const variant = (name: string, training: object): CutNetwork => ({
 });
 
 const trainingNodes = { bootstrap: 1, aggregator: 1, worker: 3, client: 1 };
-const quadratic = { model: 'quadratic', dimensions: 4, rounds: 2 };
+const quadratic = { model: 'bowl', dimensions: 4, rounds: 2 };
 const arrays = { dataset: 'numpy:keras.npz', model: 'softmax', rounds: 2 };
 const ofRules = { clippingRadius: 0.001, clippingIterations: 7, smoothing: 5, smoothingIterations: 1 };
 
@@ -51,16 +51,16 @@ export const cases: SystemCases = {
     membership: 'announceEvery presenceTimeout exchangeEvery retryAfter',
     training: `dataset label ignore categories verbatim consentColumns
       decimal missing predict targets features text testData testLabel inputs
-      channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
+      channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase start rate trainer
       trainerConfig trainerTimeout trainerProcesses
       seed rounds quorum roundTimeout joinTimeout selection resting earlyStopping resume
       aggregate byzantine clippingRadius clippingIterations smoothing smoothingIterations preAggregate bucketSize
       clippingNorm localSteps localStepsMin workerMomentum gradientNormMax l2Penalty
-      adaptivePenalty trackLowestLoss
+      adaptivePenalty
       dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions localEpochs batch momentum
       strategy strategies serverRate serverRateSchedule rateSchedule optimizer weightDecay personal averagePersonal
       clientMetrics clientTest compression secureAggregation privacy consent heartbeatEvery suspectAt deviationMin
-      followEvery retryAfter resendAfter bandwidth stretched siteMetrics sites statistics result figures trainAlone`,
+      followEvery retryAfter resendAfter bandwidth stretched siteMetrics sites statistics figures trainAlone`,
     worker: 'leaveAfterRound',
   },
   storingScenarios: {
@@ -92,21 +92,6 @@ export const cases: SystemCases = {
       { training: { sites: { classes: 2 } } },
     ),
     idleCase('no selection', trainingNodes, { training: arrays }, { training: { resting: 'heartbeats' } }),
-    idleCase(
-      'a brief result at sites',
-      { ...trainingNodes, worker: 3 },
-      {
-        dataFolder: join(import.meta.dirname, '../../guide-hunts'),
-        training: {
-          dataset: 'sites',
-          label: 'outcome',
-          model: 'softmax',
-          rounds: 2,
-          sites: { folder: 'three-sites', classes: ['well', 'ill'], columns: { age: { mean: 55, deviation: 15 } } },
-        },
-      },
-      { training: { figures: 'all', trackLowestLoss: true } },
-    ),
     idleCase(
       'the table of a site',
       { ...trainingNodes, worker: 1 },

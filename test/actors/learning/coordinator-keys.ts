@@ -59,7 +59,6 @@ export const extremes: Extremes = {
   ...values('gradientNormMax', [0.001]),
   ...values('l2Penalty', [1]),
   ...values('adaptivePenalty', [1], { model: 'mlp' }),
-  ...values('trackLowestLoss', [true], { result: 'full', figures: 'all' }),
   ...values('workerMomentum', [0.9], { rounds: 2 }),
   ...values('rate', [0]),
   ...values('momentum', [0, 1]),
@@ -72,17 +71,18 @@ export const extremes: Extremes = {
   ...values('strategy', ['scaffold', { name: 'fedprox', mu: 0 }]),
   ...values('personal', [['layer1']], { model: 'mlp' }),
   ...values('averagePersonal', [true], { model: 'mlp', personal: ['layer1'] }),
-  result: [
-    {},
-    shaped({ classes: ['well', 'ill', 'dead'] }),
-    shaped({ columns: { ward: ['a', 'b'] }, classes: [40, 50, 60, 89] }, { label: 'age' }),
-    income({ ward: ['a', 'b'] }),
-  ].map((training) => ({ ...training, result: 'full' })),
-  figures: [{}, shaped({ columns: { ward: ['a', 'b'] } }), { rate: 0 }].map((training) => ({
-    ...training,
-    result: 'full',
-    figures: 'all',
-  })),
+  figures: [
+    ...[
+      {},
+      shaped({ classes: ['well', 'ill', 'dead'] }),
+      shaped({ columns: { ward: ['a', 'b'] }, classes: [40, 50, 60, 89] }, { label: 'age' }),
+      income({ ward: ['a', 'b'] }),
+    ].map((training) => ({ ...training, figures: 'basic' })),
+    ...[{}, shaped({ columns: { ward: ['a', 'b'] } }), { rate: 0 }].map((training) => ({
+      ...training,
+      figures: 'all',
+    })),
+  ],
   ...values('trainAlone', ['always']),
   'sites.asFeature': [shaped({ asFeature: true })],
   ...values('clientMetrics', [true]),
@@ -117,7 +117,8 @@ export const others: Readonly<Record<string, string>> = {
   'they apply to arrays and images, whose split and refusals test/ml/data/site-data.test.ts covers': `inputs testLabel
     channels imageSize colour sites.shape sites.scaling sites.vocabulary`,
   'a deployed site ignores or declines them': 'dataset sites.folder saveEvery trainerAnswers',
-  "they name or configure the owner's own code": 'trainer trainerConfig trainerTimeout trainerProcesses strategies',
+  "they name or configure the owner's own code": `trainer trainerConfig trainerTimeout trainerProcesses strategies
+    drawnInBase`,
   'they are weights, against which only differential privacy protects': 'start resume',
   'only aggregators apply them': `aggregate byzantine clippingRadius clippingIterations smoothing smoothingIterations
     preAggregate bucketSize dncFilter dncCoordinates dncIterations trustedWorker rootSamples aggregateOptions serverRate

@@ -16,7 +16,7 @@ function writeAttack(source: string): string {
   return file;
 }
 
-const quadratic = { model: 'quadratic', dimensions: 4, rounds: 3 };
+const quadratic = { model: 'bowl', dimensions: 4, rounds: 3 };
 
 function runRounds(entry: object, training = {}, role = 'worker') {
   return runScenario({

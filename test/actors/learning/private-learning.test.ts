@@ -182,7 +182,7 @@ test('a revocation reaches a running worker, whose next round leaves the person 
   const { findings, observations } = await runScenario({
     name: 'revoking',
     nodes: countsOf(1),
-    training: { model: 'quadratic', rounds: 3, privacy: dpSgd, consent },
+    training: { model: 'bowl', rounds: 3, privacy: dpSgd, consent },
     operate: [{ at: closed, name: 'privacy.revoke', input: { subject: 'worker-00.person-0' }, expect: 'answered' }],
   });
   expect(findings).toEqual([]);

@@ -76,7 +76,7 @@ test('a training gives the same model over the mixnet as directly', async () => 
   const direct = {
     name: 'training',
     nodes,
-    training: { model: 'quadratic', dimensions: 2_000, rounds: 2, quorum: '100%', roundTimeout: '20s' },
+    training: { model: 'bowl', dimensions: 2_000, rounds: 2, quorum: '100%', roundTimeout: '20s' },
     expect: [{ eventually: 'training finished' }],
   };
   const carried = {

@@ -17,7 +17,7 @@ const swarm = (topology: string): CutNetwork => ({
   healing: { 'swarm-peer-00': ['swarm-peer'] },
 });
 
-const quadratic = { model: 'quadratic', dimensions: 4, rounds: 2 };
+const quadratic = { model: 'bowl', dimensions: 4, rounds: 2 };
 const ofRules = { clippingRadius: 0.001, clippingIterations: 7, smoothing: 5, smoothingIterations: 1 };
 
 export const cases: SystemCases = {
@@ -25,20 +25,20 @@ export const cases: SystemCases = {
   appliedKeys: {
     'gossip-averaging': `dataset label ignore categories verbatim consentColumns
       decimal missing predict targets features text testData testLabel
-      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
+      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase start rate trainer
       trainerConfig trainerTimeout trainerProcesses
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty
-      adaptivePenalty trackLowestLoss
+      adaptivePenalty
       evaluateEvery compression topology neighbours aggregate byzantine preAggregate clippingNorm clippingRadius
       clippingIterations smoothing smoothingIterations mixing wait staleness saveEvery
-      sites siteMetrics privacy consent secureAggregation awaitSites result figures trainAlone`,
+      sites siteMetrics privacy consent secureAggregation awaitSites figures trainAlone`,
     'shared-checkpoints': 'every vouchers keep retryAfter shareTimeout attempts',
     swarm: `method dataset label ignore categories verbatim consentColumns
       decimal missing predict targets features text testData testLabel
-      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions start rate trainer
-      trainerConfig trainerTimeout trainerProcesses result figures trainAlone joinTimeout
+      inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase start rate trainer
+      trainerConfig trainerTimeout trainerProcesses figures trainAlone joinTimeout
       seed rounds localSteps batch optimizer momentum weightDecay rateSchedule gradientNormMax l2Penalty
-      adaptivePenalty trackLowestLoss
+      adaptivePenalty
       evaluateEvery compression outerRate outerMomentum divideBySpeed topology aggregate byzantine clippingRadius
       clippingIterations smoothing smoothingIterations preAggregate bucketSize clippingNorm crossCheck crossCheckTolerance
       lostParts slack bandwidth minGroup groupWait requestTimeout heartbeatEvery stateTimeout linger awaitSites
@@ -68,7 +68,7 @@ export const cases: SystemCases = {
       { 'gossip-learner': 3 },
       {
         'gossip-averaging': {
-          model: 'quadratic',
+          model: 'bowl',
           rounds: 2,
           localSteps: 1,
           privacy: { mechanism: 'dp-sgd', epsilon: 99, noiseMultiplier: 5, samplingRate: '100%' },

@@ -48,7 +48,7 @@ test('a training gives the same model over tunnels as directly', async () => {
   const direct = {
     name: 'training',
     nodes,
-    training: { model: 'quadratic', dimensions: 20_000, rounds: 2 },
+    training: { model: 'bowl', dimensions: 20_000, rounds: 2 },
     expect: [{ eventually: 'training finished' }],
   };
   const carried = {

@@ -33,7 +33,7 @@ export const cases: SystemCases = {
       'tunnels that carry',
       { ...tunnel, bootstrap: 1, aggregator: 1, client: 1, worker: 1 },
       {
-        training: { model: 'quadratic', rounds: 1 },
+        training: { model: 'bowl', rounds: 1 },
         machines: [
           { worker: 0, 'tunnel-client': 0 },
           { bootstrap: 0, aggregator: 0, client: 0, 'tunnel-server': 0 },

@@ -110,7 +110,7 @@ test('shaping slows a route by its delay and its rate, and the default times kee
 });
 
 test('with default time-outs, a training ends over a route that mimics when the fast one is closed', async () => {
-  const small = { model: 'quadratic', dimensions: 2_000, rounds: 3 };
+  const small = { model: 'bowl', dimensions: 2_000, rounds: 3 };
   const tunnels = { ...censored.tunnels, routes: [web, { ...chat, shaping: 'mimic' }] };
   const plain = await runScenario({ ...training, training: small });
   const run = await runScenario({ ...censored, training: small, tunnels });

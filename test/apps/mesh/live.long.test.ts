@@ -18,7 +18,7 @@ const training = fileURLToPath(new URL('../../protocols/mesh/training.yaml', imp
 /** A run fails unless every fault hits. The training goes on however long they hold it up. */
 const mishaps = [
   '--set',
-  'training={ model: quadratic, dimensions: 500, rounds: 2, quorum: 100%, roundTimeout: off, joinTimeout: off }',
+  'training={ model: bowl, dimensions: 500, rounds: 2, quorum: 100%, roundTimeout: off, joinTimeout: off }',
   '--set',
   `faults=[
     { id: lossy, at: 0s, link: { from: { phone: all }, to: { phone: all }, loss: 5%, duplicate: 20% } },

@@ -5,12 +5,12 @@ nodes: { aggregator: 1, bootstrap: 1, client: 1, worker: 4 }
 training: { model: bowl, rounds: 3, quorum: 50% }
 operate:
   - { id: call-1, at: 1s, node: client-00, name: roster.prepareKeys, timeout: 5m }
-  - { id: call-2, at: 3s, node: client-00, name: training.submit, input: { set: [ name=second ], scenario: '{"name":"replaced-registrar-key","training":{"model":"quadratic","rounds":3,"quorum":"50%"},"network":{"latency":"40ms"}}' }, timeout: 5m }
+  - { id: call-2, at: 3s, node: client-00, name: training.submit, input: { set: [ name=second ], scenario: '{"name":"replaced-registrar-key","training":{"model":"bowl","rounds":3,"quorum":"50%"},"network":{"latency":"40ms"}}' }, timeout: 5m }
   - { id: call-3, at: 4s, node: client-00, name: roster.replaceKey, timeout: 5m }
   - { id: call-4, at: 7s, node: client-00, name: roster.invite, input: { role: worker }, timeout: 5m }
   - { id: call-5, at: 9s, node: client-00, name: roster.remove, input: { node: worker-01 }, timeout: 5m }
   - { id: call-6, at: 12s, node: client-00, name: roster.replaceKey, timeout: 5m }
-  - { id: call-7, at: 14s, node: client-00, name: training.submit, input: { set: [ name=third ], scenario: '{"name":"replaced-registrar-key","training":{"model":"quadratic","rounds":3,"quorum":"50%"},"network":{"latency":"40ms"}}' }, timeout: 5m }
+  - { id: call-7, at: 14s, node: client-00, name: training.submit, input: { set: [ name=third ], scenario: '{"name":"replaced-registrar-key","training":{"model":"bowl","rounds":3,"quorum":"50%"},"network":{"latency":"40ms"}}' }, timeout: 5m }
 network: { latency: 40ms }
 disk: { save: 30ms }
 faults:

@@ -9,7 +9,7 @@ const direct = (worker: number) => ({
   name: 'same-model',
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker },
   training: {
-    model: 'quadratic',
+    model: 'bowl',
     dimensions: 1_500,
     rounds: 2,
     quorum: '100%',

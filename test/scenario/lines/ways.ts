@@ -40,7 +40,7 @@ const ofSites = {
   rounds: 2,
 };
 const ofLearners = { ...ofSites, localSteps: 1, batch: 4 };
-const madeUp = { model: 'quadratic', dimensions: 25_000, rounds: 2 };
+const madeUp = { model: 'bowl', dimensions: 25_000, rounds: 2 };
 
 const withFour = (network: Network, words: Network['words']): Network => ({
   ...network,

@@ -25,7 +25,7 @@ export interface Network {
 const resultOf = (count: number, kind: string, ...fields: string[]): Network['result'] => ({ kind, fields, count });
 
 /** The model needs several pieces of the mixnet and of the mesh. */
-const learning = { model: 'quadratic', dimensions: 600, rounds: 2 };
+const learning = { model: 'bowl', dimensions: 600, rounds: 2 };
 
 const rounds: Network = {
   // The client signs the roster, so it comes first, on the machine of a tunnel-server.

@@ -8,7 +8,7 @@ const scenario = {
   name: 'broken',
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3 },
   invite: 'worker',
-  training: { model: 'quadratic', rounds: 8, quorum: '50%' },
+  training: { model: 'bowl', rounds: 8, quorum: '50%' },
   operate: [{ at: 'round 2', node: 'client-00', name: 'roster.remove', input: { node: 'worker-00' } }],
 };
 

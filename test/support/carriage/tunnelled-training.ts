@@ -3,7 +3,7 @@ export const training = {
   name: 'hidden',
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 },
   training: {
-    model: 'quadratic',
+    model: 'bowl',
     dimensions: 8_000,
     rounds: 2,
     quorum: '100%',

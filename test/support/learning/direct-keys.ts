@@ -39,7 +39,7 @@ export const effectiveKeys: Record<string, [value: unknown, others?: object]> = 
   gamma: [0.9, { partition: 'similarity' }],
   model: ['mlp', { hidden: 3 }],
   hidden: [4, layered],
-  dimensions: [5, { model: 'quadratic', dimensions: 4 }],
+  dimensions: [5, { model: 'bowl', dimensions: 4 }],
   rate: [0.3],
   seed: [2],
   rounds: [2],
@@ -85,18 +85,16 @@ export const effectiveKeys: Record<string, [value: unknown, others?: object]> = 
   privacy: [dpSgd],
   consent: [{ rowsPerPerson: 3 }, { privacy: dpSgd }],
   sites: [{ ...hospitals.sites, columns: { age: { mean: 55, deviation: 15 } } }, hospitals],
-  figures: ['all', hospitals],
-  trackLowestLoss: [true, { ...hospitals, figures: 'all' }],
+  figures: ['basic', hospitals],
   siteMetrics: ['local', hospitals],
   trainAlone: ['always', hospitals],
-  result: ['brief', hospitals],
   statistics: ['columns', hospitals],
 };
 
-/** These say how data are read and how a trainer's process is run. The same code does that outside of every world. */
+/** These say how data and models are read and how a trainer's process is run. The same code does that outside of every world. */
 export const keysOutsideOfWorlds = `dataset label ignore categories verbatim decimal missing predict targets features
   consentColumns text
-  testData testLabel inputs channels imageSize colour partitionBy start
+  testData testLabel inputs channels imageSize colour partitionBy start drawnInBase
   trainerConfig trainerTimeout trainerAnswers`.split(/\s+/u);
 
 /** test/run/direct.test.ts has `quorum`, and test/cli/direct.test.ts the others, which need a process or a folder. */

@@ -53,7 +53,7 @@ export class SiteProject extends TrainerProject {
   /** Each site is the text of its table, or the content of its own.json. */
   constructor(training: object, sites: readonly (string | object)[], words: object = {}) {
     const nodes = { bootstrap: 1, aggregator: 3, worker: sites.length, client: 1 };
-    super({ dataset: 'sites', quorum: '100%', ...training }, { nodes, draws: 4, ...words });
+    super({ dataset: 'sites', quorum: '100%', ...training }, { nodes, ...words });
     this.write('reading.mjs', readingTrainer);
     for (const [index, site] of sites.entries()) {
       if (typeof site === 'string') this.write(`sites/site-${index}/rows.csv`, site);

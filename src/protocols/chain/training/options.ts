@@ -18,6 +18,7 @@ import { parseNodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { partitionAdvice } from '../../data-sets/words.ts';
+import { modelMigration } from '../../learning/migration.ts';
 import { notesOnData } from '../../learning/training/data.ts';
 import { idleLearningKeys } from '../../learning/training/idle-keys.ts';
 import {
@@ -103,6 +104,7 @@ export const chainTrainingSection: SectionDefinition = {
   sizes: ['rounds'],
   trainingSeedKey: () => 'seed',
   trainedModelKey: findTrainedModelKey,
+  migration: modelMigration,
   files: (section) => learningFiles(wordsOf(section)),
   summaryFor: (_, node) =>
     parseNodeId(node)?.role === 'light-client' ? { callsProgram: false, blobsUnder: ['model'] } : undefined,

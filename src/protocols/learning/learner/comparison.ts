@@ -91,7 +91,7 @@ export function whyNoComparison(options: Options): string | undefined {
 export function comparisonCommand(site: ComparingSite, key: string, compared: ModelToCompare): ComputeCommand {
   // These figures stay at the site, so they include the sums that a scenario asks for only where they may be pooled.
   const { privacy: _, ...options } = site.options;
-  const withSums = { ...options, result: 'full', siteMetrics: 'shared' } as const;
+  const withSums = { ...options, siteMetrics: 'shared' } as const;
   const { rate, momentum, batch, optimizer, weightDecay, start, strategy } = options;
   const scoring = siteEvaluationCommand(
     { self: site.self, options: withSums, host: {} },

@@ -17,7 +17,7 @@ lightClients:
     - at: 12
       account: validator-01
       do: { council: { signers: [council-a, council-b, council-c], schedule: { changes: { minimumFee: 3 } } } }
-chainTraining: { model: quadratic, dimensions: 10, rounds: 5, roundTimeout: 1s }
+chainTraining: { model: bowl, dimensions: 10, rounds: 5, roundTimeout: 1s }
 wrap: { validator: [{ ids: [validator-03], as: forger }] }
 chaos:
   until: 10s

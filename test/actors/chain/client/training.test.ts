@@ -9,7 +9,7 @@ import { entryAt, roundKey } from '../../../../src/protocols/chain/ledger/entrie
 import { transactionId } from '../../../../src/protocols/chain/ledger/transactions.ts';
 import { keyOf, Stage } from './stage.ts';
 
-const sections = { chainTraining: { model: 'quadratic', dimensions: 4, rounds: 2, roundTimeout: '2s' } };
+const sections = { chainTraining: { model: 'bowl', dimensions: 4, rounds: 2, roundTimeout: '2s' } };
 const vector = ({ client }: Stage, ...values: number[]): BlobRef =>
   client.blobs.put(bytesOfFloats(Float32Array.from(values)));
 

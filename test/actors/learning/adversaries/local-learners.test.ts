@@ -17,7 +17,7 @@ describe.each(ways)('$section', ({ section, role, others, options }) => {
   const attacked = (entry: object) => ({
     name: 'attacked',
     nodes: { [role]: 5, ...others },
-    [section]: { model: 'quadratic', dimensions: 4, rounds: 4, ...options },
+    [section]: { model: 'bowl', dimensions: 4, rounds: 4, ...options },
     wrap: { [role]: { count: 1, ...entry } },
     expect: [{ atEnd: { loss: '<= baseline + 0.05' } }],
   });

@@ -69,7 +69,7 @@ test.each([
   ['as: label-flip', '', 'label-flip needs data of its own'],
   ['as: [ipm, sign-flip]', '', 'sign-flip needs data of its own'],
   ['as: ipm, from: round 2', '', 'cannot train honestly until then'],
-  ['as: ipm', 'model: quadratic', 'the quadratic model has no data to deal'],
+  ['as: ipm', 'model: bowl', 'the quadratic model has no data to deal'],
   ['as: ipm', 'dataset: sites', 'sites bring their own data'],
   ['as: ipm', 'partition: files', 'the data name their workers'],
   ['as: zero', 'secureAggregation: {}', 'under training.secureAggregation'],

@@ -209,7 +209,7 @@ test.each([
     const { merges } = await watch({
       name: 'other-way',
       nodes: { [role]: 5, ...others },
-      [section]: { model: 'quadratic', dimensions: 4, rounds: 3, ...options, ...rule },
+      [section]: { model: 'bowl', dimensions: 4, rounds: 3, ...options, ...rule },
       wrap: { [role]: { count: 1, as: 'scaling', factor: 30 } },
       expect: [{ atEnd: { loss: '<= 1000' } }],
     });

@@ -8,7 +8,7 @@ const folder = join(import.meta.dirname, '../../../guide-hunts');
 const base = {
   name: 'first',
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 3 },
-  training: { model: 'quadratic', rounds: 3, quorum: '50%' },
+  training: { model: 'bowl', rounds: 3, quorum: '50%' },
   expect: [{ eventually: 'training finished' }],
 };
 const run = (words: object): Promise<ScenarioRun> => runScenario({ ...base, invite: 'worker', ...words }, { folder });
@@ -23,7 +23,7 @@ const wordsOf = (result: ScenarioRun): string[] => jobsOf(result).map(({ words }
 const seen = ({ observations }: ScenarioRun, wanted: string) => observations.filter(({ kind }) => kind === wanted);
 
 test('each training gives the model of its own plain run', async () => {
-  const training = { model: 'quadratic', rounds: 3, quorum: '100%' };
+  const training = { model: 'bowl', rounds: 3, quorum: '100%' };
   const result = await run({ training, operate: [submit('training.rounds=5', 'training.dimensions=7')] });
   const plain = await Promise.all(
     [training, { ...training, rounds: 5, dimensions: 7 }].map((one) => runScenario({ ...base, training: one })),

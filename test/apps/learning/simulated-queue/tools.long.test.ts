@@ -32,7 +32,7 @@ const scenario = {
   name: 'two',
   nodes: { bootstrap: 1, aggregator: 1, client: 1, worker: 2 },
   invite: 'worker',
-  training: { model: 'quadratic', rounds: 3 },
+  training: { model: 'bowl', rounds: 3 },
   operate: [{ node: 'client-00', name: 'training.submit', input: { scenario: './next.yaml' } }],
   expect: [{ eventually: 'training finished' }],
 };
@@ -40,7 +40,7 @@ const scenario = {
 function projectWith(words: object = {}): Project {
   const project = new Project();
   project.write('two.yaml', JSON.stringify({ ...scenario, ...words }));
-  project.write('next.yaml', 'name: next\ntraining: { model: quadratic, rounds: 2, dimensions: 5 }\n');
+  project.write('next.yaml', 'name: next\ntraining: { model: bowl, rounds: 2, dimensions: 5 }\n');
   return project;
 }
 

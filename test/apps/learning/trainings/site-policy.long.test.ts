@@ -72,7 +72,7 @@ test('a site that names a trainer runs a built-in model only once its policy lis
   expect(net.releasesOf(0).filter(({ what }) => what === 'update')).toMatchObject([{ training: 3 }, { training: 3 }]);
 
   // A trainer could read the site's files in a training without sites too.
-  net.write('other.yaml', scenarioText({ dataset: 'digits', model: 'quadratic', rounds: 1 }, 2));
+  net.write('other.yaml', scenarioText({ dataset: 'digits', model: 'bowl', rounds: 1 }, 2));
   expect(await net.training('submit other.yaml --wait')).toContain(
     'worker-00 has a policy, which needs dataset: sites',
   );

@@ -9,7 +9,7 @@ const nodes = { bootstrap: 1, aggregator: 1, client: 1, worker: 1 };
 const plain = {
   name: 'first',
   nodes,
-  training: { model: 'quadratic', rounds: 2, quorum: '100%', roundTimeout: 'off', joinTimeout: 'off' },
+  training: { model: 'bowl', rounds: 2, quorum: '100%', roundTimeout: 'off', joinTimeout: 'off' },
   expect: [{ eventually: 'training finished' }],
 };
 const hubNodes = ['aggregator-00', 'bootstrap-00', 'client-00'];

@@ -18,7 +18,7 @@ async function erase(way: (typeof ways)[number], faults: readonly object[] = [],
     {
       name: 'erasing',
       nodes: { ...way.servers, [way.role]: 2 },
-      [way.key]: { model: 'quadratic', rounds: 8, privacy, consent: { rowsPerPerson: 10 }, ...way.own },
+      [way.key]: { model: 'bowl', rounds: 8, privacy, consent: { rowsPerPerson: 10 }, ...way.own },
       network: { latency: '100ms' },
       disk: { save: '20ms' },
       device: { speed: '5 MFLOP/s' },
@@ -65,7 +65,7 @@ test.each(ways)('$key keeps a site at which many deletions follow each other', a
     name: 'erasing',
     nodes: { ...way.servers, [way.role]: 2 },
     [way.key]: {
-      model: 'quadratic',
+      model: 'bowl',
       rounds: way === buffered ? 200 : 20,
       privacy,
       consent: { rowsPerPerson: 2 },

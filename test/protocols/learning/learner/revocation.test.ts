@@ -11,7 +11,7 @@ it.each([swarming, buffered, gossiping])('$key leaves the person out from then o
   const { findings, observations } = await runScenario({
     name: 'revoking',
     nodes: { ...way.servers, [way.role]: 2 },
-    [way.key]: { model: 'quadratic', rounds: 10, consent: { rowsPerPerson: 10 }, ...way.own },
+    [way.key]: { model: 'bowl', rounds: 10, consent: { rowsPerPerson: 10 }, ...way.own },
     network: { latency: '100ms' },
     operate: [{ at: 'round 2', node: learner, name: 'privacy.revoke', input, expect: 'answered' }],
     faults: [{ id: 'crash', at: 'round 6', kill: { id: learner }, restart: '10ms' }],
