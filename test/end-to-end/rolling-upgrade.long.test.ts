@@ -46,7 +46,7 @@ it('a courier of the next build goes on where the one before it stopped, beside 
 });
 
 it('a member of the previous release is upgraded and downgraded while its committee trains, and loses no round', async (context) => {
-  const release = previousRelease(context);
+  const release = previousRelease(context, '780e25aaf');
   const { folder, nodes } = await writeLiveNetwork(temporaryFolder(), { aggregators: 2, workers: 1, rounds: 10_000 });
   const [id, backup] = ['aggregator-01', join(temporaryFolder(), 'backup')];
   const old = new Map(nodes.map((node) => [node, new NodeProcess(folder, node, [], {}, release)]));

@@ -21,7 +21,7 @@ function project(body: string, more = ''): string {
     ${more}`,
   );
   const scenario =
-    'name: talk\ndraws: 2\nroles: { box: ./box.mjs }\nnodes: { box: 1 }\nexpect: [{ eventually: read }]\n';
+    'name: talk\nroles: { box: ./box.mjs }\nnodes: { box: 1 }\nexpect: [{ eventually: read }]\n';
   writeFileSync(join(folder, 'talk.yaml'), scenario);
   return folder;
 }
@@ -78,7 +78,7 @@ test.each(['', "throw new Error('planted')"])(
 
 test('chain init takes a scenario that expects nothing', async () => {
   const folder = temporaryFolder();
-  writeFileSync(join(folder, 'chain.yaml'), 'name: mine\ndraws: 2\nnodes: { validator: 4 }\n');
+  writeFileSync(join(folder, 'chain.yaml'), 'name: mine\nnodes: { validator: 4 }\n');
   const { exitCode, stderr } = await orreryHere(['chain', 'init', 'chain.yaml', '--net', 'net'], { folder });
   expect(exitCode, stderr).toBe(0);
   expect(readFileSync(join(folder, 'net', 'chain.yaml'), 'utf8')).toContain('sometimes: a transfer was finalized');

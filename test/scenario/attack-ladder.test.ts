@@ -52,8 +52,8 @@ describe('the attack of a seed', () => {
     `);
   });
 
-  it('has the worst case, a lie about rows and different parts among the first seeds of edition 7', () => {
-    const text = `edition: 7\n${withWrap(any)}`;
+  it('has the worst case, a lie about rows and different parts among the first seeds', () => {
+    const text = withWrap(any);
     const attacks = seeds(1, 7).map((seed) => describeAttack(resolved(text, [], { seed }, registry).wrap[0], registry));
     expect(attacks).toEqual([
       'ipm with factor 100 on worker-00, worker-01 from round 1',

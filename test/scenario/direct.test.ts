@@ -1,6 +1,5 @@
 /** The world `direct` refuses by name whatever needs faults, time or messages, and nothing else. */
 import { expect, test } from 'vitest';
-import { editions } from '../../src/kernel/editions.ts';
 import { trainingSection } from '../../src/protocols/learning/training/options.ts';
 import { keysOf } from '../../src/scenario/text/schema-problems.ts';
 import {
@@ -73,9 +72,9 @@ test('all refusals come at once, with the values that lift them', async () => {
   expect(await listRefused({ training: { roundTimeout: '4s' }, network: {}, faults: [], chaos: false })).toEqual([]);
 });
 
-test.each(editions)('the defaults of edition %i are taken, with selection and with sites', async (edition) => {
+test('the defaults are taken, with selection and with sites', async () => {
   for (const training of [{ selection: { workers: 2 } }, hospitals]) {
-    expect(await listRefused({ edition, training })).toEqual([]);
+    expect(await listRefused({ training })).toEqual([]);
   }
 });
 

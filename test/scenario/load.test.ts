@@ -39,7 +39,7 @@ async function load(text: string, request: Partial<LoadRequest> = {}) {
 
 describe('loading a scenario file', () => {
   it('resolves it and says where its keys stand', async () => {
-    const { loaded } = await load(`${baseText}edition: 1\n`);
+    const { loaded } = await load(baseText);
     expect(loaded).toMatchObject({ kind: 'loaded', scenario: { name: 'base' }, notes: [] });
     expect(loaded.kind === 'loaded' && loaded.place(['training', 'rounds'])).toMatchObject({
       at: { line: 4 },
@@ -54,7 +54,7 @@ describe('loading a scenario file', () => {
   });
 
   it('notes that the seed of the file goes before the flag', async () => {
-    const { loaded } = await load(`seed: 3\nedition: 1\n${baseText}`, { seed: 7 });
+    const { loaded } = await load(`seed: 3\n${baseText}`, { seed: 7 });
     expect(loaded).toMatchObject({ scenario: { seed: 3 }, notes: [expect.stringContaining('--set seed=7')] });
   });
 

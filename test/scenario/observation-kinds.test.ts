@@ -175,7 +175,7 @@ export default defineRole({
   const file = join(folder, 'keeping.yaml');
   writeFileSync(
     file,
-    'name: keeping\nedition: 1\nroles: { keeper: ./keeper.ts }\nnodes: { keeper: 1 }\nexpect: [{ sometimes: it ended }]\n',
+    'name: keeping\nroles: { keeper: ./keeper.ts }\nnodes: { keeper: 1 }\nexpect: [{ sometimes: it ended }]\n',
   );
   const reason = 'which no role declares under "records", so it is never tested here.';
   expect(await loadScenario({ file, overrides: [], systems })).toMatchObject({

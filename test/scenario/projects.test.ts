@@ -35,9 +35,7 @@ test('a folder has the name and the nodes of its project, and faults only on req
 
 test.each([
   [[], true],
-  [['edition=6', 'chaos=true'], true],
-  [['edition=5'], undefined],
-  [['chaos=true'], undefined],
+  [['chaos=true'], true],
   [['limits.stalledAfter=off'], undefined],
 ])('with %j, a project ends at a certain stall: %s', async (overrides, isCertain) => {
   const { scenario } = await load(await scenarioFile(newProject()), overrides);

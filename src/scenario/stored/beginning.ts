@@ -8,6 +8,8 @@ import type { SectionDefinition } from '../../authoring/protocols/define.ts';
 import { checkpointScenarioFile } from '../../authoring/protocols/results/checkpoints.ts';
 import { encode, type ValueMap } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
+import { parseJson } from '../../kernel/values/plain-values.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
 import { youngerKey, type Registry } from '../registry.ts';
 import { resolveScenario, type ResolveOptions } from '../resolve.ts';
 import { resolvedFileName } from '../resolved-mark.ts';
@@ -89,11 +91,13 @@ function findOfResumed(root: SourceNode, registry: Registry, request: BeginningR
     const named = section && resumeKey !== undefined ? nodeAt(root, [section.key, resumeKey]) : undefined;
     if (named?.kind !== 'scalar') continue;
 
-    const earlier = readEarlierScenario(request.resumedFolder ?? locate(String(named.value), root, registry, request));
+    const folder = request.resumedFolder ?? locate(String(named.value), root, registry, request);
+    const earlier = readEarlierScenario(folder);
     if (earlier === undefined) return undefined;
     const edition = readEdition(earlier, registry) ?? firstEdition;
     if (edition < lastEdition) return { edition };
-    const values = takeEarlierValues({ root, earlier, definition: section!, resumeKey: resumeKey! }, registry, request);
+    const resumed = { root, earlier, definition: section!, resumeKey: resumeKey!, isFinished: hasPassed(folder) };
+    const values = takeEarlierValues(resumed, registry, request);
     return values && { values: { [section!.key]: values } };
   }
   return undefined;
@@ -105,10 +109,19 @@ function locate(folder: string, root: SourceNode, registry: Registry, { file }: 
   return existsSync(named) ? named : resolve(dirname(file), folder);
 }
 
+/** The folder of the run that a checkpoint belongs to. */
+export const runOfCheckpoint = (folder: string): string => folder.replace(/[/\\]checkpoints[/\\]\d+$/u, '');
+
+/** Whether the checkpoint is that of a run which has reached its end. */
+function hasPassed(folder: string): boolean {
+  const file = join(folder, 'verdict.json');
+  const content = existsSync(file) ? parseJson(readFileSync(file, 'utf8')) : undefined;
+  return isRecord(content) && content['verdict'] === 'pass';
+}
+
 /** The scenario of the run that wrote a checkpoint. Up to 0.5.0, the folder of a single round had no copy of it. */
 function readEarlierScenario(folder: string): SourceNode | undefined {
-  const run = folder.replace(/[/\\]checkpoints[/\\]\d+$/u, '');
-  const file = [join(folder, checkpointScenarioFile), join(run, resolvedFileName)].find(existsSync);
+  const file = [join(folder, checkpointScenarioFile), join(runOfCheckpoint(folder), resolvedFileName)].find(existsSync);
   const parsed = file === undefined ? undefined : parseSource(readFileSync(file, 'utf8'), file);
   return parsed?.kind === 'parsed' ? parsed.root : undefined;
 }
@@ -118,11 +131,12 @@ interface Resumed {
   readonly earlier: SourceNode;
   readonly definition: SectionDefinition;
   readonly resumeKey: string;
+  readonly isFinished: boolean;
 }
 
 /** The earlier run's values for the keys that get a default; undefined if a written key differs from that run's. */
 function takeEarlierValues(
-  { root, earlier, definition, resumeKey }: Resumed,
+  { root, earlier, definition, resumeKey, isFinished }: Resumed,
   registry: Registry,
   options: ResolveOptions,
 ): ValueMap | undefined {
@@ -137,8 +151,8 @@ function takeEarlierValues(
   const differs = (name: string): boolean => !equalBytes(encode(today[name] ?? null), encode(before[name] ?? null));
   if (Object.keys(written).some((name) => ![...sizes, resumeKey].includes(name) && differs(name))) return undefined;
 
-  // A size that the first part of the training was given, such as `rounds: 3`, must not end the second part.
-  const isTaken = (name: string): boolean => name in today && !sizes.includes(name);
+  // The size of a finished run, such as `rounds: 3`, would leave nothing to train.
+  const isTaken = (name: string): boolean => name in today && !(isFinished && sizes.includes(name));
   return listUnwritten(Object.fromEntries(Object.entries(before).filter(([name]) => isTaken(name))), written);
 }
 
@@ -154,5 +168,7 @@ export function describeEdition(root: SourceNode, registry: Registry, file: stri
   const edition = readEdition(root, registry) ?? lastEdition;
   if (kept !== undefined || edition === lastEdition) return [];
   const mark = `"${findEditionKey(root, registry)}: ${edition}"`;
-  return [`${file} has ${mark}, but gets today's behaviour, because Orrery has no editions any more. Remove that key.`];
+  return [
+    `${file} has ${mark}, but gets today's behaviour, because Orrery has no editions any more. Remove that key, unless deployed nodes read this very file.`,
+  ];
 }

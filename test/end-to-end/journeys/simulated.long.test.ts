@@ -100,7 +100,7 @@ for (const { system, tour } of systemCases) {
   test(`${system.name}: the scenario of its tour passes`, async () => {
     const user = createUser();
     if ('text' in tour) {
-      user.write('tiny.yaml', `name: tiny\ndraws: 2\n${tour.text.trim()}\n  - sometimes: ${tour.witness}\n`);
+      user.write('tiny.yaml', `name: tiny\n${tour.text.trim()}\n  - sometimes: ${tour.witness}\n`);
     }
     const scenario = 'text' in tour ? 'tiny.yaml' : tour.scenario;
     const flags = 'surrogate' in tour ? ` --set ${tour.surrogate}` : '';

@@ -1,4 +1,4 @@
-/** A federation of commit 25e50ced is upgraded to the package, one node at a time, in the middle of a training. */
+/** A federation of version 0.5.0 is upgraded to the package, one node at a time, in the middle of a training. */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -21,6 +21,7 @@ const current = warmUpPackage();
 /** No round closes without both sites, so the model after any round is that of a run without faults. */
 const scenario = {
   name: 'wards',
+  edition: 7,
   nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 },
   training: {
     ...tableSites,
@@ -42,10 +43,10 @@ function weightsAt({ folder }: User, path: string): Buffer {
   return file.subarray(8 + file.readUInt32LE());
 }
 
-test('learning: a federation of 0.1.0 is upgraded node by node, and loses no round', async (context) => {
+test('learning: a federation of 0.5.0 is upgraded node by node, and loses no round', async (context) => {
   const user = new User(sharedInstallation(), current);
   const { folder } = user;
-  oldRelease = previousRelease(context, '25e50ced');
+  oldRelease = previousRelease(context, '780e25aaf');
   const runOld = async (line: string): Promise<void> => {
     const { exitCode, stderr } = await old.run({
       words: line.split(' '),
@@ -103,7 +104,7 @@ test('learning: a federation of 0.1.0 is upgraded node by node, and loses no rou
   await user.run('node training submit wards.yaml --set name=next --set training.rounds=2 --wait --config net');
   const { round, declined } = await first();
   expect(declined).toEqual([]);
-  await user.run(`run wards.yaml --set training.rounds=${round} --set siteRules=protected --no-report --out simulated`);
+  await user.run(`run wards.yaml --set training.rounds=${round} --no-report --out simulated`);
   for (const data of ['north/worker-00', 'south/worker-01']) {
     await expect.poll(() => existsSync(join(folder, data, 'models/next')), patiently).toBe(true);
     expect(weightsAt(user, `${data}/models/wards`)).toEqual(weightsAt(user, 'simulated'));

@@ -35,7 +35,7 @@ test.for(tiny)('$system: a tiny network meets its expectations', async (stop, co
   const { system, witness, text, pythonModule } = stop;
   if (pythonModule !== undefined) needs(context, pythonModule);
   const shell = new Shell();
-  shell.write('tiny.yaml', `name: tiny\ndraws: 2\n${text.trim()}\n  - sometimes: ${witness}\n`);
+  shell.write('tiny.yaml', `name: tiny\n${text.trim()}\n  - sometimes: ${witness}\n`);
   const verdict = await runSystem(shell, system, ['tiny.yaml']);
   expect(verdict).toMatchObject({ verdict: 'pass', findings: [] });
   expect(verdict.sometimes[witness]).toBeGreaterThan(0);

@@ -9,6 +9,7 @@ import { namedRun } from '../../../run/folder/named-run.ts';
 import { runFiles } from '../../../run/folder/place.ts';
 import { storedVerdict } from '../../../run/folder/succession.ts';
 import { vocabularyOf } from '../../../scenario/registry.ts';
+import { runOfCheckpoint } from '../../../scenario/stored/beginning.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { LoadedScenario } from '../../../terminal/surroundings.ts';
 
@@ -22,9 +23,6 @@ export interface EarlierRun {
   /** What makes the scenario continue from it, as `--set` takes it. */
   readonly override: string;
 }
-
-/** The folder of the run that a checkpoint of one round belongs to. */
-const runOf = (folder: string): string => folder.replace(/[/\\]checkpoints[/\\]\d+$/u, '');
 
 /** Finds the run that `--resume` names. Throws `CommandRefused` if this run cannot continue from it. */
 export function earlierRun(run: string, systems: readonly SystemDefinition[], usesWebGpu: boolean = false): EarlierRun {
@@ -44,7 +42,7 @@ export function earlierRun(run: string, systems: readonly SystemDefinition[], us
         '--resume takes the folder of a run that finished a round',
     );
   }
-  const verdict = storedVerdict(runOf(realpathSync(folder)));
+  const verdict = storedVerdict(runOfCheckpoint(realpathSync(folder)));
   if (!usesWebGpu && typeof verdict === 'object' && verdict.numerics !== undefined) {
     throw new CommandRefused(
       `${folder} was trained through WebGPU (${verdict.numerics}), so no bit-exact run continues it: ` +
@@ -77,6 +75,6 @@ export function requireResumable({ scenario, registry }: LoadedScenario, { folde
 /** How the name of the new run's folder ends: never as that of the earlier one, which it would displace. */
 export function resumedEnding(earlier: string | undefined): string {
   if (earlier === undefined) return '';
-  const found = /-resumed(?:-(\d+))?(?:-live-\d+)?$/u.exec(basename(runOf(earlier)));
+  const found = /-resumed(?:-(\d+))?(?:-live-\d+)?$/u.exec(basename(runOfCheckpoint(earlier)));
   return found === null ? '-resumed' : `-resumed-${Number(found[1] ?? 1) + 1}`;
 }

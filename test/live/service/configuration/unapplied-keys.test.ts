@@ -31,7 +31,7 @@ const appliedEverywhere = [
   'salt',
   'vary',
   'edition',
-  'draws',
+  'resolved',
   'nodes',
   'roles',
   'wrap',
@@ -52,7 +52,6 @@ const appliedEverywhere = [
 const appliedInSoak = [
   ...appliedEverywhere,
   'world',
-  'siteRules',
   'faults',
   'chaos',
   'expect',
@@ -89,7 +88,6 @@ clock: { skew: 1s }
 start: { stagger: 1ms }
 limits: { virtualTime: 9m, stalledAfter: 1m, events: 9999 }
 cryptography: stand-in
-siteRules: lenient
 warm: { until: 1s }
 knownFailures: [{ message: lost, because: it is rare }]
 faults: [{ id: dies, at: 2s, kill: { worker: 1 } }]

@@ -1,10 +1,8 @@
-/** What docs/reference/editions.md says of edition 3 holds for any seed, and earlier editions keep their faults. */
-import { createHash } from 'node:crypto';
+/** What holds for the faults that chaos draws, under any seed. */
 import { expect, test } from 'vitest';
 import type { BasicEffect } from '../../src/faults/define.ts';
 import { selectionsOf } from '../../src/faults/effects.ts';
 import type { Fault, Selection } from '../../src/faults/faults.ts';
-import { encode } from '../../src/kernel/codec.ts';
 import { toYaml } from '../../src/scenario/write.ts';
 import { testSeed } from '../support/seed.ts';
 import { resolved } from './reading.ts';
@@ -20,17 +18,11 @@ const textOf = (chaos: object, others: object = {}): string =>
     ...others,
   });
 const seedsFrom = (first: number): number[] => Array.from({ length: 30 }, (_, index) => first + index);
-const drawn = (chaos: object, others: object = {}, firstSeed = testSeed): Fault[] =>
-  seedsFrom(firstSeed).flatMap((seed) => resolved(textOf(chaos, others), [], { seed }).faults);
+const drawn = (chaos: object, others: object = {}): Fault[] =>
+  seedsFrom(testSeed).flatMap((seed) => resolved(textOf(chaos, others), [], { seed }).faults);
 const rolesOf = (who: Selection): string =>
   who.kind === 'state' ? who.role : [...new Set(who.nodes.map((node) => node.split('-')[0]))].join('+');
 const aimed = { aim: { aggregator: 'leader' } };
-
-test.each([1, 2])('version %i draws the faults that commit 1f64f5b0 drew', (draws) => {
-  const chaos = { ...aimed, atOnce: { aggregator: 2, worker: 'all' }, dead: { worker: 1 }, strength: { slow: 2.5 } };
-  const bytes = encode(JSON.parse(JSON.stringify(drawn(chaos, { draws }, 1))));
-  expect(createHash('sha256').update(bytes).digest('hex').slice(0, 16)).toBe('0594b3edc44b732d');
-});
 
 test.each(['partition', 'gate', 'link'])('a %s lies between the struck role and each role in turn', (kind) => {
   const ends = drawn({ ...aimed, strikes: 100, kinds: [kind] }).map(({ effect }) => selectionsOf(effect).map(rolesOf));
