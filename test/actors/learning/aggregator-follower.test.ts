@@ -101,6 +101,14 @@ describe('the part of a follower', () => {
     expect(summed(actor, own).sent[0]!.message).toMatchObject({ complete: true, attempt: 1, samples: 800 });
   });
 
+  it('is offered again without a task while its updates are the same', () => {
+    const actor = summed(following().hear('worker-00', update(1)).hear(leader, partRequested(1)), ['worker-00']);
+    const [first] = actor.sent;
+    actor.hear(leader, partRequested(2));
+    expect([actor.began, actor.sent]).toEqual([[], [{ to: leader, message: { ...first!.message, attempt: 2 } }]]);
+    expect(actor.hear('worker-01', update(1)).hear(leader, partRequested(3)).began).toEqual(['sum-updates']);
+  });
+
   it('is empty, and needs no task, when there is nothing', () => {
     const actor = following().hear(leader, partRequested(1));
     expect(actor.sent[0]!.message).toMatchObject({

@@ -25,6 +25,13 @@ function expectStopped(simulation: Partial<Simulation>): Simulated {
   const run = expectPassing({ sections, phrases: ['training was stopped'], ...simulation });
   expect(run.of('client-finished').every(({ data }) => data['stopped'] === true)).toBe(true);
   expect(run.of('training-finished')).toEqual([]);
+  // A new leader knows from the log who has asked.
+  for (const { data } of run.of('training-stopped')) {
+    expect(data).toMatchObject({
+      askedBy: expect.stringMatching(/^client-/u),
+      reason: `${data['askedBy']} asked for it`,
+    });
+  }
   const last = Math.max(...decidedModels(run).keys());
   expect(last).toBeGreaterThanOrEqual(3);
   expect(last).toBeLessThan(50);

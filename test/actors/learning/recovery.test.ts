@@ -98,14 +98,14 @@ describe('one of three aggregators is lost, and another restarts with an empty d
   const restore = { at: '200ms', for: '3s', restore: { nodes: { id: 'aggregator-01' } } };
 
   test('the training finishes if that disk was never written', async () => {
-    expect((await projectWith([loss, restart], {}, { nodes, draws: 4 }).simulate()).verdict).toBe('pass');
+    expect((await projectWith([loss, restart], {}, { nodes }).simulate()).verdict).toBe('pass');
   });
 
   test.each([
     ['comes from a backup', restore, true],
     ['is not trusted', restart, false],
   ])('it does not vote, and says why, if the disk %s', async (_, fault, trustDisk) => {
-    const words = { nodes, draws: 4, committee: { trustDisk }, limits: { virtualTime: '10s' } };
+    const words = { nodes, committee: { trustDisk }, limits: { virtualTime: '10s' } };
     const run = await projectWith([loss, fault], { rounds: 20 }, words).simulate();
     expect(messagesOf(run)).toMatch(/aggregator-01 may have lost records.* waits for aggregator-02\. Start/u);
   });

@@ -48,22 +48,21 @@ const roundOfRester = [4, 5, 6, 7, 8, 9, 10, 11, 12].find((round) => cohortOf(ro
 const drawsOf = (run: Simulated, round: number) =>
   Math.max(...run.of('workers-selected').map(({ data }) => (data['round'] === round ? Number(data['draw']) : 0)));
 
-const trainingOf = async (edition: number, training: object, workers = 4) => {
+const trainingOf = async (training: object, workers = 4) => {
   const nodes = { ...counts, worker: workers };
-  const words = { name: 'some', edition, nodes, expect: [{ eventually: 'training finished' }] };
+  const words = { name: 'some', nodes, expect: [{ eventually: 'training finished' }] };
   const { scenario } = await scenarioOf({ ...words, training: { model: 'bowl', ...training } });
   return scenario.sections['training'];
 };
 
 describe('silence at rest', () => {
-  it('is the default from edition 6 on, where workers rest and have nothing to report', async () => {
+  it('is the default where workers rest and have nothing to report', async () => {
     const selection = { workers: 2 };
-    expect(await trainingOf(6, { selection })).toMatchObject({ resting: 'silent' });
-    expect(await trainingOf(6, { selection, resting: 'heartbeats' })).toMatchObject({ resting: 'heartbeats' });
-    expect(await trainingOf(5, { selection })).not.toHaveProperty('resting');
+    expect(await trainingOf({ selection })).toMatchObject({ resting: 'silent' });
+    expect(await trainingOf({ selection, resting: 'heartbeats' })).toMatchObject({ resting: 'heartbeats' });
     for (const training of [{}, { selection, dataset: 'sites' }, { selection: { ...selection, devices: {} } }]) {
-      expect(await trainingOf(6, training)).not.toHaveProperty('resting');
-      await expect(trainingOf(6, { ...training, resting: 'silent' })).rejects.toThrow('no worker rests in silence');
+      expect(await trainingOf(training)).not.toHaveProperty('resting');
+      await expect(trainingOf({ ...training, resting: 'silent' })).rejects.toThrow('no worker rests in silence');
     }
   });
 
@@ -204,13 +203,12 @@ describe('a worker that was granted rest', () => {
   });
 });
 
-it('thousands of workers share the rows by a shuffle from edition 6 on, unless a partition is written', async () => {
-  const partitionOf = async (edition: number, workers: number, training = {}) =>
-    (await trainingOf(edition, { model: 'softmax', joinTimeout: '10m', ...training }, workers))!['partition'];
-  expect(await partitionOf(6, 4_097)).toBe('shuffled');
-  expect(await partitionOf(6, 4_096)).toBe('iid');
-  expect(await partitionOf(5, 4_097)).toBe('iid');
-  expect(await partitionOf(6, 4_097, { partition: 'iid' })).toBe('iid');
+it('thousands of workers share the rows by a shuffle, unless a partition is written', async () => {
+  const partitionOf = async (workers: number, training = {}) =>
+    (await trainingOf({ model: 'softmax', joinTimeout: '10m', ...training }, workers))!['partition'];
+  expect(await partitionOf(4_097)).toBe('shuffled');
+  expect(await partitionOf(4_096)).toBe('iid');
+  expect(await partitionOf(4_097, { partition: 'iid' })).toBe('iid');
 });
 
 it('silent workers keep the promises of a training under drawn faults', async () => {

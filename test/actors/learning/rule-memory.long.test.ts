@@ -142,7 +142,7 @@ describe('with own roles', () => {
     const run = await pass(folder, flat({ faults }));
     expect(dataOf(run, 'round-finished').length).toBeGreaterThan(6);
     const nodes = { bootstrap: 1, aggregator: 1, worker: 7, client: 1 };
-    expect(modelOf(run)).toBe(modelOf(await pass(folder, makeScenario(scoring, { nodes, edition: 6 }))));
+    expect(modelOf(run)).toBe(modelOf(await pass(folder, makeScenario(scoring, { nodes }))));
   });
 
   test('a node that gets no test rows is told that it cannot score', async () => {

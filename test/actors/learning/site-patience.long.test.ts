@@ -60,7 +60,7 @@ const chaos = {
 };
 
 it.each([{}, masks])('chaos breaks no property, given %j', async (training) => {
-  const words = { draws: 3, chaos, committee: { checkpointEvery: 2 }, expect: [{ eventually: 'training finished' }] };
+  const words = { chaos, committee: { checkpointEvery: 2 }, expect: [{ eventually: 'training finished' }] };
   const project = new HospitalProject(
     { rounds: 5, earlyStopping: { patience: 2, minDelta: 0.05 }, ...training },
     words,

@@ -164,6 +164,7 @@ describe.each(seeds)('abandoned, with seed %d', (seed) => {
   ])('a training that all workers leave ends with a reason (time-out of rounds %s: %s)', (roundTimeout) => {
     const sections = { worker: { leaveAfterRound: 2 }, training: { roundTimeout } };
     const run = expectPassing({ seed, sections, phrases: ['training was stopped'] });
+    expect(run.of('training-stopped')[0]!.data).not.toHaveProperty('askedBy');
     expect(namesIn(run, 'training-stopped', 'reason')).toEqual(['the mean of 0 updates: it needs at least 1']);
     expect(attendances(run)).toEqual([12, 12]);
   });

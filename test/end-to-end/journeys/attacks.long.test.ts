@@ -50,7 +50,7 @@ import { aggregate } from './rule.ts';
 
 console.log((await searchWorstCase(aggregate, { workers: 10, byzantine: 2 })).kappa);`;
 
-function startProject(attack: object, edition = 6): User {
+function startProject(attack: object): User {
   const user = createUser();
   user.variables['ORRERY_STORY_SECONDS'] = '0';
   user.write('rule.ts', lenientRule);
@@ -60,7 +60,6 @@ function startProject(attack: object, edition = 6): User {
   const data = { dataset: 'csv:patients.csv', label: 'stage', testData: 'later.csv' };
   user.write('study.yaml', {
     name: 'study',
-    edition,
     nodes: { bootstrap: 1, aggregator: 1, worker: 10, client: 1 },
     training: { ...data, model: 'softmax', rounds: 6, aggregate: './rule.ts', byzantine: 2, quorum: '80%' },
     wrap: { worker: { count: 2, ...attack } },
@@ -105,7 +104,7 @@ test('attacks: a rule that passes one attack falls to `any`, and stands once it 
 
 test('attacks: a hunt searches the worst case of a rule, and its forgery ruins the saved model', async (context) => {
   needs(context, 'numpy');
-  const user = startProject({ as: 'any' }, 7);
+  const user = startProject({ as: 'any' });
   user.write('rule.ts', trustingRule);
   user.write('search.ts', searchTest);
   const hunt = 'hunt study.yaml --jobs 1 --run-seconds 500 --seeds 1..2';

@@ -52,16 +52,16 @@ test('laws: a hunt finds lost momentum, and the find repeats, shrinks and is exp
   expect(await user.start('run small.yaml --no-report').ended).toMatchObject({ exitCode: 0 });
 });
 
-test('laws: a hunt of edition 6 warns and stays clean, and says why laws are off', async () => {
+test('laws: a hunt says why laws are off, and holds the roles to the others', async () => {
   const user = startProject();
   const faults = [{ id: 'crash', at: 'round 4', kill: { server: 1 }, restart: '50ms' }];
-  user.write('clinics.yaml', { ...scenario, edition: 6, faults });
+  user.write('clinics.yaml', { ...scenario, faults });
   user.write('roles.ts', writeRoles(['weightDecay', 'forgetsRound']));
 
   const { exitCode, stdout, stderr } = await user.attempt('hunt clinics.yaml --seeds 1..2 --jobs 1');
-  expect(exitCode).toBe(0);
+  expect(exitCode).toBe(20);
   expect(stderr).toContain(
     'Off: whole, because without faults, the model of round 1 is made of models whose factors add up to 0.990',
   );
-  expect(stdout).toMatch(/warning +in 2 runs, such as this one: server-00 delivers its model of round 3 as round 0/u);
+  expect(stdout).toMatch(/server-00 delivers its model of round 3 as round 0/u);
 });

@@ -36,8 +36,7 @@ describe.for(names)('%s', (name) => {
 
   test('keeps the laws of training in a guided hunt in which all nodes may be killed at once', async () => {
     const scenario = readScenario(name);
-    // In an earlier edition the laws would only warn. A law that a scenario states must also be judged in some run.
-    expect(scenario.edition).toBeGreaterThanOrEqual(7);
+    // A law that a scenario states must also be judged in some run.
     const expectations = [...scenario.expect, { always: 'updates are no staler than declared' }];
     const { hunt, failure } = await huntWithAllKilled({ ...scenario, expect: expectations });
     expect({ hunt, message: failure?.message }).toEqual({ hunt: 'clean', message: undefined });

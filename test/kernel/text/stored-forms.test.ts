@@ -2,7 +2,6 @@
 import { expect, test } from 'vitest';
 import { fillForm, readForm } from '../../../src/kernel/text/stored-forms.ts';
 import { findVersion, type Artifact } from '../../../src/protocols/learning/private-training/artifact.ts';
-import { describeRequestedStop, isRequestedStop } from '../../../src/protocols/learning/training/invariants.ts';
 import { modelForms } from '../../../src/protocols/learning/training/provenance.ts';
 
 test.for([
@@ -20,13 +19,4 @@ test.for([
   ['the aggregators do not collude', undefined],
 ] as const)('the assumption "%s" names the version %s', ([assumption, version]) => {
   expect(findVersion({ guarantees: [{ assumes: [assumption] }] } as unknown as Artifact)).toBe(version);
-});
-
-test('only the reason of a requested stop counts as one', () => {
-  const reasons = [
-    describeRequestedStop('client-00'),
-    'nobody asked for it',
-    'worker-00 failed: client-00 asked for it',
-  ];
-  expect(reasons.map((reason) => isRequestedStop({ reason }))).toEqual([true, false, false]);
 });

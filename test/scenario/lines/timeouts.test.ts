@@ -51,6 +51,12 @@ test('a deployed node allows for a slow line, unless its file says otherwise', a
   }
 });
 
+test('a stated roundTimeout keeps no other time-out from growing', async () => {
+  const { resendAfter } = (await prepare([slow])).training;
+  expect(resendAfter).toBeGreaterThan(40_000_000);
+  expect((await prepare([slow, 'training.roundTimeout=5m'])).training['resendAfter']).toBe(resendAfter);
+});
+
 test('a short time-out that the file states stays, and is named', async () => {
   const { training, warnings } = await prepare([slow, 'training.roundTimeout=4s']);
   expect(training['roundTimeout']).toBe(4_000_000);

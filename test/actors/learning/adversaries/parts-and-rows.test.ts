@@ -1,8 +1,8 @@
+/** Attackers that lie about their rows, or play different parts, among workers and among a user's own roles. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { systems } from '../../../../src/actors/systems.ts';
-/** Attackers that lie about their rows, or play different parts, among workers and among a user's own roles. */
 import { describeAttack } from '../../../../src/scenario/faults/attack-ladder.ts';
 import { createRegistry } from '../../../../src/scenario/registry.ts';
 import { problemsOf } from '../../../scenario/reading.ts';
@@ -15,7 +15,7 @@ function writeModule(source: string): string {
   return file;
 }
 
-const ofRound = (training: object) => ({ edition: 7, training: { rounds: 1, ...training } });
+const ofRound = (training: object) => ({ training: { rounds: 1, ...training } });
 const runWorkers = (entry: object, training = {}) =>
   runBuiltIn({ ...ofRound(training), wrap: { worker: { who: '5..6', ...entry } } });
 const runDevices = (entry: object, training = {}) =>
@@ -80,14 +80,12 @@ test('tryRule takes a forgery for each rank, with its rows', async () => {
 });
 
 test.each([
-  [6, '({ own, rank }) => own.fill(rank)', 'reads rank, which needs edition 7'],
-  [6, '({ own }) => ({ update: own, rowsFactor: 2 })', 'lies about its rows, which needs edition 7'],
-  [7, '({ own }) => ({ update: own, rowsFactor: -1 })', 'as rowsFactor: expected a number from 0 to 10000'],
-  [7, '({ own }) => ({ update: own, samples: 9 })', 'the field samples: expected { update, rowsFactor }'],
-  [7, '({ own, tryRule }) => tryRule([own])', 'a list of 1 forgeries: expected one for each of 2 attackers'],
-])('in edition %i, the attack %s is told its mistake', async (edition, source, message) => {
+  ['({ own }) => ({ update: own, rowsFactor: -1 })', 'as rowsFactor: expected a number from 0 to 10000'],
+  ['({ own }) => ({ update: own, samples: 9 })', 'the field samples: expected { update, rowsFactor }'],
+  ['({ own, tryRule }) => tryRule([own])', 'a list of 1 forgeries: expected one for each of 2 attackers'],
+])('the attack %s is told its mistake', async (source, message) => {
   const wrap = { worker: { count: 2, as: writeModule(`export default ${source};`) } };
-  await expect(runBuiltIn({ edition, wrap })).rejects.toThrow(message);
+  await expect(runBuiltIn({ wrap })).rejects.toThrow(message);
 });
 
 const rounds = 'nodes: { bootstrap: 1, aggregator: 1, worker: 7, client: 1 }';
@@ -98,6 +96,6 @@ test.each([
   [`${rounds}\ntraining: {}`, 'worker', 'as: worst-case, plan: { placement: last, parts: [] }', 'plan is not valid'],
   [`${rounds}\ntraining: {}`, 'worker', 'as: silence, rowsFactor: 9', 'does not apply to silence'],
 ])('a lie that cannot work is refused: %#', (sections, role, entry, message) => {
-  const text = `name: lies\nedition: 7\n${sections}\nwrap: { ${role}: { count: 2, ${entry} } }\nexpect: [{ sometimes: round-finished }]`;
+  const text = `name: lies\n${sections}\nwrap: { ${role}: { count: 2, ${entry} } }\nexpect: [{ sometimes: round-finished }]`;
   expect(problemsOf(text, [], createRegistry(systems))).toContainEqual(expect.stringContaining(message));
 });

@@ -2,29 +2,40 @@
 import { train } from 'orrery/ml';
 import { expect, test } from 'vitest';
 import { capturePrinted } from '../../../support/printed.ts';
-import { first, runOwnJobs } from './runs.ts';
+import { first, runLoners, runOwnJobs } from './runs.ts';
 
 /** The losses of single steps from the same weights. Equal losses mean equal batches. */
-async function countBatches(tags: string[], words) {
+async function countBatches(tags: string[], training = {}) {
   const start = (node) => {
     for (const tag of tags) train(node, { round: 1, tag, weights: first(node), localSteps: 1 });
   };
   const { events } = await runOwnJobs(
     { jobs: [], start, count: tags.length },
-    { ...words, training: { batch: 31, ...words.training } },
+    { training: { batch: 31, ...training } },
   );
   return new Set(events.map(({ loss }) => loss)).size;
 }
 
-test('the tags of one round take different batches from edition 7 on, and earlier editions warn', async () => {
+test('the tags of one round take different batches, unless the scenario asks for the same ones', async () => {
   const readPrinted = capturePrinted();
   const tags = ['', 'a', 'b', 'b'];
-  expect(await countBatches(tags, { edition: 7 })).toBe(3);
-  expect(await countBatches(tags, { edition: 6, training: { batches: 'per-tag' } })).toBe(3);
-  expect(await countBatches(tags, { edition: 7, training: { batches: 'per-round' } })).toBe(1);
-  expect(await countBatches(['shared', 'personal'], { edition: 6 })).toBe(1);
+  expect(await countBatches(tags)).toBe(3);
+  expect(await countBatches(tags, { batches: 'per-round' })).toBe(1);
   expect(readPrinted()).toBe('');
+});
 
-  expect(await countBatches(tags, { edition: 6 })).toBe(1);
-  expect(readPrinted()).toMatch("31 of a node's 168 rows: write training.batches: per-tag");
+test('a role that takes its steps in separate jobs of one tag is warned', async () => {
+  const readPrinted = capturePrinted();
+  const step = (node, weights) => train(node, { round: 1, weights, localSteps: 1 });
+  await runLoners({
+    state: { steps: 0 },
+    start: (node) => step(node, first(node)),
+    on: {
+      trained({ weights }, node) {
+        node.set({ steps: node.state.steps + 1 });
+        if (node.state.steps < 4) step(node, weights);
+      },
+    },
+  });
+  expect(readPrinted()).toMatch(/take the same batches, which hold \d+ of .* give each training its own tag/u);
 });

@@ -95,7 +95,7 @@ test.each(['wrapped', 'beside', 'of another role'])(
       timers: { leave: (node) => node.finish() },
     });
     const other = role('other', { protocol: own, start: (node) => place === 'of another role' && observeAll(node) });
-    const words = { ...scenario, edition: 6, nodes: { loner: 1, other: 1 }, training: { dataset: 'csv:table.csv' } };
+    const words = { ...scenario, nodes: { loner: 1, other: 1 }, training: { dataset: 'csv:table.csv' } };
     const run = await runScenario(words, { folder: writeSites(), roles: [loner, other] });
     expect(run.findings).toEqual([]);
     expect(kinds.map((kind) => dataOf(run, kind))).toEqual(kinds.map(() => [{ coins: 7 }]));

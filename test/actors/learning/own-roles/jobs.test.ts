@@ -302,6 +302,12 @@ describe('failures', () => {
     expect(run.findings[0].at).toBeLessThan(10_000_000);
   });
 
+  test('the limit on work is judged by the updates of a merge, and not by the number of learners', async () => {
+    const training = { aggregate: 'smea', byzantine: 6, model: 'bowl', dimensions: 2, rounds: 1 };
+    const run = await runFlat({ nodes: { server: 1, device: 25 }, training });
+    expect(run.findings[0].message).toMatch(/the job merge of round 1 failed: SMEA .* tries C\(25, 6\) subsets/u);
+  });
+
   test('a job that the role repeats in vain fails the run with its reason too', async () => {
     const tryAgain = (node) => merge(node, { round: 1, weights: first(node), updates: [] });
     const parts = {

@@ -212,13 +212,12 @@ test('a message whose only Vector is null arrives as it is', async () => {
 test.for([
   ['second', Vector, {}],
   ['nullable', Schema.NullOr(Vector), { part: Tensors }],
-])('beside a plain Vector, a %s one stays honest, and a run with an attack says so', async ([name, schema, more]) => {
+])('beside a plain Vector, a %s one is forged too', async ([name, schema, more]) => {
   const readPrinted = capturePrinted();
   const fields = { update: Vector, [name]: schema, ...more };
   const fill = (one, part) => ({ update: one, [name]: one, ...(more.part && { part }) });
   const pick = (message) => [message.update, message[name]];
   expect(await flipVectors(fields, fill, pick, {})).toEqual([false, false]);
+  expect(await flipVectors(fields, fill, pick)).toEqual([true, true]);
   expect(readPrinted()).toBe('');
-  expect(await flipVectors(fields, fill, pick)).toEqual([true, false]);
-  expect(readPrinted()).toContain(`attacks forge only update, and leave ${name} honest`);
 });

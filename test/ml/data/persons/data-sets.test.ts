@@ -1,7 +1,7 @@
 /** Persons who refuse must not be trained on by default, in a data set or at a site without a policy. */
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { parseCsvFiles } from '../../../../src/ml/data/csv-file.ts';
+import { parseCsv, parseCsvFiles } from '../../../../src/ml/data/csv-file.ts';
 import { rowFormOf } from '../../../../src/protocols/learning/private-training/personal-rows.ts';
 import { loadTrainAndTest, notesOnData } from '../../../../src/protocols/learning/training/data.ts';
 import { file, readEntries } from '../site-files.ts';
@@ -16,9 +16,9 @@ function makeTable({ name = 'consent', yes = 'yes', no = 'no', id = 'patient_id'
   return [[id, 'age', name, 'y'], ...rows].join('\n');
 }
 
-function load(table: string, edition: number, more = {}) {
+function load(table: string, more = {}) {
   const words = { dataset: 'csv:t.csv', label: 'y', ignore: ['patient_id'], partition: 'iid', seed: 1, ...more };
-  const input = { files: new Map([['t.csv', file(table).bytes]]), gunzip: gunzipSync, edition };
+  const input = { files: new Map([['t.csv', file(table).bytes]]), gunzip: gunzipSync };
   const { train, test: tested, encoding } = loadTrainAndTest(words, input);
   return {
     data: { train, tested },
@@ -37,44 +37,34 @@ const forms = [
 ];
 
 describe('in a data set', () => {
-  test.for([...forms, { name: 'consent', yes: '1', no: '0' }])(
-    'refusers under %j never reach the model from edition 7 on',
-    (form) => {
-      const loaded = load(makeTable(form), 7);
-      expect(loaded).toMatchObject({ rows: 50, features: ['age'], enrolledWidth: 1 });
-      expect(load(makeTable({ ...form, shift: 500 }), 7).data).toEqual(loaded.data);
-      expect(loaded.notes.join()).toContain('of 5 persons, whose rows are left out');
-      expect(loaded.notes.join()).toContain(`"${form.name}" is left out: it asks for consent`);
-    },
-  );
+  test.for([...forms, { name: 'consent', yes: '1', no: '0' }])('refusers under %j never reach the model', (form) => {
+    const loaded = load(makeTable(form));
+    expect(loaded).toMatchObject({ rows: 50, features: ['age'], enrolledWidth: 1 });
+    expect(load(makeTable({ ...form, shift: 500 })).data).toEqual(loaded.data);
+    expect(loaded.notes.join()).toContain('of 5 persons, whose rows are left out');
+    expect(loaded.notes.join()).toContain(`"${form.name}" is left out: it asks for consent`);
+  });
 
-  test.for(forms)('edition 6 keeps %j as a feature, and its warning has remedies that work', (form) => {
-    const table = makeTable(form);
-    const { rows, features, notes } = load(table, 6);
-    const warnings = ({ notes: all }) => all.filter((note) => note.startsWith('warning: '));
-    expect([rows, features]).toEqual([60, ['age', form.name]]);
-    expect(warnings({ notes })).toEqual([expect.stringContaining('no consent of 5 persons (3 with a clear no)')]);
-    expect(notes.join()).toContain(`training.ignore: ["${form.name}"]`);
-
-    const ignoring = load(table, 6, { ignore: ['patient_id', form.name] });
-    expect([ignoring.data, warnings(ignoring)]).toEqual([load(table, 7).data, []]);
-    expect(warnings(load(table, 6, { consentColumns: { [form.name]: 'ignore' } }))).toEqual([]);
+  test('refusers are left out where the features are free text, and for any caller of the reader', () => {
+    const table = makeTable({ id: 'remark' });
+    const countRows = (options) => parseCsv(file(table), { label: 'y', ...options }, gunzipSync).labels.length;
+    expect([countRows({}), countRows({ text: ['remark'] })]).toEqual([55, 55]);
   });
 
   test('a column that is declared as something else is a feature, and a note tells the two uses of ignore apart', () => {
-    const { rows, features, notes } = load(makeTable(), 7, { consentColumns: { consent: 'ignore' } });
+    const { rows, features, notes } = load(makeTable(), { consentColumns: { consent: 'ignore' } });
     expect([rows, features]).toEqual([60, ['age', 'consent']]);
     expect(notes.join()).toMatch(/leaves out nobody.*5 persons \(3 with a clear no\).*\(--ignore\) instead of/u);
   });
 
   test('declared answers act, and a label or a doubtful column does not', () => {
-    expect(load(makeTable(), 7, { consentColumns: { consent: { yes: ['ask my son'] } } }).rows).toBe(54);
-    expect(load(makeTable(), 7, { label: 'consent' }).rows).toBe(60);
-    expect(load(makeTable({ name: 'agreed' }), 7)).toMatchObject({ rows: 60, features: ['age', 'agreed'] });
+    expect(load(makeTable(), { consentColumns: { consent: { yes: ['ask my son'] } } }).rows).toBe(54);
+    expect(load(makeTable(), { label: 'consent' }).rows).toBe(60);
+    expect(load(makeTable({ name: 'agreed' }))).toMatchObject({ rows: 60, features: ['age', 'agreed'] });
   });
 
   test('rows without ids are counted as rows', () => {
-    const { rows, notes } = load(makeTable({ id: 'ward' }), 7, { ignore: [] });
+    const { rows, notes } = load(makeTable({ id: 'ward' }), { ignore: [] });
     expect([rows, notes.join()]).toEqual([
       55,
       expect.stringMatching(/no clear yes in 5 rows.*"ask my son" \(2 rows\)/u),

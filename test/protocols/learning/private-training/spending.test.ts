@@ -11,7 +11,12 @@ import {
   type SiteAccount,
 } from '../../../../src/protocols/learning/private-training/site-budget.ts';
 import { joinSpending } from '../../../../src/protocols/learning/private-training/spending.ts';
-import { countSpending, markCountAsReset } from '../../../../src/protocols/learning/private-training/step-count.ts';
+import {
+  countSpending,
+  markCountAsReset,
+  stepCountHandle,
+} from '../../../../src/protocols/learning/private-training/step-count.ts';
+import { applyWithdrawals } from '../../../../src/protocols/learning/private-training/worker-acts.ts';
 import { entriesAfterRestore } from '../../../../src/protocols/personal-data/store.ts';
 
 test.each([
@@ -36,6 +41,21 @@ test.each([
   // What it released for single rows stays in the model.
   const others = stepsCharged === 2 ? { isByPerson: true, spansReset: false } : { spansReset: true };
   expect(countSpending.run({ ...charge, ...next, isByPerson: true }, vault)).toEqual({ stepsCharged, ...others });
+});
+
+test('a count that has only its training and its steps, as 0.5.0 stored it on dealt rows, goes on', () => {
+  const entries = new Map<string, Value>([[stepCountHandle, { training: 1, steps: 6 }]]);
+  const vault = {
+    get: (handle) => entries.get(handle),
+    put: (handle, value, _keep) => void entries.set(handle, value),
+  } as ActContext;
+  const charge = { training: 1, steps: 2, noiseMultiplier: 3, round: 4 };
+  expect(countSpending.run(charge, vault)).toEqual({ stepsCharged: 8, spansReset: false });
+});
+
+test('any deletion of a person clears the tasks of the node', () => {
+  const clears = (deleted: number[]) => applyWithdrawals.clearsCompute!({ revoked: [0], deleted }, { consent: {} });
+  expect([clears([]), clears([0])]).toEqual([false, true]);
 });
 
 /** Charges rounds, loses those after the backup, and gives the counts of the rounds after the restore. */

@@ -8,8 +8,10 @@ import { SectionRefused } from '../../../../src/authoring/protocols/define.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { BlobStore } from '../../../../src/kernel/storage/blobs.ts';
 import { registerModule, type ModuleExports } from '../../../../src/kernel/user-code/modules.ts';
-import { aggregationRuleNames } from '../../../../src/ml/rules/aggregation-rule.ts';
+import { aggregationRuleNames, type RobustRule } from '../../../../src/ml/rules/aggregation-rule.ts';
+import { excessOf } from '../../../../src/ml/rules/rule-work.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
+import { ruleOf } from '../../../../src/protocols/learning/training/aggregation.ts';
 import { trainingSection } from '../../../../src/protocols/learning/training/options.ts';
 import { decodeSection } from '../../../support/simulations/simulate.ts';
 
@@ -152,7 +154,10 @@ it.each([
   [{ aggregate: 'dnc', dncFilter: 4, byzantine: 10 }, 40, '⌊4 · 10⌋ + 1 = 41'],
   [{ aggregate: 'mda', byzantine: 30 }, 100, 'searches 2^30 subsets'],
   [{ aggregate: 'smea', byzantine: 6 }, 25, 'tries C(25, 6) subsets a round, and the limit is 100,000: take caf'],
-  [{ preAggregate: 'nnm' }, 3_000, 'distances, and the limit is'],
+  [{ preAggregate: 'nnm' }, 5_001, 'distances, and the limit is'],
+  [{ aggregate: 'krum' }, 5_001, 'distances, and the limit is 5,000²'],
+  [{ aggregate: 'multi-krum', dimensions: 1_000_000 }, 1_000, '1.5e+12 operations a round'],
+  [{ aggregate: 'geometric-median', smoothingIterations: 1_000, dimensions: 1_000_000 }, 400, '2.0e+12 operations'],
   [{ aggregate: 'bulyan', dimensions: 1_000_000 }, 1_000, '1.5e+12 operations a round'],
   [{ aggregate: 'monna', trustedWorker: 'worker-40' }, 40, 'worker-00 to worker-39'],
   [
@@ -163,6 +168,24 @@ it.each([
 ])('%j of %i workers is refused', (words, workers, message) => {
   expect(refusalOf(words, workers)?.message).toContain(message);
 });
+
+it.each(['median', 'trimmed-mean', 'krum', 'multi-krum', 'geometric-median', 'centered-clipping'])(
+  '%s takes 3,597 clients with a linear model, 100 with a ResNet-18, and 20 sites with the largest model',
+  (aggregate) => {
+    const rule = ruleOf({
+      aggregate,
+      byzantine: 2,
+      clippingIterations: 3,
+      smoothingIterations: 8,
+    } as never) as RobustRule;
+    const sizes = [
+      [3_597, 48_670],
+      [100, 11_700_000],
+      [20, 500_000_000],
+    ] as const;
+    expect(sizes.flatMap(([updates, weights]) => excessOf(rule, updates, weights) ?? [])).toEqual([]);
+  },
+);
 
 it('FLTrust gets a root data set, and as many steps as a worker', () => {
   expect(prepare({ aggregate: 'fltrust', model: 'softmax' })['aggregate']).toMatchObject({

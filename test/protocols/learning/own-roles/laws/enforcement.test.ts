@@ -8,30 +8,25 @@ const twice = makeStar(['keepsByArrival']);
 const sentence = 'round 2 counts the update of device-00 twice';
 const name = 'no update counts twice in one sum';
 
-test('a learned law fails a run from edition 7 on, and before that it warns and keeps the trace', async () => {
+test('a learned law fails a run, and changes nothing of a run that keeps it', async () => {
   const roles = makeStar(['forgetsRound']);
-  expect((await runWithLaws(roles, { faults: faults.serverRestart })).verdict).toBe('fail');
-
-  const words = { edition: 6, faults: faults.serverRestart };
-  const [earlier, plain] = [await runWithLaws(roles, words), await runPlain(roles, words)];
-  expect([earlier.verdict, earlier.trace]).toEqual(['pass', plain.trace]);
-  expect(listWarnings(earlier)).toEqual([
-    expect.stringMatching(/as round 0\. .* From edition 7 on, this fails the run$/u),
-  ]);
-  expect(listWarnings(plain)).toEqual([]);
+  const words = { faults: faults.serverRestart };
+  const [broken, plain] = [await runWithLaws(roles, words), await runPlain(roles, words)];
+  expect([broken.verdict, listWarnings(broken)]).toEqual(['fail', []]);
+  expect([plain.verdict, listWarnings(plain)]).toEqual(['pass', []]);
   expect(plain.observations.filter(({ kind }) => kind.startsWith('orrery-note'))).toEqual([]);
+
+  const kept = await runWithLaws(makeStar(), words);
+  expect([kept.verdict, kept.trace]).toEqual(['pass', (await runPlain(makeStar(), words)).trace]);
 });
 
-test.each([6, 7])(
-  'a run of edition %i that has learned nothing warns of an update that counts twice',
-  async (edition) => {
-    const { verdict, execution } = await runPlain(twice, { edition, faults: faults.slowAnswer });
-    expect(verdict).toBe('pass');
-    expect(execution.outcome.warnings).toContainEqual(expect.stringMatching(`^warning: ${sentence}`));
-  },
-);
+test('a run that has learned nothing warns of an update that counts twice', async () => {
+  const { verdict, execution } = await runPlain(twice, { faults: faults.slowAnswer });
+  expect(verdict).toBe('pass');
+  expect(execution.outcome.warnings).toContainEqual(expect.stringMatching(`^warning: ${sentence}`));
+});
 
-test('a scenario can state a law, or expect it to break, in any edition', async () => {
+test('a scenario can state a law, or expect it to break', async () => {
   const stating = (line) => ({
     faults: faults.slowAnswer,
     expect: [line, { sometimes: 'round-finished' }],
