@@ -11,14 +11,7 @@ import { callDataLeases, endDataLeasesBlock } from './data-leases/rules.ts';
 import type { MarketJob, Member } from './entries.ts';
 import { declaration, type Types } from './ledger-declaration.ts';
 import { takeWork } from './members/credits.ts';
-import {
-  checkMarket,
-  marketParametersOf,
-  marketRoles,
-  MarketSchema,
-  standInValidators,
-  withDefaultsOfRules,
-} from './options.ts';
+import { checkMarket, marketParametersOf, marketRoles, MarketSchema, standInValidators, withRules } from './options.ts';
 import { hasRules2 } from './parameters.ts';
 import { callMarket, endMarketBlock, marketGenesis } from './rules.ts';
 
@@ -55,8 +48,7 @@ const options: ModuleOptions<Types> = {
       'Gives the ledger a market for training. Write {} for the default parameters.',
     ),
   },
-  withDefaults: ({ market }, unwritten) =>
-    market === undefined ? {} : { market: withDefaultsOfRules(market, unwritten) },
+  withDefaults: ({ market }, unwritten) => (market === undefined ? {} : { market: withRules(market, unwritten) }),
   plan: ({ market }) => (market === undefined ? {} : { market: marketParametersOf(market) }),
   check({ market }) {
     if (market !== undefined) checkMarket(market);

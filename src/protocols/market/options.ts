@@ -1,5 +1,6 @@
 /** What a scenario may set under `ledger.market`. */
 import * as Schema from 'effect/Schema';
+import * as Getter from 'effect/SchemaGetter';
 import { between, SectionRefused } from '../../authoring/protocols/define.ts';
 import { described, withDefault } from '../../authoring/protocols/schemas/quantities.ts';
 import type { UnwrittenLedgerKeys } from '../chain/ledger/module.ts';
@@ -25,10 +26,10 @@ export const marketRoles = ['requester', 'provider', 'auditor'] as const;
 
 const laterDefaults: Readonly<Record<string, number>> = rules2Defaults;
 
-const withFirstDefault = (name: string, about: string, firstDefault: number): string =>
-  name in laterDefaults ? `${about} Under rules 1 its default is ${firstDefault}.` : about;
+const withLaterDefault = (name: string, about: string): string =>
+  name in laterDefaults ? `${about} From rules 2 on its default is ${laterDefaults[name]}.` : about;
 
-export const MarketSchema = Schema.Struct({
+const FilledSchema = Schema.Struct({
   rules: described(
     Schema.optionalKey(Schema.Literals([1, 2, 3, 4, 5])),
     'The version of the rules; by default 5, the newest. 2 adds planted errors and sealed findings, 3 a fair queue, 4 stake and disputes for owners of data, and 5 larger models.',
@@ -36,7 +37,7 @@ export const MarketSchema = Schema.Struct({
   ...Object.fromEntries(
     Object.entries(marketParameterRules).map(([name, { usual, min, max, about }]) => [
       name,
-      described(withDefault(between(min, max), laterDefaults[name] ?? usual), withFirstDefault(name, about, usual)),
+      described(withDefault(between(min, max), usual), withLaterDefault(name, about)),
     ]),
   ),
   ...Object.fromEntries(
@@ -55,22 +56,25 @@ export const MarketSchema = Schema.Struct({
   ),
 });
 
-const rules1Defaults = {
-  auditRateBps: marketParameterRules.auditRateBps.usual,
-  stakeBps: marketParameterRules.stakeBps.usual,
-};
+/** The defaults that a version of the rules adds or changes. */
+const defaultsOfRules = (rules: number): Readonly<Record<string, number>> => ({
+  ...(rules >= 2 && rules2Defaults),
+  ...(rules >= 5 && { witnessBytesMax: witnessParameterRule.usual }),
+});
 
-/** Adds the version of the rules, and the defaults that depend on it. */
-export function withDefaultsOfRules(
-  market: MarketOptions,
-  { isWritten, unnamedRules }: UnwrittenLedgerKeys,
-): MarketOptions {
-  const { rules = unnamedRules === 'newest' ? newestMarketRules : 1 } = market;
-  const defaults = {
-    ...(rules === 1 ? rules1Defaults : rules2Defaults),
-    ...(rules >= 5 && { witnessBytesMax: witnessParameterRule.usual }),
-  };
-  const unwritten = Object.entries(defaults).filter(([name]) => !isWritten(['market', name]));
+export const MarketSchema = Schema.toEncoded(FilledSchema).pipe(
+  Schema.decodeTo(FilledSchema, {
+    decode: Getter.transform((written) => ({ ...defaultsOfRules(written.rules ?? 1), ...written })),
+    encode: Getter.passthrough(),
+  }),
+);
+
+/** Gives a market that names no rules a version, and the defaults of that version. */
+export function withRules(market: MarketOptions, { isWritten, unnamedRules }: UnwrittenLedgerKeys): MarketOptions {
+  if (market.rules !== undefined) return market;
+
+  const rules = unnamedRules === 'newest' ? newestMarketRules : 1;
+  const unwritten = Object.entries(defaultsOfRules(rules)).filter(([name]) => !isWritten(['market', name]));
   return { rules, ...market, ...Object.fromEntries(unwritten) };
 }
 

@@ -4,6 +4,7 @@ import { owner } from '../../../src/actors/market/owner.ts';
 import { defineRole } from '../../../src/authoring/actors/define.ts';
 import { trainRoundTask, type RoundResult } from '../../../src/protocols/market/home/round.ts';
 import { afterEnd, clinic, clinicRun, lease, offering, shortTurns } from './owner-stories.ts';
+import { nothingLearned } from './stories.ts';
 
 const market = { rules: 4, moveBlocks: 12, reviewBlocks: 12, beaconMembers: 2, leaveBlocks: 4 };
 const wrapping = (role: string, as: string) => ({ wrap: { [role]: { as, count: 1 } } });
@@ -23,7 +24,8 @@ async function leaseAmongAuditors(sections: object, rounds = 1, seconds = 12, ca
     limits: { virtualTime: `${seconds}s` },
     ...sections,
   });
-  expect(run.findings).toEqual([]);
+  const isServed = run.ends.some(([, paidRounds]) => paidRounds !== 0);
+  expect(run.findings).toEqual(isServed ? [] : nothingLearned);
 
   const [leases, offers] = run.calls.slice(-2).map(({ result }) => result);
   const charges = run.seen('market-charged').map((charge) => [charge['for'], charge['amount']]);

@@ -22,6 +22,8 @@ export async function trade(
 ) {
   const seed = randomInt(1, 1 << 30);
   const set = [
+    // The tests of later rules name them.
+    'ledger.market.rules=1',
     'market.jobs=12',
     'marketplace.workers=3',
     'marketplace.auditors=3',

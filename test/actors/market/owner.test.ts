@@ -24,6 +24,7 @@ import type { Charge } from '../../../src/protocols/personal-data/budget.ts';
 import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
 import { timestampOf } from '../../../src/protocols/personal-data/documents.ts';
 import { afterEnd, clinicRun, enrolment, inRound, lease, offering, revocation, shortTurns } from './owner-stories.ts';
+import { nothingLearned } from './stories.ts';
 
 const again = (at: unknown) => lease({}, at, { name: 'again' });
 const revoking = [...offering(), lease(), revocation(inRound(2)), again(afterEnd)];
@@ -84,7 +85,7 @@ test.each([
 test('an owner that is lost for good gains at most the round that it has delivered', async () => {
   const faults = [{ id: 'lost', at: { observe: 'data-round-delivered' }, kill: { owner: 1 } }];
   const run = await clinicRun([...offering(), shortTurns, lease({}, '1500ms'), again(afterEnd)], { faults });
-  expect(run.findings).toEqual([]);
+  expect(run.findings).toEqual(nothingLearned);
   expect(run.ends).toEqual([
     ['notConfirmed', 0, 100],
     ['ownerSilent', 0, 200],
@@ -113,7 +114,7 @@ test('a consent that expires ends the lease', async () => {
 test('a lease that the owner will not run is refunded with a reason, and charges no budget', async () => {
   const unfit = [{ delta: 0.01 }, { model: 'linear-svm.ts' }, { model: { layers: ['dense 3'] } }];
   const run = await clinicRun([...offering(), ...unfit.map((training) => lease(training))]);
-  expect(run.findings).toEqual([]);
+  expect(run.findings).toEqual(nothingLearned);
   const reasons = ['deltaTooHigh', 'unfitModel', 'unknownModel'];
   expect(run.ends.toSorted()).toEqual(reasons.map((reason) => [reason, 0, 200]));
   expect(run.seen('lease-rows-opened')).toEqual([]);
@@ -207,7 +208,7 @@ describe('consents', () => {
   test('that expire before the owner has accepted refund the whole lease', async () => {
     const faults = [{ id: 'away', at: { observe: 'product-offered' }, kill: { owner: 1 }, restart: '4s' }];
     const run = await clinicRun([...offering(), enrolling('100ms', consentOf('eve', 3)), lease()], { faults });
-    expect(run.findings).toEqual([]);
+    expect(run.findings).toEqual(nothingLearned);
     expect(run.ends).toEqual([['manifestsChanged', 0, 200]]);
   });
 });

@@ -11,7 +11,7 @@ import { scalar } from '../../../src/protocols/market/vm/tensors.ts';
 import { stateDigest } from '../../../src/protocols/market/work-proof/terms.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import { repositoryRoot } from '../../tidy/sources.ts';
-import { smallMarket } from './stories.ts';
+import { nothingLearned, smallMarket } from './stories.ts';
 
 const fruit = { name: 'fruit', table: 'fruit', layers: [], steps: 8 };
 const post = (input: object = {}, words: object = {}) => ({
@@ -44,9 +44,11 @@ function run(operate: readonly object[], sections: object = {}, rules: object = 
   return runScenario(scenario, { folder: join(repositoryRoot, 'scenarios') });
 }
 
-async function story(...words: Parameters<typeof run>) {
+const story = (...words: Parameters<typeof run>) => storyWith([], ...words);
+
+async function storyWith(expected: readonly unknown[], ...words: Parameters<typeof run>) {
   const { findings, observations, calls } = await run(...words);
-  expect(findings).toEqual([]);
+  expect(findings).toEqual(expected);
   const seen = (kind: string) => observations.filter((one) => one.kind === kind).map(({ data }) => data);
   const escrows = seen('lock-opened').filter(({ purpose }) => purpose === 'escrow').length;
   const signed = observations.filter(({ kind, role }) => kind === 'order-signed' && role === 'requester').length;
@@ -98,7 +100,11 @@ test('a post that cannot be done is declined, and signs nothing', async () => {
 
 test('a job whose tokens are spent before its funding is cancelled with that reason', async () => {
   const spend = { node: 'requester-00', name: 'wallet.transfer', input: { to: 'auditor-00', amount: 999_900 } };
-  const { escrows, last } = await story([{ ...spend, at: '2s' }, firstPost, { at: atEnd, name: 'market.jobs' }]);
+  const { escrows, last } = await storyWith(nothingLearned, [
+    { ...spend, at: '2s' },
+    firstPost,
+    { at: atEnd, name: 'market.jobs' },
+  ]);
   expect(escrows).toBe(0);
   expect(last).toMatchObject({ jobs: [{ status: 'cancelled', reason: 'insufficientFunds' }] });
 });
@@ -202,7 +208,7 @@ test.each([
     const job = { layers: [4], steps: 9, providers: 2, reward: 9, queue: true };
     const operate = [post({ ...job, rate, rounds: 2 }, { at: '2s' }), post(job, { at: '5s', expect: 'answered' })];
     const limits = { virtualTime: '9s' };
-    const { escrows, calls } = await story(operate, { requesters, faults, limits });
+    const { escrows, calls } = await storyWith(nothingLearned, operate, { requesters, faults, limits });
     expect([escrows, calls[1]!.result]).toMatchObject([2, { sharding: { rounds: 2 } }]);
   },
 );

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { jobFrom } from '../../../src/protocols/market/exchange/tasks.ts';
 import { stateDigest } from '../../../src/protocols/market/work-proof/terms.ts';
 import { stateAfter } from '../../../src/protocols/market/work-proof/training.ts';
-import { story } from './stories.ts';
+import { nothingLearned, story } from './stories.ts';
 
 const { work, state } = jobFrom(
   { kind: 'surrogate', seed: 1, steps: 4, stepGas: 100_000, batch: 1, hidden: 1, rate: 1 },
@@ -56,6 +56,7 @@ test('auditors repeat in time a lease that its worker skipped', async () => {
   const { fields, seed } = await story(
     { faults, device: { speed: '1 MFLOP/s', spread: 0 }, limits: { virtualTime: '7s' } },
     { set },
+    nothingLearned,
   );
   expect(fields('lease-checked', 'isSound'), seed).toContain(false);
   expect(fields('dispute-opened', 'lease'), seed).toContain(1);
@@ -73,7 +74,7 @@ test('a requester that repeats a lease convicts a cheater whose auditors do not 
     'market.tactics.patient': false,
     'market.strategies': { workers: { lazy: 1 }, auditors: { 'lazy-verifier': 2 } },
   };
-  const { fields, seed } = await story({}, { set });
+  const { fields, seed } = await story({}, { set }, nothingLearned);
   expect([fields('dispute-opened', 'subject'), fields('lease-ended', 'outcome')], seed).toEqual([
     ['lease'],
     ['refuted'],
@@ -97,7 +98,7 @@ test.each([
   ['notYetValid', jumping('provider', '-25h'), expect.stringMatching(/begins only at 1970-01-01.* set it/u)],
   ['unavailable', { faults: [cut('requester', 'provider', 'job-drafted')] }, undefined],
 ])('a provider declines an offer as %s, and is not paused', async (reason, sections, warning) => {
-  const { seen, fields, seed } = await story(sections);
+  const { seen, fields, seed } = await story(sections, {}, nothingLearned);
   expect(fields('offer-declined', 'reason')[0], seed).toBe(reason);
   expect(fields('offer-declined', 'warning')[0], seed).toEqual(warning);
   expect([seen('lease-begun'), seen('member-moved')], seed).toEqual([[], []]);

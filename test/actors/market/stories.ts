@@ -16,6 +16,8 @@ export const smallMarket = {
   network: { profile: 'lan' },
   ledger: {
     market: {
+      // The tests of later rules name them.
+      rules: 1,
       auditRateBps: 10_000,
       segments: 2,
       samples: 2,
@@ -31,11 +33,14 @@ export const smallMarket = {
   expect: [{ always: 'profit accounts agree with the balances' }, { sometimes: 'member-joined' }],
 };
 
-/** Runs the small market with other sections, and demands that it passes. */
-export async function story(sections: object, options: RunOptions = {}) {
+/** The findings of a run in which nobody has served what was ordered. */
+export const nothingLearned = [expect.objectContaining({ property: 'something was learned' })];
+
+/** Runs the small market with other sections, and demands that it has only the `expected` findings. */
+export async function story(sections: object, options: RunOptions = {}, expected: readonly unknown[] = []) {
   const { seed = drawSeed() } = options;
   const { observations, findings } = await runScenario({ ...smallMarket, ...sections }, { ...options, seed });
-  expect(findings, `seed ${seed}`).toEqual([]);
+  expect(findings, `seed ${seed}`).toEqual(expected);
   const reports = observations.filter(({ role, node }) => role !== 'validator' || node === 'validator-00');
   const seen = (kind: string): ValueMap[] => reports.filter((one) => one.kind === kind).map(({ data }) => data);
   const honest = new Set(

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { smallMarket, story } from './stories.ts';
+import { nothingLearned, smallMarket, story } from './stories.ts';
 
 const strangerComes = {
   nodes: { ...smallMarket.nodes, 'light-client': 1 },
@@ -8,7 +8,7 @@ const strangerComes = {
 };
 
 test('a provider that the genesis does not know works once it is funded, and only then', async () => {
-  const unfunded = await story({ ...strangerComes, limits: { virtualTime: '4s' } });
+  const unfunded = await story({ ...strangerComes, limits: { virtualTime: '4s' } }, {}, nothingLearned);
   expect(unfunded.fields('member-joined', 'role'), unfunded.seed).toEqual(['auditor', 'auditor']);
   expect(unfunded.fields('order-refused', 'reason'), unfunded.seed).toContain('unknownAccount');
 

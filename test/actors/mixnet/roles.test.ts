@@ -71,7 +71,7 @@ describe('a mix', () => {
     publish(relay, 2).failVaultWrites().pass(3_000);
     expect([give(packet).rejected, relay.waiting.saves]).toEqual([['replayed'], []]);
     expect(kindsOf(relay.failVaultWrites(null).pass(1_000))).toEqual(['mix-key-erased']);
-    expect(relay.secrets.map(({ handle }) => handle)).toEqual(['mixnet/key/2.0', 'mixnet/key/3.1']);
+    expect(relay.secrets.map(({ handle }) => handle)).toEqual(['mixnet/key/2.0', 'mixnet/key/3.1024']);
     expect(relay.saved().stored).toEqual({});
     expect(give(packet).rejected).toEqual(['badMac']);
   });

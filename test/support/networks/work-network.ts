@@ -7,7 +7,6 @@ import { assertInline } from '../../../src/host/frames.ts';
 import { assert } from '../../../src/kernel/assert.ts';
 import { encode, type Value, type ValueMap } from '../../../src/kernel/codec.ts';
 import type { Message, StartInput } from '../../../src/kernel/contract.ts';
-import { limits } from '../../../src/kernel/limits.ts';
 import { TaskRefused, type TaskContext } from '../../../src/kernel/node/tasks.ts';
 import type { Observation } from '../../../src/kernel/properties.ts';
 import { BlobStore } from '../../../src/kernel/storage/blobs.ts';
@@ -127,7 +126,7 @@ export class WorkNetwork {
       compute: (task, key, input) => this.#later(self, 1_000, (node) => this.#compute(node, task, key, input)),
       save: (key, value, ticket = '') =>
         this.#later(self, 1_000, (node) => {
-          assert(encode(value).length <= limits.inlineValueBytesMax, `the size of ${key}`);
+          assertInline(value, () => `the record ${key}`);
           if (this.fullDisks.has(self)) {
             return part.saveFailed!(node, { type: 'saveFailed', key, ticket, reason: 'diskFull' });
           }

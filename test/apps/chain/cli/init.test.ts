@@ -82,19 +82,22 @@ it("gives a user's scenario the newest rules, and writes them out", async () => 
 });
 
 // Only the first rules allow fewer samples than segments.
-it.each([{}, { segments: 9 }])('keeps a market %j that was founded under the first rules', async (market) => {
-  const firstRules = ['--set', 'ledger.rules=1', '--set', 'ledger.market.rules=1'];
-  const { chain, file, source, words, digest } = await foundOwnMarket(market, ...firstRules);
-  expect((await chain('init', source)).json['chain']).toBe(digest);
-  expect((await chain('init', source, '--set', 'ledger.rules=2')).exitCode).toBe(2);
+it.each([{}, { segments: 9, auditRateBps: 100 }])(
+  'keeps a market %j that was founded under the first rules',
+  async (market) => {
+    const firstRules = ['--set', 'ledger.rules=1', '--set', 'ledger.market.rules=1'];
+    const { chain, file, source, words, digest } = await foundOwnMarket(market, ...firstRules);
+    expect((await chain('init', source)).json['chain']).toBe(digest);
+    expect((await chain('init', source, '--set', 'ledger.rules=2')).exitCode).toBe(2);
 
-  // A stored chain.yaml may name neither rules nor an edition.
-  delete words.ledger.rules;
-  delete words.ledger.market.rules;
-  writeFileSync(file('chain.yaml'), JSON.stringify(words));
-  const loaded = await loadScenario({ file: file('chain.yaml'), overrides: [], systems });
-  expect(loaded.kind === 'loaded' && firstCheckpointOf(planIn(loaded)).chain).toBe(digest);
-});
+    // A stored chain.yaml may name neither rules nor an edition.
+    delete words.ledger.rules;
+    delete words.ledger.market.rules;
+    writeFileSync(file('chain.yaml'), JSON.stringify(words));
+    const loaded = await loadScenario({ file: file('chain.yaml'), overrides: [], systems });
+    expect(loaded.kind === 'loaded' && firstCheckpointOf(planIn(loaded)).chain).toBe(digest);
+  },
+);
 
 it('writes every default into the files of a new market, which has the newest rules', async () => {
   const { chain, file } = network();

@@ -85,7 +85,7 @@ test.each([
   ['--reward 5', 'raise --reward to 1000'],
   ['--step-gas 2000000000', 'stepGasMax'],
   ['--steps 1000000', 'split the job'],
-  ['--hidden 500', 'choose a smaller batch or model'],
+  ['--hidden 500 --set ledger.market.rules=4', 'choose a smaller batch or model'],
   ['--wait 100000', '2^256'],
   ['--step-gas 5 --kind mlp', 'cannot be used with'],
   ['--set ledger.market.panel=0', 'panel'],

@@ -5,7 +5,6 @@
 import assert from 'node:assert/strict';
 import * as Schema from 'effect/Schema';
 import type { PrepareInput } from '../../../../src/authoring/protocols/define.ts';
-import { valueAtPath } from '../../../../src/authoring/protocols/sections/idle-keys.ts';
 import { decode, encode, type Value, type ValueMap } from '../../../../src/kernel/codec.ts';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
 import type { Unsigned } from '../../../../src/kernel/numbers/integers.ts';
@@ -49,13 +48,8 @@ export const [v0, v1, v2, v3, v4] = [
 export const signature = new Uint8Array(64);
 export const copyOf = <Plain extends Value>(value: Plain): Plain => decode(encode(value)) as Plain;
 
-/** The section with its defaults. A test that names no rules gets the first, on which the later ones build. */
-export function sectionOf(words: object): ValueMap {
-  const section = Schema.decodeUnknownSync(ledgerSection.schema)(words, { onExcessProperty: 'error' }) as ValueMap;
-  const isWritten = (path: readonly string[]): boolean =>
-    valueAtPath({ ledger: words } as ValueMap, path.join('.')) !== undefined;
-  return ledgerSection.migration!.withDefaults!(section, { isWritten, beside: {}, bandwidthBitsPerSecond: 1 }, 7);
-}
+export const sectionOf = (words: object): ValueMap =>
+  Schema.decodeUnknownSync(ledgerSection.schema)(words, { onExcessProperty: 'error' }) as ValueMap;
 
 export function configOf(words: object, counts: Record<string, number> = { validator: 4 }): ValueMap {
   const ledger = ledgerSection.prepare!(sectionOf(words), { counts } as unknown as PrepareInput);

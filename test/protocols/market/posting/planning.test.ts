@@ -60,17 +60,17 @@ test('the batches hold a shuffle of all rows for each shard, as far as a round p
 });
 
 test.each([
-  ['cnn', { providers: 3 }, false, 'Write requesters.tuning: matched:'],
-  ['dense', { providers: 2, steps: 9 }, false, 'and leave the steps out'],
-  ['linear', { providers: 5 }, false, 'Write requesters.tuning: matched'],
-  ['linear', { providers: 2, rate: 0.1 }, false, 'Write requesters.tuning: matched'],
-  ['cnn', { providers: 4, steps: 900 }, true, 'give 3 times those of one provider'],
-  ['dense', { providers: 4, rounds: 2 }, true, 'Give 4 rounds'],
-  ['linear', { providers: 4 }, false, 'nothing'],
-  ['cnn', {}, false, 'nothing'],
-  ['cnn', { providers: 16, batch: 8, rate: 0.1, rounds: 8 }, true, 'nothing'],
-])('a %s post of %j, matched %s, is told: %s', (kind, input, isMatched, words) => {
-  const advice = adviseProviders(input, plan({ layers: stacks[kind] }).layers, isMatched);
+  ['cnn', { providers: 3 }, 'scaled', 'Write requesters.tuning: matched:'],
+  ['dense', { providers: 2, steps: 9 }, 'scaled', 'and leave the steps out'],
+  ['linear', { providers: 5 }, 'scaled', 'Write requesters.tuning: matched'],
+  ['linear', { providers: 2, rate: 0.1 }, 'scaled', 'Write requesters.tuning: matched'],
+  ['cnn', { providers: 4, steps: 900 }, 'matched', 'give 3 times those of one provider'],
+  ['dense', { providers: 4, rounds: 2 }, 'matched', 'Give 4 rounds'],
+  ['linear', { providers: 4 }, 'scaled', 'nothing'],
+  ['cnn', {}, 'scaled', 'nothing'],
+  ['cnn', { providers: 16, batch: 8, rate: 0.1, rounds: 8 }, 'matched', 'nothing'],
+] as const)('a %s post of %j, under %s, is told: %s', (kind, input, tuning, words) => {
+  const advice = adviseProviders(input, plan({ layers: stacks[kind] }).layers, tuning);
   expect(advice ?? 'nothing').toContain(words);
 });
 
