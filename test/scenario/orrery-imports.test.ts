@@ -34,6 +34,7 @@ test.each([
   const { stderr, exitCode } = await orreryHere(['run', 'ticking.yaml'], { folder });
   expect(stderr).toContain('ticker.ts:2 imports ');
   expect(stderr).toContain(advice);
+  expect(stderr).not.toMatch(/:\d+\)$/mu);
   expect(exitCode).toBe(2);
 });
 

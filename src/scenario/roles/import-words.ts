@@ -31,6 +31,8 @@ export function importWords(error: unknown, files: readonly string[], isOwn: (fi
     error instanceof Error ? (error as NodeJS.ErrnoException) : { code: undefined, message: String(error) };
   const missing = missingWords(message, path);
   if (missing !== undefined) return missing;
+  // The refusal of a private module (orrery-imports.ts) has its place already, and the stack has no file of the user.
+  if (code === 'ERR_MODULE_NOT_FOUND') return message;
   // Code that cannot be parsed is not in the stack trace; the file that imports it is.
   const place =
     error instanceof SyntaxError
