@@ -8,7 +8,6 @@
 import { join, relative } from 'node:path';
 import type { SystemDefinition } from '../authoring/actors/system.ts';
 import { firstDifference } from '../judge/first-difference.ts';
-import { lacksOnlyNotes } from '../judge/notes.ts';
 import { verdictOf, inOrderOfWeight, type Finding } from '../judge/verdict.ts';
 import { temporaryPlace } from '../platform/guard.ts';
 import { FolderRefused } from '../platform/refused.ts';
@@ -122,8 +121,7 @@ function compare(stored: OpenRun, again: string): Finding | undefined {
       const right = replayed[chain];
       if (left === null || right === null) continue;
       const difference = firstDifference(left.reader, right.reader);
-      if (difference === undefined || (chain === 'observations' && lacksOnlyNotes(left.reader, right.reader))) continue;
-      return findingOfDifference(difference, ['stored', 'replayed']);
+      if (difference !== undefined) return findingOfDifference(difference, ['stored', 'replayed']);
     }
     const line = firstJournalDifference(stored.journalPath, replayed.journalPath);
     if (line !== undefined) return journalFinding(line);

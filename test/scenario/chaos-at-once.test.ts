@@ -43,7 +43,7 @@ const heedless = (faults: readonly Fault[]): Fault[] =>
   });
 
 // Seeds that strike whoever leads, at observations.
-it.each([7, 9, 10])(
+it.each([10, 11, 31])(
   'the faults of seed %i strike two at one time, and would strike three if they did not look',
   (seed) => {
     const { faults } = resolved(text, [], { seed });

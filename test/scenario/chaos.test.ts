@@ -51,9 +51,10 @@ describe('the faults of a seed', () => {
     }
   });
 
-  it('leave roles alone that are not named, and let no more die than may', () => {
+  it('strike no node of a role that is not named, and let no more die than may', () => {
     for (const { faults } of firstSeeds) {
-      expect(JSON.stringify(faults)).not.toContain('client-');
+      // Such a node may still be the far side of a link, gate or partition.
+      expect(JSON.stringify(faults.map(({ effect }) => 'who' in effect && effect.who))).not.toContain('client-');
       for (const [role, deadMax] of [
         ['aggregator', 2],
         ['worker', 2],

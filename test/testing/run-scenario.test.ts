@@ -43,7 +43,7 @@ describe('a scenario run inside a test', () => {
   });
 
   it('runs a given role in the place of the file that the scenario names', async () => {
-    const seed = 1_042_227_386;
+    const seed = 5;
     expect((await runScenario(file, { seed })).verdict).toBe('pass');
     const hasty = await runScenario(file, { seed, roles: [hastyCounter] });
     expect(hasty.verdict).toBe('fail');

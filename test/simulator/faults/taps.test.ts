@@ -163,6 +163,7 @@ describe('a training with adversaries', () => {
   const liars = ['worker-01', 'worker-06'];
   const sides = [['aggregator-00'], ['aggregator-01']];
   const story = (as: string, who: readonly NodeId[], options: OptionValues = {}): Simulation => ({
+    seed: 2,
     counts,
     wrap: wrapped(as, who, counts, options),
     virtualTimeMaxUs: 6_000_000,
