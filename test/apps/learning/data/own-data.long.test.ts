@@ -21,7 +21,6 @@ function project(dataset: string, goal: string): { folder: string; orrery: (line
   const training = manual.split('\n').find((line) => line.startsWith(`training: { dataset: "${dataset}"`))!;
   const scenario = [
     'name: own',
-    'draws: 2',
     'nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }',
     training.replace(/ \}$/u, ', rounds: 10 }'),
     'expect:',

@@ -67,32 +67,29 @@ const signFlip = { who: '0..1', as: 'sign-flip', factor: 9 };
 describe.each(['mean', 'median', 'krum'])('under %s', (aggregate) => {
   const weigh = (samples: number) => (aggregate === 'mean' ? samples : 1);
 
-  test.each([1, 6])(
-    'the built-in rounds of edition %i have the figures of their updates and models',
-    async (edition) => {
-      const words = { edition, wrap: { worker: signFlip }, training: { ...skewed, aggregate } };
-      const { merges, tasks, vectorOf } = await watch(builtInScenario(words));
-      const steps = tasks.filter(({ name }) => /\/merge(?:-sums)?$/u.test(name));
-      const models = [...new Map(steps.map((step) => [step.input.weights.blob, step])).values()];
-      expect(merges.rounds).toMatchObject([1, 2, 3].map((round) => ({ round, rule: aggregate, merges: 1 })));
+  test('the built-in rounds have the figures of their updates and models', async () => {
+    const words = { wrap: { worker: signFlip }, training: { ...skewed, aggregate } };
+    const { merges, tasks, vectorOf } = await watch(builtInScenario(words));
+    const steps = tasks.filter(({ name }) => /\/merge(?:-sums)?$/u.test(name));
+    const models = [...new Map(steps.map((step) => [step.input.weights.blob, step])).values()];
+    expect(merges.rounds).toMatchObject([1, 2, 3].map((round) => ({ round, rule: aggregate, merges: 1 })));
 
-      for (const [index, { input, result }] of models.entries()) {
-        const parts = tasks.filter((task) => task.name.endsWith('-updates') && task.input.round === index + 1);
-        const updates = new Map(parts.flatMap((task) => task.input.updates).map((one) => [one.worker, one]));
-        const given = Array.from(updates, ([from, one]) => ({
-          from,
-          vector: vectorOf(one.update),
-          weight: weigh(one.samples),
-        }));
-        expectFigures(
-          merges.rounds[index],
-          computeFigures(given, subtract(vectorOf(result.weights), vectorOf(input.weights))),
-        );
-        expect(merges.rounds[index]).toMatchObject({ honestUpdates: 5, attackerUpdates: 2 });
-        expect(merges.rounds[index].rows).toBeUndefined();
-      }
-    },
-  );
+    for (const [index, { input, result }] of models.entries()) {
+      const parts = tasks.filter((task) => task.name.endsWith('-updates') && task.input.round === index + 1);
+      const updates = new Map(parts.flatMap((task) => task.input.updates).map((one) => [one.worker, one]));
+      const given = Array.from(updates, ([from, one]) => ({
+        from,
+        vector: vectorOf(one.update),
+        weight: weigh(one.samples),
+      }));
+      expectFigures(
+        merges.rounds[index],
+        computeFigures(given, subtract(vectorOf(result.weights), vectorOf(input.weights))),
+      );
+      expect(merges.rounds[index]).toMatchObject({ honestUpdates: 5, attackerUpdates: 2 });
+      expect(merges.rounds[index].rows).toBeUndefined();
+    }
+  });
 
   test("the merges of own roles have them too, and so has an own job's aggregate", async () => {
     const words = { wrap: { device: signFlip }, training: { ...skewed, aggregate } };

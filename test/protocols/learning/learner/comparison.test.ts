@@ -10,7 +10,7 @@ const inRounds = { strategy: 'fedavg', localEpochs: 2, momentum: 0 };
 
 function projectOf(training: object, sites: readonly (string | object)[], words: object = {}) {
   const nodes = { bootstrap: 1, aggregator: 1, worker: sites.length, client: 1 };
-  const project = new SiteProject({ ...wageTraining, ...inRounds, ...training }, sites, { draws: 6, nodes, ...words });
+  const project = new SiteProject({ ...wageTraining, ...inRounds, ...training }, sites, { nodes, ...words });
   project.write('linear.mjs', linearTrainer);
   const comparisonAt = (index: number, below = '') =>
     JSON.parse(project.read(`run/trained-models/${below}worker-0${index}/comparison.json`));
@@ -95,8 +95,8 @@ test('a site gets a whole model with its personal layers, which is the one that 
   expect(project.read('run/trained-models/worker-01/personal-model.safetensors')).not.toContain('orrery.privacy');
 });
 
-test('an earlier edition gets the personal model, and no comparison', async () => {
-  const project = projectOf({ personal: ['layer1.bias'] }, [wages(40), wages(50)], { draws: 5 });
+test('trainAlone: never gives the personal model, and no comparison', async () => {
+  const project = projectOf({ personal: ['layer1.bias'], trainAlone: 'never' }, [wages(40), wages(50)]);
   await project.run();
   const has = (name: string) => existsSync(join(project.folder, 'run/trained-models/worker-00', name));
   expect([has('personal-model.safetensors'), has('comparison.json')]).toEqual([true, false]);
@@ -177,7 +177,7 @@ const swarming = { key: 'swarm', role: 'swarm-peer', servers: {}, own: {} };
 test.each([buffered, gossiping, swarming])('sites compare their last model in the section $key', async (way) => {
   const section = { ...wageTraining, label: undefined, localSteps: 10 };
   const policy = 'metrics: [loss, alone.loss]';
-  const { of, models } = await runSites(way, [wages(200), wages(210, 3)], section, { draws: 6 }, policy);
+  const { of, models } = await runSites(way, [wages(200), wages(210, 3)], section, {}, policy);
   const compared = [0, 1].map((index) => of('site-compared', index).map(({ data }) => data));
   expect(compared).toMatchObject(models.map(({ weights }) => [{ weights, joining: 'did not pay' }]));
   const [first, second] = compared.map(([one]) => one.figures.alone.loss);
@@ -188,7 +188,7 @@ test.each([buffered, gossiping, swarming])('sites compare their last model in th
 test.each([buffered, gossiping])('a private model is compared once, and still gets its score, in $key', async (way) => {
   const privacy = { mechanism: 'dp-sgd', epsilon: 8 };
   const section = { ...wageTraining, label: undefined, batch: undefined, privacy };
-  const { of, models } = await runSites(way, [wages(400), wages(410)], section, { draws: 6 });
+  const { of, models } = await runSites(way, [wages(400), wages(410)], section);
   expect(of('site-compared', 0).map(({ data }) => data)).toMatchObject([{ weights: models[0].weights, samples: 80 }]);
   expect(of('site-compared', 0)[0].data.figures.alone.loss).toBeLessThan(0.11);
   expect(models[0].evaluation.sites).toBe(2);
@@ -196,6 +196,6 @@ test.each([buffered, gossiping])('a private model is compared once, and still ge
 
 test('without federated rounds too, a site is told why it has no comparison', async () => {
   const section = { ...wageTraining, label: undefined };
-  const { lastOfEach } = await runSites(buffered, [wages(12), wages(50)], section, { draws: 6 });
+  const { lastOfEach } = await runSites(buffered, [wages(12), wages(50)], section);
   expect(lastOfEach('site-compared')).toMatchObject([{ whyNot: 'it holds out no rows' }, { samples: 10 }]);
 });

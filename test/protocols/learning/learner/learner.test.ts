@@ -29,7 +29,7 @@ import {
   learnerOptionsOf,
   learnerSection,
   learnersOf,
-  learnerOptionFields,
+  localLearnerOptionFields,
   type LearnerOptions,
 } from '../../../../src/protocols/learning/learner/options.ts';
 import { decodeSection } from '../../../support/simulations/simulate.ts';
@@ -38,7 +38,7 @@ const section = learnerSection({
   key: 'mine',
   about: 'For tests.',
   role: 'pupil',
-  schema: Schema.Struct(learnerOptionFields),
+  schema: Schema.Struct(localLearnerOptionFields),
 });
 const blobs = new BlobStore(sha256Node);
 const prepare = (words: object, pupils = 3): LearnerOptions =>

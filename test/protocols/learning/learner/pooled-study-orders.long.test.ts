@@ -41,7 +41,7 @@ function leaseSites(folder: string, outputs: number) {
   const shape = outputs === 1 ? { columns, targets: { y: unscaled } } : { columns, label: 'y', classes: outputs };
   const model = outputs === 1 ? { layers: ['dense 1'] } : 'softmax';
   // Like scikit-learn, the owners train on all rows.
-  return simulate(folder, { ...orderLease(tables, shape, { model, ...withoutNoise }), owner: { result: 'brief' } });
+  return simulate(folder, { ...orderLease(tables, shape, { model, ...withoutNoise }), owner: { score: 'off' } });
 }
 
 /** Peers hold out a fifth of train.csv, so they learn from fewer rows than scikit-learn. */

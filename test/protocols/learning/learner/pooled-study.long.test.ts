@@ -41,13 +41,9 @@ test.for(titles)('%s: every way is near pooled training (needs scikit-learn)', a
   expect(stated?.split('|').slice(2, -1).map(Number)).toEqual(worstGaps.map((gap) => expect.closeTo(gap, 2)));
 });
 
-test('earlier defaults miss the bound (needs scikit-learn)', async (context) => {
+test('a swarm that does not wait for a late site misses the bound (needs scikit-learn)', async (context) => {
   const study = studyFor(context);
   expect((await study.train(swarm, 'late', 101, { section: { joinTimeout: '0s' } })).gap).toBeGreaterThan(gapMax);
-  for (const way of [swarm, fedBuff]) {
-    const { gap } = await study.train(way, 'regression', 101, { draws: 4, section: { rounds: 10 } });
-    expect.soft(gap, way.key).toBeGreaterThan(gapMax);
-  }
 });
 
 test('a sparse ring under label skew names a setting that helps (needs scikit-learn)', async (context) => {

@@ -63,7 +63,7 @@ export class PooledStudy {
       name,
       draws,
       nodes: { ...servers, [role]: kinds[kind].length },
-      [key]: { dataset: 'sites', result: 'full', ...describeTask(kind, name), ...section },
+      [key]: { dataset: 'sites', ...describeTask(kind, name), ...section },
       network: { latency: '50ms' },
       faults: kind === 'late' ? [lateStart] : [],
       expect: [{ eventually: 'every site has the model' }],

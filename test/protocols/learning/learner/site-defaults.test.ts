@@ -1,7 +1,7 @@
 /** Which scenarios get the defaults for sites, and what FedBuff's weighting and the swarm's first wait do. */
 import { describe, expect, test } from 'vitest';
 import type { TrainingResult } from '../../../../src/protocols/learning/result/training-result.ts';
-import { runScenario } from '../../../../src/testing/run-scenario.ts';
+import { runScenario, scenarioOf } from '../../../../src/testing/run-scenario.ts';
 import { SiteProject } from '../../../support/learning/site-project.ts';
 import { classification, makeRows, ways, writeTable, type Way } from '../../../support/learning/unequal-sites.ts';
 
@@ -35,36 +35,32 @@ async function listOutput(...given: Parameters<typeof prepare>): Promise<string>
 }
 
 describe.each([swarm, fedBuff, gossip])('$key', (way) => {
-  const modelOf = async (section: object, draws: number): Promise<unknown> => {
-    const { observations } = await train(way, { result: 'full', ...section }, { draws });
-    return observations.find(({ kind }) => kind === 'model-received')!.data['weights'];
-  };
-  const sameWeighting = way === fedBuff ? { weighting: 'within-buffer' } : {};
+  async function resolve(section: object) {
+    const { project, scenario } = prepare(way, section);
+    return (await scenarioOf(scenario, { folder: project.folder })).scenario.sections[way.key]!;
+  }
 
-  test.each([{ rate: 0.05 }, { optimizer: 'adamw' }])('trains as before with %o', async (tuned) => {
-    expect(await modelOf({ ...tuned, ...sameWeighting }, 5)).toEqual(await modelOf(tuned, 4));
+  test.each([{ rate: 0.05 }, { optimizer: 'adamw' }])('keeps the plain steps beside %o', async (tuned) => {
+    const section = await resolve(tuned);
+    expect(section).toMatchObject({ ...tuned, localSteps: 10 });
+    expect(section).not.toHaveProperty('rateSchedule');
   });
 
   test('keeps a written key beside the defaults', async () => {
-    const written = { localSteps: 3, ...sameWeighting };
-    const defaults = {
+    expect(await resolve({ localSteps: 3 })).toMatchObject({
+      localSteps: 3,
       momentum: 0.9,
       rateSchedule: 'cosine',
       ...(way === swarm && { optimizer: 'sgd', outerMomentum: 0.5 }),
+      ...(way === fedBuff && { weighting: 'across-buffers' }),
       ...(way === gossip && { neighbours: 8 }),
-    };
-    const model = await modelOf(written, 5);
-    expect(model).toEqual(await modelOf({ ...written, ...defaults }, 4));
-    expect(model).not.toEqual(await modelOf(written, 4));
+    });
   });
 });
 
-test.each([
-  ['swarm.rate is auto', swarm, { rounds: 3 }],
-  ['small sites count too much', fedBuff, { buffer: 2 }],
-] as const)('only an earlier file is told: %s', async (warning, way, section) => {
-  expect(await listOutput(way, section, { draws: 4 })).toContain(warning);
-  expect(await listOutput(way, section)).not.toContain(warning);
+test('a few steps of Adam at the automatic rate get a warning', async () => {
+  expect(await listOutput(swarm, { rounds: 3, optimizer: 'adamw' })).toContain('swarm.rate is auto');
+  expect(await listOutput(swarm, { rounds: 3 })).not.toContain('swarm.rate is auto');
 });
 
 test.each([1, 2, 3])('in buffers of %i, sites count by their rows, also after a restart', async (buffer) => {

@@ -4,7 +4,7 @@ import { evaluateAtSite, firstSiteState } from '../../../../src/actors/asynchron
 import { siteEvaluationCommand } from '../../../../src/protocols/learning/learner/site-evaluation.ts';
 import { contradictedProtection } from '../../../../src/protocols/learning/training/summary-check.ts';
 
-const written = { dataset: 'sites', result: 'full', figures: 'all', rounds: 3 };
+const written = { dataset: 'sites', figures: 'all', rounds: 3 };
 const stopping = { earlyStopping: { patience: 2 } };
 
 test.each([

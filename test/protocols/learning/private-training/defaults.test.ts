@@ -2,7 +2,6 @@
 import { describe, expect, test } from 'vitest';
 import { continueAccess } from '../../../../src/protocols/learning/learner/row-access.ts';
 import {
-  adviseOnNoisySteps,
   noteNeededPersons,
   warnOfFewPersons,
   withPrivateDefaults,
@@ -13,12 +12,15 @@ import { federatedRounds } from '../../../../src/protocols/learning/training/sit
 const dpSgd = { mechanism: 'dp-sgd', epsilon: 3 };
 const table = { dataset: 'sites', sites: { columns: { age: 'number' } } };
 
-/** The section that results if a scenario writes these keys. */
-function complete(written, draws = 6, way = federatedRounds) {
+function decode(written) {
   const privacy = written.privacy && { privacy: { clip: 1, delta: 1e-5, ...written.privacy } };
-  const decoded = { ...table, model: 'mlp', rate: 'auto', rounds: 20, momentum: 0.9, ...written, ...privacy };
+  return { ...table, model: 'mlp', rate: 'auto', rounds: 20, momentum: 0.9, ...written, ...privacy };
+}
+
+/** The section that results if a scenario writes these keys. */
+function complete(written, way = federatedRounds) {
   const isWritten = ([, ...path]) => path.reduce((value, key) => value?.[key], written) !== undefined;
-  return withPrivateDefaults(decoded, { isWritten, draws, bandwidthBitsPerSecond: 1e8 }, way);
+  return withPrivateDefaults(decode(written), { isWritten, bandwidthBitsPerSecond: 1e8 }, way);
 }
 
 describe('the defaults', () => {
@@ -50,7 +52,7 @@ describe('the defaults', () => {
 
   test("include those of a way of training, and count that way's steps", () => {
     const way = { key: 'swarm', role: 'swarm-peer', privateDefaults: () => ({ outerRate: 1, outerMomentum: 0 }) };
-    const section = complete({ privacy: { ...dpSgd, samplingRate: 0.5 }, rounds: 30, outerRate: 0.5 }, 6, way);
+    const section = complete({ privacy: { ...dpSgd, samplingRate: 0.5 }, rounds: 30, outerRate: 0.5 }, way);
     expect(section).toMatchObject({ localSteps: 4, outerRate: 0.5, outerMomentum: 0 });
   });
 
@@ -63,22 +65,9 @@ describe('the defaults', () => {
     { privacy: undefined },
     { privacy: { mechanism: 'dp-fedavg', clip: 2 } },
     { privacy: { mechanism: 'dp-fedavg', adaptiveClip: {} } },
-  ])('leave a section with %j as it was, and give no advice', (written) => {
-    const section = complete({ privacy: dpSgd, ...written });
-    expect(section).toEqual(complete({ privacy: dpSgd, ...written }, 5));
-    expect(adviseOnNoisySteps(section)).toEqual([]);
+  ])('leave a section with %j as it was', (written) => {
+    expect(complete({ privacy: dpSgd, ...written })).toEqual(decode({ privacy: dpSgd, ...written }));
   });
-});
-
-test.each([
-  ['dp-sgd', 'training.rate is auto and ignores the noise'],
-  ['dp-fedavg', 'training.privacy.clip is 1'],
-])('under %s, edition 5 keeps its steps, and is warned of them', (mechanism, warning) => {
-  const written = { privacy: { mechanism, epsilon: 3 } };
-  const section = complete(written, 5);
-  expect([section.rate, section.momentum, section.privacy.drift]).toEqual(['auto', 0.9, undefined]);
-  expect(adviseOnNoisySteps(section)).toEqual([expect.stringContaining(warning)]);
-  expect(adviseOnNoisySteps(complete(written))).toEqual([]);
 });
 
 const model = { name: 'softmax', inputs: 1, classes: 2 };

@@ -95,7 +95,6 @@ describe('the pooled score', () => {
   test.each([
     [{ privacy: undefined }, 'add privacy'],
     [{ privacy: { mechanism: 'dp-fedavg', epsilon: 3 } }, "hides a site's whole data"],
-    [{ result: 'brief' }, 'needs result: full'],
     [{ earlyStopping: { patience: 2 } }, 'only the last model gets a score'],
   ])('is refused beside %j', async (section, reason) => {
     capturePrinted();
@@ -147,10 +146,4 @@ describe('the defaults', () => {
     );
     expect(JSON.parse(stdout).trace).toBe(JSON.parse(project.read('run/verdict.json')).trace);
   });
-});
-
-test('edition 5 keeps its results, and is told what edition 6 offers', async () => {
-  const { result, stderr } = await train({ section: { privacy: quickly.privacy }, words: { edition: 5 } });
-  expect(result.evaluation.accuracy).toBeUndefined();
-  expect(stderr).toContain('With edition: 6, the model gets a pooled score');
 });

@@ -100,7 +100,7 @@ test('one paying site without persons, or of an earlier Orrery, makes the row th
 
 test("after a skipped round of persons, a new leader's round of rows states the weaker unit", () => {
   const ledger = { round: 1, stepsCharged: 1, isByPerson: true };
-  const leader = { ledger, options: { result: 'full' }, spending: {} } as AggregatorContext;
+  const leader = { ledger, options: { dataset: 'sites' }, spending: {} } as AggregatorContext;
   expect(totalSpending(leader, [])).toEqual({ stepsCharged: 1 });
 });
 

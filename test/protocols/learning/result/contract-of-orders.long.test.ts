@@ -95,11 +95,11 @@ test.each([
   ['a sharded job', orderJob(table, { layers: [4_000], steps: 13, providers: 2 })],
   ['a joint lease', orderLease(products, shape, { rounds: 2, model: 'mlp', hidden: 4_000 }, '30s')],
 ])('%s of 100 kB finishes in the market of chain init, at 100 kbit/s and 600 ms', async (_, scenario) => {
-  const { edition: draws, simplex, ledger } = usualMarket;
+  const { simplex, ledger } = usualMarket;
   const faults = [{ id: 'line', at: '0s', link: { from: 'all', to: 'all', bandwidth: '100kbit/s', delay: '600ms' } }];
   const nodes = { ...scenario.nodes, ...('auditor' in scenario.nodes && { auditor: 3 }) };
   const limits = { ...scenario.limits, virtualTime: '10m' };
-  const { result } = await train({ ...scenario, draws, simplex, ledger, chain: {}, nodes, faults, limits });
+  const { result } = await train({ ...scenario, simplex, ledger, chain: {}, nodes, faults, limits });
   expect(result.stopped).toBeUndefined();
   expect(result.sites!.map(({ rounds }) => rounds > 0)).toEqual([true, true]);
 });
@@ -150,9 +150,7 @@ test('peers state the figures of their file, and name a worker that fails', asyn
     { rounds: 4, share: 0.5 },
     { rounds: 0, share: 0 },
   ]);
-
-  const earlier = await train({ ...peers, draws: 4, faults: failing({ id: 'peer-02' }) });
-  for (const { warnings } of [result, earlier.result]) expect(warnings![0]).toContain('peer-02 counted in no round');
+  expect(result.warnings![0]).toContain('peer-02 counted in no round');
 });
 
 test('peers do not pass if every worker fails', async () => {

@@ -114,21 +114,10 @@ describe.each(ways)('$key', (way) => {
     );
   });
 
-  test('states the R² of all rows, and renames the mean that an earlier file has', async () => {
+  test('states the R² of all rows', async () => {
     const { result, file, measures } = await train(way, regressor);
     expect(result.evaluation).toMatchObject(rescoreRegression(file));
     expect(measures['accuracy']).toEqual(rescoreRegression(file).accuracy);
-
-    const earlier = await train(way, regressor, { draws: 4, expect: [{ atEnd: { accuracy: '>= 0' } }] });
-    const { execution, registry, observations } = earlier;
-    const { kind } = registry.measures.get('accuracy')!;
-    const last = observations.findLast((one) => one.kind === kind)!.data['accuracy'];
-    const studied = studyMeasures(registry).get('accuracy')!.start({}, registry).end(execution, true);
-    expect([earlier.measures['accuracy'], studied]).toEqual([last, last]);
-    expect(execution.outcome.measures).not.toHaveProperty('accuracy');
-    expect(earlier.findings).toMatchObject([{ message: expect.stringContaining(`write ${way.key}.result: full`) }]);
-    expect(earlier.measures['metrics.meanSiteAccuracy']).toBeGreaterThan(0);
-    expect(earlier.result.note).toContain(`write ${way.key}.result: full`);
   });
 
   test.each(['', '2'])('states the shares that are in the weights, if the sites [%s] fail', async (failing) => {
@@ -323,7 +312,7 @@ describe.each(ways)('$key on a data set that is dealt', (way) => {
 
   test('states the figures of its classifier, and names a worker that died', async () => {
     const faults = [{ id: 'loss', at: 'round 2', kill: { id: `${way.role}-03` } }];
-    const words = { faults, network: { latency: '50ms' }, draws: 1 };
+    const words = { faults, network: { latency: '50ms' } };
     const { result, file, measures } = await train(way, { ...classifier, ...labelled }, words, files);
     const figures = rescore(file);
     const classes = figures.classes.toSorted((a, b) => String(a.class).localeCompare(String(b.class)));

@@ -18,8 +18,8 @@ function warn(figures: object, section: object = {}, earlier?: object, result: o
 describe('at a constant rate', () => {
   const drifting = { metrics: { 'train.loss': 0.6 } };
 
-  test('a low training loss names SCAFFOLD, and the edition unless there is a trainer', () => {
-    expect(warn(drifting)).toMatch(/drift.*0\.600.*1\.000.*training\.strategy: \{ name: scaffold.*\}\. .*edition: 6/u);
+  test('a low training loss names SCAFFOLD', () => {
+    expect(warn(drifting)).toMatch(/drift.*0\.600.*1\.000.*training\.strategy: \{ name: scaffold.*\}\.$/u);
     expect(warn(drifting, { optimizer: 'adam', trainer: 'python3 train.py' })).toMatch(/and optimizer: sgd\.$/u);
   });
 
@@ -82,7 +82,7 @@ describe('late progress', () => {
 });
 
 test('the figures before the last quarter are kept, and only with figures: all', () => {
-  const options = { dataset: 'sites', result: 'full', figures: 'all', rounds: 20 } as const;
+  const options = { dataset: 'sites', figures: 'all', rounds: 20 } as const;
   const means = ['loss', 'accuracy'].map((name) => ({ name, mean: 0.5 }));
   const evaluationOf = (round: number) => ({ round, sites: 4, samples: 200, failed: 0, means });
   const { earlier } = keepEarlier(options, undefined, evaluationOf(15));

@@ -113,13 +113,11 @@ describe.each(ways)('$key', (way) => {
 });
 
 test.each([
-  [6, {}, true],
-  [6, { figures: 'basic' }, false],
-  [5, {}, false],
-  [5, { figures: 'all' }, true],
-])('they are the default from edition 6 on: edition %i with %j', async (edition, section, hasAuc) => {
+  [{}, true],
+  [{ figures: 'basic' }, false],
+])('they are the default: %j', async (section, hasAuc) => {
   for (const data of [atSites, dealt]) {
-    const { result } = await train(rounds, { ...data, ...section, rounds: 1 }, {}, { edition });
+    const { result } = await train(rounds, { ...data, ...section, rounds: 1 });
     expect(/auc/iu.test(JSON.stringify(result))).toBe(hasAuc);
   }
 });

@@ -31,14 +31,13 @@ function scorePooled(): number {
   return covariance('x', 'y') ** 2 / (covariance('x', 'x') * covariance('y', 'y'));
 }
 
-async function train({ key, role, servers }: Way, edition: number, section: object = {}, words: object = {}) {
+async function train({ key, role, servers }: Way, section: object = {}, words: object = {}) {
   const texts = tables.map((rows) => ['x,y', ...rows.map(({ x, y }) => `${x},${y}`)].join('\n'));
   const project = new SiteProject({}, texts);
   for (const [site, text] of texts.entries()) project.write(`sites/site-${site}/test.csv`, text);
   const shape = { columns: { x: 'number' }, targets: { y: 'number' } };
   const scenario = {
     name: 'drift',
-    edition,
     nodes: { ...servers, [role]: sites.length },
     [key]: { dataset: 'sites', sites: shape, model: 'softmax', ...section },
     expect: [{ eventually: 'every site has the model' }],
@@ -56,15 +55,15 @@ async function train({ key, role, servers }: Way, edition: number, section: obje
   return { gap: scorePooled() - evaluation!.accuracy!, warnings, ofNodes };
 }
 
-test('rounds of edition 5 drift and say so, and both remedies end that', async () => {
-  const earlier = await train(rounds, 5);
-  expect(earlier.gap).toBeGreaterThan(0.03);
-  expect(earlier.warnings).toEqual([expect.stringMatching(/drift.*scaffold.*edition: 6/u)]);
-  expect(earlier.ofNodes).toEqual(Array.from({ length: sites.length + 1 }, () => earlier.warnings));
+test('rounds of FedAvg drift and say so, and both remedies end that', async () => {
+  const plain = await train(rounds, { strategy: 'fedavg' });
+  expect(plain.gap).toBeGreaterThan(0.03);
+  expect(plain.warnings).toEqual([expect.stringMatching(/drift.*scaffold/u)]);
+  expect(plain.ofNodes).toEqual(Array.from({ length: sites.length + 1 }, () => plain.warnings));
 
   for (const mended of [
-    await train(rounds, 5, { strategy: { name: 'scaffold', repair: 1 } }),
-    await train(rounds, 6),
+    await train(rounds, { strategy: { name: 'scaffold', repair: 1 }, rate: 0.01 }),
+    await train(rounds),
   ]) {
     expect(mended).toMatchObject({ gap: expect.closeTo(0, 2), warnings: [] });
   }
@@ -73,21 +72,21 @@ test('rounds of edition 5 drift and say so, and both remedies end that', async (
 test('the default rounds make up for the absence of the largest site, also behind masks', async () => {
   const faults = [{ id: 'away', at: 'round 3', kill: { id: 'worker-00' }, restart: '30s' }];
   const section = { secureAggregation: {}, siteMetrics: 'shared', rounds: 60, roundTimeout: '2s' };
-  expect((await train(rounds, 6, section, { faults })).gap).toBeLessThan(0.01);
+  expect((await train(rounds, section, { faults })).gap).toBeLessThan(0.01);
 });
 
 test.each(otherWays)('$key names drift at every node, and the rounds that it asks for help', async (way) => {
-  const short = await train(way, 6, { rounds: 10 });
+  const short = await train(way, { rounds: 10 });
   expect(short.warnings).toEqual([expect.stringContaining(`raise ${way.key}.rounds, for example to 40`)]);
   expect(short.warnings[0]).toContain('drift');
   expect(short.ofNodes.length).toBeGreaterThanOrEqual(sites.length);
   for (const warnings of short.ofNodes) expect(warnings).toEqual(short.warnings);
 
-  expect((await train(way, 6)).gap).toBeLessThan(Math.min(0.01, short.gap));
+  expect((await train(way)).gap).toBeLessThan(Math.min(0.01, short.gap));
 });
 
 test('every node of federated rounds says that a slow training has not converged', async () => {
-  const { warnings, ofNodes } = await train(rounds, 6, { rounds: 10, rate: 0.001, momentum: 0, localSteps: 20 });
+  const { warnings, ofNodes } = await train(rounds, { rounds: 10, rate: 0.001, momentum: 0, localSteps: 20 });
   expect(warnings).toEqual([expect.stringContaining('may not have converged.')]);
   expect(ofNodes).toEqual(Array.from({ length: sites.length + 1 }, () => warnings));
 });

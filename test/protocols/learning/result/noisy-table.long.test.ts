@@ -33,7 +33,7 @@ const shape = { classes: ['no', 'yes'], columns: Object.fromEntries(names.map((n
 const atSites = { dataset: 'sites', label: 'outcome', sites: shape, trainAlone: 'never' };
 const dealt = { dataset: 'csv:train.csv', testData: 'test.csv', label: 'outcome', rounds: 15 };
 
-async function train({ key, role, servers }: Way, edition: number, section: object, words: object = {}) {
+async function train({ key, role, servers }: Way, section: object, words: object = {}) {
   const project = new SiteProject(
     {},
     sites.map((site) => writeTable(site.train)),
@@ -45,7 +45,6 @@ async function train({ key, role, servers }: Way, edition: number, section: obje
   const nodes = { ...servers, [role]: siteCount };
   const scenario = {
     name: 'noisy',
-    edition,
     nodes,
     [key]: section,
     expect: [{ sometimes: 'round-evaluated' }],
@@ -61,37 +60,41 @@ async function train({ key, role, servers }: Way, edition: number, section: obje
   return { ...result, excessLoss: result.evaluation!.loss! - idealLoss, ofNodes };
 }
 
-test('the defaults of edition 6 overfit, and the warning names edition 7', async () => {
-  const { excessLoss, warnings } = await train(rounds, 6, atSites);
+test('without the adaptive penalty the model overfits, and a warning says so', async () => {
+  const { excessLoss, warnings } = await train(rounds, { ...atSites, adaptivePenalty: 0 });
   expect(excessLoss).toBeGreaterThan(0.15);
-  expect(warnings).toEqual([expect.stringMatching(/^The model (?:probably )?overfits: .*edition: 7/u)]);
+  expect(warnings).toEqual([expect.stringMatching(/^The model (?:probably )?overfits: /u)]);
 });
 
-test.each(ways)('the defaults of edition 7 come close to the ideal loss in $key', async (way) => {
-  const { excessLoss, warnings } = await train(way, 7, atSites);
+test.each(ways)('the defaults come close to the ideal loss in $key', async (way) => {
+  const { excessLoss, warnings } = await train(way, atSites);
   expect(excessLoss).toBeLessThan(0.03);
   expect(warnings).toBeUndefined();
 });
 
 test.each(ways)('every node of $key names overfitting as the run does', async (way) => {
-  const { warnings, ofNodes } = await train(way, 7, { ...atSites, adaptivePenalty: 0, rounds: 12 });
+  const { warnings, ofNodes } = await train(way, { ...atSites, adaptivePenalty: 0, rounds: 12 });
   expect(warnings).toEqual([expect.stringMatching(/^The model (?:overfits|may overfit)/u)]);
   expect(ofNodes.length).toBeGreaterThanOrEqual(siteCount);
   for (const ofNode of ofNodes) expect(ofNode.warnings).toEqual(warnings);
 });
 
 test('dealt rows get the warning too, but not for the harm of an attack', async () => {
-  expect((await train(rounds, 7, dealt)).warnings).toEqual([
+  expect((await train(rounds, dealt)).warnings).toEqual([
     expect.stringMatching(/^The model probably overfits: .* is only/u),
   ]);
 
-  const attacked = await train(rounds, 7, dealt, { wrap: { worker: { count: 2, as: 'label-flip' } } });
+  const attacked = await train(rounds, dealt, { wrap: { worker: { count: 2, as: 'label-flip' } } });
   expect(attacked.excessLoss).toBeGreaterThan(0.15);
   expect(String(attacked.warnings)).not.toContain('overfit');
 });
 
 test.each([atSites, dealt])('early stopping on $dataset says that held-out rows chose the round', async (section) => {
-  const { round, bestRound, note } = await train(rounds, 6, { ...section, earlyStopping: { patience: 3 } });
+  const { round, bestRound, note } = await train(rounds, {
+    ...section,
+    adaptivePenalty: 0,
+    earlyStopping: { patience: 3 },
+  });
   expect(bestRound).toBe(round - 3);
   expect(note).toContain(`Early stopping chose round ${bestRound} as the best, and when to end, by the held-out loss.`);
 });

@@ -60,7 +60,6 @@ describe('a held-out loss that has risen', () => {
 
   test.each([
     [{}, {}, /Raise training\.weightDecay, or take a smaller model\.$/u],
-    [{ l2Penalty: 1 }, {}, /From edition: 7 on/u],
     [{ l2Penalty: 1, adaptivePenalty: 5 }, {}, /training\.model: softmax\.$/u],
     [{ l2Penalty: 1, model: { name: 'softmax' } }, {}, /Raise training\.l2Penalty\.$/u],
     [{ trainer: 'python3 train.py' }, {}, /Regularise the trainer's model/u],
@@ -93,15 +92,15 @@ test('a model that an attack has made worse than chance is not said to overfit',
 });
 
 describe('the lowest loss', () => {
-  const options = { dataset: 'sites', result: 'full', figures: 'all', rounds: 4 } as const;
+  const options = { dataset: 'sites', figures: 'all', rounds: 4 } as const;
 
   /** Each round has a loss and a count of rows. */
-  function track(rounds: readonly (readonly [number, number])[], trackLowestLoss = true) {
+  function track(rounds: readonly (readonly [number, number])[]) {
     let earlier;
     for (const [place, [loss, samples]] of rounds.entries()) {
       const means = Object.entries({ loss, accuracy: 0.5 }).map(([name, mean]) => ({ name, mean }));
       const evaluation = { round: place + 1, sites: 4, samples, failed: 0, means };
-      ({ earlier } = keepEarlier({ ...options, trackLowestLoss }, earlier, evaluation));
+      ({ earlier } = keepEarlier(options, earlier, evaluation));
     }
     return earlier?.lowest;
   }
@@ -124,10 +123,6 @@ describe('the lowest loss', () => {
         [0.6, 90],
       ]),
     ).toMatchObject({ round: 4 });
-  });
-
-  test('travels only with trackLowestLoss', () => {
-    expect(track([[0.9, 90]], false)).toBeUndefined();
   });
 
   test('is kept by a stored evaluation', () => {

@@ -8,7 +8,7 @@ import { wages, wageShape, wageTraining } from '../../../support/learning/wage-s
 
 function projectOf(asFeature: unknown, training: object = {}) {
   const keys = { ...wageTraining, rounds: 12, momentum: 0, sites: { ...wageShape, asFeature }, ...training };
-  const project = new SiteProject(keys, [wages(100, -2), wages(100, 2), wages(100)], { draws: 5 });
+  const project = new SiteProject(keys, [wages(100, -2), wages(100, 2), wages(100)]);
   project.write('new.csv', 'a,b,c,d,e,f\n1,0,0,0,0,0\n');
   const predict = (...words: string[]) => project.orrery('data', 'predict', 'run/model.safetensors', ...words);
   const wagesOf = async (...words: string[]) =>

@@ -1,5 +1,6 @@
 /** Which scenarios get the defaults for real tables, and what the keys behind them do to a step. */
 import { describe, expect, test } from 'vitest';
+import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { encodeDataset } from '../../../../src/ml/data/dataset.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../../src/ml/floats.ts';
 import { trainOnOrder, keepInMemory } from '../../../../src/protocols/learning/learner/training.ts';
@@ -18,12 +19,16 @@ async function resolve({ key, role, servers }: Way, written: object, words: obje
     expect: [{ eventually: 'every site has the model' }],
     ...words,
   });
-  // Edition 6 also has sites compare their models and state more figures, which changes nothing of the training.
-  const { trainAlone: _, figures: __, ...section } = scenario.sections[key]!;
-  return section;
+  return scenario.sections[key]!;
 }
 
-describe('the defaults of edition 6', () => {
+function expectNoTableDefaults(section: ValueMap): void {
+  expect(section['rounds']).toBeLessThanOrEqual(20);
+  for (const key of ['gradientNormMax', 'l2Penalty', 'localStepsMin']) expect(section).not.toHaveProperty(key);
+  expect(section['strategy']).not.toEqual({ name: 'scaffold', repair: 1 });
+}
+
+describe('the defaults for tables', () => {
   const common = { rounds: 40, rateSchedule: 'cosine', gradientNormMax: 3, l2Penalty: 0.75 };
 
   test('rounds correct the drift of sites, and the other ways take shorter rounds', async () => {
@@ -44,8 +49,8 @@ describe('the defaults of edition 6', () => {
     { label: undefined, sites: { format: 'images', shape: [1, 8, 8], classes: 2 } },
     { dataset: 'digits', label: undefined, sites: undefined },
   ];
-  test.each(unchanged)('leave a training with %j as it was', async (written) => {
-    for (const way of ways) expect(await resolve(way, written)).toEqual(await resolve(way, written, { edition: 5 }));
+  test.each(unchanged)('do not apply to a training with %j', async (written) => {
+    for (const way of ways) expectNoTableDefaults(await resolve(way, written));
   });
 
   test.each([
@@ -55,18 +60,12 @@ describe('the defaults of edition 6', () => {
     { selection: { workers: 3 } },
     { workerMomentum: 0.5 },
     { statistics: 'columns' },
-  ])('leave rounds with %j as they were', async (written) => {
-    const { strategy, rounds: count, gradientNormMax } = await resolve(rounds, written, { edition: 5 });
-    const section = await resolve(rounds, written);
-    expect([section['strategy'], section['rounds'], section['gradientNormMax']]).toEqual([
-      strategy,
-      count,
-      gradientNormMax,
-    ]);
+  ])('do not apply to rounds with %j', async (written) => {
+    expectNoTableDefaults(await resolve(rounds, written));
   });
 
   test('do not apply to hundreds of sites', async () => {
-    expect(await resolve(rounds, {}, {}, 101)).toEqual(await resolve(rounds, {}, { edition: 5 }, 101));
+    expectNoTableDefaults(await resolve(rounds, {}, {}, 101));
   });
 
   test.each([
@@ -94,24 +93,13 @@ describe('the defaults of edition 6', () => {
   });
 });
 
-describe('the defaults of edition 7', () => {
-  const seventh = { edition: 7 };
-
+describe('the defaults against noise', () => {
   test.each(ways)('give the mlp of $key a penalty of 3.5 for each column, divided among the sites', async (way) => {
-    expect(await resolve(way, {}, seventh)).toMatchObject({
-      l2Penalty: 0.75,
-      adaptivePenalty: 1.75,
-      trackLowestLoss: true,
-    });
-    expect(Object.keys(await resolve(way, {}))).not.toContain('adaptivePenalty');
+    expect(await resolve(way, {})).toMatchObject({ l2Penalty: 0.75, adaptivePenalty: 1.75 });
   });
 
   test.each([{ model: 'softmax' }, { weightDecay: 0.01 }, { rate: 0.05 }])('give none beside %j', async (written) => {
-    expect(Object.keys(await resolve(rounds, written, seventh))).not.toContain('adaptivePenalty');
-  });
-
-  test('track no loss that stays at the sites', async () => {
-    expect(Object.keys(await resolve(rounds, { siteMetrics: 'local' }, seventh))).not.toContain('trackLowestLoss');
+    expect(Object.keys(await resolve(rounds, written))).not.toContain('adaptivePenalty');
   });
 });
 
