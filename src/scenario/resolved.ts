@@ -3,13 +3,11 @@
  * decides a run, and the trace header carries its canonical bytes.
  */
 import type { OptionValues } from '../authoring/actors/adversaries/options.ts';
-import type { SiteRules } from '../authoring/protocols/sections/sites.ts';
 import type { CallPlan } from '../faults/calls/plan.ts';
 import type { Environment } from '../faults/environment.ts';
 import type { Fault, Reseed } from '../faults/faults.ts';
 import type { MeasureBound } from '../judge/measures.ts';
 import type { ValueMap } from '../kernel/codec.ts';
-import type { Edition, firstEdition } from '../kernel/editions.ts';
 import type { NodeId } from '../kernel/ids.ts';
 import type { CarryRule, MachineNodes } from '../kernel/network/machines.ts';
 import type { PropertyKind } from '../kernel/properties.ts';
@@ -93,13 +91,6 @@ export interface ResolvedScenario {
   readonly about: string;
   readonly seed: number;
   readonly salt: number;
-  /**
-   * The edition. Trace headers and ids store it under the name `draws`. It is left out for the first edition, so that
-   * headers and ids equal those of runs that name no edition.
-   */
-  readonly draws?: Exclude<Edition, typeof firstEdition>;
-  /** Left out if the scenario keeps the default, `protected`. */
-  readonly siteRules?: SiteRules;
   /** Left out for a cold run. */
   readonly warm?: WarmStart;
   readonly world: WorldName;
@@ -118,10 +109,7 @@ export interface ResolvedScenario {
   readonly machines?: readonly MachineNodes[];
   /** Left out where no frame is carried. */
   readonly carry?: readonly CarryRule[];
-  /**
-   * How default time-outs follow from the network. It is left out before edition 5, and if no section has such
-   * time-outs.
-   */
+  /** How default time-outs follow from the network. It is left out if no section has such time-outs. */
   readonly lines?: { readonly keepTimeouts: readonly string[]; readonly assumeSlow?: boolean };
   /** The roles whose nodes join by invitation; left out where the roster is not signed. */
   readonly invite?: readonly string[];

@@ -72,12 +72,12 @@ function applyRule(
 
 /** What sections advise. A sentence that begins with the path of a written key gets that key's place. */
 export function adviceOf(scenario: ResolvedScenario, registry: Registry, root: SourceNode): string[] {
-  const { sections, siteRules } = scenario;
+  const { sections } = scenario;
   const bandwidth = scenario.world === 'sim' ? scenario.weather.network.bandwidthBitsPerSecond : undefined;
   const phrases = scenario.expect.flatMap((line) => ('phrase' in line && line.kind !== 'breaks' ? [line.phrase] : []));
   const sentences = Object.entries(sections).flatMap(
     ([key, section]) =>
-      registry.sections.get(key)?.advise?.(section, countsOf(scenario), sections, siteRules, bandwidth, phrases) ?? [],
+      registry.sections.get(key)?.advise?.(section, countsOf(scenario), sections, bandwidth, phrases) ?? [],
   );
   return sentences.map((message) => {
     const path = /^[\w-]+(?:\.[\w-]+)+/u.exec(message)?.[0].split('.');

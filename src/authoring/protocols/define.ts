@@ -33,7 +33,7 @@ import type { CastStandIns, PlaceSection } from './sections/placed-sections.ts';
 import type { DefaultsInput } from './sections/section-defaults.ts';
 import type { SectionMigration } from './sections/section-migration.ts';
 import type { DeployedShares, NetworkOpening, ProgramDefinition, SummaryUse } from './sections/section-supplies.ts';
-import type { SiteDefinition, SiteRead, SiteRules } from './sections/sites.ts';
+import type { SiteDefinition, SiteRead } from './sections/sites.ts';
 import type { Thief } from './thief.ts';
 
 const messageKindPattern = /^[A-Z][A-Za-z0-9]*$/u;
@@ -328,8 +328,6 @@ export interface SectionDefinition {
   readonly siteOf?: (section: ValueMap, node: NodeId) => SiteDefinition | undefined;
   /** For a role's own section: applies the policy of a deployed node that has personal rows, but no site. */
   readonly followPolicy?: (policy: ValueMap) => SiteRead;
-  /** Whether the scenario's `siteRules` concern this section. */
-  readonly takesSiteRules?: (section: ValueMap) => boolean;
   /** Which of the blobs attached to the files (kernel/storage/attached-blobs) a live node has at every start. */
   readonly startsWith?: (prepared: ValueMap, node: NodeId) => readonly BlobRef[];
   /** The names in `files` that may be missing; `prepare` reports any resulting error. */
@@ -345,7 +343,7 @@ export interface SectionDefinition {
   /** Notes for the user on the files that `files` named, one sentence each. `prepare` reports errors in them. */
   readonly notesOnFiles?: (
     section: ValueMap,
-    input: Pick<PrepareInput, 'files' | 'gunzip' | 'indices' | 'siteRules' | 'edition'>,
+    input: Pick<PrepareInput, 'files' | 'gunzip' | 'indices'>,
   ) => readonly string[];
   /** What a run does without those `optionalFiles` that are missing. A deployed node does not ask. */
   readonly notesOnMissingFiles?: NonNullable<SectionDefinition['notesOnFiles']>;
@@ -424,7 +422,6 @@ export interface SectionDefinition {
     section: ValueMap,
     counts: PrepareInput['counts'],
     beside?: PrepareInput['beside'],
-    siteRules?: PrepareInput['siteRules'],
     simulatedBitsPerSecond?: number,
     expectedPhrases?: readonly string[],
   ) => readonly string[];
@@ -445,10 +442,6 @@ export interface PrepareInput {
   readonly withoutData?: readonly NodeId[];
   /** The attackers that may lie about their rows. */
   readonly rowClaimers?: readonly NodeId[];
-  /** The scenario's edition; the first if left out. */
-  readonly edition?: number | undefined;
-  /** The scenario's `siteRules`; `protected` if left out. */
-  readonly siteRules?: SiteRules | undefined;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
   write(bytes: Uint8Array): BlobRef;
   /** A module that `modules` named. Tasks find it by its id: `moduleOf` of kernel/user-code/modules. */

@@ -118,7 +118,7 @@ export const mixnetSection: SectionDefinition = {
       return kept;
     },
   },
-  advise(section, { mix: mixes = 0, 'mix-client': clients = 0 }, beside, _siteRules, bitsPerSecond) {
+  advise(section, { mix: mixes = 0, 'mix-client': clients = 0 }, beside, bitsPerSecond) {
     const workload = clients === 0 ? undefined : (beside?.['mix-client'] as Workload | undefined);
     return adviseOnLoad({ options: section as MixnetOptions, workload, mixes, clients, bitsPerSecond });
   },

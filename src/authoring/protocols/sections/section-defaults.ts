@@ -1,6 +1,5 @@
 /** The input from which a section computes defaults that depend on the rest of its scenario. */
 import type { ValueMap } from '../../../kernel/codec.ts';
-import type { Edition } from '../../../kernel/editions.ts';
 
 /** What a section may consult for defaults that depend on other keys. */
 export interface DefaultsInput {
@@ -16,6 +15,4 @@ export interface DefaultsInput {
   readonly latencyUs?: number;
   /** Whether the scenario is read for a deployed node. */
   readonly isDeployed?: boolean;
-  /** The scenario's edition; 1 if left out. A file keeps the defaults of its edition. */
-  readonly draws?: Edition;
 }

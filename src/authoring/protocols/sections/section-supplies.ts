@@ -11,8 +11,6 @@ import type { KeptAnswers, ProgramRequest } from '../../../kernel/user-code/prog
 interface DataFiles {
   readonly files: ReadonlyMap<string, Uint8Array>;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
-  /** The scenario's edition; the first if left out. */
-  readonly edition?: number | undefined;
 }
 
 /** What a node needs of a section whose files it does not read. */

@@ -2,13 +2,6 @@
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 
-/**
- * How a run treats its sites if no site has a policy. With `protected` they follow the default policy, as deployed
- * sites always do. `strict` is the behaviour of Orrery 0.1, which had no policies, and refused a site for a single
- * value that does not fit. `lenient` is like `strict`, but reads such a site as `protected` does.
- */
-export type SiteRules = 'protected' | 'lenient' | 'strict';
-
 /** What only the site's owner is told. A note may begin with `warning: `. */
 interface WithNotes {
   readonly notes: readonly string[];

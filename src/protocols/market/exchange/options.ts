@@ -219,7 +219,7 @@ function adviseOnExpectations(workload: Workload, expectedPhrases: readonly stri
   ];
 }
 
-const advise: NonNullable<SectionDefinition['advise']> = (_section, counts, beside, _rules, _speed, phrases = []) => {
+const advise: NonNullable<SectionDefinition['advise']> = (_section, counts, beside, _speed, phrases = []) => {
   if (beside === undefined) return [];
   const { market } = ledgerOptionsOf(beside);
   const isSteady = beside[simplexSection.key] === undefined || simplexOptionsOf(beside).steadyBlocks === true;

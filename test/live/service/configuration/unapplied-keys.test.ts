@@ -178,10 +178,10 @@ test('run, deploy and node show the warning with its place', async () => {
   const saidBy = async (words: string[]): Promise<string> =>
     (await orreryHere(words, place, AbortSignal.abort())).stderr;
   expect(await saidBy(runLive)).toMatch(
-    /^warning: keys\.yaml:6:\d+: network\.loss: not applied in the world memory, /mu,
+    /^warning: keys\.yaml:5:\d+: network\.loss: not applied in the world memory, /mu,
   );
   expect((await orreryHere(deploy, place)).stderr).toMatch(
-    /^warning: keys\.yaml:6:\d+: network\.loss: not applied in a deployment, /mu,
+    /^warning: keys\.yaml:5:\d+: network\.loss: not applied in a deployment, /mu,
   );
   const node = [
     'node',
