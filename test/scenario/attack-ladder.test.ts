@@ -67,7 +67,7 @@ describe('the attack of a seed', () => {
   it('keeps what is written', () => {
     for (const attack of attacksOf('worker: { who: 3..4, as: any, factor: 7, from: round 3 }', 1, 24)) {
       expect(attack).toMatchObject({ nodes: ['worker-03', 'worker-04'], fromRound: 3 });
-      expect(attack.options.factor).toBe(['ipm', 'scaling', 'sign-flip'].includes(attack.as) ? 7 : undefined);
+      expect(attack.options.factor).toBe(['ipm', 'scaling', 'sign-flip', 'decoy'].includes(attack.as) ? 7 : undefined);
     }
   });
 
@@ -104,7 +104,7 @@ describe('the attack of a seed', () => {
     expect([...names]).toEqual(['scaling', 'gaussian', 'sign-flip', 'label-flip', 'non-finite', 'zero']);
     const { notes } = resolveScenario(openScenario(withWrap(any, training), 'any.yaml').root, registry);
     expect(notes).toEqual([
-      expect.stringMatching(/^wrap.worker: any leaves out ipm, optimal-ipm, .* masks hide them/u),
+      expect.stringMatching(/^wrap.worker: any leaves out ipm, worst-case, optimal-ipm, .* masks hide them/u),
     ]);
   });
 });

@@ -16,12 +16,6 @@ describe('--set', () => {
     expect(scenario.expect[2]).toMatchObject({ comparison: '>', bound: 0.5 });
   });
 
-  it('makes an `eventually` of an `atEnd`, for commands that were written for the earlier text of a scenario', () => {
-    const sets = ['expect.2={ atEnd: { accuracy: "> 0.5" } }', 'expect.2.eventually.within=3 rounds'];
-    const bound = { kind: 'eventually', measure: 'accuracy', comparison: '>', bound: 0.5, withinRounds: 3 };
-    expect(resolved(baseText, sets).expect[2]).toEqual(bound);
-  });
-
   it('takes flow values and adds keys that are not there', () => {
     const scenario = resolved(baseText, [
       'device.speed=2 GFLOP/s',

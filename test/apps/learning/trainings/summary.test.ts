@@ -88,6 +88,8 @@ test.each([
   const { loaded } = await load({ trainer: 'flower:client:app', strategy: name });
   const prepared = {
     dataset: 'sites',
+    figures: 'all',
+    trainAlone: 'auto',
     model: { name: 'process', plan: JSON.stringify({ server }) },
     strategy: { name, process: 'notes', personal: [] },
   };
