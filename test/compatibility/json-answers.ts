@@ -27,6 +27,9 @@ export async function jsonAnswers(
   folder: string,
   orrery: (words: readonly string[]) => Promise<Printed>,
 ): Promise<Record<string, string[]>> {
+  // Only the version that made a run can repeat it, which `replay` and `why` do.
+  await orrery(['run', 'forgetting.yaml', '--no-report', '--quiet']);
+
   const answers: Record<string, string[]> = {};
   for (const command of commands) {
     const { stdout, stderr } = await orrery([...command, '--json', '--quiet']);

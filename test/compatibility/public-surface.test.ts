@@ -20,6 +20,12 @@ const promised = Object.entries(readPromises());
 const deleted: readonly RegExp[] = [
   // The manual never showed these names of the modules that it offers as libraries.
   /^orrery\/protocols\/(?:htx|sphinx|vm)\/\w+: (?:advance|Step|Hop|Product|ProductHook)$/u,
+  // Second spellings.
+  /^scenario files: (?:draws|(?:faults|operate)\[\]\.at\.record|[\w-]+\.model = quadratic)(?: = |$)/u,
+  // Keys and words that only selected an earlier behaviour.
+  /^scenario files: (?:siteRules|mixnet\.renewKeys|owner\.counts|requesters\.tuning = fixed)(?: = |$)/u,
+  /^scenario files: (?:training|asynchronous|gossip-averaging|swarm)\.(?:result|trackLowestLoss)(?: = |$)/u,
+  /^scenario files: (?:owner|peerWork|requesters)\.result(?: = |$)/u,
 ];
 
 /** What the lists of the promised commits have and today's lack, a sentence each. */

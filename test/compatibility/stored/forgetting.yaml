@@ -6,7 +6,7 @@ nodes: { counter: 1, counter-client: 3 }
 network: { profile: lan }
 disk: { save: 20ms }
 faults:
-  - { id: outage, at: { record: increment-answered, after: 1ms }, powerOff: { id: counter-00 }, restart: 500ms }
+  - { id: outage, at: { observe: increment-answered, after: 1ms }, powerOff: { id: counter-00 }, restart: 500ms }
 expect:
   - always: each total is given once
   - sometimes: an increment was answered

@@ -1,6 +1,6 @@
 /**
  * The project of a user of commit 9957945 (test/compatibility/stored): scenarios, roles and what they left, in a copy
- * that a test may change. Its roles import `orrery/…`, as they do where the package is installed; here that leads to
+ * that a test may change. Its roles import `orrery`, as they do where the package is installed; here that leads to
  * the sources.
  */
 import { chmodSync, cpSync, globSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ const root = fileURLToPath(new URL('../../..', import.meta.url));
 const manifest = {
   name: 'orrery',
   type: 'module',
-  exports: { './testing': './source/testing/testing.ts', './*': './source/*.ts' },
+  exports: { '.': './source/index.ts', './checker': './source/checker.ts', './testing': './source/testing/testing.ts' },
 };
 
 /** Copies the project into a folder that is gone when the test is over. */
