@@ -18,6 +18,7 @@ import { printable } from '../../kernel/text/plain-words.ts';
 import { readTitle } from '../../kernel/user-code/modules.ts';
 import { resolveEnvironment } from '../../scenario/environment.ts';
 import { shortFault } from '../../scenario/faults/short-words.ts';
+import { timeoutPathsOf } from '../../scenario/machines/carry.ts';
 import { roleWordsOf } from '../../scenario/programs/program-roles.ts';
 import { modelFilesOf } from '../../scenario/properties/linearizable.ts';
 import { youngerKey, findAdversaryOfWrap, type Registry } from '../../scenario/registry.ts';
@@ -151,7 +152,7 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
     limits,
   } as PlainWords;
   const projectWords = projectWordsOf(words, standard, registry);
-  return Object.fromEntries(
+  const shortWords = Object.fromEntries(
     Object.entries(inOrder).flatMap(([key, value]): [string, PlainValue][] => {
       if (Object.hasOwn(projectWords, key)) return [[key, projectWords[key]!]];
       const short =
@@ -167,6 +168,21 @@ export function withoutDefaults(scenario: ResolvedScenario, registry: Registry):
       return short === undefined || isNothing(short) ? [] : [[key, short]];
     }),
   );
+  if (!needsKeepTimeouts(shortWords, scenario, registry)) return shortWords;
+
+  const whole: PlainWords = { ...shortWords, network: { ...(shortWords['network'] as PlainWords), keepTimeouts: [] } };
+  return Object.fromEntries(Object.keys(inOrder).flatMap((key) => (key in whole ? [[key, whole[key]!]] : [])));
+}
+
+/**
+ * Whether these words state a time-out although the scenario keeps none. Without `network.keepTimeouts: []`, that
+ * time-out would no longer grow on slow lines, and the file would give another run.
+ */
+function needsKeepTimeouts(words: PlainWords, { lines, sections }: ResolvedScenario, registry: Registry): boolean {
+  if (lines === undefined || lines.keepTimeouts.length > 0) return false;
+  const valueAt = (path: string): PlainValue | undefined =>
+    path.split('.').reduce<PlainValue | undefined>((value, key) => (isWords(value) ? value[key] : undefined), words);
+  return timeoutPathsOf(sections, registry).some((path) => valueAt(path) !== undefined);
 }
 
 /** The defaults under a key, without those that its section would replace if the file left them out. */

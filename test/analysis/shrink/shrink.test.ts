@@ -168,7 +168,7 @@ expect: [{ sometimes: an increment was repeated }]
   it.each([
     [5, 355, false],
     [6, 386, false],
-    [8, 448, true],
+    [13, 510, true],
     [10, 510, true],
   ] as const)('is shrunk to the failure that was found: seed %i, crash at %i ms', async (seed, crashMs, oneNode) => {
     const scenario = resolved(crashing(seed, crashMs), [], {}, registryOfPair);

@@ -61,6 +61,11 @@ describe('a scenario that is told', () => {
     expect(scenarioOf(tell(scenario, registry, ['A story.']))).toEqual(scenario);
   });
 
+  it('lets a time-out grow on slow lines if the scenario does, although it writes that time-out', () => {
+    const told = toldOf('training: { roundTimeout: 7s }\nnetwork: { keepTimeouts: [] }\n');
+    expect(scenarioOf(told).lines).toEqual({ keepTimeouts: [] });
+  });
+
   it('names a profile, and not its mtu', () => {
     expect(toldOf('network: { profile: bluetooth }\n')).toContain('network: { profile: bluetooth }\n');
   });

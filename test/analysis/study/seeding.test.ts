@@ -117,9 +117,12 @@ describe('the seed of a training', () => {
   test('is recorded in study.resolved.yaml, also if only some cells vary it', async () => {
     const resolve = async (study: object) => parse(resolvedStudyText(await planOf(write(rounds, study))));
     expect(await resolve({})).toMatchObject({ alsoSeeded: ['training.seed'] });
-    const axes = { draw: { path: 'training', values: [{ seed: 9 }, { rounds: 3 }] } };
-    const mixed = await resolve({ axes });
-    expect([mixed.alsoSeeded, Object.values(mixed.alsoSeededInCells)]).toEqual([[], [['training.seed']]]);
+    const values = [
+      { label: 'fixed', set: { 'training.seed': 9 } },
+      { label: 'free', set: { 'training.rounds': 3 } },
+    ];
+    const mixed = await resolve({ axes: { draw: { values } } });
+    expect([mixed.alsoSeeded, mixed.alsoSeededInCells]).toEqual([[], { 'draw=free': ['training.seed'] }]);
   });
 });
 

@@ -56,7 +56,7 @@ test('faults for which the time is over are called untested, and still told', as
 
 test('a stall is told with the fault that it needs, and the message that this lost', async () => {
   const { text } = await asked('canaries/missing-timeout/found.yaml');
-  expect(text).toMatch(/needs 1 of 1 fault.*! counter-00 .*lost OrderPlaced order=5 attempt=0 from customer/su);
+  expect(text).toMatch(/needs 1 of 1 fault.*! counter-00 .*lost OrderPlaced order=6 attempt=0 from customer/su);
 });
 
 test('it tells each of thirty needed faults', async () => {

@@ -82,7 +82,7 @@ it.each(['seeds', 'guided'])('a failure (%s) is annotated at its property, and i
 
 it.each([
   ['a crash', 2, 'found', 'file=drummer.ts,line=16,'],
-  ['what never happened', 3, 'vacuous', 'file=band.yaml,line=8,'],
+  ['what never happened', 3, 'vacuous', 'file=band.yaml,line=7,'],
 ])('annotates %s at its line, beside --json', async (_, flaw, verdict, place) => {
   const { results, words } = await project('guided').hunt('--set', `drummer.flaw=${flaw}`, '--json');
   expect(JSON.parse(results.join('\n'))).toMatchObject({ hunt: verdict });

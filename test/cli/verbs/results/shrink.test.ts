@@ -65,7 +65,7 @@ describe('orrery shrink', () => {
       'nodes: { keeper: 1, ticker: 2 }',
       '  ticks: 16',
       'network: { latency: 20ms }',
-      '  - { id: kill-ticker-01, at: 500ms, drawn: true, kill: { id: ticker-01 }, restart: 1ms }',
+      '  - { id: kill-ticker-01, at: 200ms, drawn: true, kill: { id: ticker-01 }, restart: 1ms }',
       '  - { id: slow-link, at: 1600ms, for: 1ms, drawn: true, link: { from: { id: ticker-00 }, to: { id: keeper-00 }, messages: [ Told ], delay: 100ms } }',
       '  - always: the keeper is not fooled',
       '  - sometimes: a ticker was heard',
