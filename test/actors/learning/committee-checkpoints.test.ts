@@ -96,7 +96,8 @@ describe.each([1, 3, 1_000])('with a checkpoint every %d rounds', (every) => {
   it('a member that begins empty, when rounds have passed, takes part in the end', () => {
     const run = expectPassing({
       sections: { ...committee(every), training: { rounds: 30 } },
-      faults: [fault(atMs(100), powerOff(these(victim), 5_000_000))],
+      // The first dials time out meanwhile, so the entries that waited for them are lost.
+      faults: [fault(atMs(100), powerOff(these(victim), 7_000_000))],
       phrases: ['training finished', ...(every < rounds ? ['a member installed a checkpoint'] : [])],
     });
     expectOneModelARound(run, 30);
@@ -136,18 +137,18 @@ it('two members whose disks lie forget at one time, and come back from the other
 });
 
 it('a member that dies again soon after it has returned finds its place all the same', () => {
-  const late = fault(atMs(100), powerOff(these(victim), 5_000_000));
+  const late = fault(inRound(2), powerOff(these(victim), 7_000_000));
   const again = fault(
     at('member-returned', {}, 60_000),
     { kind: 'kill', who: these(victim), restartAfterUs: 500_000 },
     'again',
   );
   const run = expectPassing({
-    sections: { ...committee(1), training: { rounds: 40 } },
+    sections: { ...committee(1, false), training: { rounds: 60 } },
     faults: [late, again],
     phrases: ['training finished', 'a member installed a checkpoint'],
   });
-  expectOneModelARound(run, 40);
+  expectOneModelARound(run, 60);
   expect(restoredOf(run, victim)).toHaveLength(2);
 });
 

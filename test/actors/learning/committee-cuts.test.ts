@@ -80,11 +80,11 @@ test('a bypassed member serves again after ten minutes', async () => {
 });
 
 test.each([{}, { aggregate: 'median' }])(
-  'a round of %j that waits for minutes has two sums an update',
+  'a round of %j that waits for minutes has one sum for each update',
   async (rule) => {
     const late = { pause: { worker: 1 }, for: '3m' };
     const { tasks } = await train([late], rule, { aggregator: 1, worker: 2 });
     const sums = [...tasks].filter(([task]) => /(?:sum|inspect)-updates .*"round":2,/u.test(task));
-    expect(sums.reduce((total, [, times]) => total + times, 0)).toBe(4);
+    expect(sums.reduce((total, [, times]) => total + times, 0)).toBe(2);
   },
 );

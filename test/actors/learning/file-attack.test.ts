@@ -131,7 +131,7 @@ test('mistakes that show without a run are refused', async () => {
   const as = writeAttack('export const other = 1;');
   await expect(runRounds({ as })).rejects.toThrow('exports other: expected "export function attack(context)"');
   await expect(runRounds({ as: './absent.ts' })).rejects.toThrow('./absent.ts does not exist');
-  await expect(runRounds({ as, factor: 2 })).rejects.toThrow('which reads options, patience');
+  await expect(runRounds({ as, factor: 2 })).rejects.toThrow('which reads options, rowsFactor, patience');
   await expect(runRounds({ as }, {}, 'client')).rejects.toThrow('role client sends none');
   await expect(runRounds({ as: 'sign-flop' })).rejects.toThrow(/did you mean "?sign-flip/iu);
 });

@@ -108,7 +108,7 @@ describe('the evaluation by sites', () => {
   });
 
   it.each([
-    [{ privacy, earlyStopping: 2 }, 'with privacy none leave a site'],
+    [{ privacy, earlyStopping: 2 }, 'with privacy only the last model gets a score'],
     [{ earlyStopping: { metric: 'metrics.auc', patience: 1 } }, 'needs better: higher'],
     [{ bandwidth: '0 Mbit/s' }, 'greater than 0'],
   ])('refuses %j', async (training, why) => {

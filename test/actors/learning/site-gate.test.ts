@@ -24,7 +24,9 @@ test('only listed metrics leave, each release is observed, and a stored run keep
   const { sent, released } = await stepsOfSite(project);
   expect(verdict).toBe('pass');
   const accuracy = expect.any(Number);
-  expect(reportsOf(sent)).toEqual([{ test: { samples: 12, accuracy, metrics: {} } }]);
+  expect(reportsOf(sent)).toEqual([
+    { test: { samples: 12, accuracy, metrics: {}, isNamed: true, sums: { isRegression: false } } },
+  ]);
 
   const { update, ...submitted } = sent.find(({ kind }) => kind === 'UpdateSubmitted');
   expect(submitted).toEqual({ kind: 'UpdateSubmitted', round: 1, samples: 48 });
@@ -78,7 +80,7 @@ test("a policy's epsilonMax ends a site's rounds before the scenario's budget do
   expect(await project.run()).toMatchObject({ rounds: 6 });
   const { released } = await stepsOfSite(project);
   expect(released.filter(({ what }) => what === 'update').map(({ round }) => round)).toEqual([1, 2]);
-  expect(released.at(-1).reason).toContain('budget for all trainings is spent');
+  expect(released.findLast(({ reason }) => reason !== undefined).reason).toContain('budget for all trainings is spent');
 });
 
 test('a policy beside the sites holds for those without their own, and a mistake in one is shown', async () => {

@@ -2,8 +2,8 @@
  * The worker's whole state chart: how it joins, how it sends heartbeats, and the events that it handles in any state.
  * The states of a round come from plain-round.ts and optional-steps.ts. setup.ts binds the names in the chart to code.
  *
- * Traces contain the names of states and delays, so those cannot change. `hunt --mutants` selects transitions by
- * their position, so keep their order too.
+ * Scenarios select nodes by the names of states, so keep those names. `hunt --mutants` selects transitions by their
+ * position, so keep their order too.
  */
 import { raise } from '../../../authoring/actors/define.ts';
 import { presenceRegion } from '../presence.ts';

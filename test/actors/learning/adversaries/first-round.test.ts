@@ -22,7 +22,7 @@ test.each(ways.flatMap((way) => ['ipm', 'label-flip'].map((as) => ({ ...way, as 
 
 test("the seed chooses the attack on a user's own roles", async () => {
   const wrap = { device: { count: 2, as: 'any' } };
-  const { scenario, faultHits } = await runFlat({ wrap, training: { aggregate: 'median', byzantine: 2 } }, { seed: 2 });
+  const { scenario, faultHits } = await runFlat({ wrap, training: { aggregate: 'median', byzantine: 2 } }, { seed: 3 });
   expect(scenario.wrap).toMatchObject([{ as: 'optimal-ipm', nodes: ['device-05', 'device-06'] }]);
   expect(faultHits).toEqual({ 'wrap.device': 6 });
 });

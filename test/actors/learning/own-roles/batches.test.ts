@@ -27,15 +27,18 @@ test('the tags of one round take different batches, unless the scenario asks for
 test('a role that takes its steps in separate jobs of one tag is warned', async () => {
   const readPrinted = capturePrinted();
   const step = (node, weights) => train(node, { round: 1, weights, localSteps: 1 });
-  await runLoners({
-    state: { steps: 0 },
-    start: (node) => step(node, first(node)),
-    on: {
-      trained({ weights }, node) {
-        node.set({ steps: node.state.steps + 1 });
-        if (node.state.steps < 4) step(node, weights);
+  await runLoners(
+    {
+      state: { steps: 0 },
+      start: (node) => step(node, first(node)),
+      on: {
+        trained({ weights }, node) {
+          node.set({ steps: node.state.steps + 1 });
+          if (node.state.steps < 4) step(node, weights);
+        },
       },
     },
-  });
+    { training: { batch: 31 } },
+  );
   expect(readPrinted()).toMatch(/take the same batches, which hold \d+ of .* give each training its own tag/u);
 });

@@ -66,7 +66,7 @@ describe('train and fit', () => {
         fitted: ({ tag, weights }, node) => publish(node, { [tag]: weights }),
         delivered: ({ name }, node) => void (name === 'pulled' && node.finish()),
       },
-      { training: { momentum: 0 } },
+      { training: { momentum: 0, batches: 'per-round' } },
     );
     const expected = plain.map((weight, index) => weight - rate * strength * (start[index] - point[index]));
     expect(distanceOf(pulled, plain)).toBeGreaterThan(0.05);
