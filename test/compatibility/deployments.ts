@@ -1,10 +1,10 @@
 /** What recording and testing both know of the deployments in stored/COMMIT. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { globSync, readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { parse } from 'yaml';
 
 /** A deployment has so many ports in a row. */
-export const portCount = 12;
+export const portCount = 14;
 
 /** Stands for the project's absolute path, by which a node.yaml names the file of a role. */
 export const projectMark = '@PROJECT@';
@@ -49,3 +49,39 @@ export async function callTally(project: string, index: number, name: string, in
 /** The sums of the machine's three nodes. */
 export const askSums = (project: string): Promise<object[]> =>
   Promise.all([0, 1, 2].map((index) => callTally(project, index, 'sums')));
+
+/** The folders below `net` that have a file of this name, as paths from the project. */
+function findFolders(project: string, net: string, file: string): string[] {
+  return globSync(`${net}/**/${file}`, { cwd: project }).map(dirname).toSorted();
+}
+
+/** The folders of all nodes of the network in `net`. */
+export const findNodes = (project: string, net: string): string[] => findFolders(project, net, 'node.yaml');
+
+/** The data folders of its sites. */
+export const findSites = (project: string, net: string): string[] => findFolders(project, net, 'releases.jsonl');
+
+/** A line of a site's releases.jsonl. */
+export interface SiteRelease {
+  readonly training: number;
+  readonly what: string;
+  readonly round?: number;
+}
+
+/** All that the site with this data folder has released. */
+export function readReleases(data: string): SiteRelease[] {
+  const lines = readFileSync(join(data, 'releases.jsonl'), 'utf8').trimEnd().split('\n');
+  return lines.map((line) => JSON.parse(line));
+}
+
+function listKeys(value: unknown, path: string): string[] {
+  if (typeof value !== 'object' || value === null || Array.isArray(value)) return [path];
+  return Object.entries(value).flatMap(([key, inner]) => listKeys(inner, `${path}.${key}`));
+}
+
+/** Names each figure that the site has released in its last training, such as `metrics.figures.loss`. */
+export function listReleasedFigures(data: string): string[] {
+  const releases = readReleases(data);
+  const latest = releases.filter(({ training }) => training === releases.at(-1)!.training);
+  return [...new Set(latest.flatMap((release) => listKeys(release, release.what)))].toSorted();
+}

@@ -1,7 +1,29 @@
 /** Deploys networks with a release, and lets them work until they have state. */
-import { appendFileSync, existsSync, mkdirSync, readFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { parse } from 'yaml';
-import { askSums, callTally, inMarket, nodeFolders, portCount, postLine, swarmData } from './deployments.ts';
+import {
+  askSums,
+  callTally,
+  findNodes,
+  findSites,
+  inMarket,
+  listReleasedFigures,
+  nodeFolders,
+  portCount,
+  postLine,
+  readReleases,
+  swarmData,
+} from './deployments.ts';
 import { waitUntil, type Release } from './release.ts';
 
 async function startNodes(release: Release, folders: readonly string[]): Promise<void> {
@@ -96,4 +118,129 @@ export async function recordLearners(release: Release, firstPort: number): Promi
   await startNodes(release, nodeFolders.devices);
   await release.start(`node --config ${nodeFolders.server}/node.yaml`, /"halted"/u);
   return {};
+}
+
+/** Lets `finish` work on the stopped network in `net`, and then puts the network back as it was. */
+async function finishCopy(release: Release, net: string, finish: () => Promise<object>): Promise<object> {
+  cpSync(net, `${net}.stopped`, { recursive: true });
+  const end = await finish().finally(() => release.stop());
+  rmSync(net, { recursive: true });
+  renameSync(`${net}.stopped`, net);
+  return end;
+}
+
+/** Journals would be most of the archive. */
+async function startNetwork(release: Release, net: string): Promise<void> {
+  const start = (folder: string) =>
+    release.start(`node --config ${folder}/node.yaml --journal off --log json`, /begins/u);
+  await Promise.all(findNodes('.', net).map(start));
+}
+
+async function describeSites(release: Release, net: string): Promise<object[]> {
+  const describe = async (data: string): Promise<object> => ({
+    round: readReleases(data).findLast(({ what }) => what === 'update')!.round,
+    account: ((await release.ask(`privacy spent ${data}`)) as { site: object }).site,
+    figures: listReleasedFigures(data),
+  });
+  return Promise.all(findSites('.', net).map(describe));
+}
+
+/** Stops a training of two sites when `begin` has led it to round 8. Gives its state then, and how a copy ends. */
+async function stopHalfway(release: Release, net: string, begin: () => Promise<unknown>): Promise<object> {
+  const leader = findNodes('.', net).find((folder) => /aggregator|server|peer/u.test(folder))!;
+  await Promise.all([release.hear(/"what":"update","round":8,/u).then(() => release.stop(leader)), begin()]);
+  // A private step that is interrupted is charged twice, and the budget would then not last for the last round.
+  await sleep(5_000);
+  await release.stop();
+  const stopped = await describeSites(release, net);
+  const end = await finishCopy(release, net, async () => {
+    const [[received]] = await Promise.all([
+      release.hear(/"node":"[\w-]*(?:worker|peer)-00","message":"model-received"/u),
+      release.hear(
+        /"node":"[\w-]*(?:worker|peer)-\d+","message":"the (?:finished model|model of training 2) is in/u,
+        2,
+      ),
+      startNetwork(release, net),
+    ]);
+    await release.stop();
+    const { run, data } = JSON.parse(received!);
+    return { network: run, round: data.round, weights: data.weights, sites: await describeSites(release, net) };
+  });
+  return { stopped, end };
+}
+
+/**
+ * Deploys trainings/NAME.yaml into nets/NAME, and stops it halfway. With `isByHand`, the nodes name the user's own file
+ * in place of the copy that `deploy` has marked with an edition.
+ */
+export function recordTraining(name: string, { isByHand = false } = {}) {
+  return async (release: Release, firstPort: number): Promise<object> => {
+    const net = `nets/${name}`;
+    await release.run(`deploy trainings/${name}.yaml --target systemd --out ${net} --port ${firstPort}`);
+    const folders = findNodes('.', net);
+    for (const [index, folder] of folders.filter((one) => /(?:worker|peer)-\d+$/u.test(one)).entries()) {
+      appendFileSync(`${folder}/node.yaml`, `site: ../../../../scenarios/sites/${nodeFolders.sites[index]}\n`);
+    }
+    if (isByHand) {
+      for (const file of folders.map((folder) => `${folder}/node.yaml`)) {
+        writeFileSync(
+          file,
+          readFileSync(file, 'utf8').replace('../scenario.yaml', `../../../../trainings/${name}.yaml`),
+        );
+      }
+      for (const file of ['127.0.0.1/scenario.yaml', '.orrery-deploy']) rmSync(`${net}/${file}`);
+    }
+    return stopHalfway(release, net, () => startNetwork(release, net));
+  };
+}
+
+/**
+ * Two invited sites finish a training of edition 5. A second one without an edition is submitted, approved by the owner
+ * of `south`, and stopped halfway.
+ */
+export async function recordSubmission(release: Release, firstPort: number): Promise<object> {
+  const net = 'nets/invited';
+  const south = `${net}/sites/south`;
+  const approve = async (training: number): Promise<void> => {
+    const ask = () => release.run('node training approve', south).catch(String);
+    await waitUntil(async () => (await ask()).includes(`Training ${training} `));
+    await release.run(`node training approve ${training}`, south);
+  };
+
+  await release.run(`deploy trainings/invited.yaml --target systemd --invite worker --out ${net} --port ${firstPort}`);
+  await startNetwork(release, net);
+  for (const [index, site] of nodeFolders.sites.entries()) {
+    const folder = `${net}/sites/${site}`;
+    mkdirSync(folder, { recursive: true });
+    const policy = folder === south ? ' --policy ../../../../trainings/approval-policy.yaml' : '';
+    const flags = `--site ../../../../scenarios/sites/${site}${policy}`;
+    await release.run(`node join ../../invitations/worker-0${index}.invitation ${flags}`, folder);
+    await release.start(`node --config ${folder}/node.yaml --journal off --log json`, /./u);
+  }
+  await approve(1);
+  await release.run(`node training wait --config ${net}`);
+  await release.run(`node training submit trainings/submitted.yaml --config ${net}`);
+  return stopHalfway(release, net, () => approve(2));
+}
+
+/** A job on two providers is stopped when the ledger has accepted a part of its steps. */
+export async function recordJob(release: Release, firstPort: number): Promise<object> {
+  const net = 'nets/market-4';
+  const flags = `--net ${net} --timeout 400`;
+  const askJob = async () => (await release.ask(`market jobs wards --net ${net}`)) as { done: number };
+  await release.run(`chain init trainings/market-4.yaml --net ${net}`);
+  await release.run(`deploy ${net}/chain.yaml --target systemd --out ${net} --port ${firstPort}`);
+  await startNetwork(release, net);
+  const job = 'scenarios/sites/north/rows.csv --label outcome --layers 4 --providers 2 --name wards --queue';
+  await release.run(`market post ${job} ${flags}`);
+  let stopped = await askJob();
+  await waitUntil(async () => (stopped = await askJob()).done > 0);
+  await release.stop();
+  const end = await finishCopy(release, net, async () => {
+    await startNetwork(release, net);
+    await waitUntil(() => askJob().then(Boolean, () => false));
+    await release.run(`market model wards --out job.safetensors ${flags}`);
+    return askJob();
+  });
+  return { stopped, end };
 }

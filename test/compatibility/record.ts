@@ -61,6 +61,14 @@ async function recordLists(folder: string): Promise<void> {
   });
 }
 
+/** The files of deployments that name the project's folder, the checkout or Node by an absolute path. */
+const filesWithPaths = [
+  '*/*/*/node.yaml',
+  '{.,nets}/*/README.txt',
+  'nets/**/node.yaml',
+  '{swarm,south,nets}/**/last-{policy,site}.json',
+];
+
 async function recordFiles(folder: string): Promise<void> {
   const recording = recordings[commit];
   if (recording === undefined) throw new Error(`recordings.ts has no entry for ${commit}`);
@@ -78,7 +86,7 @@ async function recordFiles(folder: string): Promise<void> {
     const answers = await record(release, firstPort).finally(() => release.stop());
     writeFileSync(`${name}.json`, JSON.stringify({ firstPort, ...answers }));
   }
-  for (const file of globSync(['*/*/*/node.yaml', '*/README.txt', '{swarm,south}/**/last-policy.json'])) {
+  for (const file of globSync(filesWithPaths)) {
     const text = readFileSync(file, 'utf8').replaceAll(process.execPath, 'node');
     writeFileSync(file, text.replaceAll(checkout, 'node_modules/orrery').replaceAll(folder, projectMark));
   }

@@ -1,5 +1,14 @@
 /** What each release does in its project, stored/COMMIT, and which of the files that it writes are kept. */
-import { recordFederation, recordLearners, recordMachine, recordMarket, recordSwarm } from './record-deployments.ts';
+import {
+  recordFederation,
+  recordJob,
+  recordLearners,
+  recordMachine,
+  recordMarket,
+  recordSubmission,
+  recordSwarm,
+  recordTraining,
+} from './record-deployments.ts';
 import type { Release } from './release.ts';
 
 /** The steps of `record.ts CHECKOUT files`. */
@@ -87,5 +96,42 @@ export const recordings: Readonly<Record<string, Recording>> = {
     ],
     deployments: { learners: recordLearners },
     archived: ['runs/{devices,hostile,sites,trainer}', 'hunts', 'studies/**/*.{sqlite,csv,yaml}', 'learners{,.json}'],
+  },
+  '780e25aa': {
+    commands: [
+      ['run scenarios/fedper.yaml --no-report --out runs/fedper', 'verdict=pass'],
+      ['run scenarios/attacked.yaml --no-report --out runs/attacked', 'verdict=pass'],
+      ['run scenarios/unmarked.yaml --no-report --out runs/unmarked', 'verdict=pass'],
+      ['run scenarios/private.yaml --no-report --out runs/private', 'verdict=pass'],
+      // Without an edition, simulated sites followed no policy. Later releases apply one at once, also on resuming.
+      [
+        'run scenarios/unmarked.yaml --no-report --resume runs/unmarked/checkpoints/10 --set siteRules=protected --out ends/unmarked',
+        'verdict=pass',
+      ],
+      [
+        'run scenarios/private.yaml --no-report --resume runs/private/checkpoints/10 --out ends/private',
+        'verdict=pass',
+      ],
+      ['study batches.yaml --jobs 1', 'runs=4 failed=0'],
+      ['hunt scenarios/stamps.yaml --search guided --first --runs 40 --jobs 1', 'hunt=found'],
+    ],
+    deployments: {
+      'nets/market-4': recordJob,
+      'nets/invited': recordSubmission,
+      'nets/by-hand': recordTraining('by-hand', { isByHand: true }),
+      ...Object.fromEntries(
+        ['swarm-5', 'fedbuff-4', 'private-4', 'private-6', 'rounds-unmarked', 'rounds-5', 'rounds-6', 'rounds-7'].map(
+          (name) => [`nets/${name}`, recordTraining(name)],
+        ),
+      ),
+    },
+    archived: [
+      'runs/{fedper,attacked,unmarked,private}',
+      'ends/*/{model.safetensors,metrics.json,artifact.json}',
+      'hunts',
+      'studies/**/*.{sqlite,csv,yaml}',
+      'nets',
+      'job.safetensors',
+    ],
   },
 };

@@ -1,7 +1,8 @@
 /** The command line of a release's checkout, as processes below the working folder. */
 import { execFile, spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { EventEmitter, on, once } from 'node:events';
 import { join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { patienceMs } from '../support/patience.ts';
@@ -10,6 +11,7 @@ import { patienceMs } from '../support/patience.ts';
 export class Release {
   readonly #launcher: string;
   readonly #running = new Set<ChildProcess>();
+  readonly #lines = new EventEmitter<{ line: [string] }>();
 
   constructor(checkout: string) {
     this.#launcher = join(checkout, 'bin', 'orrery.mjs');
@@ -32,8 +34,18 @@ export class Release {
     this.#running.add(child.on('exit', () => this.#running.delete(child)));
     let output = '';
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (text) => (output += text));
+    createInterface(child.stderr).on('line', (text) => this.#lines.emit('line', text));
     await waitUntil(() => ready.test(output) || !this.#running.has(child));
     if (!this.#running.has(child)) throw new Error(`orrery ${line} has ended: ${output}`);
+  }
+
+  /** Gives the next lines that match in the logs of the started commands, as soon as there are so many. */
+  async hear(pattern: RegExp, count: number = 1): Promise<string[]> {
+    const heard: string[] = [];
+    for await (const [line] of on(this.#lines, 'line', { signal: AbortSignal.timeout(patienceMs) })) {
+      if (pattern.test(line) && heard.push(line) === count) break;
+    }
+    return heard;
   }
 
   /** Stops all that was started, or the commands that contain `text`, as a service manager would. */

@@ -1,0 +1,15 @@
+name: wards
+edition: 6
+nodes: { bootstrap: 1, aggregator: 1, worker: 2, client: 1 }
+training:
+  dataset: sites
+  label: outcome
+  sites:
+    classes: [well, ill]
+    columns: { age: { mean: 55, deviation: 15 }, pulse: { mean: 80, deviation: 12 } }
+  hidden: 4
+  privacy: { mechanism: dp-sgd, epsilon: 3 }
+  quorum: 100%
+  roundTimeout: "off"
+  joinTimeout: "off"
+expect: [{ eventually: training finished }]
