@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { patiently } from '../support/patience.ts';
 import { DeployedProject } from './deployed-project.ts';
-import { nodeFolders, swarmData } from './deployments.ts';
+import { nodeFolders, readReleases, swarmData } from './deployments.ts';
 
 const { north, south } = swarmData;
 const nodeFiles = '{swarm,south}/**/{node.yaml,last-policy.json}';
@@ -18,17 +18,12 @@ async function expectSpent(epsilon: number): Promise<void> {
   expect(await project.askAccount(south)).toMatchObject({ ...account, limit: { epsilon: 3 } });
 }
 
-function readReleases(data: string): object[] {
-  const lines = project.read(`${data}/releases.jsonl`).trimEnd().split('\n');
-  return lines.map((line) => JSON.parse(line));
-}
-
 test.each(['e45463cb', '11a91e5c'])(
   'a swarm of %s runs the approved training, and keeps its accounts, logs and policies',
   async (commit) => {
     project = new DeployedProject(commit);
     const recorded = JSON.parse(project.read('swarm.json'));
-    const releasedBefore = new Map([north, south].map((data) => [data, readReleases(data)]));
+    const releasedBefore = new Map([north, south].map((data) => [data, readReleases(join(project.folder, data))]));
     await expectSpent(1.36);
 
     const proxy = await project.relocateBehindProxy(recorded.firstPort, nodeFiles);
@@ -54,7 +49,9 @@ test.each(['e45463cb', '11a91e5c'])(
 
     await expectSpent(1.99);
     const added = [1, 2].map((round) => ({ training: 2, what: 'update', round, noise: 'dp-sgd', samples: 24 }));
-    for (const [data, before] of releasedBefore) expect(readReleases(data)).toMatchObject([...before, ...added]);
+    for (const [data, before] of releasedBefore) {
+      expect(readReleases(join(project.folder, data))).toMatchObject([...before, ...added]);
+    }
   },
 );
 

@@ -3,9 +3,10 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { assert, expect } from 'vitest';
+import { assert } from 'vitest';
 import type { RunKey } from '../../src/analysis/results/entry.ts';
 import { Ledger } from '../../src/analysis/results/ledger.ts';
+import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
 import type { VerdictFile } from '../../src/run/folder/verdict-file.ts';
 import type { Ended } from '../end-to-end/orrery-process.ts';
 import { orreryHere } from '../support/orrery-here.ts';
@@ -13,6 +14,7 @@ import { python } from '../support/python.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { archiveName, copyProject, storedFolder } from './projects.ts';
+import { expectOpenRun } from './stored-run.ts';
 
 /** It lasts until the end of the test. */
 export class ReleaseProject {
@@ -53,6 +55,11 @@ export class ReleaseProject {
     return JSON.parse(await this.run(`${line} --json`));
   }
 
+  /** The metadata of a model file name the version that wrote it, so only the tensors can be compared. */
+  readTensors(file: string): ReturnType<typeof readSafetensors>['tensors'] {
+    return readSafetensors(this.readBytes(file)).tensors;
+  }
+
   /** Runs the user's test files in one process, and gives what they print. */
   runTests(first: string, ...others: readonly string[]): string {
     const words = ['--test-reporter=tap', ...others.map((file) => `--import=./${file}`), first];
@@ -73,15 +80,8 @@ export class ReleaseProject {
   }
 }
 
-/** Expects a run to replay without the project's scenarios and data, and to have a report. */
-export async function expectWholeRun(project: ReleaseProject, run: string): Promise<void> {
+/** Expects a run to open whole without the project's scenarios and data. */
+export function expectWholeRun(project: ReleaseProject, run: string): Promise<void> {
   rmSync(join(project.folder, 'scenarios'), { recursive: true });
-  const { verdict, trace, node = process.version } = project.readVerdict(run);
-  // Only the same Node repeats the trace of a program. On another one, the stored bundle must still run.
-  const isRepeatable = node === process.version;
-  const line = isRepeatable ? `replay ${run}` : `run ${run}/scenario.resolved.yaml --no-report --out again`;
-  const { stdout, stderr } = await project.orrery(`${line} --quiet --json`);
-  expect(JSON.parse(stdout), stderr).toMatchObject(isRepeatable ? { verdict, trace } : { verdict });
-  await project.run(`report ${run} --out report.html`);
-  expect(project.read('report.html')).toContain(trace.slice(0, 12));
+  return expectOpenRun(project, run);
 }
