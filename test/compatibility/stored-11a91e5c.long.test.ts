@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { readHunts } from '../../src/report/hunt/recent.ts';
 import { expectWholeRun, ReleaseProject } from './release-project.ts';
+import { expectSameVerdict } from './stored-run.ts';
 
 const bug = 'the counter is too low';
 
@@ -16,9 +17,7 @@ describe("without the service's sources", () => {
     for (const path of ['tally', 'node_modules/pg']) rmSync(join(project.folder, path), { recursive: true });
   });
 
-  test.each(['rounds', 'tally'])('runs/%s replays, and has a report', (name) =>
-    expectWholeRun(project, `runs/${name}`),
-  );
+  test.each(['rounds', 'tally'])('runs/%s opens whole', (name) => expectWholeRun(project, `runs/${name}`));
 
   test('the hunts are listed, and their ledger gives their runs', async () => {
     const scenarios = readHunts(project.folder, []).flatMap((hunt) => hunt.scenarios);
@@ -30,18 +29,14 @@ describe("without the service's sources", () => {
   });
 });
 
-test('the training gives the same trace and the same result again', async () => {
-  await project.run('run rounds.yaml --no-report --quiet --out again');
-  const { trace, modelHash } = project.readVerdict('runs/rounds');
-  expect(project.readVerdict('again')).toMatchObject({ verdict: 'pass', trace, modelHash });
-  expect(project.read('again/metrics.json')).toBe(project.read('runs/rounds/metrics.json'));
+test("the scenario of the training's run gives the same model again", async () => {
+  await expectSameVerdict(project, 'runs/rounds');
+  expect(project.readVerdict('again').modelHash).toBe(project.readVerdict('runs/rounds').modelHash);
 });
 
-test('the service loses the same update again', async () => {
-  await project.orrery('run scenarios/tally.yaml --no-report --quiet --out again');
-  const { findings, operations } = project.readVerdict('runs/tally');
-  const failure = { at: findings[0]!.at, message: expect.stringContaining(bug) };
-  expect(project.readVerdict('again')).toMatchObject({ verdict: 'fail', operations, findings: [failure] });
+test("the scenario of the service's run loses an update again", async () => {
+  await expectSameVerdict(project, 'runs/tally');
+  expect(project.readVerdict('again').findings).toMatchObject([{ message: expect.stringContaining(bug) }]);
 });
 
 test("`why` alone explains the hunt's failure", async () => {

@@ -1,4 +1,5 @@
 /** The programs of a user of commit 1f64f5b0 work, and what that commit wrote for them (recordings.ts) opens. */
+import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -12,6 +13,7 @@ import { SqliteRecords } from '../../src/live/node/storage/records.ts';
 import { readHunts } from '../../src/report/hunt/recent.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';
 import { expectWholeRun, ReleaseProject } from './release-project.ts';
+import { expectReadableRun, expectSameVerdict } from './stored-run.ts';
 
 let project: ReleaseProject;
 
@@ -22,9 +24,15 @@ test("tests of roles that import 'orrery' and 'orrery/testing' pass", () => {
 });
 
 describe('a run folder', () => {
-  test.each(['hasty', 'live', 'resumed', 'trainer'])('runs/%s replays, and has a report', (name) =>
-    expectWholeRun(project, `runs/${name}`),
-  );
+  test.each(['hasty', 'live', 'trainer'])('runs/%s opens whole', (name) => expectWholeRun(project, `runs/${name}`));
+
+  test('whose copy of a role has a deep import is read, and runs again when that import is upgraded', async () => {
+    await expectReadableRun(project, 'runs/resumed');
+    const { stderr } = await project.orrery('replay runs/resumed --quiet');
+    expect(stderr).toContain('imports "orrery/protocols/training/model", which is not a public module');
+    copyFileSync(join(project.folder, 'src/linear-svm.ts'), join(project.folder, 'runs/resumed/roles/linear-svm.ts'));
+    await expectSameVerdict(project, 'runs/resumed');
+  });
 
   test.each([
     ['sites.yaml --resume runs/sites --set training.rounds=5', 'runs/resumed'],

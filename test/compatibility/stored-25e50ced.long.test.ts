@@ -12,9 +12,7 @@ test('tests of a Node program and of an embedded node pass', () => {
   expect(project.runTests('test/embedded.ts', 'test/store.ts')).toContain('# pass 2\n# fail 0\n');
 });
 
-test.each(['listener', 'svm', 'store'])('runs/%s replays, and has a report', (name) =>
-  expectWholeRun(project, `runs/${name}`),
-);
+test.each(['listener', 'svm', 'store'])('runs/%s opens whole', (name) => expectWholeRun(project, `runs/${name}`));
 
 test('a training resumes, and ends with the model of one that was never stopped', async () => {
   const line = 'run scenarios/svm.yaml --set training.rounds=3 --no-report --quiet';
@@ -30,12 +28,13 @@ test('a model is checked again into the folder of its earlier result', async () 
 });
 
 test("a copy that report keeps in a run's folder neither stops the next run nor is lost by it", async () => {
+  const { trace } = project.readVerdict('runs/listener');
   writeFileSync(join(project.folder, 'runs/listener/report.html'), 'mine');
   await project.run('report runs/listener');
   const { stderr } = await project.orrery('run scenarios/listener.yaml --no-report --out runs/listener');
   expect(stderr).toContain('The earlier content of runs/listener is in runs/listener-kept.');
   expect(project.read('runs/listener-kept/report.html.before')).toBe('mine');
-  expect(project.readVerdict('runs/listener').trace).toBe(project.readVerdict('runs/listener-kept').trace);
+  expect(project.readVerdict('runs/listener-kept').trace).toBe(trace);
 });
 
 test('the ledger of hunts gives its 6 runs', async () => {

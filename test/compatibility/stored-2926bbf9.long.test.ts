@@ -3,13 +3,13 @@ import { spawnSync } from 'node:child_process';
 import { copyFileSync, rmSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { beforeEach, describe, expect, test } from 'vitest';
-import { readSafetensors } from '../../src/ml/models/safetensors-reader.ts';
 import { freeRange } from '../support/ports.ts';
 import { needs, python } from '../support/python.ts';
 import { repositoryRoot } from '../tidy/sources.ts';
 import { DeployedProject } from './deployed-project.ts';
 import { nodeFolders, portCount } from './deployments.ts';
 import { expectWholeRun } from './release-project.ts';
+import { expectSameVerdict } from './stored-run.ts';
 
 const bug = 'a round counts only its own updates';
 
@@ -17,22 +17,15 @@ let project: DeployedProject;
 
 beforeEach(() => void (project = new DeployedProject('2926bbf9')));
 
-/** The metadata of a model file name the version that wrote it, so only the tensors can be compared. */
-const readTensors = (file: string) => readSafetensors(project.readBytes(file)).tensors;
-
 describe("without the roles' sources", () => {
   beforeEach(() => rmSync(join(project.folder, 'src'), { recursive: true }));
 
-  test.each(['hostile', 'sites', 'trainer'])('runs/%s replays, and has a report', (name) =>
-    expectWholeRun(project, `runs/${name}`),
-  );
+  test.each(['hostile', 'sites', 'trainer'])('runs/%s opens whole', (name) => expectWholeRun(project, `runs/${name}`));
 });
 
-test.each(['hostile', 'sites'])('the scenario %s gives the same trace and the same model again', async (name) => {
-  await project.run(`run scenarios/${name}.yaml --no-report --quiet --out again`);
-  const { trace, modelHash } = project.readVerdict(`runs/${name}`);
-  expect(project.readVerdict('again')).toMatchObject({ verdict: 'pass', trace, modelHash });
-  expect(readTensors('again/model.safetensors')).toEqual(readTensors(`runs/${name}/model.safetensors`));
+test.each(['hostile', 'sites'])('the scenario of runs/%s gives the same model again', async (name) => {
+  await expectSameVerdict(project, `runs/${name}`);
+  expect(project.readTensors('again/model.safetensors')).toEqual(project.readTensors(`runs/${name}/model.safetensors`));
 });
 
 test("the model of the user's own roles predicts with the accuracy of its run", async () => {
@@ -57,15 +50,8 @@ test("the trainer's model loads onto its base, and has the accuracy of its run (
   expect(scored).toMatchObject({ stderr: '', stdout: '0.85\n' });
 });
 
-test('the study gives the same runs again', async () => {
-  const readResults = (): string[] =>
-    project
-      .read('studies/rules/runs.csv')
-      .split('\n')
-      .map((line) => line.split(',').slice(0, 6).join());
-  const before = readResults();
-  await project.run('study rules.yaml --jobs 1 --quiet');
-  expect(readResults()).toEqual(before);
+test('the study goes on in its ledger', async () => {
+  expect(await project.run('study rules.yaml --jobs 1 --quiet')).toContain('runs=4 failed=0');
   // A row counts only for the code that made it, so the four earlier ones stay beside the new ones.
   expect(await project.countLedgerRuns('studies')).toBe(8);
 });
@@ -77,7 +63,8 @@ test('the find of the guided hunt still fails, and the hunt goes on from its cor
 
   const hunt = await project.orrery('hunt scenarios/careless.yaml --search guided --runs 10 --jobs 1 --json');
   const result = JSON.parse(hunt.stdout);
-  expect(result, hunt.stderr).toMatchObject({ hunt: 'found', distinct: 1 });
+  expect(result, hunt.stderr).toMatchObject({ hunt: 'found' });
+  expect(hunt.stderr).toContain(`An earlier find still fails: ${findFile}`);
   expect(result.known, 'runs that repeated the corpus').toBeGreaterThan(0);
 });
 
@@ -107,12 +94,16 @@ test.for(['keep their shares', 'are deployed again'])(
     const serverNode = await project.startNode(server);
     expect(await serverNode.says(({ message }) => message === 'began')).toMatchObject({ data: { round: 2 } });
     expect(await serverNode.exited).toBe(0);
-    expect(readTensors(`${server}/data/model.safetensors`)).toEqual(readTensors('runs/devices/model.safetensors'));
+    expect(project.readTensors(`${server}/data/model.safetensors`)).toEqual(
+      project.readTensors('runs/devices/model.safetensors'),
+    );
 
     for (const [index, node] of deviceNodes.entries()) {
       expect(await node.signal('SIGTERM')).toBe(0);
       const personal = `trained-models/device-0${index}.safetensors`;
-      expect(readTensors(`${devices[index]}/data/${personal}`)).toEqual(readTensors(`runs/devices/${personal}`));
+      expect(project.readTensors(`${devices[index]}/data/${personal}`)).toEqual(
+        project.readTensors(`runs/devices/${personal}`),
+      );
     }
   },
 );

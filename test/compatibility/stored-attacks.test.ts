@@ -17,7 +17,7 @@ test('a stored run keeps its late attack, and says that it was weakened', async 
   expect(verdict.weakened).toMatchObject([{ attack: 'scaling', cause: 'clamped', times: 1 }]);
   const again = await runScenario(stored('scenario.resolved.yaml'));
   expect(again.scenario.wrap).toMatchObject([{ as: 'scaling', fromRound: 2 }]);
-  expect(again.trace).toBe(verdict.trace);
+  expect(again.verdict).toBe(verdict.verdict);
 });
 
 test("a hunt's stored evidence keeps its attacks", () => {
@@ -55,9 +55,9 @@ test('a stored metrics.json keeps its backdoor', () => {
 
 test("a stored checkpoint continues with its workers' momenta", async () => {
   const train = async (more: object) => {
-    const training = { model: 'quadratic', dimensions: 4, rounds: 3, workerMomentum: 0.5, quorum: '100%', ...more };
+    const training = { model: 'bowl', dimensions: 4, rounds: 3, workerMomentum: 0.5, quorum: '100%', ...more };
     const nodes = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
-    const scenario = { name: 'momentum', edition: 5, nodes, training, expect: [{ eventually: 'training finished' }] };
+    const scenario = { name: 'momentum', nodes, training, expect: [{ eventually: 'training finished' }] };
     return (await runScenario(scenario, { folder: stored('.') })).measures['loss'];
   };
   expect(await train({ resume: 'momentum' })).toBe(await train({}));

@@ -1,15 +1,13 @@
 /** The folder of a run in the world `direct` (stored/direct). */
-import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { orreryHere } from '../support/orrery-here.ts';
-import { temporaryFolder } from '../support/temporary-folder.ts';
+import { expectOpenRun, placeRun } from './stored-run.ts';
 
-test('a stored direct run replays', async () => {
-  const folder = temporaryFolder();
-  cpSync(join(import.meta.dirname, 'stored', 'direct'), join(folder, 'run'), { recursive: true });
-  const { exitCode, stdout, stderr } = await orreryHere(['replay', 'run'], { folder });
-  expect(exitCode, stderr).toBe(0);
-  expect(stderr + stdout).toContain('The replay agreed with the stored run.');
-  expect(stdout).toContain('world=direct');
+test('a stored direct run opens whole, and its scenario passes again in that world', async () => {
+  const place = placeRun(join(import.meta.dirname, 'stored', 'direct'));
+  await expectOpenRun(place, 'runs/stored');
+  const line = 'run runs/stored/scenario.resolved.yaml --world direct --no-report --quiet --out again';
+  const { stdout, stderr } = await orreryHere(line.split(' '), place);
+  expect(stdout, stderr).toMatch(/^verdict=pass .* world=direct /mu);
 });

@@ -4,14 +4,13 @@ import { expect, it, onTestFinished } from 'vitest';
 import { joinChunks } from '../../src/live/node/storage/blob-chunks.ts';
 import { AnswersInFolder } from '../../src/platform/subprocesses/kept-answers.ts';
 import { orreryHere } from '../support/orrery-here.ts';
-import { temporaryFolder } from '../support/temporary-folder.ts';
+import { expectOpenRun, placeRun } from './stored-run.ts';
 
 // Its model has four weights, so that the folder is small.
-it('a stored run with results in place of answers is replayed', async () => {
-  const { stdout } = await orreryHere(['replay', join(import.meta.dirname, 'stored/task-results'), '--json'], {
-    folder: temporaryFolder(),
-  });
-  expect(JSON.parse(stdout)).toMatchObject({ verdict: 'pass', rounds: 1 });
+it('a stored run with results in place of answers opens whole, and a replay trains from those results', async () => {
+  const place = placeRun(join(import.meta.dirname, 'stored/task-results'));
+  await expectOpenRun(place, 'runs/stored');
+  expect((await orreryHere(['replay', 'runs/stored'], place)).stderr).toContain('round 1 of 1');
 });
 
 it('a stored checksum tells its answer from another', () => {

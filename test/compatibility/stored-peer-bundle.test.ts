@@ -1,21 +1,20 @@
 /** A run of peers with a table and a bundle, and the records of a worker that installed that bundle (stored/peer-bundle). */
 
-import { cpSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { WorkNetwork } from '../support/networks/work-network.ts';
 import { orreryHere } from '../support/orrery-here.ts';
-import { temporaryFolder } from '../support/temporary-folder.ts';
+import { expectOpenRun, placeRun } from './stored-run.ts';
 
 const stored = join(import.meta.dirname, 'stored', 'peer-bundle');
 
-test('a stored run with a table and a bundle replays', async () => {
-  const folder = temporaryFolder();
-  cpSync(join(stored, 'run'), join(folder, 'run'), { recursive: true });
-  const { exitCode, stdout, stderr } = await orreryHere(['replay', 'run'], { folder });
-  expect(exitCode, stderr).toBe(0);
-  expect(stderr + stdout).toContain('The replay agreed with the stored run.');
-  expect(stderr + stdout).not.toContain('has no effect');
+test('a stored run with a table and a bundle opens whole, and a replay trains from its stored answers', async () => {
+  const place = placeRun(join(stored, 'run'));
+  await expectOpenRun(place, 'runs/stored');
+  const { stderr } = await orreryHere(['replay', 'runs/stored'], place);
+  expect(stderr).toContain('peerAccuracy 1');
+  expect(stderr).not.toContain('has no effect');
 });
 
 test('a stored installation holds, and its archive keeps its digest', () => {

@@ -4,7 +4,7 @@ roles: { counter: ./counter-role.ts, counter-client: ./counter-client.ts }
 nodes: { counter: 1, counter-client: 2 }
 counter: { increments: 3, repeatAfter: 3s }
 faults:
-  - { id: crash, at: { record: increment-answered }, kill: { id: counter-00 }, restart: 200ms }
+  - { id: crash, at: { observe: increment-answered }, kill: { id: counter-00 }, restart: 200ms }
 expect:
   - always: each total is given once
   - sometimes: an increment was answered
