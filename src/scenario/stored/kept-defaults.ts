@@ -47,23 +47,19 @@ function wordsAt(root: SourceNode, key: string): ValueMap {
 }
 
 /**
- * A digest of the written keys on which defaults depend. Sizes such as `rounds` are left out, because a training that is
- * only made longer is still the same training.
+ * A digest of the written keys on which defaults depend. If one of them changes, the defaults are chosen anew, so that
+ * the training is the one that a simulation of the changed scenario shows.
  */
 export function digestSettings(root: SourceNode, registry: Registry): string {
-  const sections = [...registry.sections.values()];
-  const topKeys = ['nodes', 'network', youngerKey('carry', registry)];
-  const liftedKeys = sections.flatMap(({ topLevel = {} }) => Object.keys(topLevel));
-  const settings: Record<string, Value> = {};
-  for (const key of [...topKeys, ...liftedKeys]) {
+  const sectionKeys = [...registry.sections.values()].flatMap(({ key, topLevel = {} }) => [
+    key,
+    ...Object.keys(topLevel),
+  ]);
+  const settings = ['nodes', 'network', youngerKey('carry', registry), ...sectionKeys].flatMap((key) => {
     const node = nodeAt(root, [key]);
-    if (node !== undefined) settings[key] = plainValue(node);
-  }
-  for (const { key, sizes = [] } of sections) {
-    const words = without(wordsAt(root, key), sizes);
-    if (Object.keys(words).length > 0) settings[key] = words;
-  }
-  return toHex(sha256Pure(encode(settings))).slice(0, 16);
+    return node === undefined ? [] : [[key, plainValue(node)]];
+  });
+  return toHex(sha256Pure(encode(Object.fromEntries(settings)))).slice(0, 16);
 }
 
 /** A decoded section as a file writes it. */

@@ -24,7 +24,7 @@ function makeRole({ isLater }) {
     ...(isLater && { masks: true }),
     ...section,
   });
-  const section = { key: 'study', about: 'A study.', schema, withDefaults, sizes: ['rounds'] };
+  const section = { key: 'study', about: 'A study.', schema, withDefaults };
   return { ...registry.roles.get('gossiper')!, name: 'site', protocols: [], records: { done: 'Done.' }, section };
 }
 
@@ -70,14 +70,13 @@ describe.each([
     expect(await sectionOf(words, request)).toEqual(begun);
   });
 
-  test('keeps them for a training that is made longer, and through further starts', async () => {
-    const [words, request] = await prepare();
-    const longer = await load(later, words, { ...request, overrides: ['study.rounds=50'] });
-    expect(longer.scenario.sections['study']).toEqual({ ...begun, rounds: 50 });
-    expect(await sectionOf(written, { ...live, underWay: { lastStart: longer.recordDefaults() } })).toEqual(begun);
+  test('keeps them through further starts', async () => {
+    const lastStart = (await load(later, ...(await prepare()))).recordDefaults();
+    expect(await sectionOf(written, { ...live, underWay: { lastStart } })).toEqual(begun);
   });
 
   test.each([
+    ['study.rounds=50', { rounds: 50 }],
     ['nodes.site=3', { steps: 300 }],
     ['study.noise.epsilon=8', { noise: { epsilon: 8, clip: 4 } }],
   ])("gives way to today's defaults after %s", async (override, changed) => {
