@@ -65,6 +65,13 @@ entries:
     retention: Until the scenario or the code changes.
     deletion: Remove the file. The node makes it again from the scenario's data set.
   - kind: file
+    names: [defaults.json, defaults.json.*]
+    holds: The values that the node's last start gave to the keys that its scenario leaves out
+    personal: no
+    purpose: A training keeps its values through an upgrade.
+    retention: Until a start with other settings replaces them.
+    deletion: Remove the node's folder.
+  - kind: file
     names: [model.safetensors, model.safetensors.unfinished]
     roles: [aggregator, parameter-server, swarm-peer, gossip-learner, worker, async-worker, client]
     holds: The trained model
