@@ -122,7 +122,7 @@ export const transactionProbes: Record<string, string> = {
   'a failed transaction': `
     a: begin; select pg_advisory_xact_lock(1); update t set n = 1
     a: nonsense => 42601
-    b: update t set n = n + 2; select pg_try_advisory_xact_lock(1) => true
+    b: update t set n = n + 2; select pg_advisory_xact_lock(1)
     a! select 1 => 25P02
     a: commit
     a: select sum(n) from t => 4`,
