@@ -21,12 +21,20 @@ export interface SectionNeed {
   readonly share: ShareUse | undefined;
 }
 
-/** One entry for each section that names files or a program, or that has shares. */
-export function needsOf({ scenario, registry }: LoadedScenario, node: NodeId): SectionNeed[] {
+/** The keys of the sections with which a node's role is configured. */
+export function listUsedSections({ scenario, registry }: LoadedScenario, node: NodeId): string[] {
   const role = registry.roles.get(parseNodeId(node)?.role ?? '');
   if (role === undefined) return [];
   const { protocols } = amongRoles(role, new Set(Object.keys(scenario.nodes)));
-  const used = new Set([...protocols, role].map(({ section }) => section?.key));
+  return [...protocols, role].flatMap(({ section }) => section?.key ?? []);
+}
+
+/** One entry for each section that names files or a program, or that has shares. */
+export function needsOf(loaded: LoadedScenario, node: NodeId): SectionNeed[] {
+  const { scenario, registry } = loaded;
+  const role = registry.roles.get(parseNodeId(node)?.role ?? '');
+  if (role === undefined) return [];
+  const used = listUsedSections(loaded, node);
   // A user's role or an adversary may read any blob of its sections.
   const isBuiltIn = !registry.own.has(role.name) && !scenario.wrap.some(({ nodes }) => nodes.includes(node));
   return Object.entries(scenario.sections).flatMap(([key, section]) => {
@@ -35,7 +43,7 @@ export function needsOf({ scenario, registry }: LoadedScenario, node: NodeId): S
     const hasProgram = definition.program?.(section) !== undefined;
     const shares = definition.shares?.(section, scenario.nodes);
     if (files.length === 0 && !hasProgram && shares === undefined) return [];
-    const isUsed = used.has(key);
+    const isUsed = used.includes(key);
     const summary = isUsed && isBuiltIn ? definition.summaryFor?.(section, node, scenario.nodes) : undefined;
     const share = isUsed ? shares?.useOf(node) : undefined;
     return [{ key, isUsed, files, hasProgram, summary, share }];

@@ -11,7 +11,7 @@ import type { Problem } from '../../../scenario/problems.ts';
 import type { Registry } from '../../../scenario/registry.ts';
 import { hasProgramChanged, programOf, programOfNodes, type Program } from '../../../scenario/subprocesses/programs.ts';
 import { changedSince, readSummary, readSummaryAt, summaryFile, type DataSummary } from './data-summary.ts';
-import { needsOf, type LoadedScenario, type SectionNeed } from './node-needs.ts';
+import { listUsedSections, needsOf, type LoadedScenario, type SectionNeed } from './node-needs.ts';
 import { listStaleWarnings, readShare } from './node-shares.ts';
 import { shareFileOf } from './share-files.ts';
 
@@ -115,6 +115,13 @@ async function readFiles(loaded: LoadedScenario, node: NodeId, places: Places): 
     } else if (summary !== undefined && (await takesSummary(need, summary, loaded, places))) {
       sections.set(need.key, fromSummary(definition, summary));
       summarized.push(need);
+    }
+  }
+  if (needs.some(({ isUsed }) => !isUsed)) {
+    // A time-out may follow from another section, such as the size of its model, which this node does not prepare.
+    const used = listUsedSections(loaded, node);
+    for (const [key, definition] of sections) {
+      if (!used.includes(key)) sections.set(key, { ...definition, timeouts: [] });
     }
   }
   const contradicted = summary && places.summaryPath !== undefined ? contradictions(summary, summarized, loaded) : [];
