@@ -34,6 +34,18 @@ test.each(withAndWithoutMasks)('a site with other columns is named, and the othe
   expect(await project.events('years')).toEqual([]);
 });
 
+test.each([
+  { observe: 'sum-step-begun', where: { step: 'mask' } },
+  { observe: 'update-masked', where: { round: 1 } },
+])('sites that restart within a masked round cost that round, and not the training: %j', async (at) => {
+  const faults = [{ id: 'sites', at, kill: { worker: 'all' }, restart: '1s' }];
+  const training = { ...tableSites, secureAggregation: {}, rounds: 3 };
+  const project = new SiteProject(training, [patients(40), patients(40), patients(40)], { faults });
+  const run = await project.run();
+  expect(run, run.stderr).toMatchObject({ verdict: 'pass', rounds: 3 });
+  expect(await project.events('round-skipped')).toHaveLength(1);
+});
+
 const unequal = [
   { count: 9_000_001, weight: 0.5 },
   { count: 1_234_567, weight: -3 },

@@ -19,6 +19,7 @@ import {
   inviteWorkers,
   type SumProgress,
 } from '../../../protocols/learning/private-training/leader-acts.ts';
+import { isRestartRefusal } from '../../../protocols/learning/private-training/worker-acts.ts';
 import { defined, serverStateOf } from '../../../protocols/learning/round-commit/carried.ts';
 import {
   countTakingPart,
@@ -103,10 +104,11 @@ function beginSecureSum(step: AggregatorStep): void {
     if (retryWithoutMember(step, findMemberWithoutUpdates(context))) return;
     const failed = parts.flatMap((part) => part.failed ?? []);
     // Stop as a training without masks would. Further rounds would only spend the other sites' privacy budgets.
+    const lasting = failed.filter(({ reason }) => !isRestartRefusal(reason));
     const stopReason = trainsAtSites(context.options)
-      ? whyTooManyFailed(context, countTakingPart(context.ledger), failed)
+      ? whyTooManyFailed(context, countTakingPart(context.ledger), lasting)
       : undefined;
-    if (stopReason !== undefined && failed.length > 0) return step.set({ secureSum: null, stopReason });
+    if (stopReason !== undefined && lasting.length > 0) return step.set({ secureSum: null, stopReason });
     return skipRound(step, describeTooFewWorkers(context, invited, failed));
   }
   const survivors = parts.flatMap(({ counted }) => counted.map(({ worker }) => worker));

@@ -57,6 +57,10 @@ const refusals: Readonly<Record<string, string>> = {
 export const describeActRefusal = (reason: string): string =>
   `${refusals[reason] ?? `the vault refused (${reason})`}, so nothing is released`;
 
+/** Whether a worker has given this reason because it restarted within a round. It can take part in the next one. */
+export const isRestartRefusal = (description: string): boolean =>
+  ['unknownSum', 'alreadyMasked'].some((reason) => describeActRefusal(reason) === description);
+
 function refusing<Result>(reason: string, work: () => Result): Result {
   try {
     return work();
