@@ -39,8 +39,8 @@ test('a model file with a base learns the same, and sends only its trained weigh
   const [whole, based] = [await runWith(''), await runWith("base: 'table',")];
   expect([await sentBytes(whole), await sentBytes(based)]).toEqual([[4_004], [4]]);
   expect(modelOf(based).tensors).toEqual([modelOf(whole).tensors[0]]);
-  based.write('model.mjs', modelFile("base: 'table',", '0.5'));
-  const sets = ['--set', 'training.start=run/model.safetensors'];
+  based.write('other.mjs', modelFile("base: 'table',", '0.5'));
+  const sets = ['--set', 'training.start=run/model.safetensors', '--set', 'training.model=./other.mjs'];
   expect((await based.orrery('run', 'small.yaml', ...sets)).stderr).toContain('it needs the base "table"');
 });
 
