@@ -21,11 +21,11 @@ test('WAL with synchronous = NORMAL loses an acknowledged write, and with FULL i
 
   const found = await type('hunt normal.yaml --seeds 1..40 --first --jobs 1');
   expect(found).toContain('fail: linearizable');
-  const seed = /--seed (\d+)/u.exec(found)![1]!;
-  expect(await type(`run full.yaml --seed ${seed} --twice`)).toContain('verdict=pass');
+  const flags = /orrery run normal\.yaml (.*)/u.exec(found)![1]!.replaceAll("'", '');
+  expect(await type(`run full.yaml ${flags} --twice`)).toContain('verdict=pass');
   expect(await type('hunt full.yaml --search guided --runs 20 --jobs 2')).toContain('hunt=clean');
 
-  expect(await type(`run normal.yaml --seed ${seed} --out lost`)).toContain('verdict=fail');
+  expect(await type(`run normal.yaml ${flags} --out lost`)).toContain('verdict=fail');
   rmSync(join(folder, 'store.mjs'));
   const story = (await type('why lost')).replaceAll(/\s+/gu, ' ');
   expect(story).toMatch(/lost: .*writes? to \/app\/store\.db-wal/u);
