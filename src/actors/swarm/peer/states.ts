@@ -48,7 +48,7 @@ type LastState = Held & { readonly stopped?: string };
  * model.
  */
 const lastReportsKey = 'swarm/last-reports/1';
-type LastReports = Pick<SiteState, 'stepsCharged' | 'isByPerson' | 'reports'>;
+type LastReports = Pick<SiteState, 'stepsCharged' | 'isByPerson' | 'reports' | 'earlier'>;
 
 export function restorePeer(step: PeerStep, records: ValueMap): void {
   const record = records[lastStateKey] as LastState | undefined;
@@ -117,7 +117,8 @@ export function saveIfLast(step: PeerStep): void {
 /** Saves the other sites' last metrics and charges, which this site could not get again after a restart. */
 export function saveLastReports(step: PeerStep): void {
   if (step.state.site === undefined) return;
-  const record: LastReports = { ...knownSpending(step.state), reports: step.state.site.reports };
+  const { reports, earlier } = step.state.site;
+  const record: LastReports = { ...knownSpending(step.state), reports, ...(earlier && { earlier }) };
   step.save(lastReportsKey, record, 'reports');
 }
 
