@@ -40,7 +40,8 @@ it('a robust rule takes a smaller buffer of the remaining sites, but none that i
   const three = await runSites(buffered, tables.with(0, otherColumns), section);
   expect(three.of('buffer-applied').map(({ data }) => (data['updates'] as []).length)).toEqual(Array(8).fill(3));
 
-  const two = await runSites(buffered, tables.with(0, otherColumns).with(1, otherColumns), section);
+  const findings = [expect.stringContaining('no site contributed')];
+  const two = await runSites(buffered, tables.with(0, otherColumns).with(1, otherColumns), section, { findings });
   expect(two.of('buffer-applied')).toEqual([]);
   expect(two.of('parameter-server-stopped')[0]!.data['words']).toMatch(/async-worker-00.*async-worker-01.*lacks/u);
 });

@@ -79,7 +79,8 @@ describe('sites', () => {
     expect(at(first, 'site-released')).toMatchObject(
       [1, 2, 3, 4].map((round) => ({ round, what: 'update', noise: 'dp-sgd', samples: 80 })),
     );
-    expect(models).toEqual(atAll({ round: 4, weights: expect.any(String), stepsCharged: 8 }));
+    const lineage = { hasMoved: true, sites: peers.map((site) => ({ site, rounds: 4, weight: expect.any(Number) })) };
+    expect(models).toEqual(atAll({ round: 4, weights: expect.any(String), stepsCharged: 8, lineage }));
   });
 
   it('deliver the same model and figures from the disk after the others have left', async () => {

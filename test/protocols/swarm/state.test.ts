@@ -145,3 +145,13 @@ describe('the state of a private training', () => {
     expect(() => run('open', { countsSteps: true, state: negative })).toThrow('claims -1 noisy steps');
   });
 });
+
+it('goes on from a stored state without the counts of sites, and counts no later rounds', () => {
+  const stored = run('first', { weights: put([1, 2, 3]) });
+  const countedSites = ['swarm-peer-00', 'swarm-peer-01'];
+  expect(run('open', { state: stored.state, countedSites })).toEqual(stored);
+
+  const step = { ...nesterov, state: stored.state, mean: put([1, 1, 1]), samples: 10 };
+  const counted = [{ site: 'swarm-peer-00', weight: 10 }];
+  expect(run('step', { ...step, countedSites, counted })).toEqual(run('step', step));
+});

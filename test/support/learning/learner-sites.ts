@@ -39,12 +39,12 @@ for (;;) {
   }
 }`;
 
-/** Each site is the text of its table, or its own.json. The run must have no finding. */
+/** Each site is the text of its table, or its own.json. The run must have only the `findings` among `words`. */
 export async function runSites(
   way: Way,
   sites: readonly (string | object)[],
   section: object = {},
-  words: object = {},
+  { findings: expected = [], ...words }: { readonly findings?: unknown[]; readonly [key: string]: unknown } = {},
   policy?: string,
 ) {
   const data = typeof sites[0] === 'string' ? tableSites : readingSites;
@@ -61,7 +61,7 @@ export async function runSites(
     ...words,
   };
   const { findings, observations } = await runScenario(scenario, { folder: project.folder });
-  expect(findings.map(({ message }) => message)).toEqual([]);
+  expect(findings.map(({ message }) => message)).toEqual(expected);
 
   const of = (kind: string, index?: number) =>
     observations.filter(

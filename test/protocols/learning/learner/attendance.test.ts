@@ -14,7 +14,7 @@ describe.each([buffered, gossiping])('$key', (way) => {
   const roundsOf = ({ models }: Awaited<ReturnType<typeof runSites>>) => models.map((model) => model?.['round']);
 
   it('pools the figures of held-out rows by their counts', async () => {
-    const run = await runSites(way, tables);
+    const run = await runSites(way, tables, { rateSchedule: 'constant' });
     const own = run.lastOfEach('site-evaluated') as { samples: number; figures: { loss: number } }[];
     const loss = own.reduce((sum, { samples, figures }) => sum + samples * figures.loss, 0) / 140;
     expect(loss).toBeLessThan(0.5);
@@ -32,7 +32,7 @@ describe.each([buffered, gossiping])('$key', (way) => {
 
   it("leaves out sites whose trainer fails or miscounts, and keeps the trainer's words at its site", async () => {
     const sites = [{ error: 'row of Ada' }, { count: 1e15, shift: 1 }];
-    const run = await runSites(way, sites);
+    const run = await runSites(way, sites, {}, { findings: [expect.stringContaining('no site contributed')] });
     const stop = run.observations.find(({ kind }) => kind.endsWith('-stopped'))!;
     expect(stop.data['words']).toContain('its training failed 3 times in a row');
     expect(stop.data['words']).toContain('its count of samples is above');

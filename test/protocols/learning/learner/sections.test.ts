@@ -98,10 +98,10 @@ describe('the artifact of a node that has paid for 8 steps', () => {
   function artifactAfterHearing(stepsCharged: number): Artifact {
     const options = prepareSwarm({ privacy });
     const local = { ...startLearner({}, options).local!, stepsCharged: 8 };
-    const [received] = observeFinalModel(
+    const received = observeFinalModel(
       { options, local },
       { round: 6, weights: blobs.put(new Uint8Array(16)), stepsCharged },
-    );
+    ).at(-1);
     const { delivery, artifact } = localLearnerOutcome('swarm');
     const mostOfOneNode = delivery!.roundsBegun((received as RecordCommand).data, options);
     const run = { job: 'job', modelDigest: '0'.repeat(64), round: 6, mostOfOneNode, isSimulated: false, atUs: 0 };

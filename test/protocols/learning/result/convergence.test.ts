@@ -86,7 +86,8 @@ test('the figures before the last quarter are kept, and only with figures: all',
   const means = ['loss', 'accuracy'].map((name) => ({ name, mean: 0.5 }));
   const evaluationOf = (round: number) => ({ round, sites: 4, samples: 200, failed: 0, means });
   const { earlier } = keepEarlier(options, undefined, evaluationOf(15));
-  expect(earlier).toEqual({ round: 15, samples: 200, loss: 0.5, accuracy: 0.5 });
+  const lowest = { round: 15, samples: 200, loss: 0.5 };
+  expect(earlier).toEqual({ ...lowest, accuracy: 0.5, lowest });
 
   for (const later of [evaluationOf(16), { ...evaluationOf(3), means: [] }, undefined]) {
     expect(keepEarlier(options, earlier, later)).toEqual({ earlier });

@@ -20,7 +20,7 @@ function filesOf(rows: string, words: object = {}): Record<string, string> {
   const nodes = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
   const expected = [{ eventually: { loss: '>= 0' } }];
   const scenario = JSON.stringify({ name: 'wards', nodes, training, expect: expected });
-  return { 'wards.yaml': scenario, 'sites/a/rows.csv': rows, 'sites/b/rows.csv': table(14) };
+  return { 'wards.yaml': scenario, 'sites/a/rows.csv': rows, 'sites/b/rows.csv': table(45) };
 }
 
 /** The files of each project. */
