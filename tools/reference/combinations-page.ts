@@ -71,7 +71,7 @@ Rounds, FedBuff, the swarm and gossip averaging take [\`dataset: sites\`](../lea
 | option | with sites |
 |---|---|
 | \`fltrust\` | is refused: aggregators have no data |
-| \`clientTest\` | is refused: \`sites.heldOut\` does that |
+| \`clientTest\` | is refused: \`heldOut\` in a site's policy does that |
 | \`partition\`, \`testData\`, and keys that \`sites\` replaces, such as \`features\` | have no effect, with a warning |
 | \`scaffold\` | takes the share of sites that are asked for the share of samples, with a warning |
 | the adversary \`label-flip\` | fails to train where the trainer reads the data |

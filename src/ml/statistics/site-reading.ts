@@ -8,7 +8,6 @@ import { openSite, openSiteTable, type SiteReading } from '../data/sites/site-op
 import { allows } from '../data/sites/site-policy.ts';
 import { SiteRefused } from '../data/sites/site-refused.ts';
 import { countPersons } from '../data/sites/site-split.ts';
-import { openUnprotected, type ScenarioSplit } from '../data/sites/unprotected-site.ts';
 import { categoryFinder } from '../data/table/category-names.ts';
 import type { StatisticsColumn } from '../models/models.ts';
 import type { ColumnValues } from './columns.ts';
@@ -64,14 +63,12 @@ function readHeldOut(
   site: FolderEntry,
   reading: SiteReading,
   wanted: WantedStatistics & { of: 'auc' },
-  chosen: ScenarioSplit | undefined,
 ): SiteStatistics {
   const { policy, encoding, vocabulary } = reading;
   if (!allows(policy.metrics, 'auc')) throw new SiteRefused('its policy does not allow the metric auc');
 
   const asTrained = { ...reading, splitsByContent: wanted.followsDpSgd, treatsRowsSingly: wanted.isNoised };
-  const opened = chosen === undefined ? openSite(site, asTrained) : openUnprotected(site, asTrained, chosen);
-  const { samples, columns, split, persons, isLearnable, notes, warnings } = opened;
+  const { samples, columns, split, persons, isLearnable, notes, warnings } = openSite(site, asTrained);
   const rules = { policy, persons, treatsRowsSingly: wanted.isNoised };
   const complete = dropRowsWithGaps(split.test, columns, rules);
   const rows = complete.filter(isLearnable);
@@ -91,14 +88,9 @@ function readHeldOut(
   return { packed, description: [description, ...notes].join(' '), warnings };
 }
 
-/** `site` holds the site's files as a packed folder. `chosen` is set where it follows no policy. Throws `SiteRefused`. */
-export function readForStatistics(
-  site: FolderEntry,
-  reading: SiteReading,
-  wanted: WantedStatistics,
-  chosen?: ScenarioSplit,
-): SiteStatistics {
+/** `site` holds the site's files as a packed folder. Throws `SiteRefused`. */
+export function readForStatistics(site: FolderEntry, reading: SiteReading, wanted: WantedStatistics): SiteStatistics {
   return refusingUnreadable(site, reading, () =>
-    wanted.of === 'columns' ? readColumns(site, reading, wanted) : readHeldOut(site, reading, wanted, chosen),
+    wanted.of === 'columns' ? readColumns(site, reading, wanted) : readHeldOut(site, reading, wanted),
   );
 }

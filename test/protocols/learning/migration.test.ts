@@ -49,7 +49,8 @@ function migrate({ migration, schema }: SectionDefinition, role: string, stored:
 }
 
 /** The recorded values without the deleted keys, and with the two keys that now say what those and the edition did. */
-function respell({ result, trackLowestLoss: _, ...values }: ValueMap, edition: number): ValueMap {
+function respell(recordedValues: ValueMap, edition: number): ValueMap {
+  const { result, trackLowestLoss: _, ...values } = recordedValues;
   return {
     ...Object.fromEntries(Object.entries(values).filter(([, value]) => value !== '(absent)')),
     ...(result === 'brief' && { siteMetrics: 'local' }),
@@ -60,10 +61,10 @@ function respell({ result, trackLowestLoss: _, ...values }: ValueMap, edition: n
 describe.each(ways)('a stored section of $way', ({ way, definition, role }) => {
   const { plain, cases } = recorded[way]!;
   test.each(Object.entries(cases))('keeps the values of its edition for %s', (_, stored) => {
-    let values = plain;
+    const values = { ...plain };
     for (const [mark, changes] of Object.entries(stored.editions)) {
       const edition = Number(mark);
-      values = { ...values, ...changes };
+      Object.assign(values, changes);
       expect(migrate(definition, role, stored, edition), `edition ${edition}`).toEqual(respell(values, edition));
     }
   });

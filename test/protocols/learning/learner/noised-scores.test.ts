@@ -1,9 +1,10 @@
 /** Noised scores are near the exact ones, state their noise, and hide a person with many rows. */
 import { expect, test } from 'vitest';
 import { primitivesPure } from '../../../../src/crypto/primitives-pure.ts';
-import { openPolicy } from '../../../../src/ml/data/sites/site-policy.ts';
 import { estimateScores, scorePrivately } from '../../../../src/protocols/learning/learner/noised-scores.ts';
 import { expandSeed } from '../../../../src/protocols/learning/private-training/entropy.ts';
+
+const openPolicy = { personsMin: 1, groupMin: 1 };
 
 const empty = { channels: 1, height: 1, width: 1, values: new Float32Array() };
 const protection = (seed: number, charge = { samplingRate: 0.2, noiseMultiplier: 3, steps: 50 }) => ({

@@ -2,7 +2,6 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
-import { studyMeasures } from '../../../../src/analysis/study/measures/registry.ts';
 import { describeResult } from '../../../../src/protocols/learning/result/description.ts';
 import type { TrainingResult } from '../../../../src/protocols/learning/result/training-result.ts';
 import { listWarnings } from '../../../../src/protocols/learning/result/warnings.ts';
