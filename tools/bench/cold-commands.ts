@@ -33,8 +33,8 @@ const orrery =
 const firstBlocks = ['limits.virtualTime=1s', 'faults=[]', 'expect=[{ sometimes: block-finalized }]'];
 
 /** The number of workers is fixed, because each pays for its own start. */
-function hunt(scenario: string, seeds: number): ColdCommand {
-  const flags = ['--seeds', `1..${bySize(seeds, 1)}`, '--jobs', bySize('2', '1'), ...setIfTiny(firstBlocks)];
+function hunt(scenario: string, seeds: number, tiny = firstBlocks): ColdCommand {
+  const flags = ['--seeds', `1..${bySize(seeds, 1)}`, '--jobs', bySize('2', '1'), ...setIfTiny(tiny)];
   return { name: `hunt-${scenario}`, words: orrery('hunt', `scenarios/${scenario}.yaml`, ...flags) };
 }
 
@@ -60,7 +60,8 @@ export const coldCommands: readonly ColdCommand[] = [
     name: 'rumours-1000',
     words: orrery('run', 'rumours', '--set', `nodes.gossiper=${bySize(1_000, 100)}`, '--no-report'),
   },
-  hunt('lazy-workers', 10),
+  // A run fails if it ends before any work on an ordered job, so the tiny run orders none.
+  hunt('lazy-workers', 10, [...firstBlocks, 'market.jobs=0']),
   hunt('training-on-chain', 10),
 ];
 
