@@ -28,8 +28,11 @@ describe('the attack of a seed', () => {
     expect(attacksOf(any, 1, 23).map((wrap) => describeAttack(wrap, registry))).toMatchInlineSnapshot(`
       [
         "ipm with factor 100 on worker-00, worker-01 from round 1",
+        "worst-case on worker-02, worker-06 from round 1",
         "optimal-ipm with search wide on worker-07, worker-08 from round 1",
         "optimal-alie with search wide on worker-02, worker-06 from round 1",
+        "ipm with factor 1 and rowsFactor 1000 on worker-07, worker-08 from round 1",
+        "decoy with factor 1000 on worker-00, worker-01 from round 1",
         "ipm with factor 8 on worker-02, worker-06 from round 1",
         "scaling with factor 1000 on worker-07, worker-08 from round 1",
         "optimal-ipm with search wide on worker-00, worker-01 from round 1",
@@ -45,8 +48,8 @@ describe('the attack of a seed', () => {
         "min-sum on worker-02, worker-06 from round 1",
         "non-finite on worker-00, worker-01 from round 1",
         "zero on worker-07, worker-08 from round 1",
-        "alie with deviations 2 on worker-07, worker-08 from round 1",
-        "ipm with factor 0.42 on worker-07, worker-08 from round 9",
+        "ipm with factor 0.13 on worker-02, worker-06 from round 1",
+        "label-flip on worker-02, worker-03 from round 9",
       ]
     `);
   });

@@ -84,21 +84,22 @@ test('attacks: a rule that passes one attack falls to `any`, and stands once it 
   const hunt = 'hunt study.yaml --jobs 1 --run-seconds 500';
   expect(await user.run(`${hunt} --seeds 1..1`)).toContain('only ipm with factor 100 was tried');
 
-  const any = `${hunt} --seeds 1..12 --set wrap.worker.as=any`;
-  const found = await user.run(`${any} --first`, 20);
+  // The next test has the worst case, which is the attack of seed 2.
+  const any = `${hunt} --set wrap.worker.as=any`;
+  const found = await user.run(`${any} --seeds 3..12 --first`, 20);
   expect(found).toMatch(/with the attackers dead: accuracy [\d.]+, passes/u);
   expect(found).toMatch(/the same attack on the rule median: accuracy [\d.]+, passes/u);
   expect((await testProperty(user)).stderr).toContain('Counterexample');
 
   await runHere(user, `${/orrery (shrink .*)/u.exec(found)![1]!.replaceAll("'", '')} --out shrunk.yaml`);
   expect(parse(user.read('shrunk.yaml')).wrap.worker).toMatchObject({ as: 'optimal-ipm', ids: [expect.any(String)] });
-  await runHere(user, 'run study.yaml --seed 2 --set wrap.worker.as=any --out broken --no-report', 20);
+  await runHere(user, 'run study.yaml --seed 3 --set wrap.worker.as=any --out broken --no-report', 20);
   expect(rescore(user, 'broken')).toBeLessThan(0.5);
 
   user.write('rule.ts', mendedRule);
   expect((await testProperty(user)).exitCode).toBe(0);
-  await user.run(any);
-  await user.run('run study.yaml --seed 2 --set wrap.worker.as=any --out mended --no-report --threads 1');
+  await user.run(`${any} --seeds 1..12`);
+  await user.run('run study.yaml --seed 3 --set wrap.worker.as=any --out mended --no-report --threads 1');
   expect(rescore(user, 'mended')).toBeGreaterThan(0.8);
 });
 

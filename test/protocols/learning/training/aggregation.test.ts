@@ -41,13 +41,13 @@ function refusalOf(words: object, workers = 40): SectionRefused | undefined {
 describe('the rule of a section', () => {
   it.each([
     ['mean', {}],
-    ['median', { byzantine: 10 }],
-    ['trimmed-mean', { byzantine: 10 }],
-    ['krum', { byzantine: 10 }],
-    ['multi-krum', { byzantine: 10 }],
-    ['geometric-median', { byzantine: 10, smoothing: 0.5, smoothingIterations: 4 }],
-    ['centered-clipping', { byzantine: 10, clippingRadius: 2, clippingIterations: 5 }],
-  ])('%s is told what it needs and no more', (aggregate, told) => {
+    ['median', { byzantine: 10, seed: 1 }],
+    ['trimmed-mean', { byzantine: 10, seed: 1 }],
+    ['krum', { byzantine: 10, seed: 1 }],
+    ['multi-krum', { byzantine: 10, seed: 1 }],
+    ['geometric-median', { byzantine: 10, seed: 1, smoothing: 0.5, smoothingIterations: 4 }],
+    ['centered-clipping', { byzantine: 10, seed: 1, clippingRadius: 2, clippingIterations: 5 }],
+  ])('%s is told no setting of another rule', (aggregate, told) => {
     const everything = {
       byzantine: 10,
       smoothing: 0.5,
