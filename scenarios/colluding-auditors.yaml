@@ -9,7 +9,9 @@ chain: { statusEvery: 500ms }
 network: { profile: lan }
 device: { speed: 1 MFLOP/s, spread: 0.1 } # a check takes some blocks, so the ring attests first
 ledger:
-  market: { auditRateBps: 10000, probationLeases: 0, segments: 2, samples: 2, panel: 3, stakeBps: 40000, gasPerUnit: 100000 }
+  # Under the first rules, auditors attest in public. Later rules seal their findings.
+  market:
+    { rules: 1, auditRateBps: 10000, probationLeases: 0, segments: 2, samples: 2, panel: 3, stakeBps: 40000, gasPerUnit: 100000 }
 market:
   jobs: 2
   jobsPerBlock: 2

@@ -2,8 +2,8 @@
 name: hundred-jobs
 about: >-
   Five requesters post a hundred small softmax jobs of two leases each. Five of fifteen providers are killed, and five cheat once their
-  probation is over. Half of the leases are audited, so some false ones are paid and spoil their jobs' models. But a
-  cheater's first audit takes more than it has gained.
+  probation is over. Half of the leases are audited, so some false ones are paid. But a
+  cheater's first audit takes more than it has gained, and its work in open jobs is redone.
 nodes: { validator: 4, requester: 5, provider: 15, auditor: 6 }
 simplex: { steadyBlocks: true }
 chain: { statusEvery: 500ms }
@@ -27,7 +27,7 @@ faults: # at different moments of a lease
   - { id: third, at: { observe: training-begun, where: { provider: provider-02 }, after: 500ms }, kill: { id: provider-02 } }
   - { id: fourth, at: { observe: training-begun, where: { provider: provider-03, lease: 2 } }, kill: { id: provider-03 } }
   - { id: fifth, at: { observe: training-begun, where: { provider: provider-04, lease: 2 }, after: 700ms }, kill: { id: provider-04 } }
-limits: { virtualTime: 60s }
+limits: { virtualTime: 100s }
 expect:
   - always: every honest worker is paid
   - always: no cheater profits

@@ -23,7 +23,7 @@ expect:
   - always: every honest worker is paid
   - always: no cheater profits
   - always: profit accounts agree with the balances
-  - sometimes: an auditor checked openings
+  - sometimes: an error was planted
   - sometimes: the referee ran a step
   - sometimes: a worker was refuted
   - sometimes: a job passed to another lease

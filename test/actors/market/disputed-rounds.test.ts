@@ -25,7 +25,8 @@ async function leaseAmongAuditors(sections: object, rounds = 1, seconds = 12, ca
     ...sections,
   });
   const isServed = run.ends.some(([, paidRounds]) => paidRounds !== 0);
-  expect(run.findings).toEqual(isServed ? [] : nothingLearned);
+  const isCancelled = run.calls.some(({ name }) => name === 'market.cancelLease');
+  expect(run.findings).toEqual(isServed || isCancelled ? [] : nothingLearned);
 
   const [leases, offers] = run.calls.slice(-2).map(({ result }) => result);
   const charges = run.seen('market-charged').map((charge) => [charge['for'], charge['amount']]);

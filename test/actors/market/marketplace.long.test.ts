@@ -65,6 +65,7 @@ it('shrinks a profitable cheat to a few jobs and participants', async () => {
   const folder = temporaryFolder();
   const set = [
     'market.jobs=16',
+    'market.recheck=0%',
     'ledger.market.auditRateBps=0',
     'ledger.market.probationLeases=0',
     'ledger.market.allowProfitableCheating=true',

@@ -9,6 +9,7 @@ import { boundWords } from '../../../src/protocols/personal-data/budget.ts';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
 import { orderLease } from '../../support/learning/ordered-work.ts';
 import { afterEnd, clinicRun, inRound, lease, offering, revocation, rows, shape } from './owner-stories.ts';
+import { nothingLearned } from './stories.ts';
 
 const under = (policy: object) => ({ owner: { policy: { personsMin: 4, ...policy } } });
 
@@ -19,7 +20,7 @@ test.each([
   [{ trainers: ['python other.py'] }, { model: 'trainer' }, 'againstPolicy'],
 ])('under %j, a lease of %j ends with %s', async (policy, training, reason) => {
   const run = await clinicRun([...offering(), lease(training)], { owner: { ...under(policy).owner, trainer: 'node' } });
-  expect([run.findings, run.ends[0]![0]]).toEqual([[], reason]);
+  expect([run.findings, run.ends[0]![0]]).toEqual([reason === 'allRounds' ? [] : nothingLearned, reason]);
   const rounds = new Set(reason === 'allRounds' ? [1, 2] : []);
   for (const kind of ['lease-rows-opened', 'site-released']) {
     expect(new Set(run.seen(kind).map(({ round }) => round))).toEqual(rounds);

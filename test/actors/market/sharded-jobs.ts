@@ -49,8 +49,13 @@ export const cutPower = (at: { observe: string; where?: object; after?: string }
   restart,
 });
 
-/** Runs the calls, and demands that the run passes. `rules` are parameters of the market. */
-export async function runSharded(operate: readonly object[], sections: object = {}, rules: object = {}) {
+/** Runs the calls, and demands that the run has only the `expected` findings. `rules` are parameters of the market. */
+export async function runSharded(
+  operate: readonly object[],
+  sections: object = {},
+  rules: object = {},
+  expected: readonly unknown[] = [],
+) {
   const unaudited = { auditRateBps: 0, probationLeases: 0, allowProfitableCheating: true };
   const { findings, observations, calls } = await runScenario({
     ...smallMarket,
@@ -61,7 +66,7 @@ export async function runSharded(operate: readonly object[], sections: object = 
     operate,
     ...sections,
   });
-  expect(findings).toEqual([]);
+  expect(findings).toEqual(expected);
 
   const seen = (kind: string) => observations.filter((one) => one.kind === kind).map(({ data }) => data);
   const sum = (kind: string, field: string): number => seen(kind).reduce((all, data) => all + Number(data[field]), 0);

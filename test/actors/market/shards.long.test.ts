@@ -1,7 +1,7 @@
 /** Accidents of a job on several providers. None may change its model, or let it pay twice. */
 import { describe, expect, test } from 'vitest';
 import { atEnd, cutPower, digestOfState, listing, post, runSharded, settled } from './sharded-jobs.ts';
-import { smallMarket } from './stories.ts';
+import { nothingLearned, smallMarket } from './stories.ts';
 
 const usual = [...post('2s'), listing];
 const nodes = { ...smallMarket.nodes, provider: 2 };
@@ -74,6 +74,8 @@ test('the funds of all rounds are checked first, and kept from later posts', asy
       ...post('5s', { name: 'other', providers: 1, reward: 50_000, queue: true }, declined),
     ],
     withoutRounds,
+    {},
+    nothingLearned,
   );
   expect(seen('job-drafted')).toMatchObject([{ reward: 75_000 }, { reward: 75_000 }]);
 });
@@ -95,6 +97,8 @@ test('a job that no provider takes expires, and gets its escrow back', async () 
   const { sum, last } = await runSharded(
     [...post('2s', { reward: 8, queue: true, lifeBlocks: 10 }), listing],
     withoutRounds,
+    {},
+    nothingLearned,
   );
   expect([sum('job-closed', 'refund'), last]).toMatchObject([12, { jobs: [{ status: 'expired', spent: 0 }] }]);
 });

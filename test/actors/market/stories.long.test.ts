@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { runScenario } from '../../../src/testing/run-scenario.ts';
-import { drawSeed, settles, smallMarket, story } from './stories.ts';
+import { drawSeed, nothingLearned, settles, smallMarket, story } from './stories.ts';
 
 const seeds = (length: number): number[] => Array.from({ length }, drawSeed);
 const paid = { always: 'every honest worker is paid' };
@@ -131,7 +131,7 @@ test('a banned cheater takes the rest of its stake back', async () => {
     'market.workerStake': 2_000,
     'ledger.market.leaveBlocks': 3,
   };
-  const { fields, seed } = await story({}, { set });
+  const { fields, seed } = await story({}, { set }, nothingLearned);
   expect(fields('member-withdrew', 'amount'), seed).toEqual([2_000 - 4 * 400]);
 });
 

@@ -1,6 +1,6 @@
 /** Real providers and auditors under rules 2, with cheaters, kills and lost disks. */
 import { expect, test } from 'vitest';
-import { settles, smallMarket, story } from './stories.ts';
+import { nothingLearned, settles, smallMarket, story } from './stories.ts';
 
 const planting = { 'ledger.market.rules': 2, 'ledger.market.plantRateBps': 10_000 };
 const settling = { limits: { virtualTime: '10s' }, expect: [...smallMarket.expect, settles] };
@@ -74,6 +74,7 @@ test.each([
   const { fields, honestLosses, seed } = await story(
     { market },
     { set: { ...planting, 'ledger.market.moveBlocks': 12 } },
+    nothingLearned,
   );
   expect([fields('lease-ended', 'outcome')[0], honestLosses], seed).toEqual([outcome, []]);
 });
