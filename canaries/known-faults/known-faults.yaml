@@ -11,6 +11,8 @@ ledger:
   balance: "1000000000000000000000000"
   reputationPeriodBlocks: 12
   market:
+    # The faults are planted in version 1 of the market's rules, and the participants make only its calls.
+    rules: 1
     auditRateBps: 5000
     probationLeases: 1
     segments: 2

@@ -18,18 +18,12 @@ import { faultOfBudget, type Budget } from '../../src/protocols/personal-data/bu
 /** The time between two blocks. */
 export const blockUs = 100_000;
 
-/** The kinds of the ledger's events. Traces contain this list, with the audit just before the events of the market. */
-function eventKinds(): string[] {
-  const kinds = Object.keys(eventWords).filter((kind) => kind !== 'ledger-audited');
-  return kinds.toSpliced(kinds.indexOf('market-opened'), 0, 'ledger-audited');
-}
-
 export const soundParts = {
   /** A node offers its wall clock, which the sound rules do not read. */
   rulesAt: (_now: Micros): MarketRules => soundRules,
   auditOf,
   /** The events that the documentation lists. */
-  catalogue: eventKinds(),
+  catalogue: Object.keys(eventWords),
 
   dutyOf,
   ticketChallenge,
