@@ -136,7 +136,7 @@ about: A ring of foreign roles.
 nodes: { ring-starter: 1, ring-member: 5 }
 roles: { ${roles.map((role) => `${role}: ${JSON.stringify(join(repositoryRoot, 'examples/ring', `${role}.ts`))}`).join(', ')} }
 ring: { tokens: 1, laps: 2 }
-network: { profile: lan, loss: 10% }
+network: { profile: lan, loss: 30% }
 expect: [{ sometimes: a token was repeated }, { eventually: every token came home }]
 `;
     const { folder } = await record(text);
