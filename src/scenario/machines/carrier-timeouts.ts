@@ -284,7 +284,10 @@ function listWaits(
       if (peers === 0 || timeout.isUsed?.(sections[section]!) === false) return [];
 
       const valueUs = valueUsOf(sections, preparedPath, timeout);
-      const transfer = timeout.transfer?.({ sections, counts: countsOf(scenario), peers });
+      // A built-in section whose name a user's section has taken looks for its options under that name.
+      const ownName = registry.sections.get(section)!.configures ?? section;
+      const asNamed = { ...sections, [ownName]: sections[section]! };
+      const transfer = timeout.transfer?.({ sections: asNamed, counts: countsOf(scenario), peers });
       if (timeout.ifTooShort === 'refusal' && over !== undefined) checkSize(transfer, section, over);
       return [{ section, timeout, path, preparedPath, valueUs, peers, transfer }];
     }),
