@@ -48,17 +48,17 @@ async function findFailingSeed(training: object): Promise<number | undefined> {
 test.each([
   ['drops only very long updates', 2],
   ['trims one too few', 1],
-  ['takes the median of too few groups', 4],
+  ['takes the median of too few groups', 2],
   ['trusts the nearest pair', 1],
 ])('a rule that %s is found with seed %i', async (flaw, seed) => {
   expect(await findFailingSeed(flawed(flaw))).toBe(seed);
 });
 
 // The points are so easy that even a step of the wrong length separates them.
-test('a rule that ignores the length of updates is found on the digits with seed 5', async () => {
+test('a rule that ignores the length of updates is found on the digits with seed 8', async () => {
   const project = writeProject(attacked({ ...flawed('ignores the length of updates'), dataset: 'digits' }));
   const judge = async (seed: number) => (await runScenario(join(project, 'attacked.yaml'), { seed })).verdict;
-  expect([await judge(1), await judge(5)]).toEqual(['pass', 'fail']);
+  expect([await judge(1), await judge(8)]).toEqual(['pass', 'fail']);
 });
 
 test.each(['median', 'multi-krum'])('%s passes twelve seeds', async (aggregate) => {
@@ -66,7 +66,7 @@ test.each(['median', 'multi-krum'])('%s passes twelve seeds', async (aggregate) 
 });
 
 const controlLines = [
-  /the attack: optimal-ipm with search wide on worker-12, worker-13, worker-14 from round 1\n/u,
+  /the attack: worst-case on worker-02, worker-07, worker-12 from round 1\n/u,
   /the baseline, without attackers and faults: accuracy [\d.]+, passes\n/u,
   /with the attackers dead: accuracy [\d.]+, passes\n/u,
   /the same attack on the rule median: accuracy [\d.]+, passes\n/u,
@@ -81,8 +81,8 @@ test.each([
   const { exitCode, stdout } = await orreryHere(command, { folder: project });
   expect(exitCode).toBe(20);
   for (const line of controlLines) expect(stdout).toMatch(line);
-  expect(stdout).toMatch(/optimal-ipm: 1 of 1 run failed; lowest accuracy .*\n +ipm: 0 of 1 run failed/u);
-  expect(stdout).toMatch(/not tried:?\s+optimal-alie, scaling/u);
+  expect(stdout).toMatch(/worst-case: 1 of 1 run failed; lowest accuracy .*\n +ipm: 0 of 1 run failed/u);
+  expect(stdout).toMatch(/not tried:?\s+optimal-ipm, optimal-alie/u);
   expect(readFileSync(join(project, 'out', 'report.html'), 'utf8')).toContain('with the attackers dead: accuracy');
 });
 
@@ -126,7 +126,7 @@ test('assertScenario begins with the strongest attacks, and keeps a concrete one
   const { message } = await assertScenario(options, { numRuns: 2 }).catch((error) => error);
   for (const line of controlLines) expect(message).toMatch(line);
   const kept = await runScenario(/^scenario: (.*)$/mu.exec(message)[1], { seed: 77 });
-  expect([kept.verdict, kept.scenario.wrap[0].as]).toEqual(['fail', 'optimal-ipm']);
+  expect([kept.verdict, kept.scenario.wrap[0].as]).toEqual(['fail', 'worst-case']);
 });
 
 test('the controls say when the failure needs no forgery, and when the reference rule fails too', async () => {
@@ -157,7 +157,7 @@ test('a run names its attack and replays, and a study names the attacks of each 
     folder: project,
   });
   expect(run.stderr).toContain(
-    'The attack of this seed is ipm with factor 100 on worker-02, worker-07, worker-12 from round 3.',
+    'The attack of this seed is scaling with factor 1000 on worker-12, worker-13, worker-14 from round 1.',
   );
   expect((await orreryHere(['replay', 'run'], { folder: project })).exitCode).toBe(0);
 
@@ -172,7 +172,7 @@ test('a run names its attack and replays, and a study names the attacks of each 
   };
   writeFileSync(join(project, 'study.yaml'), JSON.stringify(study));
   const { stderr } = await orreryHere(['study', 'study.yaml', '--jobs', '1'], { folder: project });
-  expect(stderr).toContain('rule=median: the seeds chose ipm in 1 run, optimal-ipm in 1 run');
+  expect(stderr).toContain('rule=median: the seeds chose ipm in 1 run, worst-case in 1 run');
 });
 
 test('shrinking leaves one attacker with a lower factor', async () => {
