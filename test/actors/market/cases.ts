@@ -16,7 +16,7 @@ export const cases: SystemCases = {
     market: `jobs kind steps stepGas price baseFeeMax speedMin lifeBlocks jobsPerBlock surge recheck cost
       checkCost worth interestPpm slots workerStake auditorStake credits strategies tactics`,
     marketplace: 'sponsors workers auditors speed speedSpread outages outageBlocks deaths control dealerJobs',
-    owner: 'models trainer foreignWeights policy result counts roundGflopMax',
+    owner: 'models trainer foreignWeights policy score roundGflopMax',
     requesters: `dataset label ignore categories verbatim consentColumns
       decimal missing predict targets features testData testLabel
       inputs channels imageSize colour tables seed batch hidden rate inFlight purpose retention revokeAt
