@@ -20,7 +20,7 @@ export const cases: SystemCases = {
     requesters: `dataset label ignore categories verbatim consentColumns
       decimal missing predict targets features testData testLabel
       inputs channels imageSize colour tables seed batch hidden rate inFlight purpose retention revokeAt
-      leaseTestData result tuning`,
+      leaseTestData tuning`,
   },
   storingScenarios: {
     'scenarios/data-stays-home.yaml': [],

@@ -154,7 +154,7 @@ expect: [{ sometimes: heard }]
 
 test('the receiver of a delayed message is up again just before it arrives', async () => {
   const text =
-    'name: late\ndraws: 3\nnodes: { chatter: 3 }\nchaos: { until: 3s, atOnce: { chatter: 1 } }\nexpect: [sometimes: heard]';
+    'name: late\nnodes: { chatter: 3 }\nchaos: { until: 3s, atOnce: { chatter: 1 } }\nexpect: [sometimes: heard]';
   const { runner } = await setUp(await subjectOfText(text, [chatterOver('datagram', 'datagram')]));
   const prefix = { seed: 1, from: undefined, salt: undefined, mutations: [], lastNumber: 0 };
   const arrivalUs = 1_080_000;

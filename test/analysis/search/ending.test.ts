@@ -10,7 +10,7 @@ import { tagged } from '../../scenario/ready/copies.ts';
 import { till } from './till.ts';
 
 const search = (keys: string, runs = 1_000) =>
-  searchScenario(`name: till\ndraws: 3\nnodes: { till: 1 }\n${keys}\n`, { roles: [till], runs });
+  searchScenario(`name: till\nnodes: { till: 1 }\n${keys}\n`, { roles: [till], runs });
 
 const verified = `disk: { save: 100us }
 workload: { clients: 1, calls: 3, mix: { move: 1 } }

@@ -12,7 +12,7 @@ const parts = {
 type Act = (node: NodeOf<typeof parts>) => void;
 
 /** Without `chaos`, the first run has no faults. The next ones begin at checkpoints. */
-const text = 'name: beats\ndraws: 3\nnodes: { peer: 2 }\nlimits: { virtualTime: 2s }\nexpect: [sometimes: heard]';
+const text = 'name: beats\nnodes: { peer: 2 }\nlimits: { virtualTime: 2s }\nexpect: [sometimes: heard]';
 const runsMax = 12;
 
 async function searchWith(afterRestart: Act) {

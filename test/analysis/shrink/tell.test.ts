@@ -55,9 +55,7 @@ describe('a scenario that is told', () => {
     ['gossip-averaging', 'gossip-learner: 4', 'topology: ring'],
   ])('keeps what sites would replace in %s (%s): %s', (key, nodes, written) => {
     const section = `${key}: { dataset: sites, sites: { classes: 2, columns: { x: number } }, ${written} }`;
-    const scenario = scenarioOf(
-      `name: told\ndraws: 5\nnodes: { ${nodes} }\n${section}\nexpect: [sometimes: round-opened]`,
-    );
+    const scenario = scenarioOf(`name: told\nnodes: { ${nodes} }\n${section}\nexpect: [sometimes: round-opened]`);
     expect(scenarioOf(tell(scenario, registry, ['A story.']))).toEqual(scenario);
   });
 

@@ -45,7 +45,7 @@ const trials = new TrialRunner();
 type Work = Pick<CutNetwork, 'name' | 'words' | 'goal'>;
 
 export async function runCut({ name, words, goal }: Work, faults: readonly object[], seed: number) {
-  const source = { name, draws: 3, network: { profile: 'wan' }, ...words, faults, expect: [{ sometimes: goal.kind }] };
+  const source = { name, network: { profile: 'wan' }, ...words, faults, expect: [{ sometimes: goal.kind }] };
   const { scenario, registry, place } = await scenarioOf(source, { seed });
   const data = await readDataFiles(scenario, registry, place, dataFoldersOf(process.env));
   if (data.kind === 'refused') throw new Error(data.problems.map(({ message }) => message).join('\n'));
