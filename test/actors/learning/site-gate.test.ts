@@ -41,7 +41,14 @@ test('only listed metrics leave, each release is observed, and a stored run keep
       sha256: update.blob,
       bytes: update.bytes,
     },
-    { what: 'metrics', round: 1, to: 'aggregator-00', testSamples: 12, figures: { accuracy } },
+    {
+      what: 'metrics',
+      round: 1,
+      to: 'aggregator-00',
+      testSamples: 12,
+      figures: { accuracy },
+      sums: { isRegression: false },
+    },
   ]);
 
   rmSync(join(project.folder, 'sites'), { recursive: true });

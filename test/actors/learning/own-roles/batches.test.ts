@@ -1,5 +1,5 @@
 /** Which batches the jobs of one round take. */
-import { train } from 'orrery/ml';
+import { fit, train } from 'orrery/ml';
 import { expect, test } from 'vitest';
 import { capturePrinted } from '../../../support/printed.ts';
 import { first, runLoners, runOwnJobs } from './runs.ts';
@@ -26,13 +26,13 @@ test('the tags of one round take different batches, unless the scenario asks for
 
 test('a role that takes its steps in separate jobs of one tag is warned', async () => {
   const readPrinted = capturePrinted();
-  const step = (node, weights) => train(node, { round: 1, weights, localSteps: 1 });
+  const step = (node, weights) => fit(node, { round: 1, weights, localSteps: 1 });
   await runLoners(
     {
       state: { steps: 0 },
       start: (node) => step(node, first(node)),
       on: {
-        trained({ weights }, node) {
+        fitted({ weights }, node) {
           node.set({ steps: node.state.steps + 1 });
           if (node.state.steps < 4) step(node, weights);
         },
