@@ -113,7 +113,7 @@ export const recordings: Readonly<Record<string, Recording>> = {
         'verdict=pass',
       ],
       ['study batches.yaml --jobs 1', 'runs=4 failed=0'],
-      ['hunt scenarios/stamps.yaml --search guided --first --runs 40 --jobs 1', 'hunt=found'],
+      ['hunt scenarios/stamps.yaml --search guided --runs 20 --jobs 1', 'hunt=found'],
     ],
     deployments: {
       'nets/market-4': recordJob,

@@ -13,7 +13,7 @@ import { SqliteRecords } from '../../src/live/node/storage/records.ts';
 import { readHunts } from '../../src/report/hunt/recent.ts';
 import { actorHarness } from '../../src/testing/actor-harness.ts';
 import { expectWholeRun, ReleaseProject } from './release-project.ts';
-import { expectReadableRun, expectSameVerdict } from './stored-run.ts';
+import { expectOpenRun, expectReadableRun, expectSameVerdict } from './stored-run.ts';
 
 let project: ReleaseProject;
 
@@ -31,6 +31,7 @@ describe('a run folder', () => {
     const { stderr } = await project.orrery('replay runs/resumed --quiet');
     expect(stderr).toContain('imports "orrery/protocols/training/model", which is not a public module');
     copyFileSync(join(project.folder, 'src/linear-svm.ts'), join(project.folder, 'runs/resumed/roles/linear-svm.ts'));
+    await expectOpenRun(project, 'runs/resumed');
     await expectSameVerdict(project, 'runs/resumed');
   });
 

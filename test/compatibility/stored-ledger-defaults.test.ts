@@ -8,10 +8,8 @@ import { expect, test } from 'vitest';
 import { sectionOf } from '../protocols/chain/ledger/test-chain.ts';
 
 const file = join(import.meta.dirname, 'stored', 'open-market', 'ledger-defaults.json');
-const sections = JSON.parse(readFileSync(file, 'utf8')) as [written: object, meant: { market?: object }][];
+const sections = JSON.parse(readFileSync(file, 'utf8')) as [written: object, meant: object][];
 
 test.each(sections)('the ledger %j has the values that it had at 25e50ced', (written, meant) => {
-  // That release left out the version of the rules, which then meant 1.
-  const market = meant.market && { market: { rules: 1, ...meant.market } };
-  expect(sectionOf(written)).toEqual({ rules: 1, ...meant, ...market });
+  expect(sectionOf(written)).toEqual(meant);
 });

@@ -30,23 +30,27 @@ async function expectExplored({ folder }: Place, run: string, verdict: string): 
   for (const part of ['scenario', 'faults', 'measures', 'events']) expect(await ask(part), part).toBeDefined();
 }
 
-/** Expects a run to have a report, an export and its pages in the explorer. None of these runs a role. */
+/** Expects a run to have a report and an export. Neither loads a role. */
 export async function expectReadableRun(place: Place, run: string): Promise<void> {
   const orrery = (line: string) => orreryHere(line.split(' '), place);
-  const { verdict, trace } = readVerdict(place, run);
+  const { trace } = readVerdict(place, run);
 
   expect(await orrery(`report ${run} --out report.html`)).toMatchObject({ exitCode: 0 });
   expect(readFileSync(join(place.folder, 'report.html'), 'utf8')).toContain(trace.slice(0, 12));
   const exported = await orrery(`export ${run} --format jsonl --out -`);
   expect(exported.exitCode, exported.stderr).toBe(0);
   expect(exported.stdout).toContain('"node":');
-  await expectExplored(place, run, verdict);
 }
 
-/** Also expects a replay to agree. Another version need not repeat a trace, and then says how the run is made again. */
+/**
+ * Also expects its pages in the explorer, and a replay that agrees. Another version need not repeat a trace, and then
+ * says how the run is made again.
+ */
 export async function expectOpenRun(place: Place, run: string): Promise<void> {
   await expectReadableRun(place, run);
   const { verdict, trace } = readVerdict(place, run);
+  await expectExplored(place, run, verdict);
+
   const { stdout, stderr } = await orreryHere(['replay', run, '--quiet', '--json'], place);
   const replayed = JSON.parse(stdout) as VerdictFile;
   if (replayed.verdict !== 'invalid') return expect(replayed, stderr).toMatchObject({ verdict, trace });
