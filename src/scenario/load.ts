@@ -44,7 +44,7 @@ import { importModules, importRole, locateSetModules, ownRolesOf, textsOfRoles }
 import { notesOnVersions, versionFilesIn } from './roles/role-versions.ts';
 import { withGivenCopies } from './roles/second-copies.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './roles/stored-roles.ts';
-import { describeEdition, withBeginning, type BeginningRequest, type Origin } from './stored/beginning.ts';
+import { withBeginning, type BeginningRequest, type Origin } from './stored/beginning.ts';
 import type { KeptDefaults } from './stored/kept-defaults.ts';
 import { switchedIn, type Variables } from './switches.ts';
 import { folderWords, otherKind } from './text/file-kinds.ts';
@@ -53,8 +53,6 @@ import { nodeAt, parseSource, placeOf, plainValue, positionOf, withoutKey, type 
 import { adviceOf, idleKeysOf, warningText } from './warnings.ts';
 
 export interface LoadRequest extends BeginningRequest {
-  /** The path of the scenario file, as the user wrote it. */
-  readonly file: string;
   /**
    * The file's text, if the caller already has it. `file` then only locates the role files, and appears in messages.
    */
@@ -219,7 +217,7 @@ async function loadAmong(
   // A stored run whose file has no stall limit was made before that limit existed, so it is replayed without the limit.
   const options = isStored ? { ...request, stalledAfterUs: null } : request;
   const begun = withBeginning(opened.root, origin, available, options);
-  const resolution = resolveScenario(begun, available, options);
+  const resolution = resolveScenario(begun.root, available, options);
   if (resolution.kind === 'refused') {
     const other = otherKind(opened.root, 'scenario');
     return other === undefined ? resolution : { kind: 'refused', problems: [other] };
@@ -256,7 +254,7 @@ async function loadAmong(
     place: (path) => placeOf(opened.root, path),
     idleKeys,
     notes: [
-      ...(isStored ? [] : describeEdition(begun, available, file)),
+      ...begun.notes,
       ...directCheck.notes,
       ...seedNotes(request.seed, scenario.seed),
       ...notesOnStoredRoles(scenario.roles, file),

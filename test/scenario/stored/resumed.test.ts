@@ -1,5 +1,5 @@
 /** A resumed training keeps the values of the run that it continues. */
-import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -45,4 +45,12 @@ test('from the folder of one round, after its run is gone', async () => {
 test("a training that changes another key gets today's defaults", async () => {
   const { run } = await startProject();
   expect(await run('--resume first --set training.rate=0.01', 'second')).toMatchObject({ batch: 32, rate: 0.01 });
+});
+
+test('warns if the earlier sites followed no policy, and so held out other rows', async () => {
+  const { folder } = await startProject();
+  const resume = () => orreryHere('run parts.yaml --no-report --resume first'.split(' '), { folder });
+  expect((await resume()).stderr).not.toContain('followed no policy');
+  appendFileSync(join(folder, 'first/scenario.resolved.yaml'), 'siteRules: lenient\n');
+  expect((await resume()).stderr).toContain('warning: the sites of the earlier run followed no policy');
 });

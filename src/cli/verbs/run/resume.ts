@@ -9,7 +9,7 @@ import { namedRun } from '../../../run/folder/named-run.ts';
 import { runFiles } from '../../../run/folder/place.ts';
 import { storedVerdict } from '../../../run/folder/succession.ts';
 import { vocabularyOf } from '../../../scenario/registry.ts';
-import { runOfCheckpoint } from '../../../scenario/stored/beginning.ts';
+import { runOfCheckpoint } from '../../../scenario/stored/resumed.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { LoadedScenario } from '../../../terminal/surroundings.ts';
 
