@@ -37,7 +37,7 @@ import {
   type Registry,
 } from './registry.ts';
 import { openScenario, resolveScenario, type Opened } from './resolve.ts';
-import { isFindText, isResolvedText, wrongWithMark } from './resolved-mark.ts';
+import { isResolvedText, isWrittenByCommand, wrongWithMark } from './resolved-mark.ts';
 import type { ResolvedScenario } from './resolved.ts';
 import { builtInName } from './roles/beside-own.ts';
 import { importModules, importRole, locateSetModules, ownRolesOf, textsOfRoles } from './roles/role-files.ts';
@@ -158,7 +158,7 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
 
 function originOf(text: string): Origin {
   if (isResolvedText(text)) return 'run';
-  return isFindText(text) ? 'find' : 'user';
+  return isWrittenByCommand(text) ? 'command' : 'user';
 }
 
 /** Whether a path may be that of a project's own file, which is no scenario file. */

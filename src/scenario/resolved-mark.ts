@@ -22,8 +22,9 @@ const pattern = new RegExp(`^${resolvedMark(0).replace(/0$/u, String.raw`(\d{1,9
 export const isResolvedText = (text: string): boolean =>
   pattern.test(text) || text.startsWith('# Every value of one run, written by Orrery');
 
-/** Whether a hunt or `orrery shrink` wrote a text. Both name that command in the comment at its top. */
-export const isFindText = (text: string): boolean => /orrery[\s#]+shrink/u.test(/^(?:#.*\n)*/u.exec(text)![0]);
+/** Whether a hunt, `orrery shrink` or `orrery chain init` wrote a text, as the comment at its top tells. */
+export const isWrittenByCommand = (text: string): boolean =>
+  /orrery[\s#]+(?:shrink|chain init)/u.test(/^(?:#.*\n)*/u.exec(text)![0]);
 
 /** What is wrong with the mark of a text, as the end of a sentence; undefined where nothing is. */
 export function wrongWithMark(text: string): string | undefined {

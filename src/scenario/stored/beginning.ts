@@ -22,8 +22,8 @@ export interface BeginningRequest extends ResumeRequest {
   readonly underWay?: UnderWay | undefined;
 }
 
-/** Who wrote a scenario file: a run, a hunt or `orrery shrink`, or a user. */
-export type Origin = 'run' | 'find' | 'user';
+/** Who wrote a scenario file: a run, another command of Orrery, or a user. */
+export type Origin = 'run' | 'command' | 'user';
 
 export interface Begun {
   readonly root: SourceNode;
@@ -35,8 +35,9 @@ export interface Begun {
 export function withBeginning(root: SourceNode, origin: Origin, registry: Registry, request: BeginningRequest): Begun {
   if (origin === 'run') return { root: withKept(root, registry, findOfRun(root, registry)), notes: [] };
 
-  // The finds of early versions have no mark, but have keys that only the migration reads.
-  const read = origin === 'find' ? rewriteStored(root, registry, { isStored: true }).root : root;
+  // A find or a chain.yaml may have no mark, and yet have keys that only the migration reads.
+  const isUnmarkedStored = origin === 'command' && request.underWay === undefined;
+  const read = isUnmarkedStored ? rewriteStored(root, registry, { isStored: true }).root : root;
   const resumed = findResumed(read, registry, request);
   const kept = findOfNode(read, registry, request.underWay) ?? (resumed && findOfResumed(resumed, registry, request));
   // The scenario of a node whose folder is empty, as before a restore, may be an early one without a mark.

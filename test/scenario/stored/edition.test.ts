@@ -96,10 +96,13 @@ faults: [{ id: a, at: { record: round-opened }, kill: { worker: 1 } }]
     expect(words['faults']).toEqual([{ id: 'a', at: { record: 'round-opened' }, kill: { worker: 1 } }]);
   });
 
-  test('are read in an early find, which has no mark', async () => {
-    const { scenario } = await load(`# Shrunk from 5 faults by \`orrery\n# shrink\`.\n${deleted}`);
-    expect(scenario).toEqual((await load(today)).scenario);
-  });
+  test.each(['# Shrunk from 5 faults by `orrery\n# shrink`.', '# Written by orrery chain init.'])(
+    'are read in a file without a mark that begins with %j',
+    async (heading) => {
+      const { scenario } = await load(`${heading}\n${deleted}`);
+      expect(scenario).toEqual((await load(today)).scenario);
+    },
+  );
 });
 
 test.each([
