@@ -8,7 +8,7 @@ import { PooledStudy, type Kind } from './pooled-study.ts';
 /** The defaults were chosen on seeds below 100. Do not tune on these. */
 const seeds = [101, 102, 103];
 const gapMax = 0.03;
-const [, swarm, fedBuff, gossip] = ways;
+const [, swarm, , gossip] = ways;
 const manual = new URL('../../../../docs/reference/topics/federated-rounds.md', import.meta.url);
 
 const titles: readonly (readonly [string, Kind])[] = [
