@@ -48,7 +48,9 @@ async function findLeaks(training: object, policy?: string): Promise<string[]> {
   const unshared = [...plain.heard, ...twin.heard].filter((line) => !plain.heard.has(line) || !twin.heard.has(line));
   const leaks = unshared.map((line) => `only one of the twins sends ${line}`);
   if (twin.counts.some((count) => count !== rows && count !== 12)) leaks.push('a figure is of other rows');
-  if (twin.trainings.some(({ batch }) => (rows % batch || batch) < 3)) leaks.push('a step has too few rows');
+  // A training in passes ends with the remaining rows, and a training in steps takes only full batches.
+  const leastBatches = twin.trainings.map(({ batch, steps }) => (steps === undefined && rows % batch) || batch);
+  if (leastBatches.some((size) => size < 3)) leaks.push('a step has too few rows');
   if (twin.groups.some(([, size]) => size < 3)) leaks.push('a group of scores has too few rows');
   if (twin.namesData) leaks.push("a message names the site's data");
   return leaks;
@@ -76,7 +78,7 @@ test('a site that requires masks does not tell whether one row has made its trai
 
 test.each([
   [{}, 'heldOut: 1%', 'a figure is of other rows'],
-  [extremes['figures']![0]!, '', 'a group of scores has too few rows'],
+  [{ figures: 'all' }, '', 'a group of scores has too few rows'],
   [extremes['batch']![0]!, '', 'a step has too few rows'],
   [extremes['missing']![0]!, '', 'only one of the twins sends'],
   [extremes['missing']![1]!, '', 'too few of its rows fit'],

@@ -14,7 +14,7 @@ const income = (columns: object, target: unknown = 'number') => ({
   sites: { columns, targets: { income: target } },
 });
 const withGap = shaped({ columns: { dose: { mean: 5, deviation: 3 } } });
-const dpSgd = { mechanism: 'dp-sgd', epsilon: 100, noiseMultiplier: 0.2, samplingRate: '100%' };
+const dpSgd = { mechanism: 'dp-sgd', epsilon: 10_000, noiseMultiplier: 0.2, samplingRate: '100%' };
 const dpFedAvg = { mechanism: 'dp-fedavg', epsilon: 1_000_000, noiseMultiplier: 0.2 };
 
 /** With it, an update is too large to be summed only if a row has an income of millions. */
@@ -52,7 +52,7 @@ export const extremes: Extremes = {
   ...values('missing', ['skip', 'refuse', 'fill'], withGap),
   ...values('decimal', ['comma']),
   ...values('seed', [0, Number.MAX_SAFE_INTEGER]),
-  ...values('batch', [1, 47, 65_536]),
+  batch: [{}, { localEpochs: 2 }].flatMap((length) => [1, 47, 65_536].map((batch) => ({ ...length, batch }))),
   ...values('localEpochs', [1, 1_000]),
   ...values('localSteps', [1], { batch: 1 }),
   ...values('localStepsMin', [50], { batch: 1, localEpochs: 1 }),

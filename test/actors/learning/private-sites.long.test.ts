@@ -30,6 +30,8 @@ test.each([
   expect(verified.stdout).toContain(isByRow ? 'for one row in this training' : 'for a person');
 });
 
+const isRelease = ({ observation }: { observation: string }): boolean => observation === 'site-released';
+
 test('the unit is the person only if every site names one, and then no count of rows leaves', async () => {
   const project = new SiteProject(
     { ...tableSites, privacy: { mechanism: 'dp-sgd', epsilon: 4 } },
@@ -40,8 +42,12 @@ test('the unit is the person only if every site names one, and then no count of 
     expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 2 });
     expect(JSON.parse(project.read('run/artifact.json')).guarantees).toMatchObject([{ unit }]);
   }
-  const released = (await project.events('site-released')).join();
-  expect(new Set(released.match(/"samples":\d+/gu))).toEqual(new Set(['"samples":15']));
+  // A step's event is no release: it may be the result of a task, with the site's own figures.
+  const steps = (await project.events('site-released')).map((line) => JSON.parse(line));
+  const released = JSON.stringify(steps.map(({ sent, observations }) => [sent, observations.filter(isRelease)]));
+  expect(new Set(released.match(/"(?:samples|testSamples|trainedPersons)":\d+/gu))).toEqual(
+    new Set(['"samples":15', '"trainedPersons":15']),
+  );
 });
 
 test('sites stop at their budget', async () => {

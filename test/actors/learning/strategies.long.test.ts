@@ -49,7 +49,7 @@ const blocks = (language: string): string[] =>
     .split(`\`\`\`${language}\n`)
     .slice(1)
     .map((rest) => rest.split('```')[0]!);
-const source = new URL('../../../src/protocols/learning/training/strategy.ts', import.meta.url).href;
+const source = new URL('../../../src/ml/strategies/definition.ts', import.meta.url).href;
 const example = blocks('ts')[0]!.replace('orrery/ml', source);
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));

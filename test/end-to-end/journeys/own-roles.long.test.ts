@@ -80,7 +80,10 @@ test('own roles: a property test and a hunt find the planted bug, and its shrunk
   await user.run(`${shrink} --out shrunk.yaml`);
   expect(parse(user.read('shrunk.yaml')).faults).toHaveLength(1);
   const { findings } = await user.runForJson('run shrunk.yaml --no-report', 20);
-  expect(findings).toMatchObject([{ property: 'no clinic counts twice in a round' }]);
+  expect(findings).toMatchObject([
+    { property: 'no clinic counts twice in a round' },
+    { property: 'a repeated training counts once' },
+  ]);
   await user.run('run shrunk.yaml --no-report --set momentum.forgetful=false');
 });
 

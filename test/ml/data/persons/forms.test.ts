@@ -349,7 +349,7 @@ test('the items of a questionnaire leave out nobody, and share one warning', () 
   expect([unconsenting.size, warnings]).toEqual([0, [expect.stringContaining('The columns "Q1", "Q2", "Q3" may')]]);
 });
 
-test('a data set applies a question that is no feature, and tells of one that is', () => {
+test('a data set applies a question, whether or not it is named under ignore', () => {
   const read = (options) => parseCsv(file(form), { label: 'y', ignore: ['patient'], ...options }, gunzipSync);
   const ignore = ['patient', 'Do you consent?'];
   const mapped = read({ ignore, consentColumns: declared });
@@ -357,8 +357,8 @@ test('a data set applies a question that is no feature, and tells of one that is
   expect([mapped.labels.length, mapped.reading.rowsLeftOut.rows]).toEqual([58, 0]);
   expect(() => read({ ignore })).toThrow('"Sure" (30 persons), "Nope" (1 person)');
   expect(read({ ignore, consentColumns: { 'Do you consent?': 'ignore' } }).labels).toHaveLength(60);
-  expect(read({}).labels).toHaveLength(60);
-  expect(read({}).notes.join()).toMatch(/it is data and leaves out nobody.*"Nope" \(1 person\)/u);
+  expect(read({ consentColumns: declared }).labels).toHaveLength(58);
+  expect(() => read({})).toThrow('no person consents');
 });
 
 test('the rows of an enrolment follow the declaration, and rows without subjects are judged singly on request', () => {
