@@ -10,7 +10,7 @@ wrap:
   aggregator: { ids: [aggregator-04], as: twins, sides: [[aggregator-00, aggregator-01], [aggregator-02, aggregator-03]] }
 faults:
   - id: split
-    at: round 3
+    at: round 2
     partition: [{ ids: [aggregator-00, aggregator-01] }, { ids: [aggregator-02, aggregator-03] }]
     for: 20s
 limits: { virtualTime: 2m }

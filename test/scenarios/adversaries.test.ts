@@ -95,7 +95,7 @@ describe('one scenario with liars', () => {
   const small = ['nodes.worker=12', 'nodes.aggregator=3', 'nodes.bootstrap=1', 'training.rounds=2'];
 
   test.each(['alie', 'stale-replay'])('of %s gives one trace, also when each input is stepped twice', async (as) => {
-    const within = ['expect.2.eventually.within=2 rounds', 'expect.2.eventually.accuracy=">= 0"'];
+    const within = ['expect.2={ eventually: { accuracy: ">= 0", within: 2 rounds } }'];
     const set = [...small, ...within, `wrap.worker.as=${as}`, 'training.byzantine=3', 'wrap.worker.count=3'];
     const plain = await verdictOf(gradients, 2, 'surrogate', { set });
     const pure = await verdictOf(gradients, 2, 'surrogate', { set, pure: true });

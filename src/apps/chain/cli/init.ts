@@ -29,12 +29,10 @@ import {
   type GenesisPlan,
   type NamedKeys,
 } from '../../../protocols/chain/ledger/plan.ts';
-import { replacingRules } from '../../../protocols/chain/ledger/vote-keys.ts';
 import { simplexOptionsOf } from '../../../protocols/chain/simplex/options.ts';
 import { schemeOf, type SchemeName } from '../../../protocols/chain/simplex/signatures.ts';
 import { validatorsMax } from '../../../protocols/chain/simplex/votes.ts';
 import { ledgerModules } from '../../../protocols/ledger-modules/modules.ts';
-import { newestMarketRules } from '../../../protocols/market/parameters.ts';
 import { loadScenario, withRolesSeenFrom, type Loaded } from '../../../scenario/load.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { nodeAt } from '../../../scenario/text/source.ts';
@@ -232,10 +230,12 @@ function findChain({ loaded }: Asked, call: Call): string | undefined {
   }
 }
 
-/** The overrides that select each version of the rules at a path, unless the scenario names one itself. */
-function listRulesChanges({ loaded }: Asked, path: string, newest: number): string[][] {
-  const isNamed = loaded.kind === 'loaded' && nodeAt(loaded.root, path.split('.')) !== undefined;
-  return [[], ...(isNamed ? [] : Array.from({ length: newest - 1 }, (_, index) => [`${path}=${index + 1}`]))];
+/** No override, and then those that select each earlier version of the rules at a path that the scenario leaves out. */
+function listRulesChanges({ loaded }: Asked, path: string): string[][] {
+  const keys = path.split('.');
+  if (loaded.kind === 'refused' || nodeAt(loaded.root, keys) !== undefined) return [[]];
+  const newest = keys.reduce<unknown>((value, key) => Object(value)[key], loaded.scenario.sections) ?? 1;
+  return [[], ...Array.from({ length: Number(newest) - 1 }, (_, index) => [`${path}=${index + 1}`])];
 }
 
 /**
@@ -248,8 +248,8 @@ async function loadFounded(
   asked: Asked,
   chain: string,
 ): Promise<Asked | undefined> {
-  for (const ofLedger of listRulesChanges(asked, 'ledger.rules', replacingRules)) {
-    for (const ofMarket of listRulesChanges(asked, 'ledger.market.rules', newestMarketRules)) {
+  for (const ofLedger of listRulesChanges(asked, 'ledger.rules')) {
+    for (const ofMarket of listRulesChanges(asked, 'ledger.market.rules')) {
       const changes = [...ofLedger, ...ofMarket];
       const candidate = changes.length === 0 ? asked : await load(call, given, changes);
       if (findChain(candidate, call) === chain) return candidate;

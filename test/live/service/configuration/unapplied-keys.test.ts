@@ -192,5 +192,5 @@ test('run, deploy and node show the warning with its place', async () => {
     '--control',
     'off',
   ];
-  expect(await saidBy(node)).toMatch(/"warn".*scenario\.yaml:6:\d+: network\.loss: not applied in a deployment, /u);
+  expect(await saidBy(node)).toMatch(/"warn".*scenario\.yaml:5:\d+: network\.loss: not applied in a deployment, /u);
 });
