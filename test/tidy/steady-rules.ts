@@ -58,6 +58,8 @@ const rules: readonly Rule[] = [
     find: ({ calls }) => calls.filter(isDelay),
     except: [
       ...tripwireTests,
+      // It records an earlier release, and no test runs it.
+      'compatibility/record-deployments',
       // These set the pace of traffic, and wait for no result.
       'apps/tunnels/cli/tunnel/slow-line',
       'programs/packages/for-real',

@@ -27,6 +27,7 @@ import { listMisbehaviourWarnings } from '../../../scenario/misbehaviours.ts';
 import { toAsciiName } from '../../../scenario/name.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
+import { copyScenario } from '../../../scenario/stored/deployed-copy.ts';
 import { warningText } from '../../../scenario/warnings.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import {
@@ -46,7 +47,6 @@ import { chooseKeys, type ChosenKeys } from './deployment-keys.ts';
 import { warnOfPolicies } from './deployment-policies.ts';
 import { addedBySystems, withAddedFiles } from './deployment-systems.ts';
 import { networkTarget } from './network-targets.ts';
-import { copyScenario } from './scenario-copy.ts';
 import { signedDeployment } from './signed-deployment.ts';
 
 /** Writes the files of a live network, and the missing keys. */

@@ -2,7 +2,7 @@
  * The file defaults.json in a node's folder, which holds the defaults of the node's last start.
  *
  * `orrery deploy` writes the defaults into its copy of a scenario. But a node may also read a user's own file, or have
- * overrides of its own. This file keeps the training of such a node the same through an upgrade
+ * overrides of its own. This file keeps the settings of such a node the same through an upgrade
  * (scenario/stored/kept-defaults.ts).
  */
 import { existsSync, mkdirSync, readFileSync } from 'node:fs';
@@ -24,7 +24,7 @@ import { hasRunIn } from '../machine/member-places.ts';
 const format = 1;
 const LastDefaults = Schema.Struct({ format: Schema.Literal(format), defaults: KeptDefaults });
 
-/** What a node's folder says of the training that it has begun. Throws `NodeFolderRefused`. */
+/** What a node's folder says of the work that it has begun. Throws `NodeFolderRefused`. */
 export function readUnderWay({ id, data }: Pick<NodeConfiguration, 'id' | 'data'>): UnderWay {
   // The nodes of a machine have their folders below `data`.
   const folder = [data, join(data, id)].find(hasRunIn);

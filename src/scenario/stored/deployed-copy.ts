@@ -6,14 +6,14 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { isMap, parseDocument } from 'yaml';
-import { encode, type ValueMap } from '../../../kernel/codec.ts';
-import { equalBytes } from '../../../kernel/encoding/bytes.ts';
-import { isRecord } from '../../../kernel/values/rich-values.ts';
-import { readText, type Loaded } from '../../../scenario/load.ts';
-import { editionKeys, youngerKey, type Registry } from '../../../scenario/registry.ts';
-import { findEditionKey, firstEdition, readEdition } from '../../../scenario/stored/edition.ts';
-import { parseSource, plainValue, type SourceNode } from '../../../scenario/text/source.ts';
-import { yamlText } from '../../../scenario/text/yaml-text.ts';
+import { encode, type ValueMap } from '../../kernel/codec.ts';
+import { equalBytes } from '../../kernel/encoding/bytes.ts';
+import { isRecord } from '../../kernel/values/rich-values.ts';
+import { readText, type Loaded } from '../load.ts';
+import { editionKeys, youngerKey, type Registry } from '../registry.ts';
+import { parseSource, plainValue, type SourceNode } from '../text/source.ts';
+import { yamlText } from '../text/yaml-text.ts';
+import { findEditionKey, firstEdition, readEdition } from './edition.ts';
 
 type LoadedScenario = Extract<Loaded, { kind: 'loaded' }>;
 
