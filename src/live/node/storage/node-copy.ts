@@ -23,7 +23,7 @@ import { isDraft, publishDraft, replaceFile, syncFolder } from '../../../platfor
 import { identityFileName, openIdentity } from './identity.ts';
 import { beginJournal, countLives } from './journals.ts';
 import { lockFileName } from './lock.ts';
-import { carrierFolderName, ownerTokenName, restoreMarkName, vaultMarkName } from './node-folder.ts';
+import { carrierFolderName, lastDefaultsName, ownerTokenName, restoreMarkName, vaultMarkName } from './node-folder.ts';
 import { lockFolder } from './open-node-folder.ts';
 import { readRecordsFile } from './records-file.ts';
 import { restoreRecords, SqliteRecords } from './records.ts';
@@ -159,6 +159,7 @@ export async function replaceStorage(
 const harmless: ReadonlySet<string> = new Set([
   identityFileName,
   'prepared.cbor',
+  lastDefaultsName,
   ownerTokenName,
   carrierFolderName,
   'addresses.txt',
