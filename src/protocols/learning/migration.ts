@@ -82,6 +82,7 @@ export const modelMigration: SectionMigration = { rewrite, withDefaults: keepDra
 /** The migration of the section `training` of federated rounds. */
 export const roundsMigration: SectionMigration = {
   rewrite,
+  ownKeys: ['drawnInBase'],
   withDefaults: inOrder([
     addSiteDefaults({ ...federatedRounds, siteDefaults: chooseRoundDefaults }),
     since(6, (section, input) => withPrivateDefaults(section, input, federatedRounds)),

@@ -11,6 +11,7 @@ import { parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { MachineRoutes } from '../../kernel/network/machines.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import { loadScenario, readText, type Loaded } from '../load.ts';
+import { lastEdition } from '../stored/edition.ts';
 import { systemsOnDemand } from '../systems-on-demand.ts';
 
 const systemOf = (role: string) => systemsOnDemand.find(({ roleNames }) => roleNames.includes(role));
@@ -39,7 +40,7 @@ export function routeOf(
     machines,
     carry,
     certificates,
-    draws: 7,
+    draws: lastEdition,
   };
 }
 
@@ -92,6 +93,8 @@ export async function loadRoute(route: CarrierRoute, machine: RoutedMachine): Pr
     file: join(folder, 'route'),
     text: JSON.stringify({
       name: 'route',
+      // The mark lets the migration read the section of a route that an earlier version has written.
+      edition: lastEdition,
       nodes: { ...route.nodes, [role]: [index] },
       [way.over]: route.section,
     }),

@@ -39,12 +39,18 @@ export function withBeginning(root: SourceNode, origin: Origin, registry: Regist
   const isUnmarkedStored = origin === 'command' && request.underWay === undefined;
   const read = isUnmarkedStored ? rewriteStored(root, registry, { isStored: true }).root : root;
   const resumed = findResumed(read, registry, request);
-  const kept = findOfNode(read, registry, request.underWay) ?? (resumed && findOfResumed(resumed, registry, request));
-  // The scenario of a node whose folder is empty, as before a restore, may be an early one without a mark.
-  const marked = request.underWay === undefined ? read : withDefaults(read, { [youngerKey('resolved', registry)]: {} });
-  const begun = kept === undefined ? marked : withKept(read, registry, kept);
-  const splitNotes = resumed === undefined ? [] : warnOfOtherSplit(resumed.earlier, registry);
-  return { root: begun, notes: [...describeEdition(begun, registry, request.file), ...splitNotes] };
+  const ofNode = findOfNode(read, registry, request.underWay);
+  const continued = ofNode === undefined && resumed !== undefined ? findOfResumed(resumed, registry, request) : {};
+  // With the key `resolved`, even an empty one, deleted keys are read. A node's scenario may have those and no mark.
+  const lacksKey = request.underWay !== undefined && nodeAt(read, [youngerKey('resolved', registry)]) === undefined;
+  const kept = ofNode ?? continued.kept ?? (lacksKey ? {} : undefined);
+  const begun = kept === undefined ? read : withKept(read, registry, kept);
+  const notes = [
+    ...describeEdition(begun, registry, request),
+    ...(continued.note === undefined ? [] : [continued.note]),
+    ...(resumed === undefined ? [] : warnOfOtherSplit(resumed.earlier, registry)),
+  ];
+  return { root: begun, notes };
 }
 
 function withKept(root: SourceNode, registry: Registry, kept: KeptDefaults): SourceNode {
@@ -59,11 +65,11 @@ function findOfRun(root: SourceNode, registry: Registry): KeptDefaults {
   const isChanged = (node: SourceNode): boolean =>
     node.at.file !== root.at.file ||
     (node.kind === 'map' && [...node.entries.values()].some((entry) => isChanged(entry.node)));
-  const unchanged = [...registry.sections.keys()].filter((key) => {
+  const unchanged = [...registry.sections.keys()].flatMap((key) => {
     const node = nodeAt(root, [key]);
-    return node !== undefined && !isChanged(node);
+    return node?.kind === 'map' && !isChanged(node) ? [[key, plainValue(node)]] : [];
   });
-  return { values: Object.fromEntries(unchanged.map((key) => [key, {}])) };
+  return { values: Object.fromEntries(unchanged) };
 }
 
 function findOfNode(root: SourceNode, registry: Registry, underWay: UnderWay | undefined): KeptDefaults | undefined {
@@ -79,11 +85,14 @@ function findOfNode(root: SourceNode, registry: Registry, underWay: UnderWay | u
 }
 
 /** The line for a scenario with the mark or the defaults of an earlier edition. */
-function describeEdition(root: SourceNode, registry: Registry, file: string): string[] {
+function describeEdition(root: SourceNode, registry: Registry, { file, underWay }: BeginningRequest): string[] {
   const kept = nodeAt(root, [youngerKey('resolved', registry)]);
   const { edition: keptEdition }: KeptDefaults = kept?.kind === 'map' ? (plainValue(kept) as KeptDefaults) : {};
   if (keptEdition !== undefined && keptEdition < lastEdition) {
-    const remedy = `A new training in a new folder, without an edition, gets today's defaults.`;
+    const remedy =
+      underWay !== undefined && readEdition(root, registry) === undefined
+        ? `Write "edition: ${keptEdition}" into that file, so that a node with an empty folder has the same defaults.`
+        : `A new training in a new folder, without an edition, gets today's defaults.`;
     return [`The training of ${file} keeps the defaults of edition ${keptEdition}, with which it began. ${remedy}`];
   }
 

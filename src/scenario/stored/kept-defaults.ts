@@ -38,7 +38,7 @@ export type KeptDefaults = {
   readonly values?: Readonly<Record<string, ValueMap>>;
 };
 
-const without = (words: ValueMap, keys: readonly string[]): ValueMap =>
+export const omitKeys = (words: ValueMap, keys: readonly string[]): ValueMap =>
   Object.fromEntries(Object.entries(words).filter(([key]) => !keys.includes(key)));
 
 function wordsAt(root: SourceNode, key: string): ValueMap {
@@ -88,7 +88,7 @@ export function listDefaults(
 ): Record<string, ValueMap> {
   const entries = Object.entries(sections).map(([key, section]) => {
     const definition = registry.sections.get(key)!;
-    const words = without(encodeSection(definition, section), Object.keys(definition.topLevel ?? {}));
+    const words = omitKeys(encodeSection(definition, section), Object.keys(definition.topLevel ?? {}));
     return [key, listUnwritten(words, wordsAt(root, key))];
   });
   return Object.fromEntries(entries);
@@ -104,7 +104,7 @@ function mergeUnder(written: ValueMap, values: ValueMap): ValueMap {
 }
 
 /** `whole` with only the keys that `wanted` has, at any depth. */
-function keepKeysOf(wanted: ValueMap, whole: ValueMap): ValueMap {
+export function keepKeysOf(wanted: ValueMap, whole: ValueMap): ValueMap {
   const entries = Object.entries(whole).flatMap(([key, value]): [string, Value][] => {
     if (!Object.hasOwn(wanted, key)) return [];
     const below = wanted[key];
@@ -143,10 +143,12 @@ export function applyKeptValues(
   const { key, schema, topLevel = {}, withDefaults = (plain) => plain } = definition;
   // A site's owner approves the code that the written keys name, so a kept value must not add a module or a command.
   const today = withDefaults(section, input);
-  const codeKey = Object.keys(values).find((name) => hasText(values[name], name in today ? isModulePath : () => true));
+  const written = wordsAt(root, key);
+  const added = listUnwritten(values, written);
+  const codeKey = Object.keys(added).find((name) => hasText(added[name], name in today ? isModulePath : () => true));
   if (codeKey !== undefined) return { ok: false, reason: `${codeKey} is no default: write it under ${key} itself` };
 
-  const decoded = decodeStrictly(schema, mergeUnder(wordsAt(root, key), values), [key]);
+  const decoded = decodeStrictly(schema, mergeUnder(written, values), [key]);
   if (decoded.kind !== 'decoded') {
     const { path, message } = decoded.problems[0]!;
     return { ok: false, reason: `${path.join('.')}: ${message}` };
@@ -155,6 +157,7 @@ export function applyKeptValues(
   const lifted = Object.entries(section).filter(([name]) => Object.hasOwn(topLevel, name));
   const kept = { ...(decoded.value as ValueMap), ...Object.fromEntries(lifted) };
   const isWritten = (path: readonly string[]): boolean => input.isWritten(path) || hasPath({ [key]: values }, path);
-  // Written values may still need their completion, as `rate: auto` does.
-  return { ok: true, section: keepKeysOf(kept, withDefaults(kept, { ...input, isWritten })) };
+  // A written value may still need its completion, as `rate: auto` does. A kept value is final.
+  const completed = keepKeysOf(kept, withDefaults(kept, { ...input, isWritten }));
+  return { ok: true, section: mergeUnder(keepKeysOf(values, kept), completed) };
 }

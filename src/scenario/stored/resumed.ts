@@ -3,22 +3,26 @@ import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { SectionDefinition } from '../../authoring/protocols/define.ts';
 import { checkpointScenarioFile } from '../../authoring/protocols/results/checkpoints.ts';
-import { encode, type ValueMap } from '../../kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { parseJson } from '../../kernel/values/plain-values.ts';
 import { isRecord } from '../../kernel/values/rich-values.ts';
 import { youngerKey, type Registry } from '../registry.ts';
 import { resolveScenario, type ResolveOptions } from '../resolve.ts';
 import { resolvedFileName } from '../resolved-mark.ts';
-import { nodeAt, parseSource, plainValue, type SourceNode } from '../text/source.ts';
+import { withDefaults } from '../text/overrides.ts';
+import { nodeAt, parseSource, plainValue, withoutKey, type SourceNode } from '../text/source.ts';
 import { firstEdition, lastEdition, readEdition } from './edition.ts';
-import { encodeSection, listUnwritten, type KeptDefaults } from './kept-defaults.ts';
+import { encodeSection, keepKeysOf, listUnwritten, omitKeys, type KeptDefaults } from './kept-defaults.ts';
+import { rewriteStored } from './rewrite.ts';
 
 export interface ResumeRequest extends ResolveOptions {
   /** The path of the scenario file, as the user wrote it. */
   readonly file: string;
   /** The folder of the checkpoint that the scenario resumes, if that is not where the scenario says. */
   readonly resumedFolder?: string | undefined;
+  /** Set for a text from another machine, whose paths must not be read. */
+  readonly refuseModule?: unknown;
 }
 
 /** A scenario that resumes a training, with the run that it continues. */
@@ -33,11 +37,15 @@ export interface Resumed {
   readonly isFinished: boolean;
 }
 
+const pickKeys = (words: ValueMap, keys: readonly string[]): ValueMap =>
+  Object.fromEntries(Object.entries(words).filter(([key]) => keys.includes(key)));
+
 /** The folder of the run that a checkpoint belongs to. */
 export const runOfCheckpoint = (folder: string): string => folder.replace(/[/\\]checkpoints[/\\]\d+$/u, '');
 
 /** Undefined if the scenario resumes nothing, or if the checkpoint's folder has no scenario. */
 export function findResumed(root: SourceNode, registry: Registry, request: ResumeRequest): Resumed | undefined {
+  if (request.refuseModule !== undefined) return undefined;
   for (const { section: definition, outcome } of registry.protocols.values()) {
     const resumeKey = outcome?.checkpoints?.key;
     if (definition === undefined || resumeKey === undefined) continue;
@@ -70,27 +78,67 @@ function hasPassed(folder: string): boolean {
   return isRecord(content) && content['verdict'] === 'pass';
 }
 
-/** The defaults of the earlier run; undefined if the scenario has changed more than the length of the training. */
-export function findOfResumed(resumed: Resumed, registry: Registry, options: ResolveOptions): KeptDefaults | undefined {
+const isSame = (a: Value | undefined, b: Value | undefined): boolean =>
+  equalBytes(encode(a ?? null), encode(b ?? null));
+
+/** The section with today's defaults, if its written keys were `written`; undefined if that scenario is refused. */
+function completeToday(
+  { root, definition }: Resumed,
+  written: ValueMap,
+  registry: Registry,
+  options: ResolveOptions,
+): ValueMap | undefined {
+  const changed = withDefaults(withoutKey(root, definition.key), { [definition.key]: written });
+  const resolution = resolveScenario(changed, registry, options);
+  if (resolution.kind === 'refused') return undefined;
+  return encodeSection(definition, resolution.scenario.sections[definition.key]!);
+}
+
+/** What a resumed training keeps. `note` tells the user why it keeps nothing. */
+export interface Continued {
+  readonly kept?: KeptDefaults;
+  readonly note?: string;
+}
+
+/**
+ * The defaults of the earlier run. They are chosen anew only if the scenario has changed a key on which they depend, as
+ * by adding `privacy`. Making the training longer is no such change.
+ */
+export function findOfResumed(resumed: Resumed, registry: Registry, options: ResolveOptions): Continued {
   const { root, earlier, definition, resumeKey, isFinished } = resumed;
+  const { key, sizes = [], migration } = definition;
+  const readSection = (scenario: SourceNode): ValueMap => {
+    const node = nodeAt(rewriteStored(scenario, registry, { isStored: true }).root, [key]);
+    return node?.kind === 'map' ? (plainValue(node) as ValueMap) : {};
+  };
+  const [written, before] = [readSection(root), readSection(earlier)];
   const edition = readEdition(earlier, registry) ?? firstEdition;
-  if (edition < lastEdition) return { edition };
+  const today = completeToday(resumed, written, registry, options);
+  if (today === undefined) return edition < lastEdition ? { kept: { edition } } : {};
 
-  const { key, sizes = [] } = definition;
-  const resolution = resolveScenario(root, registry, options);
-  const earlierNode = nodeAt(earlier, [key]);
-  if (resolution.kind === 'refused' || earlierNode?.kind !== 'map') return undefined;
-
-  const written = plainValue(nodeAt(resolution.root, [key])!) as ValueMap;
-  const today = encodeSection(definition, resolution.scenario.sections[key]!);
-  const before = plainValue(earlierNode) as ValueMap;
-  const differs = (name: string): boolean => !equalBytes(encode(today[name] ?? null), encode(before[name] ?? null));
-  if (Object.keys(written).some((name) => ![...sizes, resumeKey].includes(name) && differs(name))) return undefined;
+  // The earlier file has each value as Orrery writes it, which may be the written one or the completed one.
+  const [writtenBefore, writtenToday] = [keepKeysOf(written, before), keepKeysOf(written, today)];
+  const changedKeys = Object.keys(written)
+    .filter((name) => ![...sizes, resumeKey].includes(name))
+    .filter((name) => ![written, writtenToday].some((words) => isSame(words[name], writtenBefore[name])));
+  if (changedKeys.length > 0) {
+    const unchanged = {
+      ...omitKeys(written, changedKeys),
+      ...writtenBefore,
+      ...pickKeys(written, [...sizes, resumeKey]),
+    };
+    const unchangedToday = completeToday(resumed, unchanged, registry, options);
+    if (unchangedToday === undefined || !isSame(omitKeys(today, changedKeys), omitKeys(unchangedToday, changedKeys))) {
+      const paths = changedKeys.map((name) => `${key}.${name}`).join(', ');
+      return { note: `The earlier run had other values of ${paths}, so the defaults of ${key} are chosen anew.` };
+    }
+  }
+  if (edition < lastEdition) return { kept: { edition } };
 
   // A key without a default is one that the user has removed. The size of a finished run would leave nothing to train.
-  const isTaken = (name: string): boolean => name in today && !(isFinished && sizes.includes(name));
-  const taken = Object.fromEntries(Object.entries(before).filter(([name]) => isTaken(name)));
-  return { values: { [key]: listUnwritten(taken, written) } };
+  const keysWithDefaults = [...Object.keys(today), ...(migration?.ownKeys ?? [])];
+  const taken = omitKeys(pickKeys(before, keysWithDefaults), isFinished ? sizes : []);
+  return { kept: { values: { [key]: listUnwritten(taken, written) } } };
 }
 
 /** Up to 0.5.0, simulated sites could follow no policy. Their policy now applies, and chooses other held-out rows. */

@@ -35,12 +35,19 @@ async function loadAs(project: Project, settings: object) {
   return loadOwnScenario(read.configuration, { systems, dataFolders: undefined });
 }
 
+const keptSites = { values: { training: { dataset: 'sites' } } };
 const site = { site: 'site' };
 const earlier = 'person: patient';
 
 test.each([
   ['names no site', ownRoles('hospital'), {}, undefined],
   ['names no site, beside a server without one', ownRoles('hospital'), { rolesWithoutSite: ['server'] }, undefined],
+  [
+    'finds its sites among kept defaults',
+    { ...ownRoles('hospital', undefined, tableSites), resolved: keptSites },
+    {},
+    undefined,
+  ],
   ['is wrongly listed', ownRoles('hospital'), { ...site, rolesWithoutSite: ['hospital'] }, undefined],
   ['has no role file, and no policy', ownRoles('hospital', ['server']), site, undefined],
   ['has no role file, and an earlier policy', ownRoles('hospital', ['server']), site, earlier],

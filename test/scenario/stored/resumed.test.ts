@@ -1,8 +1,11 @@
 /** A resumed training keeps the values of the run that it continues. */
 import { appendFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { loadScenario } from '../../../src/scenario/load.ts';
+import { systemsOnDemand as systems } from '../../../src/scenario/systems-on-demand.ts';
+import { toYaml } from '../../../src/scenario/write.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -42,9 +45,50 @@ test('from the folder of one round, after its run is gone', async () => {
   expect(await run('--resume kept', 'second')).toMatchObject({ batch: 5, rounds: 3 });
 });
 
-test("a training that changes another key gets today's defaults", async () => {
+test('also if it changes a key on which no default depends', async () => {
   const { run } = await startProject();
-  expect(await run('--resume first --set training.rate=0.01', 'second')).toMatchObject({ batch: 32, rate: 0.01 });
+  expect(await run('--resume first --set training.saveEvery=5', 'second')).toMatchObject({ batch: 5, saveEvery: 5 });
+});
+
+describe('on the tables of sites, from a run of edition 1', () => {
+  const privacy = { mechanism: 'dp-sgd', epsilon: 3 };
+  const table = {
+    dataset: 'sites',
+    label: 'y',
+    sites: { classes: ['a', 'b'], columns: { x: { mean: 0, deviation: 1 } } },
+  };
+
+  /** Loads a scenario that resumes the run of `earlierText`. */
+  async function resume(training, earlierText) {
+    const resumedFolder = temporaryFolder();
+    writeFileSync(join(resumedFolder, 'scenario.resolved.yaml'), earlierText);
+    const text = JSON.stringify({ ...scenario, training: { ...table, ...training, resume: 'earlier' } });
+    const loaded = await loadScenario({ file: 'parts.yaml', text, overrides: [], systems, resumedFolder });
+    if (loaded.kind === 'refused') throw new Error(loaded.problems[0]!.message);
+    return {
+      training: loaded.scenario.sections['training'],
+      notes: loaded.notes,
+      text: toYaml(loaded.scenario, loaded.registry),
+    };
+  }
+
+  const firstRun = (training) => JSON.stringify({ ...scenario, edition: 1, training: { ...table, ...training } });
+
+  test('the defaults outlast a second resume', async () => {
+    const second = await resume({ privacy }, firstRun({ privacy }));
+    expect(second.training).toMatchObject({ rounds: 20, rate: 'auto', privacy: { clip: 1 } });
+    expect((await resume({ privacy }, second.text)).training).toEqual(second.training);
+    const replayed = await loadScenario({ file: 'run.yaml', text: second.text, overrides: [], systems });
+    expect(replayed.scenario.sections['training']).toEqual(second.training);
+    const withOwnKey = second.text.replace('training:\n', 'training:\n  drawnInBase: true\n');
+    expect((await resume({ privacy }, withOwnKey)).training).toEqual({ ...second.training, drawnInBase: true });
+  });
+
+  test("a training that adds privacy gets today's defaults, and says so", async () => {
+    const { training, notes } = await resume({ privacy }, firstRun({}));
+    expect(training).toMatchObject({ rounds: 60, privacy: { clip: 4 } });
+    expect(notes).toContainEqual(expect.stringMatching(/other values of training\.privacy, .* chosen anew/u));
+  });
 });
 
 test('warns if the earlier sites followed no policy, and so held out other rows', async () => {

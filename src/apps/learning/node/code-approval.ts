@@ -70,7 +70,8 @@ const rolesOfRounds = ['bootstrap', 'aggregator', 'worker', 'client'];
  * rounds are recognised by the names of their roles.
  */
 function hasOwnSites(root: SourceNode): boolean {
-  const dataset = nodeAt(root, ['training', 'dataset']);
+  const path = ['training', 'dataset'];
+  const dataset = nodeAt(root, path) ?? nodeAt(root, ['resolved', 'values', ...path]);
   const hasBuiltInRounds = rolesOfRounds.every((role) => nodeAt(root, ['nodes', role]) !== undefined);
   return dataset !== undefined && plainValue(dataset) === 'sites' && !hasBuiltInRounds;
 }

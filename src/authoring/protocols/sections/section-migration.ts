@@ -15,4 +15,6 @@ export interface SectionMigration {
    * that the section got under the file's `edition`, from 1 to 7, because the file does not hold all of them.
    */
   readonly withDefaults?: (section: ValueMap, input: DefaultsInput, edition: number) => ValueMap;
+  /** The keys that only `withDefaults` of this migration adds. A training that is resumed again keeps them. */
+  readonly ownKeys?: readonly string[];
 }

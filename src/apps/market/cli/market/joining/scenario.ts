@@ -6,7 +6,6 @@ import { nodeIdsOf } from '../../../../../live/service/network/roster.ts';
 import type { MarketParameters } from '../../../../../protocols/market/parameters.ts';
 import { deploymentProblems } from '../../../../../scenario/live-refusals.ts';
 import { loadScenario } from '../../../../../scenario/load.ts';
-import { lastEdition } from '../../../../../scenario/stored/edition.ts';
 import { yamlText } from '../../../../../scenario/text/yaml-text.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import type { Call } from '../../../../chain/cli/flags.ts';
@@ -32,8 +31,8 @@ function scenarioText({ network }: OpenGenesis, file: string, strangerRole: stri
   }
   const words = {
     name: 'market',
-    // The node reads this file itself, so it has the mark of a deployed copy.
-    edition: lastEdition,
+    // Without this key, a node that has records from an earlier version would take the file for one of edition 1.
+    resolved: {},
     nodes: Object.fromEntries([...byRole].map(([role, nodes]) => [role, nodes.length])),
     simplex: { steadyBlocks: true },
     chain: { statusEvery: `${network.statusEveryUs}us` },
