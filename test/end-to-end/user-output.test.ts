@@ -20,8 +20,7 @@ function project(body: string, more = ''): string {
       timers: { go(node) { ${body}; node.finish(); } } });
     ${more}`,
   );
-  const scenario =
-    'name: talk\nroles: { box: ./box.mjs }\nnodes: { box: 1 }\nexpect: [{ eventually: read }]\n';
+  const scenario = 'name: talk\nroles: { box: ./box.mjs }\nnodes: { box: 1 }\nexpect: [{ eventually: read }]\n';
   writeFileSync(join(folder, 'talk.yaml'), scenario);
   return folder;
 }

@@ -59,7 +59,7 @@ test('a scenario needs only the folder of its project', async () => {
   expect(scenario).toMatchObject({ name: 'bad-day', nodes: { superlink: [0], supernode: [0, 1, 2] } });
 });
 
-test.each([[[]], [['draws=1', 'limits={ virtualTime: 1h, stalledAfter: 5m }', 'nodes.supernode=4', 'flower.ttl=9s']]])(
+test.each([[[]], [['limits={ virtualTime: 1h, stalledAfter: 5m }', 'nodes.supernode=4', 'flower.ttl=9s']]])(
   'the file of a find means the same scenario, with %j',
   async (overrides) => {
     const folder = newProject();

@@ -194,7 +194,7 @@ function rehearseLease(owner: object): object {
 test('market: two clinics sell a model of whole patients, and none reads an erased one (needs Opacus)', async (context) => {
   needs(context, 'opacus');
   const user = createUser();
-  const owner = { trainer: installTrainer(user), foreignWeights: true, result: 'full' };
+  const owner = { trainer: installTrainer(user), foreignWeights: true, score: 'on' };
   user.write('rehearsal.yaml', rehearseLease(owner));
   await user.run('hunt rehearsal.yaml --seeds 1..1 --jobs 1 --run-seconds 500');
 

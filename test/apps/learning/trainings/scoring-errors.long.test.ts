@@ -15,7 +15,7 @@ test("an error in scoring reaches that site's log, and no other node (needs NumP
   needs(context, 'numpy');
   const trainer = `"${python}" train.py`;
   const sound = writeTrainer('job.x[:, :1] * [0, 1]');
-  const training = { ...tableSites, model: undefined, trainer, result: 'full', figures: 'all' };
+  const training = { ...tableSites, model: undefined, trainer, figures: 'all' };
   const net = await federation(training, [patients(100), patients(100)], { 'train.py': sound });
   const others = ['client', 'bootstrap', 'aggregator'].map((role) => net.start(coordinator(role)));
   await others[0]!.says('listening');

@@ -12,7 +12,6 @@ test('sites get their own results beside the model, and hear of rows that have l
     momentum: 0,
     personal: ['layer1.bias'],
     trainAlone: 'auto',
-    result: 'full',
   };
   const net = await federation(training, [wages(100, -2), wages(100, 2)]);
   const others = ['client', 'bootstrap', 'aggregator'].map((role) => net.start(coordinator(role)));
