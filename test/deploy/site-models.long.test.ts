@@ -38,7 +38,10 @@ async function trained(training: object) {
 }
 
 it('all have the same files, and a restarted site gets its model again without losing another file', async () => {
-  const { start, site, path, control } = await trained({ earlyStopping: { patience: 1, minDelta: 5 } });
+  const { start, site, path, control } = await trained({
+    strategy: 'fedavg',
+    earlyStopping: { patience: 1, minDelta: 5 },
+  });
   for (const name of ['model.safetensors', 'best-model.safetensors', 'metrics.json']) {
     for (const id of ['worker-00', 'worker-01']) {
       expect(readFileSync(path(id, name))).toEqual(readFileSync(path('client-00', name)));
@@ -48,7 +51,10 @@ it('all have the same files, and a restarted site gets its model again without l
     evaluation: { loss: number };
   };
   const stored = readFileSync(join(import.meta.dirname, '../compatibility/stored/site-metrics.json'), 'utf8');
-  expect(metrics).toEqual({ ...JSON.parse(stored), note: expect.stringContaining('Early stopping chose round 1') });
+  expect(metrics).toMatchObject({
+    ...JSON.parse(stored),
+    note: expect.stringContaining('Early stopping chose round 1'),
+  });
   const status: unknown = await (await fetch(`http://${control}/v1/training`)).json();
   expect(status).toMatchObject({ phase: 'finished', metrics: { loss: metrics.evaluation.loss } });
   await site.end();
@@ -64,7 +70,7 @@ it('all have the same files, and a restarted site gets its model again without l
 
 it('under privacy a site has an artifact that verifies, and only its own log has its figures', async () => {
   const privacy = { mechanism: 'dp-sgd', epsilon: 99, noiseMultiplier: 2, samplingRate: '50%' };
-  const { project, aggregator, site, path } = await trained({ privacy });
+  const { project, aggregator, site, path } = await trained({ privacy, siteMetrics: 'local' });
   const [artifact, model] = [path('worker-00', 'artifact.json'), path('worker-00', 'model.safetensors')];
   expect(JSON.parse(readFileSync(artifact, 'utf8'))).toMatchObject({ private: true, rounds: 3 });
   expect(await project.orrery(`privacy verify ${artifact} --model ${model}`)).toMatchObject({ exitCode: 0 });

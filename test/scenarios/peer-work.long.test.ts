@@ -25,7 +25,9 @@ test.each(['hardened', 'compatible'])(
         records: ['peer-round-closed'],
       });
       expect([run.findings, run.observations.length]).toEqual([[], 20]);
-      return run.observations.map(({ at, data }) => [at, data]);
+      // A tally lists the peers in the order of their keys, which differ between the two.
+      const bySite = (key, value) => (key === 'sites' ? value.toSorted((a, b) => a.site.localeCompare(b.site)) : value);
+      return run.observations.map(({ at, data }) => [at, JSON.parse(JSON.stringify(data), bySite)]);
     };
     expect(await roundsWith({ cryptography: 'real' })).toEqual(await roundsWith({}));
   },

@@ -27,6 +27,9 @@ const scenario = {
     ...tableSites,
     dataset: 'sites',
     rounds: 100_000,
+    // The defaults of these two follow from `rounds`, which differs in the simulation.
+    rateSchedule: 'constant',
+    localEpochs: 1,
     quorum: '100%',
     roundTimeout: 'off',
     joinTimeout: 'off',

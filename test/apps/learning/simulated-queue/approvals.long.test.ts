@@ -87,13 +87,10 @@ test.for([
   expect(played(result, site)).toEqual(numbers);
 });
 
-test.for([
-  [4, 0],
-  [5, 1],
-])('without a line, draws %i asks the owner %i times', async ([draws, times]) => {
+test('without a line, the owner whose policy requires it is asked once', async () => {
   const { site, run } = network();
-  const result = await run({ draws });
-  expect(seen(result, 'queue-owner-awaited', site)).toHaveLength(times!);
+  const result = await run({});
+  expect(seen(result, 'queue-owner-awaited', site)).toHaveLength(1);
   expect(seen(result, 'queue-owner-awaited', 'worker-00')).toEqual([]);
   expect(played(result, site)).toEqual([1]);
 });

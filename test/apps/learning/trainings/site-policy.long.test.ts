@@ -36,8 +36,14 @@ test('an owner approves one training and declines the next, and its log has what
   expect(await net.training('wait')).toContain('finished, round 2');
 
   const common = { time: expect.stringMatching(/^\d{4}-/u), training: 1, to: 'aggregator-00' };
-  const update = { ...common, what: 'update', samples: 48, noise: 'none', bytes: 24, sha256: expect.any(String) };
-  const metrics = { ...common, what: 'metrics', testSamples: 12, figures: { accuracy: expect.any(Number) } };
+  const update = { ...common, what: 'update', samples: 48, noise: 'none', bytes: 48, sha256: expect.any(String) };
+  const metrics = {
+    ...common,
+    what: 'metrics',
+    testSamples: 12,
+    figures: { accuracy: expect.any(Number) },
+    sums: { isRegression: false },
+  };
   expect(net.releasesOf(0).toSorted((a, b) => a.round - b.round || b.what.localeCompare(a.what))).toEqual(
     [1, 2].flatMap((round) => [update, metrics].map((release) => ({ ...release, round }))),
   );

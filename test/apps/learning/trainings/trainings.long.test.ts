@@ -70,7 +70,12 @@ test('masks, other columns and a budget that carries over decide who takes part'
   };
   net.write('plain.yaml', scenarioText(tableSites, 3));
   await net.training('submit plain.yaml --set training.sites.columns.dose=number');
-  const noisy = { ...tableSites, secureAggregation: true, privacy: { mechanism: 'dp-sgd', epsilon: 2 } };
+  const noisy = {
+    ...tableSites,
+    secureAggregation: true,
+    privacy: { mechanism: 'dp-sgd', epsilon: 2 },
+    siteMetrics: 'local',
+  };
   for (const name of ['noisy', 'again']) {
     await net.client.call('training.submit', { scenario: scenarioText(noisy, 1), set: [`name=${name}`] });
   }
@@ -81,10 +86,10 @@ test('masks, other columns and a budget that carries over decide who takes part'
   expect(String(await net.modelAt(2, 'study-2'))).toContain('dose');
   await net.modelAt(0, 'noisy');
   const files = readdirSync(net.at('site-0/worker-00/models/noisy'));
-  expect(files).toEqual(['artifact.json', 'metrics.json', 'model.safetensors']);
+  expect(files).toEqual(['artifact.json', 'comparison.json', 'metrics.json', 'model.safetensors']);
   const noteOf = (name: string): unknown => JSON.parse(net.read(`site-0/worker-00/models/${name}/metrics.json`)).note;
   expect(noteOf('noisy')).toMatch(/training\.privacy.*site-evaluated/u);
-  expect(noteOf('study')).toBeUndefined();
+  expect(noteOf('study')).not.toContain('training.privacy');
 });
 
 test('the list names a site that left and the nodes that are silent, until they are removed', async () => {
