@@ -6,6 +6,7 @@ about: >-
   work, and one copies and outbids the others' findings.
 scenario: ../scenarios/marketplace.yaml
 set:
+  ledger.market.rules: 1 # The findings are those of the first rules.
   market.strategies: { workers: { colluding: 0, hoarding: 0, sybil: 0 }, auditors: { colluding: 0, lazy-verifier: 1, front-runner: 1 } }
   expect:
     - always: every honest worker is paid

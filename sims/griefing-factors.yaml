@@ -7,11 +7,11 @@ about: >-
   the griefer is honest.
 scenario: ../scenarios/marketplace.yaml
 set:
-  ledger.market.rules: 1 # The findings are those of the first rules.
   market.strategies: { workers: { lazy: 0, colluding: 0, hoarding: 0, sybil: 0 }, auditors: { colluding: 0 } }
   marketplace.sponsors: 4
   # The draws of audits would drown the effect, so all leases are audited, at a cost of work that leaves a profit.
-  ledger.market: { auditRateBps: 10000, auditPayBps: 3000 }
+  # The findings are those of the first rules.
+  ledger.market: { rules: 1, auditRateBps: 10000, auditPayBps: 3000 }
   market.cost: 120
   expect:
     - always: every honest worker is paid

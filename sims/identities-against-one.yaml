@@ -6,6 +6,7 @@ about: >-
   Four of sixteen workers do so.
 scenario: ../scenarios/marketplace.yaml
 set:
+  ledger.market.rules: 1 # The findings are those of the first rules.
   market.strategies: { workers: { lazy: 0, colluding: 0, hoarding: 0, sybil: 4 }, auditors: { colluding: 0 } }
   # Each of four identities can still stake a whole job.
   market.slots: 4
