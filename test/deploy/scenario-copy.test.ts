@@ -93,11 +93,11 @@ describe.each(['', 'draws: 1\n', 'edition: 4\n'])('a copy of 0.5.0 or earlier wi
     expect((await project.loadNode()).training).toMatchObject({ rounds: 20, batch: 8 });
   });
 
-  test("gets today's defaults if the user raises the mark", async () => {
+  test('keeps them if the user raises the mark', async () => {
     const project = await startEarlier();
-    await project.loadNode();
+    const first = await project.loadNode();
     await project.deploy(`${text}edition: 7\n`);
-    expect((await project.loadNode()).training).toMatchObject(today);
+    expect(await project.loadNode()).toEqual(first);
   });
 });
 

@@ -107,8 +107,5 @@ export async function copyScenario(text: string, loaded: LoadedScenario, folder:
     return { text: withKeys(withMarkOf(existing, own, registry), { [key]: resolved }, heading), continues: true };
   }
 
-  // A user who raises the mark asks for later defaults.
-  const editionOf = ({ root }: ScenarioText): number => readEdition(root, registry) ?? firstEdition;
-  if (editionOf(own) > editionOf(existing)) return fresh;
   return { text: continueMarked(existing, own, registry), continues: true };
 }
