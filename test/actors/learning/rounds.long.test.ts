@@ -62,7 +62,7 @@ const everything = {
 };
 
 it('a member that comes late gets all that rounds carry with a checkpoint, and recomputes the later rounds', () => {
-  const run = train({ ...everything, rounds: 40 }, [fault(atMs(100), off(these('aggregator-01'), 7_500_000))]);
+  const run = train({ ...everything, rounds: 40 }, [fault(atMs(100), off(these('aggregator-01'), 15_000_000))]);
   const closed = run
     .of('round-closed')
     .filter(({ node }) => node === 'aggregator-01')

@@ -105,7 +105,7 @@ test('an approved file that changes while the node runs is not loaded', async ()
 test('a trainer starts only if the policy lists it', async () => {
   const project = await deploy(makeProject(withoutJobs));
   await approve(project);
-  project.edit('net/127.0.0.1/scenario.yaml', '"model":"softmax"', '"trainer":"touch started"');
+  project.edit('net/127.0.0.1/scenario.yaml', '"model": "softmax"', '"trainer": "touch started"');
   expect(await readRefusal(project)).toContain('its policy does not list the trainer');
   expect(filesUnder(project.folder).filter((name) => name.endsWith('started'))).toEqual([]);
 });

@@ -90,7 +90,16 @@ test.for([
   const project = new Deployment();
   const [first, second, odd] = [`${role}-00`, `${role}-01`, `${role}-02`];
   // A site that told nobody of its refusal would hold the others up until the test ends.
-  const section = { ...tableSites, dataset: 'sites', rounds: 3, localSteps: 2, privacy, awaitSites: '1h', ...words };
+  const section = {
+    ...tableSites,
+    dataset: 'sites',
+    rounds: 3,
+    localSteps: 2,
+    privacy,
+    siteMetrics: 'local',
+    awaitSites: '1h',
+    ...words,
+  };
   await project.deploy({ nodes: { [role]: 3, ...(servers.length > 0 && { 'parameter-server': 1 }) }, [key]: section });
   expect(await project.output('privacy plan study.yaml')).toContain('the nodes that see its updates included');
 

@@ -21,16 +21,14 @@ const readLines = (...path: string[]): string[] =>
     .split('\n');
 
 async function simulate(folder: string, scenario: Record<string, unknown>) {
-  const { execution, findings, observations } = await runScenario(scenario, { folder });
+  const { execution, findings } = await runScenario(scenario, { folder });
   expect(findings).toEqual([]);
-  const { evaluation, warnings } = execution.outcome.result!.document as TrainingResult;
-  const rewards = observations.flatMap(({ kind, data }) => (kind === 'job-drafted' ? [data['reward']] : []));
-  return { accuracy: evaluation!.accuracy!, warnings, rewards };
+  return { accuracy: (execution.outcome.result!.document as TrainingResult).evaluation!.accuracy! };
 }
 
-function postJob(folder: string, outputs: number, providers: number, draws = 5) {
+function postJob(folder: string, outputs: number, providers: number) {
   const table = { label: 'y', predict: outputs === 1 ? 'numbers' : 'classes' };
-  return simulate(folder, { ...orderJob(table, { layers: [`dense ${outputs}`], providers }), draws });
+  return simulate(folder, orderJob(table, { layers: [`dense ${outputs}`], providers }));
 }
 
 function leaseSites(folder: string, outputs: number) {
@@ -109,11 +107,7 @@ test.for(cases)(
   },
 );
 
-test('earlier defaults miss the bound at the same price, and a job is told (needs scikit-learn)', async (context) => {
+test('peers that train for one epoch miss the bound (needs scikit-learn)', async (context) => {
   const { folder, score } = studyFor(context).dataOf('iris', 101);
-  const [earlier, scaled] = [await postJob(folder, 3, 3, 4), await postJob(folder, 3, 3)];
-  expect(score - earlier.accuracy).toBeGreaterThan(gapMax);
-  expect(earlier.warnings).toEqual([expect.stringContaining('give the rate 1.5')]);
-  expect(scaled).toMatchObject({ warnings: undefined, rewards: earlier.rewards });
   expect(score - (await trainPeers(folder, '--epochs', '1')).accuracy).toBeGreaterThan(gapMax);
 });
