@@ -24,7 +24,7 @@ export const isResolvedText = (text: string): boolean =>
 
 /** Whether a hunt, `orrery shrink` or `orrery chain init` wrote a text, as the comment at its top tells. */
 export const isWrittenByCommand = (text: string): boolean =>
-  /orrery[\s#]+(?:shrink|chain init)/u.test(/^(?:#.*\n)*/u.exec(text)![0]);
+  /orrery[\s#]+(?:shrink|chain init)/u.test(/^(?:#.*\r?\n)*/u.exec(text)![0]);
 
 /** What is wrong with the mark of a text, as the end of a sentence; undefined where nothing is. */
 export function wrongWithMark(text: string): string | undefined {

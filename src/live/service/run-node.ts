@@ -165,8 +165,9 @@ function memberLoaderOf(request: NodeConfigurationRequest, options: LoadNodeOpti
   };
   return async (configuration, scenario, layout) => {
     const loading = await load(configuration, scenario, layout);
-    if (loading.kind === 'loaded' && scenario !== undefined)
+    if (loading.kind === 'loaded' && scenario !== undefined) {
       saveLastDefaults(configuration.data, scenario.recordDefaults());
+    }
     return loading;
   };
 }

@@ -96,7 +96,7 @@ faults: [{ id: a, at: { record: round-opened }, kill: { worker: 1 } }]
     expect(words['faults']).toEqual([{ id: 'a', at: { record: 'round-opened' }, kill: { worker: 1 } }]);
   });
 
-  test.each(['# Shrunk from 5 faults by `orrery\n# shrink`.', '# Written by orrery chain init.'])(
+  test.each(['# Shrunk from 5 faults by `orrery\n# shrink`.', '# Written by orrery chain init.\r'])(
     'are read in a file without a mark that begins with %j',
     async (heading) => {
       const { scenario } = await load(`${heading}\n${deleted}`);
