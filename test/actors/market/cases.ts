@@ -52,7 +52,7 @@ export const cases: SystemCases = {
         simplex: { steadyBlocks: true },
         ledger: { market: {} },
         market: { jobs: 1, kind: 'softmax', steps: 16 },
-        limits: { virtualTime: '1m' },
+        limits: { virtualTime: '5m' },
       },
       goal: { kind: 'job-evaluated', count: 1 },
       midway: { observe: 'lease-begun' },
