@@ -87,7 +87,7 @@ export const effectiveKeys: Record<string, [value: unknown, others?: object]> = 
   sites: [{ ...hospitals.sites, columns: { age: { mean: 55, deviation: 15 } } }, hospitals],
   figures: ['basic', hospitals],
   siteMetrics: ['local', hospitals],
-  trainAlone: ['always', hospitals],
+  trainAlone: ['never', hospitals],
   statistics: ['columns', hospitals],
 };
 
