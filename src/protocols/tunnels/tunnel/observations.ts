@@ -30,7 +30,8 @@ export const tunnelObservations = {
    */
   'tunnel-failed-over': { ms: Finite },
   /** With `redundant`, at each change: the two routes in use, or no routes and the reason. */
-  'tunnel-redundancy': { state: Schema.Literals(redundancyStates), routes: Schema.Array(Text) },
+  // No node observes `oldServer` any more, but stored journals have it, and version 1 of the event is frozen.
+  'tunnel-redundancy': { state: Schema.Literals([...redundancyStates, 'oldServer']), routes: Schema.Array(Text) },
   'tunnel-session-ended': { session: Text, reason: Text },
   /** Workload: a client's account, once a second. `bytes` are in the order of its routes. */
   'tunnel-account': { battery: Finite, joules: Finite, cost: Finite, bytes: Schema.Array(Count) },
