@@ -117,6 +117,7 @@ export class Dialer {
   }
 
   #noteRedundancy({ state, routes }: TunnelData['tunnel-redundancy']): void {
+    if (state === 'oldServer') return; // Only stored journals have this state.
     const line = state === 'on' ? `The session sends on ${routes.join(' and ')} at once.` : describeObstacle(state);
     const logChange = (): void => {
       if (line !== this.#redundancyLine) this.#log(line);
