@@ -34,6 +34,11 @@ export interface DataFile extends NamedFile {
   readonly isJsonLines?: boolean;
   /** The names of the columns of free text, which change how a CSV file is read (table/prose.ts). */
   readonly textColumns?: readonly string[] | undefined;
+  /**
+   * Set where differential privacy is promised. How a row is read then depends on no other row, but only on the header
+   * and on what is declared (table/private-rows.ts).
+   */
+  readonly isPrivate?: boolean | undefined;
   readonly keys?: PartitionKeys;
   /** The client that its rows belong to under `partition: files`, if that is not the file's name. */
   readonly client?: string;

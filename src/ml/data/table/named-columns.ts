@@ -6,6 +6,7 @@ import { DatasetRefused, samplesMax } from '../dataset.ts';
 import { fitsTextLimit } from '../texts.ts';
 import { cellsMax, placeIn } from './cells.ts';
 import type { Layout } from './layout.ts';
+import type { ColumnScale } from './scale-check.ts';
 import { isText, type TableFile, type TextFile, type TypedFile } from './table-file.ts';
 import { categoryReader, numberReader } from './typed-cells.ts';
 import { textOfCell } from './typed-table.ts';
@@ -27,6 +28,8 @@ export interface WantedColumn {
   readonly as: 'number' | 'category' | 'text';
   /** Categories that are no gaps in a text file either, such as "NA". */
   readonly known?: ReadonlySet<string>;
+  /** The declared scale of its numbers. In a private file, it tells whether 1.234 is a fraction or has thousands. */
+  readonly scale?: ColumnScale | undefined;
 }
 
 /** The cells of one column. */
