@@ -23,12 +23,20 @@ import {
 import { meansNoEnd, readEarliestTimes } from './dates.ts';
 import { readQuestion } from './questions.ts';
 
-/** A column of a data table. A column that the model uses excludes nobody, unless its answers are declared. */
-export type DataColumn = TextColumn & { readonly isUsedByModel?: boolean };
+/** A column of a data table. */
+export interface DataColumn extends TextColumn {
+  readonly isUsedByModel?: boolean;
+  /** Set for a column that the model predicts. It says who chose it: the table's owner, or another node. */
+  readonly labelChosenBy?: 'owner' | 'requester' | undefined;
+}
 
 /** The rules that apply to all columns of a table. */
 export interface ScreeningRules {
-  /** The time against which the expiry of consents is judged. */
+  /** The name of the table, for a refusal. */
+  readonly file?: string;
+  /** Under `privacy`, a person's fate depends only on the header, the declarations and that person's own cells. */
+  readonly isPrivate?: boolean;
+  /** The day or time by which the beginnings and ends of consents are judged. */
   readonly at?: string | undefined;
   /** A sentence without its full stop, which says how the owner of this table declares a column. */
   readonly advice: string;
@@ -42,6 +50,14 @@ export interface ScreenedRows {
   readonly unconsenting: ReadonlySet<string>;
   /** Sentences that only the table's owner may see, because they quote cells. */
   readonly warnings: readonly string[];
+}
+
+/** What all columns of a table say together. */
+export interface ScreenedTable extends ScreenedRows {
+  /** The columns that choose the rows, and so are no features. */
+  readonly questions: readonly string[];
+  /** Whether the result depends on `at`. */
+  readonly isDated: boolean;
 }
 
 const nobody: ReadonlySet<string> = new Set();
@@ -147,7 +163,8 @@ function screenColumn(
   return [warningOnly(`The column ${quoted(column.name)} seems to say when the consents began, which is not judged.`)];
 }
 
-const isData = ({ isUsedByModel, declared }: DataColumn): boolean => isUsedByModel === true && declared === undefined;
+const isData = ({ isUsedByModel, labelChosenBy, declared }: DataColumn): boolean =>
+  (isUsedByModel === true || labelChosenBy !== undefined) && declared === undefined;
 
 /**
  * A note for a column that would exclude persons, but does not because the model uses it. `findings` belong to that
@@ -197,7 +214,7 @@ export function screenRows(
   columns: readonly DataColumn[],
   persons: readonly string[],
   rules: ScreeningRules,
-): ScreenedRows {
+): ScreenedTable {
   const judged = columns.filter((column) => !isData(column));
   const allFindings = [
     ...judgeColumns(judged, persons),
@@ -213,6 +230,8 @@ export function screenRows(
     .filter(isData)
     .flatMap((column) => describeData(column, findingsByColumn.get(column) ?? [], persons, rules));
   return {
+    questions: allFindings.filter(({ weight }) => weight === 'certain').map(({ column }) => column.name),
+    isDated: judged.some((column) => recognizeColumn(column)?.holds === 'ends'),
     unconsenting: new Set(screened.flatMap(({ unconsenting }) => [...unconsenting])),
     warnings: [...screened.flatMap(({ warnings }) => warnings), ...dataNotes, ...describeOpinions(opinions, rules)],
   };
