@@ -21,7 +21,7 @@ boundaries:
         category: spoofing
         threat: A thief votes with a validator's key, or signs rosters and trainings with the registrar's key.
         control: The wallet that owns the stake replaces a vote key. A recovery key, kept off the network, replaces the registrar's key, and overrides all that the old key has signed.
-        remaining: Both must be prepared. The old key counts until the next election, or until a node has the new roster, and its thief can cost a share of the stake.
+        remaining: Both must be prepared. The old key counts until the next election, or until a node has the new roster, and its thief can cost a share of the stake, and the seat for `unbondingBlocks`.
         tests:
           test/protocols/chain/ledger/vote-keys.test.ts: ['each key answers for its own epochs alone, and a key that never had a seat for none']
           test/live/service/membership/registrar-key.long.test.ts: ['a thief that runs the registrar loses the network, and what it has signed can be taken back']

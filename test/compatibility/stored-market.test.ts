@@ -56,6 +56,11 @@ test("stored blocks adopt the ledger's rules 2, replace a vote key, and slash th
   expect(replayed('replaced-key.cbor', 'validators-changed', 'left')).toEqual([[], []]);
 });
 
+test("stored blocks adopt the ledger's rules 3, and take the seat for a double vote under a replaced key", () => {
+  expect(replayed('late-double-vote.cbor', 'validator-jailed', 'until')).toEqual([26]);
+  expect(replayed('late-double-vote.cbor', 'validators-changed', 'left')).toEqual([[], ['validator-01']]);
+});
+
 test('stored blocks whose turns follow work pay the same proposers', () => {
   expect(replayed('turns.cbor', 'turns-shared', 'turns')).toEqual([[2_222, 3_333, 2_222, 2_222]]);
 });

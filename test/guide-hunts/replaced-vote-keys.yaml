@@ -7,7 +7,7 @@ roles: { validator: ../../canaries/keys/validator.ts }
 nodes: { validator: 6, light-client: 3 }
 simplex: { delta: 200ms, emptyBlockAfter: 300ms }
 chain: { snapshotEvery: 8, keepBlocks: 8 }
-ledger: { validators: 4, epochBlocks: 5, timelockBlocks: 1 }
+ledger: { rules: 1, validators: 4, epochBlocks: 5, timelockBlocks: 1 }
 wrap: { validator: { ids: [validator-02], as: key-thief } }
 lightClients:
   transfers: { payers: 1, count: 10, every: 2s }

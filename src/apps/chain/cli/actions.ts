@@ -1,7 +1,7 @@
 /** The verbs that send one transaction. Each checks its arguments before it asks a node. */
 import { chainKey, validatorKey } from '../../../protocols/chain/ledger/entries.ts';
 import { choices, type Action } from '../../../protocols/chain/ledger/transactions.ts';
-import { replacingRules } from '../../../protocols/chain/ledger/vote-keys.ts';
+import { replacingRules, unseatingRules } from '../../../protocols/chain/ledger/vote-keys.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { amountOf, idOf, motionOf, type Call } from './flags.ts';
 import { furthestOf, validatorsOf } from './nodes.ts';
@@ -55,7 +55,7 @@ export async function replaceKey(call: Call, name: string): Promise<Shown> {
     }
     const { rules = 1 } = (await reader.need(chainKey)).entry;
     if (rules >= replacingRules) return;
-    const advice = `upgrade every validator, and pass the proposal ledgerRules=${replacingRules}`;
+    const advice = `upgrade every validator, and pass the proposal ledgerRules=${unseatingRules}`;
     const problem = `this chain has ledger rules ${rules}, under which a vote key cannot be replaced`;
     throw new ChainFailed('declined', 'alreadyRegistered', `${problem}: ${advice}`);
   }).catch((error: unknown) => {

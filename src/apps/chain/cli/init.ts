@@ -182,7 +182,7 @@ const earlierRulesNotes: Readonly<Record<number, string>> = {
 };
 
 const fixedKeysNote =
-  'This chain has rules 1, under which a lost or stolen vote key cannot be replaced. With `ledger.rules: 2` it can.';
+  'This chain has rules 1, under which a lost or stolen vote key cannot be replaced. With `ledger.rules: 3` it can.';
 
 const heading = '# Written by orrery chain init. `ledger` is the genesis: any change of it makes another chain.\n';
 

@@ -149,7 +149,7 @@ export const eventWords: Readonly<Record<keyof Events, string>> = {
   'validator-registered': 'an account registered a node and a vote key',
   'vote-key-replaced': 'an account replaced its vote key, and perhaps its node, from the next epoch on',
   'validator-slashed': 'a validator lost stake for a double vote or for downtime',
-  'validator-jailed': 'a validator missed too many turns as leader, and stands for no election',
+  'validator-jailed': 'a validator stands for no election, after missed turns or a double vote under a replaced key',
   'validator-unjailed': 'a jailed validator returned',
   'turns-shared': "an election shared out the next epoch's turns as proposer, in basis points",
   'validators-changed': 'a block ended its epoch: the validators of the next one, and their power',

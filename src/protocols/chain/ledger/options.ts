@@ -23,7 +23,7 @@ import { parameterRules } from './parameters.ts';
 import { checkGenesis, fundedLightClientsMax, namesIn, planOf, type Cast, type LedgerOptions } from './plan.ts';
 import { councilMax } from './transactions.ts';
 import { checkTurns, turnAdvice, TurnsSchema } from './turn-options.ts';
-import { replacingRules } from './vote-keys.ts';
+import { unseatingRules } from './vote-keys.ts';
 
 const text = (pattern: RegExp, expected: string) => Schema.String.check(Schema.isPattern(pattern, { expected }));
 
@@ -52,8 +52,8 @@ const moduleOptions = ledgerModules.flatMap(({ options }) => options ?? []);
 
 const LedgerSchema = Schema.Struct({
   rules: described(
-    Schema.optionalKey(between(1, replacingRules)),
-    "The version of the ledger's rules; by default 2, the newest. Under 2, an account can replace its vote key. A running chain adopts 2 by a proposal of `ledgerRules`.",
+    Schema.optionalKey(between(1, unseatingRules)),
+    "The version of the ledger's rules; by default 3, the newest. From 2 on, an account can replace its vote key. Under 3, a double vote under a replaced key also costs the seat. A running chain adopts a later version by a proposal of `ledgerRules`.",
   ),
   signatures: option(
     Schema.Literals(schemeNames),
@@ -133,7 +133,7 @@ function withRules(
 ): ValueMap {
   const isWritten = (path: readonly string[]): boolean => input.isWritten(['ledger', ...path]);
   const ofModules = moduleOptions.map((part) => part.withDefaults?.(section, { isWritten, unnamedRules }));
-  return Object.assign({ rules: unnamedRules === 'newest' ? replacingRules : 1 }, section, ...ofModules) as ValueMap;
+  return Object.assign({ rules: unnamedRules === 'newest' ? unseatingRules : 1 }, section, ...ofModules) as ValueMap;
 }
 
 function genesisCounts(section: ValueMap, counts: PrepareInput['counts']): PrepareInput['counts'] {

@@ -4,7 +4,7 @@ import { declarations } from '../../ledger-modules/declarations.ts';
 import { validatorsMax } from '../simplex/votes.ts';
 import { isLess, wholeBps } from './amounts.ts';
 import { parametersKey, type Key } from './entries.ts';
-import { replacingRules } from './vote-keys.ts';
+import { replacingRules, unseatingRules } from './vote-keys.ts';
 
 /** `max` is null for an amount of tokens. A `fixed` parameter keeps its genesis value. */
 type Rule = {
@@ -81,7 +81,7 @@ const ledgerRules: GovernedField = {
   field: 'rules',
   unset: 1,
   min: replacingRules,
-  max: replacingRules,
+  max: unseatingRules,
   about: "The version of the ledger's rules.",
 };
 

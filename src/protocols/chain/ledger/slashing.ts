@@ -7,7 +7,7 @@ import { chainKey, ownerKey, replacedKey, stakeKey, validatorKey } from './entri
 import type { Offence } from './events.ts';
 import { moveReputation } from './reputation.ts';
 import { setBonded, stakeOf } from './stakes.ts';
-import { holderOfKey } from './vote-keys.ts';
+import { holderOfKey, rulesOf, unseatingRules } from './vote-keys.ts';
 
 /**
  * Takes a share of the stake that voted with `power`: from bonded stake first, then from unbonding stake, newest first.
@@ -48,11 +48,11 @@ function slash(draft: Draft, { account, node, power }: Member, offence: Offence,
 /**
  * Punishes a double vote: the account loses a share of its stake, and is barred from the validator set for ever.
  *
- * The account is not barred if it has replaced the offending key, and that key has left the set. It then only loses the
- * share, once for each such key. Votes carry no date, so the thief of a replaced key can still sign a double vote for one
- * of that key's epochs, and a bar would let the thief undo the replacement. The ledger cannot tell the thief from the
- * owner, so a real offender also avoids the bar if its new key is elected before the evidence reaches a block. It gains
- * little by that, because a barred owner can unstake and register from another account.
+ * If the account has replaced the offending key, and that key has left the set, the account is jailed in place of the
+ * bar, once for each such key. Votes carry no date, so the thief of a replaced key can still sign a double vote for one
+ * of that key's epochs, and the ledger cannot tell the thief from the owner. The jail lasts `unbondingBlocks`, which a
+ * barred owner needs to unstake and register from another account. So a real offender gains nothing by replacing its
+ * key before the evidence reaches a block, and the victim of a theft keeps its account. Rules 2 take only the share.
  */
 export function punishDoubleVote(draft: Draft, { key, first, second }: Evidence): Refusal {
   if (!isWellFormed(first.ballot) || !isWellFormed(second.ballot)) return 'malformedBallot';
@@ -69,6 +69,11 @@ export function punishDoubleVote(draft: Draft, { key, first, second }: Evidence)
   if (term === undefined || node === undefined) return 'notInEpoch';
   if (replacedKeyEntry !== undefined && draft.parent.set.members.every((member) => member.key !== key)) {
     draft.set(replacedKey(key), { ...replacedKeyEntry, isSlashed: true });
+    if (rulesOf(draft) >= unseatingRules) {
+      const until = Math.max(draft.height + draft.parameters.unbondingBlocks, validator.jailedUntil ?? 0);
+      draft.set(validatorKey(account), { ...validator, turns: '', jailedUntil: until });
+      draft.emit('validator-jailed', { account, node: validator.node, until });
+    }
   } else {
     draft.set(validatorKey(account), { ...validator, isTombstoned: true });
   }

@@ -11,8 +11,14 @@ import { chainKey, ownerKey, replacedKey, validatorKey, type ValidatorEntry } fr
 /** The version of the ledger's rules from which an account may register again, with another key. */
 export const replacingRules = 2;
 
+/** The version from which a double vote under a replaced key also costs the seat. It is the newest. */
+export const unseatingRules = 3;
+
+/** The version of the ledger's rules that holds in this block. */
+export const rulesOf = (draft: Draft): number => draft.need(chainKey).rules ?? 1;
+
 /** Whether the rules of this block let an account replace its vote key. */
-export const mayReplaceKeys = (draft: Draft): boolean => (draft.need(chainKey).rules ?? 1) >= replacingRules;
+export const mayReplaceKeys = (draft: Draft): boolean => rulesOf(draft) >= replacingRules;
 
 /** Gives a registered account another node and vote key. The former key stays taken, and slashable for its epochs. */
 export function replaceVoteKey(draft: Draft, account: string, node: NodeId, key: string): void {

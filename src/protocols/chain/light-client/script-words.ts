@@ -59,7 +59,7 @@ const actionWords = {
   unstake: optional(CountSchema, 'Unbonds so many tokens.'),
   register: optional(
     NodeIdSchema,
-    'Stands for election with this validator node and its vote key. Under `ledger.rules: 2`, these replace those that the account has.',
+    'Stands for election with this validator node and its vote key. From `ledger.rules: 2` on, these replace those that the account has.',
   ),
   unjail: optional(Schema.Literal(true), 'Returns from jail.'),
   propose: optional(Motion, 'Opens a vote on changes.'),

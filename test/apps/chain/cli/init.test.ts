@@ -54,7 +54,7 @@ it('founds a chain whose vote keys can be replaced, and leaves one with the firs
     (parse(readFileSync(file('chain.yaml'), 'utf8')) as { ledger: { rules: number } }).ledger.rules;
   const [fresh, earlier] = [network(), network()];
   expect((await fresh.chain('init', '--validators', '1')).words).not.toContain('cannot be replaced');
-  expect(rulesIn(fresh)).toBe(2);
+  expect(rulesIn(fresh)).toBe(3);
 
   const made = await earlier.chain('init', '--validators', '1', '--set', 'ledger.rules=1');
   expect(made.words).toContain('cannot be replaced');
@@ -77,7 +77,7 @@ async function foundOwnMarket(market: object, ...flags: string[]) {
 
 it("gives a user's scenario the newest rules, and writes them out", async () => {
   const { words } = await foundOwnMarket({});
-  expect(words.ledger).toMatchObject({ rules: 2, market: { rules: 5, auditRateBps: 1_000 } });
+  expect(words.ledger).toMatchObject({ rules: 3, market: { rules: 5, auditRateBps: 1_000 } });
   expect(words).not.toHaveProperty('edition');
 });
 

@@ -67,7 +67,7 @@ test('a chain of rules 1 adopts rules 2, and a validator replaces its key while 
   network.start(restored);
   const replace = [...chainWordsOf(replacement!), '--nonce', '0'];
   expect(await network.until(replace, undefined, 20)).toMatchObject({
-    message: expect.stringContaining('ledgerRules=2'),
+    message: expect.stringContaining('ledgerRules=3'),
   });
   await adoptRules2(network);
   expect(await network.until(replace, ({ reason }) => reason === 'keyTaken', 20)).toBeDefined();

@@ -12,8 +12,8 @@ const refusalOf = (chain: TestChain, key: string, epoch: number) =>
   evidenceRefusal(chain.ledger, doubleVote(key, epoch));
 
 /** `validator-01` votes with the key `second` from epoch 1, which begins after block 5. */
-function replaced(): TestChain {
-  const chain = new TestChain({ ...short, rules: 2 });
+function replaced(rules = 3): TestChain {
+  const chain = new TestChain({ ...short, rules });
   chain.send(v1, withKey('second'));
   chain.until(5);
   return chain;
@@ -25,7 +25,7 @@ test('a chain of rules 1 keeps its genesis, and replaces no key until a proposal
   expect(chain.entry(chainKey)).toEqual({ signatures: 'ed25519', oldestEpoch: 0 });
   const adopting = (value: number) =>
     chain.council({ type: 'schedule', title: '', changes: [{ parameter: 'ledgerRules', value }] });
-  expect([1, 3].map((value) => chain.refusal(v0, adopting(value)))).toEqual(['outOfRange', 'outOfRange']);
+  expect([1, 4].map((value) => chain.refusal(v0, adopting(value)))).toEqual(['outOfRange', 'outOfRange']);
 
   chain.send(v0, adopting(2));
   chain.until(2);
@@ -73,8 +73,28 @@ test('each key answers for its own epochs alone, and a key that never had a seat
   expect([v1, 'second', 'unused', 'third'].map(punishable)).toEqual([[0], [1], [], [2]]);
 });
 
-test('an offence under the old key costs the share once, and leaves the validator in the set', () => {
+test.each([5, 9, 23])('a double vote that is proved after block %i costs the seat for `unbondingBlocks`', (height) => {
   const chain = replaced();
+  chain.until(height);
+  chain.block([], [doubleVote(v1, 0)]);
+  const until = chain.height + short.unbondingBlocks;
+  expect(chain.bonded(v1)).toBe(9_500);
+  expect(chain.events('validator-jailed')).toMatchObject([{ account: digest(v1), until }]);
+
+  // A further key opens no way back.
+  chain.send(v1, withKey('third'));
+  chain.until(until - 2);
+  expect(chain.nodes).toEqual([v0, v2, v3]);
+  expect(chain.refusal(v1, { type: 'unjail' })).toBe('stillJailed');
+
+  chain.until(until);
+  chain.send(v1, { type: 'unjail' });
+  chain.until(chain.height + short.epochBlocks);
+  expect(keysIn(chain)).toContain(keysOf.vote('third'));
+});
+
+test('under rules 2, an offence under the old key costs the share once, and leaves the validator in the set', () => {
+  const chain = replaced(2);
   chain.block([], [doubleVote(v1, 0)]);
   expect(chain.bonded(v1)).toBe(9_500);
   expect(evidenceRefusal(chain.ledger, doubleVote(v1, 0, 2))).toBe('alreadySlashed');
