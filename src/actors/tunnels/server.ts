@@ -29,7 +29,7 @@ import { isMarkedAsRedundant, markAsRedundant } from '../../protocols/tunnels/tu
 import { dropParcel, operateCargo, tunnelCarrier } from './cargo.ts';
 import { flowName, hostedOperations, operateFlow, refusalOf, type InputOf, type OperationEvent } from './operations.ts';
 import { tunnelProtocol } from './protocol.ts';
-import { newSession, type SessionState } from './session.ts';
+import { newSession, vaultShareOf, type SessionState } from './session.ts';
 import { endAtStart, hasWorkload, TunnelStep, type EndNode, type EndState, type Link, type Ticket } from './step.ts';
 
 /**
@@ -38,6 +38,12 @@ import { endAtStart, hasWorkload, TunnelStep, type EndNode, type EndState, type 
  */
 const strangersMax = 64;
 const linksOfSessionMax = 16;
+
+/**
+ * The share of the vault that the pieces of all sessions may take. The rest is for keys, links, and the pieces of the
+ * next message.
+ */
+const vaultShareMax = 0.75;
 
 /** A link that an invitation's key has opened must not outlast that key for long. Its client may open another. */
 const visitUsMin = 30_000_000;
@@ -207,6 +213,8 @@ class ServerStep extends TunnelStep<ServerLink, ServerState> {
   }
 
   protected settle(): void {
+    // A carrier has no flows, and `dispatch` bounds its queues.
+    if (!this.node.isCarrying) this.#makeRoom();
     const guests = this.#guests;
     if (guests.length > 0 || this.links.length > 0) {
       this.wakeBy(this.now + Math.min(this.options.giveUpAfter, this.options.forgetAfter));
@@ -220,6 +228,17 @@ class ServerStep extends TunnelStep<ServerLink, ServerState> {
         else this.workload.adopt(session, flow!);
         this.state.accepter = null;
       }
+    }
+  }
+
+  /** Ends the sessions that hold most before the vault is full, because a full vault would end any session. */
+  #makeRoom(): void {
+    const holders = this.#guests.map(([, { session }]) => ({ session, share: vaultShareOf(this.peek(session)) }));
+    let taken = holders.reduce((sum, { share }) => sum + share, 0);
+    for (const { session, share } of holders.sort((a, b) => b.share - a.share)) {
+      if (taken <= vaultShareMax) return;
+      this.endSession(session, 'bufferOverflow');
+      taken -= share;
     }
   }
 

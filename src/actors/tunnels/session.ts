@@ -1,5 +1,6 @@
 /** A session at either end: its numbered pieces, and the flows that they carry. It knows nothing of links. */
 import { omitKey } from '../../authoring/actors/handlers/node.ts';
+import { limits } from '../../kernel/limits.ts';
 import { privateHandle } from '../../kernel/vault.ts';
 import { keepContent, type Content } from '../../protocols/tunnels/tunnel/acts.ts';
 import {
@@ -74,6 +75,17 @@ export const newSession = (key: number, name: string): SessionState => ({
 /** The links on which a session sends. */
 export const linksInUse = ({ link, copyLink = null }: SessionState): number[] =>
   [link, copyLink].filter((id) => id !== null);
+
+/** The share of a vault that a session's unread and unacknowledged pieces take at most, by number or by bytes. */
+export function vaultShareOf({ flows, outbox }: SessionState): number {
+  let pieces = outbox.pieces.length;
+  let weight = outbox.weight;
+  for (const { unread, owed } of Object.values(flows)) {
+    pieces += unread.length;
+    if (unread.length > 0) weight += owed;
+  }
+  return Math.max(pieces / limits.vaultEntriesMax, weight / limits.vaultBytesMax);
+}
 
 const newFlow: Flow = {
   credit: flowWindow,

@@ -1,11 +1,12 @@
 /** Both ends as a live owner drives them, with real cryptography. */
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { tunnelClient } from '../../../../src/actors/tunnels/client.ts';
 import { tunnelServer } from '../../../../src/actors/tunnels/server.ts';
 import type { RoleDefinition } from '../../../../src/authoring/actors/define.ts';
 import { defineAct } from '../../../../src/crypto/acts.ts';
 import { encode, type ValueMap } from '../../../../src/kernel/codec.ts';
 import { concatBytes, toHex } from '../../../../src/kernel/encoding/bytes.ts';
+import { limits } from '../../../../src/kernel/limits.ts';
 import { driveHtx } from '../../../../src/protocols/tunnels/htx/in-vault.ts';
 import { receiveBytes, sendRecords, type Exchange } from '../../../../src/protocols/tunnels/tunnel/acts.ts';
 import { chunksOf } from '../../../../src/protocols/tunnels/tunnel/messages.ts';
@@ -247,6 +248,27 @@ describe('a server', () => {
     );
     expect(new Set(rig.rejected)).toEqual(new Set(['tooManyFlows']));
     expect(rig.dataOf('tunnel-session-ended')).toMatchObject([{ reason: 'bufferOverflow' }]);
+  });
+
+  test.each([
+    ['vaultEntriesMax', 200, text('.')],
+    ['vaultBytesMax', 1_000_000, full],
+  ] as const)('ends the session whose unread pieces would reach %s, and no other', (limit, value, content) => {
+    const smallVault = vi.spyOn(limits, limit, 'get').mockReturnValue(value as never);
+    onTestFinished(() => smallVault.mockRestore());
+    const { rig, client, server, near, far } = connected(oneRoute);
+    rig.write(client, near, text('early, '));
+
+    const greedy = rig.connect(2);
+    for (let flows = 0; flows < 60 && rig.dataOf('tunnel-session-ended').length === 0; flows += 1) {
+      const [flow] = rig.flow(greedy);
+      for (let pieces = 0; pieces < 4; pieces += 1) rig.write(greedy, flow, content);
+    }
+    expect(rig.dataOf('tunnel-session-ended')[0]).toMatchObject({ reason: 'bufferOverflow' });
+
+    rig.write(client, near, text('and late'));
+    expect(readText(rig, server, far)).toBe('early, and late');
+    expect(rig.rejected).toEqual([]);
   });
 
   test('lets no client into the session of another, even by its name', () => {
