@@ -104,9 +104,10 @@ test.each<[string, Change, string]>([
 });
 
 test.each(['model.safetensors', 'lease-1/model.safetensors'])(
-  'a lease from %s warns before it asks a node',
+  'a lease from %s is refused before a node is asked',
   async (file) => {
-    const { stderr } = await runAfter(() => undefined, `market lease north --start fruit/${file}`);
-    expect(stderr).toMatch(/^Warning: the model will not be private/u);
+    const { exitCode, stderr } = await runAfter(() => undefined, `market lease north --start fruit/${file}`);
+    expect(exitCode).toBe(20);
+    expect(stderr).toMatch(/would not be private.*Nothing is leased.*--no-require-private/u);
   },
 );

@@ -265,7 +265,7 @@ Data leases:
   notOwner notRequester: only that party of the lease may do this
   otherManifests otherModel otherTerms termsNotFollowed: consents, model, terms or artifact differ from what the ledger records
   ownerNotStaked: the owner lacks its stake
-  personalStart: a private model is required, and the first weights have learned from personal rows
+  personalStart: the first weights have learned from personal rows, so the model would not be private, and `requirePrivate` is not false
   priceChanged priceTooHigh: the product's price is another one, or above the requester's limit
   productBusy tooManyLeases tooManyPersons tooManyProducts: a [limit](../systems/market/data-leases.md#limits) of the product, the requester or the owner is reached
   restored: a restored owner enrols no person

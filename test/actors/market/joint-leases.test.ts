@@ -160,6 +160,7 @@ test.each<[string, Story]>([
   ['repeatedProduct', { input: { moreProducts: ['a@owner-00'] } }],
   ['ambiguousProduct', { enrol: { product: 'b' }, offer: { product: 'b' } }],
   ['insufficientFunds', { sections: { ledger: { market: { rules: 2 }, balances: { 'requester-00': 599 } } } }],
+  ['personalStart', { input: { start: personal } }],
   ['personalStart', { input: { start: personal, requirePrivate: true } }],
 ])('a call is declined as %s before any transaction', async (reason, story) => {
   const run = await jointRun({ seconds: 2, ...story });

@@ -159,7 +159,8 @@ test("a trainer starts from a model that it made, and from no weights of a reque
   const roles = [{ ...owner, tasks: owner.tasks.map((task) => (isOfLease(task) ? inProcess(task) : task)) }];
   const runWith = (...later: object[]) =>
     clinicRun([...offering(), lease({ model: 'trainer' }), ...later], { owner: { trainer: 'node' } }, { roles });
-  const from = (file: Uint8Array, at: string) => lease({ model: 'trainer' }, at, { start: { $bytes: toHex(file) } });
+  const from = (file: Uint8Array, at: string) =>
+    lease({ model: 'trainer' }, at, { start: { $bytes: toHex(file) }, requirePrivate: false });
 
   await runWith();
   const crafted = writeSafetensors([{ name: 'w', shape: [1], values: Float32Array.of(3e38) }]);

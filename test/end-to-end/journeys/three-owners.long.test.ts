@@ -134,8 +134,8 @@ test('market: three owners sell one model, one of them revokes, and all tokens a
   const mistyped = await user.start('market lease north east suoth').ended;
   expect(mistyped).toMatchObject({ exitCode: 20, stderr: expect.stringContaining('no product is "suoth"') });
   expect(await persist(user, lease)).toContain('is not paid again');
-  const continued = await user.start('market lease north east --start fruit/model.safetensors --require-private').ended;
-  expect(continued).toMatchObject({ exitCode: 20, stderr: expect.stringContaining('will not be private') });
+  const continued = await user.start('market lease north east --start fruit/model.safetensors').ended;
+  expect(continued).toMatchObject({ exitCode: 20, stderr: expect.stringContaining('would not be private') });
 
   await expectTokensToAddUp(user, JSON.parse(user.read('fruit/lease-3/lease.json')).value.owner, {
     founder: -5_000,

@@ -47,7 +47,7 @@ const patienceUs = 7_000_000;
 export function inquire(step: ChainStep, own: Own<LeasingState>, call: string, input: LeaseInput): void {
   const { inquiries } = own.state;
   if (inquiries.length >= dataLeaseLimits.openOfRequester) return step.decline(call, 'tooManyLeases');
-  if (input.requirePrivate === true && input.start !== undefined && isPersonalStart(input.start)) {
+  if (input.requirePrivate !== false && input.start !== undefined && isPersonalStart(input.start)) {
     return step.decline(call, 'personalStart');
   }
 

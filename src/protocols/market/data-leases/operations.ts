@@ -82,7 +82,7 @@ export const leaseOperations = {
       start: described(optionalKey(Schema.Uint8Array), 'A safetensors file with the first weights.'),
       requirePrivate: described(
         optionalKey(Schema.Boolean),
-        'Declines as `personalStart` if the first weights have learned from personal rows, which no ε accounts for.',
+        'Unless it is false, declines as `personalStart` if the first weights have learned from personal rows, which no ε accounts for.',
       ),
       priceMax: described(optionalKey(AmountSchema), 'The most that a round may cost.'),
     }),

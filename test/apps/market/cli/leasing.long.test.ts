@@ -107,16 +107,18 @@ test('a leased model verifies offline, after a change of validators, and bad inp
   expect(await json('market cancel vitals')).toMatchObject({ lease: first, status: 'settled' });
   await fails('market lease vitals --name a/b', 2, '--name');
 
-  const continued = await run('market lease vitals --rounds 80 --start first/model.safetensors --json', ...layers);
-  expect(continued.stderr).toMatch(/^Warning: the model will not be private.*\nLease \w+ waits/u);
-  const { lease: second } = JSON.parse(continued.stdout);
+  const continuing = 'market lease vitals --rounds 80 --start first/model.safetensors';
+  await fails(continuing, 20, '--no-require-private');
+  const continued = await run(`${continuing} --no-require-private --json`, ...layers);
+  const { lease: second, notPrivateBecause } = JSON.parse(continued.stdout);
+  expect(notPrivateBecause).toEqual([expect.stringContaining('has learned from personal rows')]);
   await fails('market model vitals', 2, '2 leases are named vitals');
   const progress = async () => (await run(`market model ${second} --timeout 0`)).stderr;
   await expect.poll(progress, patiently).toMatch(/after [1-9]/u);
   const cancelled = await json(`market cancel ${second}`);
   expect(cancelled['status']).toBe('cancelled');
   expect(Number(cancelled['spent']) - 100_000 * Number(cancelled['done'])).toBeOneOf([50_000, 100_000]);
-  const repeated = await run('market lease vitals --rounds 80 --start first/model.safetensors', ...layers);
+  const repeated = await run(`${continuing} --no-require-private`, ...layers);
   expect(repeated).toMatchObject({ exitCode: 20, stderr: expect.stringContaining('a new --name') });
   await fails(`market model ${second}`, 20, '--unfinished');
   await passes(`market model ${second} --unfinished --out second`);

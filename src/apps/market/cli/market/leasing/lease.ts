@@ -1,7 +1,7 @@
 /** `orrery market lease`. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { toBigInt } from '../../../../../kernel/numbers/integers.ts';
 import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
+import { defined } from '../../../../../protocols/learning/round-commit/carried.ts';
 import { isPersonalStart } from '../../../../../protocols/market/data-leases/delivery.ts';
 import { productKey, type Product } from '../../../../../protocols/market/data-leases/entries.ts';
 import {
@@ -33,7 +33,6 @@ type LeaseFlags = { readonly [Flag in NumberFlag | TextFlag]?: string } & { read
 
 /** The largest value of an operation's input. */
 const startMebibytesMax = 16;
-const warningSeconds = 10;
 
 const flagOf = (key: string): string => `--${key.replace(/[A-Z]/gu, (letter) => `-${letter.toLowerCase()}`)}`;
 
@@ -167,26 +166,21 @@ function chooseSeveral(offered: readonly Product[], written: readonly string[], 
   };
 }
 
-/** Says what `privacy verify` will say, before anything is paid. Returns the reasons. */
-async function warnIfNotPrivate(
-  { flags, terminal }: Call<LeaseFlags>,
-  start: Uint8Array | undefined,
-): Promise<string[]> {
+/**
+ * Why `privacy verify` will call the model not private. Throws `ChainFailed` if there is a reason, unless the user has
+ * accepted such a model.
+ */
+function checkPrivacy(flags: LeaseFlags, start: Uint8Array | undefined): string[] {
   if (start === undefined || !isPersonalStart(start)) return [];
 
   const reason = `${printable(flags.start!)} has learned from personal rows, which the ε of this lease does not account for`;
-  const words = `the model will not be private: ${reason}. For a private one, leave out --start`;
-  if (flags.requirePrivate === true) throw new ChainFailed('declined', 'personalStart', `${words}. Nothing is leased`);
-  terminal.words(`Warning: ${words}. --require-private refuses such a lease.`);
-
-  // Scripts must go on without an answer, and a person at a terminal needs time to react.
-  if (terminal.screen !== undefined) {
-    terminal.words(`The lease begins in ${warningSeconds} seconds, unless you press Ctrl-C.`);
-    await sleep(1_000 * warningSeconds, undefined, { signal: terminal.interrupted }).catch(() => {
-      throw new ChainFailed('declined', 'personalStart', 'nothing is leased');
-    });
-  }
-  return [reason];
+  if (flags.requirePrivate === false) return [reason];
+  const remedy = 'leave out --start, or accept such a model with --no-require-private';
+  throw new ChainFailed(
+    'declined',
+    'personalStart',
+    `the model would not be private: ${reason}. Nothing is leased: ${remedy}`,
+  );
 }
 
 export async function lease(call: Call<LeaseFlags>, written: readonly string[]): Promise<Shown> {
@@ -197,14 +191,20 @@ export async function lease(call: Call<LeaseFlags>, written: readonly string[]):
   const priceMax = flags.priceMax === undefined ? undefined : amountOf(flags.priceMax, '--price-max');
   // A wrong --timeout must be refused before any money is locked.
   timeoutMsOf(call);
-  const notPrivateBecause = await warnIfNotPrivate(call, start.start);
+  const notPrivateBecause = checkPrivacy(flags, start.start);
   const node = leasingNodeOf(call);
   const offered = await readOffered(call);
   const { rounds = trainingDefaults.rounds } = training;
   const choice =
     written.length === 1 ? chooseOne(offered, written[0]!, rounds) : chooseSeveral(offered, written, rounds);
 
-  const input = { ...choice.input, training, ...(priceMax !== undefined && { priceMax }), ...name, ...start };
+  const input = {
+    ...choice.input,
+    training,
+    ...defined({ priceMax, requirePrivate: flags.requirePrivate }),
+    ...name,
+    ...start,
+  };
   const { isNew, ...sent } = await node.ask('market.lease', input, choice.advice).catch(adviseRepeating);
   if (isNew) terminal.words(`Lease ${shortHex(sent.lease)} waits for ${choice.awaited}.`);
   const report = await awaitLease(call, sent, ({ status }) => status !== 'sending' && status !== 'requested');

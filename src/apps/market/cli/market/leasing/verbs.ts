@@ -11,7 +11,8 @@ const leaseFlags = (): Option[] => [
   new Option('--loss <name>', 'with --layers: cross-entropy, mse, mae or huber (default: by the data)'),
   new Option('--hidden <n>', 'with --model mlp: the width of its hidden layer (default: 32)'),
   new Option('--start <file>', 'a .safetensors file with the first weights').conflicts('seed'),
-  new Option('--require-private', 'lease nothing if the model would not be private (default: warn)'),
+  new Option('--require-private', 'lease nothing if the model would not be private (default)'),
+  new Option('--no-require-private', 'lease although --start has learned from personal rows'),
   new Option('--seed <n>', 'the seed of the first weights (default: 1)'),
   new Option('--rounds <n>', 'the rounds, each of which is paid by itself (default: 10)'),
   new Option(
