@@ -64,13 +64,16 @@ function distributionText({ shards, notes }: Distribution): string {
   return [...sentences, ...notes].join(' ');
 }
 
-export function TrainingPanel({ training, work }: View): JSX.Element {
+export function TrainingPanel({ training, work, list }: View): JSX.Element {
   const { isBusy, problem, run, submit } = useAction();
   const note = useSignal('');
   const { phase, round, rounds, dataset, workers, parameters } = training;
   const distribute = submit(async (fields, form) => {
     const file = fileIn(form);
-    const input = file === undefined ? {} : { ...fields, csv: await base64Of(file) };
+    const { peers: _, ...options } = fields;
+    const peers = new FormData(form).getAll('peers');
+    const table = file && { ...options, csv: await base64Of(file) };
+    const input = { ...table, ...(peers.length > 0 && { peers }) };
     note.value = distributionText(await call<Distribution>('dataset.distribute', input));
   });
   const startOrStop = submit((fields) => {
@@ -99,6 +102,14 @@ export function TrainingPanel({ training, work }: View): JSX.Element {
           <Field label="CSV file (without one: built-in digits)">
             <input type="file" />
           </Field>
+          {list.peers
+            .filter(({ introduced }) => !introduced)
+            .map(({ name }) => (
+              <label key={name} class="row">
+                <input type="checkbox" name="peers" value={name} />
+                <small>Send rows to {shortName(name)}</small>
+              </label>
+            ))}
           <div class="row ends">
             <Field label="Label column (optional)">
               <input name="label" />

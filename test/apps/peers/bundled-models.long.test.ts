@@ -57,7 +57,7 @@ test("a worker's bundle trains beside the coordinator's own file, as simulated p
   expect((await alice.run('bundle install --model linear-svm.ts --tar', tar)).stderr).toContain(
     'was started with a model',
   );
-  await alice.ask('dataset distribute --seed 7 --ignore width --csv', csv);
+  await alice.ask('dataset distribute bob --seed 7 --ignore width --csv', csv);
   await alice.ask('training start --model linear-svm --rounds 3 --epochs 2 --batch 8 --rate 0.05');
   await eventually(() => alice.ask('training status')).toMatchObject({
     problem: expect.stringContaining(`orrery peer bundle install ${root} --model FILE`),
@@ -75,7 +75,7 @@ test("a worker's bundle trains beside the coordinator's own file, as simulated p
 
   await bob.ask('bundle install --model broken.ts --tar', tar);
   await alice.ask('work authorize bob');
-  await bob.ask('dataset distribute --csv', csv);
+  await bob.ask('dataset distribute alice --csv', csv);
   expect((await bob.run('training start --model broken')).stderr).toContain('broken.ts cannot be imported');
 
   const settings = { seed: 7, ignore: ['width'], epochs: 2, batch: 8, rate: 0.05 };
@@ -88,7 +88,7 @@ test('simulated peers give the live weights of a built-in model, with the defaul
   const [alice, bob] = [await livePeer(), await livePeer()];
   await introduce(alice, bob, 'bob');
   await bob.ask('work authorize alice');
-  await alice.ask('dataset distribute --csv', csv);
+  await alice.ask('dataset distribute bob --csv', csv);
   await alice.ask('training start --rounds 3 --hidden 4');
   await eventually(() => alice.ask('training status')).toMatchObject({ phase: 'finished' });
   const { digest } = await alice.ask('model get');

@@ -42,7 +42,7 @@ test('live peers train installed models, and name a worker that does not allow t
   const csv = join(temporaryFolder(), 'pets.csv');
   const rows = Array.from({ length: 100 }, (_, row) => `${row % 2 ? 'cat' : 'dog'},${10 * (row % 2) + (row % 7)}`);
   writeFileSync(csv, ['pet,weight', ...rows].join('\n'));
-  await alice.ask('dataset distribute --label pet --csv', csv);
+  await alice.ask('dataset distribute bob cy --label pet --csv', csv);
 
   const longest = ['dense 4', ...Array<string>(76).fill('tanh'), 'dense 2'];
   for (const choice of [

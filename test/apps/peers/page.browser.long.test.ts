@@ -75,6 +75,7 @@ async function meetAndChat(alice: Page, bob: Page): Promise<void> {
 async function train(alice: Page, bob: Page): Promise<void> {
   await bob.getByLabel('May train here').press('Space');
   await bob.locator('.peers [role=switch]:checked').waitFor();
+  await alice.getByLabel('Send rows to bob').press('Space');
   await press(alice, 'Distribute');
   await shows(alice, /bob: \d+ samples delivered/u);
   await shows(alice, /Data set: (?!none)/u);

@@ -63,7 +63,7 @@ test('peers: a deployed trainer runs once it is installed, and a scenario gives 
   await enlist(alice, cy, 'cy');
   alice.write('plants.csv', plantsTable);
   pack(alice, trainer);
-  await alice.run('peer dataset distribute --csv plants.csv --label species --data peer');
+  await alice.run('peer dataset distribute bob cy --csv plants.csv --label species --data peer');
   const { root } = await alice.runForJson<{ root: string }>('peer bundle send bob code --tar code.tar --data peer');
   await alice.run('peer bundle send cy code --tar code.tar --data peer');
   expect(await bob.run('peer work status --data peer')).toMatch(new RegExp(`alice +code +${root}`, 'u'));

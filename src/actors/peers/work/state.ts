@@ -93,6 +93,9 @@ export type Deployment = {
   readonly readyAt: Micros | null;
 };
 
+/** A scenario's workload, with the names of the scenario's peers. */
+export type NamedWorkload = PreparedWorkload & { readonly peers: readonly string[] };
+
 export type WorkState = {
   /**
    * Whether the disk holds records in the format of a later version of Orrery. The part then stays idle, so as not to
@@ -152,7 +155,7 @@ export type WorkState = {
   readonly allowed?: Allowed;
   /** By the name of the model. Set once the owner has installed a bundle. */
   readonly installed?: WorkTable<Installation>;
-  readonly workload: (PreparedWorkload & { readonly peers: readonly string[] }) | null;
+  readonly workload: NamedWorkload | null;
   /**
    * Whether the workload has installed its bundle, or is doing so. It installs only once, so that a bundle which the
    * owner withdraws is not installed again.

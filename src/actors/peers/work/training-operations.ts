@@ -4,6 +4,7 @@ import { between, CountSchema, DigestSchema, listOf } from '../../../authoring/p
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { fewOf } from '../../../ml/data/own-samples.ts';
 import { LayersModel } from '../../../ml/models/models.ts';
 import type { OrderedModel } from '../../../protocols/learning/learner/installed-models.ts';
 import { TrainingResult } from '../../../protocols/learning/result/training-result.ts';
@@ -29,7 +30,16 @@ import {
 import { answered, computeThen, continuation, isError, saveThen, type Fallible } from './continuations.ts';
 import { distribute, remoteShards } from './distribution.ts';
 import { allowedCodeOf, computeWithModel, findInstallation, whyModelCannotRun } from './installations.ts';
-import { FileContent, keysOf, Name, operation, optional, Peers, type WorkOperation } from './operation.ts';
+import {
+  candidateKeys,
+  FileContent,
+  keysOf,
+  Name,
+  operation,
+  optional,
+  Peers,
+  type WorkOperation,
+} from './operation.ts';
 import { secondsToWait } from './requests.ts';
 import { adopt, endAttempt, scheduleRound } from './rounds.ts';
 import { change, nameOf, newId, type Training, type WorkNode } from './state.ts';
@@ -55,11 +65,21 @@ function oversizeOf(file: BlobRef | undefined): string | undefined {
     : undefined;
 }
 
+/** Anybody can become a contact by a chat, and can then authorise this node, so neither is a reason to send rows. */
+function askForReceivers(node: WorkNode): string {
+  const names = candidateKeys(node).map((key) => nameOf(node, key));
+  const choice =
+    names.length === 0
+      ? 'This node has no contact; add one with keyExchange.start'
+      : `Its contacts are ${fewOf(names)}`;
+  return `workers see the rows of a table, so name the \`peers\` that may get them. ${choice}`;
+}
+
 const Columns = listOf(Name, 1_000);
 
 const datasetDistribute = operation({
   name: 'dataset.distribute',
-  about: 'Divides a data set between this node and the nearest peers that have authorised it.',
+  about: 'Divides a data set between this node and the nearest of the named peers that have authorised it.',
   input: {
     csv: optional(FileContent, 'A table to classify. Default: the built-in digits.'),
     label: optional(Name, 'The column of the table that holds the classes.'),
@@ -68,7 +88,7 @@ const datasetDistribute = operation({
     missing: optional(Schema.Literals(['skip', 'refuse']), 'What happens to rows with a missing value.'),
     decimal: optional(Schema.Literals(['point', 'comma']), 'The decimal mark. Default: detected.'),
     samples: optional(between(40, 8_000), 'Training images of the built-in digits. Default: 1000.'),
-    peers: optional(Peers, 'The peers to choose from. Default: all.'),
+    peers: optional(Peers, 'The peers that may get rows. A table needs them; the built-in digits go to any contact.'),
     workers: optional(between(1, trainingLimits.workersMax), 'How many peers get a shard, at most. Default: 8.'),
     seed: optional(CountSchema, 'The seed of the split and of the training. Default: 1.'),
   },
@@ -87,6 +107,7 @@ const datasetDistribute = operation({
     if (unused !== undefined) {
       return node.decline(id, `\`${unused}\` applies only ${source.csv ? 'without' : 'with'} \`csv\``);
     }
+    if (source.csv !== undefined && (peers ?? []).length === 0) return node.decline(id, askForReceivers(node));
     const keys = keysOf(node, id, peers);
     if (keys !== undefined) distribute(node, { id, keys, workers, source: { samples: 1_000, seed: 1, ...source } });
   },

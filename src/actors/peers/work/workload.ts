@@ -13,9 +13,10 @@ import { trainingLimits } from '../../../protocols/peers/training/rules.ts';
 import type { Outcome } from '../part.ts';
 import { after, continuation, gather, isError } from './continuations.ts';
 import { remoteShards } from './distribution.ts';
+import { candidateKeys, surveyedMax } from './operation.ts';
 import { saveRecord } from './records.ts';
 import { request, secondsToWait } from './requests.ts';
-import { change, entriesOf, nameOf, type WorkNode } from './state.ts';
+import { change, entriesOf, nameOf, type NamedWorkload, type WorkNode } from './state.ts';
 
 /**
  * The key of the record which says that the simulated owner has installed the scenario's bundle. Its text is a stored
@@ -126,9 +127,18 @@ export function noteOutcome(node: WorkNode, ticket: string, outcome: Outcome): v
   else saveRecord(node, workloadInstalledKey, true);
 }
 
-function distributeData(node: WorkNode, workload: PreparedWorkload): void {
+/** The scenario's own peers that the coordinator knows so far. Any other contact gets no row. */
+function listReceivers(node: WorkNode, { peers }: NamedWorkload): string[] {
+  const contacts = new Set(candidateKeys(node).map((key) => nameOf(node, key)));
+  return peers.filter((peer) => contacts.has(peer)).slice(0, surveyedMax);
+}
+
+function distributeData(node: WorkNode, workload: NamedWorkload): void {
   const { workers, samples, table, seed } = workload;
-  const source = table === undefined ? { samples } : { csv: table, ...pickTableOptions(workload) };
+  const source =
+    table === undefined
+      ? { samples }
+      : { csv: table, ...pickTableOptions(workload), peers: listReceivers(node, workload) };
   node.operate('dataset.distribute', { workers, ...source, ...defined({ seed }) }, tickets.train);
 }
 
@@ -146,7 +156,7 @@ function startTraining(node: WorkNode, workload: PreparedWorkload): void {
  * Takes the coordinator's next step: it distributes the data, sends the bundle, starts the training, or restarts absent
  * workers.
  */
-function coordinate(node: WorkNode, workload: PreparedWorkload): void {
+function coordinate(node: WorkNode, workload: NamedWorkload): void {
   const { dataset, training, isPreparing, absent, problem } = node.state;
   if (isPreparing || training?.phase === 'finished') return;
   if (dataset === null) return distributeData(node, workload);

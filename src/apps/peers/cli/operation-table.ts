@@ -140,7 +140,7 @@ export const areas: readonly (readonly [area: string, about: string, verbs: read
       [
         'dataset.distribute',
         'distribute [peers...]',
-        'split a data set among peers',
+        'split a data set among the named peers, which see its rows',
         'bob --csv iris.csv --label species',
         [
           ['--csv <file>', 'the data set (default: built-in digits)'],

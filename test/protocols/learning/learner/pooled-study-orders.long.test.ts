@@ -50,7 +50,7 @@ async function trainPeers(folder: string, ...flags: string[]): Promise<{ accurac
     await introduce(alice, worker, name);
     await worker.ask('work authorize alice');
   }
-  await alice.ask('dataset distribute --label y --csv', join(folder, 'train.csv'));
+  await alice.ask('dataset distribute bob cy --label y --csv', join(folder, 'train.csv'));
   await alice.ask('training start', ...flags);
   await eventually(() => alice.ask('training status')).toMatchObject({ phase: 'finished' });
   const model = join(temporaryFolder(), 'model.safetensors');

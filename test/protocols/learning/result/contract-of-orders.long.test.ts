@@ -187,7 +187,7 @@ test('a live peer writes the result beside its model, also after a restart', asy
   const [first, bob] = [await livePeer(), await livePeer()];
   await introduce(first, bob, 'bob');
   await bob.ask('work authorize alice');
-  await first.ask('dataset distribute --label kind --ignore amount --csv', join(project.folder, 'test.csv'));
+  await first.ask('dataset distribute bob --label kind --ignore amount --csv', join(project.folder, 'test.csv'));
   await first.ask('training start --rounds 3');
   await eventually(() => first.ask('training status')).toMatchObject({ phase: 'finished' });
   await first.stop();

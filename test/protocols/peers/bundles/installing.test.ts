@@ -28,7 +28,8 @@ class Deployment extends WorkNetwork {
 
   constructor() {
     super('ann', ['bob']);
-    this.ask('ann', 'dataset.distribute', { csv: this.blobs.write(new TextEncoder().encode(plantsTable)) });
+    const csv = this.blobs.write(new TextEncoder().encode(plantsTable));
+    this.ask('ann', 'dataset.distribute', { csv, peers: ['bob'] });
     this.digest = this.send(first);
   }
 

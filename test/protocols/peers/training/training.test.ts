@@ -31,7 +31,7 @@ const table = new TextEncoder().encode(['pet,weight,age', ...rows].join('\n'));
 
 function started(workers: readonly string[], rounds: number): WorkNetwork {
   const network = new WorkNetwork('ann', workers);
-  network.ask('ann', 'dataset.distribute', { csv: network.blobs.write(table), label: 'pet' });
+  network.ask('ann', 'dataset.distribute', { csv: network.blobs.write(table), label: 'pet', peers: workers });
   network.ask('ann', 'training.start', { rounds, rate: 0.5, timeoutSeconds: 3 });
   return network;
 }
@@ -127,7 +127,7 @@ test.each([0, 4])(
   'a file names its model of %i hidden units, and a stored one without that mark predicts',
   (hidden) => {
     const network = new WorkNetwork('ann', ['bob']);
-    network.ask('ann', 'dataset.distribute', { csv: network.blobs.write(table), label: 'pet' });
+    network.ask('ann', 'dataset.distribute', { csv: network.blobs.write(table), label: 'pet', peers: ['bob'] });
     network.ask('ann', 'training.start', { rounds: 5, rate: 0.5, hidden });
     network.run(1);
     const marked = modelOf(network);
@@ -151,9 +151,36 @@ test.each(['Cat', 'cat.', 'ｃａｔ'])('the owner is told that the label %s mak
   const csv = network.blobs.write(
     new TextEncoder().encode(['pet,weight,age', ...rows, `${label},1,2`, `${label},2,3`].join('\n')),
   );
-  expect(network.ask('ann', 'dataset.distribute', { csv, label: 'pet' })['notes']).toContainEqual(
+  expect(network.ask('ann', 'dataset.distribute', { csv, label: 'pet', peers: ['bob'] })['notes']).toContainEqual(
     expect.stringContaining(`"${label}"`),
   );
+});
+
+test.each([{}, { peers: [] }, { workers: 1 }])('a table goes to no peer if %j names none', (choice) => {
+  const network = new WorkNetwork('ann', ['bob', 'chatter']);
+  const input = { csv: network.blobs.write(table), label: 'pet', ...choice };
+  expect(() => network.ask('ann', 'dataset.distribute', input)).toThrow(/name the `peers`.*"bob", "chatter"/u);
+  expect(network.observations.filter(({ kind }) => kind === 'request-made')).toEqual([]);
+});
+
+test('a willing contact that was not named gets nothing, even while the named worker is down or has lost its shard', () => {
+  const network = new WorkNetwork('ann', ['bob', 'chatter']);
+  const receivers = new Set<string>();
+  network.alter = (message, from, to) => {
+    if (from === 'ann') receivers.add(to);
+    return message;
+  };
+  network.ask('ann', 'dataset.distribute', { csv: network.blobs.write(table), label: 'pet', peers: ['bob'] });
+  network.kill('bob');
+  network.ask('ann', 'training.start', { rounds: 3, timeoutSeconds: 3 });
+  network.run(10);
+
+  network.disks['bob'] = {};
+  network.start('ann');
+  network.start('bob');
+  network.ask('bob', 'work.authorize', { peer: 'ann' });
+  expect(statusAfter(network, 20)).toMatchObject({ phase: 'finished', workers: ['bob'] });
+  expect([...receivers]).toEqual(['bob']);
 });
 
 test('the nearest willing peers become workers', () => {
@@ -385,14 +412,15 @@ test('mistakes of the owner are declined with their remedy', () => {
   expect(asking('gradient.submit', { gradient: [1] })).toThrow('the model has 6');
   expect(asking('gradient.submit', { gradient: [1e300, 0, 0, 0, 0, 0] })).toThrow('lower `rate`');
   expect(asking('gradient.submit', { safetensors: csv })).toThrow('header');
-  expect(asking('dataset.distribute', { csv, label: 'pett' })).toThrow('pett');
+  const peers = ['bob'];
+  expect(asking('dataset.distribute', { csv, peers, label: 'pett' })).toThrow('pett');
   expect(asking('dataset.distribute', { csv: { ...csv, bytes: 9e6 } })).toThrow('the limit is 8388608');
-  expect(asking('dataset.distribute', { csv: network.blobs.write(Uint8Array.of(0x1f, 0x8b)) })).toThrow(
+  expect(asking('dataset.distribute', { csv: network.blobs.write(Uint8Array.of(0x1f, 0x8b)), peers })).toThrow(
     'unpack it first',
   );
-  expect(asking('dataset.distribute', { csv })).toThrow('with `label`');
+  expect(asking('dataset.distribute', { csv, peers })).toThrow('with `label`');
   expect(asking('dataset.distribute', { ignore: ['age'] })).toThrow('`ignore` applies only with `csv`');
-  expect(asking('dataset.distribute', { csv, label: 'pet', ignore: ['age'] })()).toMatchObject({ features: 1 });
+  expect(asking('dataset.distribute', { csv, peers, label: 'pet', ignore: ['age'] })()).toMatchObject({ features: 1 });
   asking('training.start', { rate: 1_000, fresh: true })();
   expect(statusAfter(network, 1)).toMatchObject({
     phase: 'stopped',
