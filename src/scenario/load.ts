@@ -74,11 +74,8 @@ export interface LoadRequest extends BeginningRequest {
   readonly approveCode?: (root: SourceNode) => Promise<CodeVerdict>;
 }
 
-/**
- * The result of `approveCode`: a `problem` that forbids all code, `refuseModule` to forbid some modules, or a `warning`
- * if all code is allowed.
- */
-export type CodeVerdict = { readonly problem?: Problem; readonly warning?: string } & Pick<LoadRequest, 'refuseModule'>;
+/** The result of `approveCode`: a `problem` that forbids all code, or `refuseModule` to forbid some modules. */
+export type CodeVerdict = { readonly problem?: Problem } & Pick<LoadRequest, 'refuseModule'>;
 
 export type Loaded =
   | {
@@ -150,8 +147,7 @@ export async function loadScenario(request: LoadRequest): Promise<Loaded> {
   }
   if (loaded.kind === 'refused') return loaded;
 
-  const approvalWarnings = verdict?.warning === undefined ? [] : [`warning: ${verdict.warning}`];
-  loaded = { ...loaded, notes: [...approvalWarnings, ...(completed.notes ?? []), ...loaded.notes] };
+  loaded = { ...loaded, notes: [...(completed.notes ?? []), ...loaded.notes] };
   if (loaded.scenario.carry === undefined) return loaded;
   return (await import('./machines/carrier-warnings.ts')).withCarrierWarnings(loaded, request.isDeployed === true);
 }

@@ -1,12 +1,15 @@
 /** The data sets, kernels, accelerator and live side of the system `learning`, in Node. */
 import { join } from 'node:path';
 import { trainingWork } from '../../actors/learning/training-work.ts';
+import { parseNodeId } from '../../kernel/ids.ts';
 import type { LiveServices, NodeFiles } from '../../live/service/live-services.ts';
 import { folderRequestOf } from '../../ml/data/folder-names.ts';
 import { folderOfPolicies } from '../../ml/data/sites/site-policy.ts';
 import { denseKernels } from '../../ml/training/dense-kernels.ts';
 import { siteFileNames } from '../../protocols/learning/training/site-delivery.ts';
+import { isTrainingRole } from '../../protocols/learning/training/site-options.ts';
 import type { FolderSource, PublishedFile } from '../../scenario/services.ts';
+import { nodeAt } from '../../scenario/text/source.ts';
 import { isPublished, knownDataFiles, type KnownDataFile } from './data/data-catalogue.ts';
 
 const resultNames = [...(trainingWork.results ?? []), ...Object.values(siteFileNames), 'earlier-models'];
@@ -14,9 +17,16 @@ const resultNames = [...(trainingWork.results ?? []), ...Object.values(siteFileN
 const nodeFiles: NodeFiles = {
   ofNetwork: ['models', 'trained-models', ...resultNames],
   ofMember: ['trainings.json', 'trainings', 'approval-request.json', 'approval.json'],
-  kept: ['releases.jsonl', 'last-policy.json', 'last-site.json', 'erased-persons.json', 'site-salt'],
+  kept: [
+    'releases.jsonl',
+    'last-policy.json',
+    'last-site.json',
+    'erased-persons.json',
+    'installed-code.json',
+    'site-salt',
+  ],
   signed: ['trainings.json'],
-  backedUp: ['trainings.json', 'releases.jsonl', 'last-policy.json', 'erased-persons.json'],
+  backedUp: ['trainings.json', 'releases.jsonl', 'last-policy.json', 'erased-persons.json', 'installed-code.json'],
   ownPathsUnder(name, list) {
     if (resultNames.includes(name)) return [];
     if (name === 'trainings') {
@@ -69,9 +79,12 @@ export const services: LiveServices = {
     return loadParticipant(...request);
   },
   nodeFiles,
-  async approveCode(...request) {
+  async approveCode(node, root) {
+    // Most nodes are no sites and have no role files, and need not load the code that judges them.
+    const mayBeSite = (node.site ?? node.policy) !== undefined || isTrainingRole(parseNodeId(node.id)?.role);
+    if (!mayBeSite && nodeAt(root, ['roles']) === undefined) return {};
     const { approveCode } = await import('./node/code-approval.ts');
-    return approveCode(...request);
+    return approveCode(node, root);
   },
   async completeNode(...request) {
     const { completeNode } = await import('./node/complete-node.ts');

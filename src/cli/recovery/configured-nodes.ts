@@ -55,7 +55,7 @@ async function networkOf(configuration: NodeConfiguration, variables: Environmen
     overrides: set,
     systems,
     variables,
-    ...requireApproval(configuration, systems),
+    ...requireApproval(configuration, { startsTrainer: false }),
     isDeployed: true,
     underWay: readUnderWay(configuration),
     strangerRole: strangerRoleOf(id),

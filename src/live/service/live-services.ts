@@ -47,11 +47,11 @@ export interface LiveServices extends SystemServices {
     options: LoadNodeOptions & { readonly membership: Membership; readonly deployed: LoadedScenario | undefined },
   ) => Promise<MemberLoaded | undefined>;
   /**
-   * Decides from a scenario's syntax tree whether its code is approved, before a node that may be a site imports any of
+   * Decides from a scenario's syntax tree whether its code is approved, before a node that may be a site runs any of
    * that code.
    */
   readonly approveCode?: (
-    node: NodeConfiguration & { readonly hasBuiltInName: boolean },
+    node: NodeConfiguration & { readonly startsTrainer: boolean },
     root: SourceNode,
   ) => Promise<CodeVerdict>;
   /** Applies the keys of a deployed node's configuration that concern this system. */

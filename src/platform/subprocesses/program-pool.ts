@@ -15,6 +15,7 @@ import { dirname, join, resolve as resolvePath } from 'node:path';
 import { present } from '../../kernel/assert.ts';
 import type { PackedProgram, ProgramAnswer, ProgramRequest } from '../../kernel/user-code/programs.ts';
 import { temporaryPlace, type TemporaryPlace } from '../guard.ts';
+import { whyNotStarted } from './approved-commands.ts';
 import { choosePython } from './program-environment.ts';
 import { ProgramProcess, type CallOptions } from './program-process.ts';
 
@@ -76,8 +77,8 @@ const keyOf = ({ packed, site }: Purpose): string | undefined => packed?.id ?? s
 /** The id of the packed program that a process runs. */
 const packedIds = new WeakMap<ProgramProcess, string>();
 
-/** The files of a packed program could not be written. */
-class UnpackingFailed extends Error {}
+/** The files of a packed program could not be written, or those of an approved one have changed. */
+class NotStarted extends Error {}
 
 /**
  * Starts a packed program in a fresh copy of its files, so that it runs nothing that an earlier process has written or
@@ -93,9 +94,7 @@ function startPacked({ id, files, command }: PackedProgram): ProgramProcess {
     }
   } catch (error) {
     folder?.remove();
-    throw new UnpackingFailed(
-      `could not be unpacked into a temporary folder (${(error as NodeJS.ErrnoException).code})`,
-    );
+    throw new NotStarted(`could not be unpacked into a temporary folder (${(error as NodeJS.ErrnoException).code})`);
   }
   const child = new ProgramProcess(present(command, 'the command of a packed program'), folder.path);
   packedIds.set(child, id);
@@ -157,7 +156,7 @@ export class ProgramPool {
       if (ownProcesses === undefined || !child.isUsable) this.#keepOrRetire(child);
       return answer;
     } catch (error) {
-      if (error instanceof UnpackingFailed) return { fault: error.message };
+      if (error instanceof NotStarted) return { fault: error.message };
       throw error;
     } finally {
       const next = this.#queue.shift();
@@ -249,6 +248,8 @@ export class ProgramPool {
   #start({ packed, site }: Purpose, isOwn: boolean): ProgramProcess {
     if (packed !== undefined) return startPacked(packed);
     const { command, isHunt = false } = this.#options;
+    const refusal = whyNotStarted(command, this.folder);
+    if (refusal !== undefined) throw new NotStarted(`is not started, because ${refusal}`);
     if (!isHunt || this.python !== undefined) {
       return new ProgramProcess(command, this.folder, site, this.python, isHunt);
     }

@@ -16,6 +16,7 @@ import { parseJson } from '../../kernel/values/plain-values.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { nodeAt, type SourceNode } from '../text/source.ts';
+import { listCommandFiles } from './command-files.ts';
 import { commonFolder, isInside, sourceRoot, storedRolesAt, toWebForm } from './stored-roles.ts';
 
 /** One file of the code. */
@@ -37,7 +38,7 @@ export interface CodeListing {
   readonly nodeModules: readonly string[];
   /** The folders of the imported packages that are Orrery's own dependencies, and so are not listed. */
   readonly foldersOfOrrery: readonly string[];
-  /** The SHA-256 of the lines `SHA256  NAME` of all files. */
+  /** The SHA-256 of the lines `SHA256  NAME` of all files, and then of a line `SHA256  -` for the text of each command. */
   readonly digest: string;
 }
 
@@ -98,13 +99,32 @@ function findPackage(from: string, name: string): string | undefined {
   }
 }
 
-type Manifest = { readonly name?: string; readonly version?: string } & {
+type Manifest = { readonly name?: string; readonly version?: string; readonly imports?: object } & {
   readonly [Kind in 'dependencies' | 'optionalDependencies' | 'peerDependencies']?: object;
 };
 
 function readManifest(folder: string): Manifest {
   const path = join(folder, 'package.json');
   return Object(parseJson(orRefuse('read', path, () => readFileSync(path, 'utf8')))) as Manifest;
+}
+
+const listTargets = (target: unknown): string[] =>
+  typeof target === 'string' ? [target] : Object.values(target ?? {}).flatMap(listTargets);
+
+/** What a name such as `#rate` stands for in the nearest package.json, under any condition, and that file's path. */
+function findSubpathImports(importer: string, specifier: string): { manifest: string; targets: string[] } {
+  let folder = dirname(importer);
+  while (!existsSync(join(folder, 'package.json')) && folder !== dirname(folder)) folder = dirname(folder);
+  const manifest = join(folder, 'package.json');
+  const { imports = {} } = existsSync(manifest) ? readManifest(folder) : {};
+  const targets = Object.entries(imports).flatMap(([pattern, target]) => {
+    const [start = '', end] = pattern.split('*');
+    if (end === undefined) return pattern === specifier ? listTargets(target) : [];
+    if (!specifier.startsWith(start) || !specifier.endsWith(end)) return [];
+    const part = specifier.slice(start.length, specifier.length - end.length);
+    return listTargets(target).map((path) => path.replaceAll('*', () => part));
+  });
+  return { manifest, targets: targets.filter((target) => !target.startsWith('#')) };
 }
 
 /** Collects the files behind some entry files. */
@@ -125,7 +145,15 @@ class CodeCollector {
 
   #addImport(importer: string, specifier: string): void {
     if (isBuiltin(specifier)) return void this.nodeModules.add(specifier.replace(/^(?:node:)?/u, 'node:'));
-    if (!isPath(specifier)) return this.#addPackage(dirname(importer), /^(?:@[^/]+\/)?[^/]*/u.exec(specifier)![0]);
+    if (specifier.startsWith('#')) {
+      const { manifest, targets } = findSubpathImports(importer, specifier);
+      for (const target of targets) this.#addImport(manifest, target);
+      return;
+    }
+    const name = /^(?:@[^/]+\/)?[^/]*/u.exec(specifier)![0];
+    // A project may also import its own files by its own name, which no folder of packages has.
+    const isPackage = !isPath(specifier) && (name === 'orrery' || findPackage(dirname(importer), name) !== undefined);
+    if (isPackage) return this.#addPackage(dirname(importer), name);
     const file = findImportedFile(importer, specifier);
     if (file !== undefined && !isInside(sourceRoot, file)) this.addFile(file);
   }
@@ -163,11 +191,18 @@ function listPackageFiles(folder: string): Omit<ListedFile, 'sha256'>[] {
   }));
 }
 
-/** Lists `entryFiles`, which are real paths, with all that they import. Throws `FolderRefused`. */
-export function listCode(entryFiles: readonly string[]): CodeListing {
+/** A shell command, and the folder in which it finds its files. */
+export interface ListedCommand {
+  readonly command: string;
+  readonly folder: string;
+}
+
+/** Lists `entryFiles`, which are real paths, and the files of `commands`, with all that they import. Throws `FolderRefused`. */
+export function listCode(entryFiles: readonly string[], commands: readonly ListedCommand[]): CodeListing {
+  const commandFiles = commands.flatMap(({ command, folder }) => listCommandFiles(command, folder));
   const collector = new CodeCollector();
-  for (const path of entryFiles) collector.addFile(path);
-  const ownPaths = [...collector.ownFiles];
+  for (const path of [...entryFiles, ...commandFiles.filter(isModulePath)]) collector.addFile(path);
+  const ownPaths = [...new Set([...collector.ownFiles, ...commandFiles])];
   const root = ownPaths.length === 0 ? '' : commonFolder(ownPaths);
   const found = [
     ...ownPaths.map((path) => ({ path, name: toWebForm(relative(root, path)) })),
@@ -181,7 +216,10 @@ export function listCode(entryFiles: readonly string[]): CodeListing {
   const files = found
     .map((file) => ({ ...file, sha256: hashFile(file.path) }))
     .sort((a, b) => compareText(a.name, b.name) || compareText(a.sha256, b.sha256));
-  const lines = files.map(({ sha256, name }) => `${sha256}  ${name}\n`);
+  const lines = [
+    ...files.map(({ sha256, name }) => `${sha256}  ${name}\n`),
+    ...commands.map(({ command }) => `${toHex(sha256Node(Buffer.from(command)))}  -\n`),
+  ];
   return {
     files,
     nodeModules: [...collector.nodeModules].sort(),

@@ -1,8 +1,10 @@
-/** Which deployed nodes import a scenario's role files without an approval. A role file leaves a marker when it is loaded. */
+/** Which deployed nodes run a scenario's code without an approval. A role file leaves a marker when it is loaded. */
 import { expect, test } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import { readNodeConfiguration } from '../../../src/live/service/configuration/node-configuration.ts';
 import { loadOwnScenario } from '../../../src/live/service/start/load-node.ts';
+import { whyNotStarted } from '../../../src/platform/subprocesses/approved-commands.ts';
+import { ProgramPool } from '../../../src/platform/subprocesses/program-pool.ts';
 import { Project } from '../../deploy/project.ts';
 import { tableSites, visits } from '../../support/learning/site-project.ts';
 
@@ -14,6 +16,13 @@ const ownRoles = (learner: string, files: string[] = ['server', learner], traini
   roles: Object.fromEntries(files.map((name) => [name, './roles.ts'])),
   nodes: { server: 1, [learner]: 2 },
   training,
+});
+
+const rounds = (words: object, training: object = {}) => ({
+  ...words,
+  nodes: { bootstrap: 1, worker: 2, aggregator: 1, client: 1 },
+  training: { ...atSites, ...training },
+  expect: [{ sometimes: 'round-closed' }],
 });
 
 function makeProject(scenario: object, code: string, policy?: string): Project {
@@ -55,17 +64,33 @@ test.each([
   ['is called worker', ownRoles('worker'), site, earlier],
   ['is called client', ownRoles('client'), site, undefined],
   ['is called client, and approves no code', ownRoles('client', ['server'], {}), site, 'roles: []'],
+  ['also has dealt rows', ownRoles('hospital', undefined, {}), { ...site, shares: 'shares' }, earlier],
+  ['is a built-in worker beside a role file', rounds({ roles: { watcher: './roles.ts' } }), site, undefined],
+  ['is a built-in worker that a file replaces', rounds({ roles: { worker: './roles.ts' } }), site, earlier],
+  ['is a built-in worker, and names no site', rounds({ roles: { watcher: './roles.ts' } }), {}, undefined],
+  ['gets a model in TypeScript', rounds({}, { model: './roles.ts' }), site, undefined],
+  ['gets a rule in TypeScript', rounds({}, { aggregate: './roles.ts' }), site, undefined],
+  ['gets a file of properties', rounds({ properties: './roles.ts' }), site, undefined],
+  ['gets a trainer', rounds({}, { trainer: 'node roles.ts' }), site, undefined],
+  ['gets a trainer that reads its own data', rounds({}, { trainer: 'node roles.ts', sites: {} }), {}, undefined],
+  ['has installed another trainer', rounds({}, { trainer: 'node roles.ts' }), { trainer: 'node own.ts' }, undefined],
+  [
+    'has enrolled persons',
+    rounds({}, { dataset: 'digits', consent: { rows: 'enrolled' }, trainer: 'node roles.ts' }),
+    {},
+    undefined,
+  ],
+  [
+    'is a peer of a swarm',
+    { nodes: { bootstrap: 1, 'swarm-peer': 3 }, swarm: { ...atSites, model: './roles.ts' } },
+    site,
+    undefined,
+  ],
 ])('a learner that %s loads no code', async (_, scenario, settings, policy) => {
   const project = makeProject(scenario, '', policy);
   const { problems } = await loadAs(project, { id: `${Object.keys(scenario.nodes)[1]}-00`, ...settings });
   expect(problems).toMatchObject([{ message: expect.stringContaining('loads no code of this scenario') }]);
   expect(project.has('loaded')).toBe(false);
-});
-
-test('a node with dealt rows and a site that has no effect loads its code as before', async () => {
-  const project = makeProject(ownRoles('hospital', undefined, {}), '', earlier);
-  await loadAs(project, { id: 'hospital-00', ...site, shares: 'shares' });
-  expect(project.has('loaded')).toBe(true);
 });
 
 test('with the files of deploy, the server loads without a policy, and a site neither starts nor is backed up', async () => {
@@ -83,26 +108,57 @@ test('with the files of deploy, the server loads without a policy, and a site ne
   await expect(project.run('backup net/127.0.0.1/hospital-00/node.yaml --out backup')).rejects.toThrow(refusal);
 });
 
-test('a worker of the built-in rounds that a file replaces is checked only if its policy has roles', async () => {
-  const code = `export { worker } from ${JSON.stringify(import.meta.resolve('../../../src/actors/learning/worker.ts'))};`;
-  const nodes = { bootstrap: 1, aggregator: 1, worker: 2, client: 1 };
-  const scenario = {
-    roles: { worker: './roles.ts' },
-    nodes,
-    training: atSites,
-    expect: [{ sometimes: 'round-closed' }],
-  };
-  const project = makeProject(scenario, code, 'roles: []');
-  expect(await loadAs(project, { id: 'worker-00', ...site })).toMatchObject({ kind: 'refused' });
-  expect(project.has('loaded')).toBe(false);
+/** A site with a trainer in Python, whose helper is imported by a text. Loading the scenario starts no trainer. */
+function makeSiteWithTrainer(): Project {
+  const project = makeProject(rounds({}, { trainer: 'python3 train.py' }), '');
+  project.write('train.py', 'import importlib\nimportlib.import_module("helper")\n');
+  project.write('helper.py', 'rate = 1\n');
+  project.write('data/identity.pem', '');
+  return project;
+}
 
-  project.write('site/policy.yaml', earlier);
-  await project.deploy('systemd');
-  const config = 'net/127.0.0.1/worker-00/node.yaml';
-  project.write(config, `${project.read(config)}site: ${JSON.stringify(project.path('site'))}\n`);
-  expect(await project.load('worker-00')).toMatchObject({
-    notes: expect.arrayContaining([
-      expect.stringMatching(/^warning: worker-00 has loaded .* unchecked.*privacy review/u),
-    ]),
+const worker = { id: 'worker-00', data: 'data', ...site };
+
+async function approve(project: Project): Promise<void> {
+  const { stdout } = await project.orrery('privacy review small.yaml');
+  project.write('site/policy.yaml', /^roles: .*$/mu.exec(stdout)[0]);
+}
+
+test('the digest of the review approves a trainer, until one of its files or its command changes', async () => {
+  const project = makeSiteWithTrainer();
+  await approve(project);
+  expect(await loadAs(project, worker)).toMatchObject({ kind: 'loaded' });
+
+  const refusal = { problems: [{ message: expect.stringContaining('has changed since its owner approved it') }] };
+  expect(await loadAs(project, { ...worker, set: ['training.trainer=python3 train.py; id'] })).toMatchObject(refusal);
+  project.write('helper.py', 'rate = 2\n');
+  expect(await loadAs(project, worker)).toMatchObject(refusal);
+});
+
+test('the key trainer approves the files as they first are, and changed files need their digest', async () => {
+  const project = makeSiteWithTrainer();
+  const installed = { ...worker, trainer: 'python3 train.py' };
+  expect(await loadAs(project, installed)).toMatchObject({ kind: 'loaded' });
+
+  project.write('helper.py', 'rate = 2\n');
+  const { problems } = await loadAs(project, installed);
+  expect(problems[0].output[0]).toMatch(/have changed since this site first used them.*helper\.py/u);
+  project.write('site/policy.yaml', /roles: .*$/u.exec(problems[0].output[0])[0]);
+  expect(await loadAs(project, installed)).toMatchObject({ kind: 'loaded' });
+});
+
+test('a running node starts no trainer whose files have changed, and no compiled copy of them', async () => {
+  const project = makeSiteWithTrainer();
+  project.write('__pycache__/helper.cpython-312.pyc', 'other code');
+  await approve(project);
+  await loadAs(project, worker);
+  expect(whyNotStarted('python3 train.py', project.path('.'))).toBeUndefined();
+  expect(project.has('__pycache__/helper.cpython-312.pyc')).toBe(false);
+
+  // This file would take the place of a library.
+  project.write('importlib.py', '');
+  const pool = new ProgramPool({ command: 'python3 train.py', folder: project.path('.'), processes: 1 });
+  expect(await pool.call(() => ({ head: {}, body: [] }), { timeoutMs: 1_000 })).toEqual({
+    fault: 'is not started, because its files have changed since their approval',
   });
 });

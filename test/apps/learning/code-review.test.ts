@@ -41,6 +41,8 @@ async function review(project: Project, flags: string = '') {
   return JSON.parse(stdout);
 }
 
+const listFiles = async (project: Project) => (await review(project)).files.map(({ file }) => file).toSorted();
+
 test('the review shows files, packages and jobs, and loads nothing', async () => {
   const project = makeProject();
   const { digest, files, packages, nodeModules, jobs } = await review(project);
@@ -77,6 +79,47 @@ test('the digest is the same in another folder, and changes with every file of t
   expect((await review(project, '--set nodes.site=3')).digest).toBe(digests[0]);
 
   for (const name of Object.keys(code)) {
+    project.write(name, `${project.read(name)}\n`);
+    digests.push((await review(project)).digest);
+  }
+  expect(new Set(digests).size).toBe(digests.length);
+});
+
+test('the digest covers what a role imports by a name of package.json', async () => {
+  const project = new Project();
+  const imports = {
+    '#rate': { import: './rate.ts', default: './old.cjs' },
+    '#lib/*': './lib/*.ts',
+    '#not': './not.ts',
+  };
+  project.write('package.json', JSON.stringify({ name: 'study', imports, exports: { './own': './own.ts' } }));
+  project.write('roles/main.ts', "import '#rate';\nimport '#lib/a';\nimport 'study/own';");
+  for (const name of ['rate.ts', 'old.cjs', 'lib/a.ts', 'not.ts', 'own.ts']) project.write(name, '');
+  project.write('small.yaml', JSON.stringify({ ...scenario, training: {} }));
+  expect(await listFiles(project)).toEqual(['lib/a.ts', 'old.cjs', 'own.ts', 'rate.ts', 'roles/main.ts']);
+});
+
+const ownersFiles = { 'predict.py': 'import train', 'rows.csv': 'a', '.venv/lib/torch.py': '', 'notes/torch.py': '' };
+
+test.each([
+  [
+    'python3 train.py --rows rows.csv',
+    { 'train.py': 'import torch, nets.small', 'nets/small.py': 'import b', 'b.py': '' },
+  ],
+  ['python3 -m app.main', { 'app/__init__.py': '', 'app/main.py': '', 'app/found_by_listing.py': '' }],
+  ['python3 code/train.py', { 'code/train.py': 'sys.path.append("../lib"); import util', 'lib/util.py': '' }],
+  ['PYTHONPATH=src python3 -m fit', { 'src/fit.py': 'import numpy', 'src/numpy.py': '', 'src/sitecustomize.py': '' }],
+  ['./start', { start: 'sh ./my-setup.sh && Rscript fit.R', 'my-setup.sh': '', 'fit.R': 'source("f.R")', 'f.R': '' }],
+  ['node fit.mjs', { 'fit.mjs': "import sizes from './sizes.json' with { type: 'json' };", 'sizes.json': '[]' }],
+  ['flower:client:app', { 'client.py': '', 'pyproject.toml': 'serverapp = "server:app"', 'server.py': '' }],
+])('the digest covers the files of the trainer %s, and no others', async (trainer, files) => {
+  const project = new Project();
+  for (const [name, text] of Object.entries({ ...ownersFiles, ...files })) project.write(name, text);
+  project.write('small.yaml', JSON.stringify({ name: 'small', training: { dataset: 'sites', trainer } }));
+  expect(await listFiles(project)).toEqual(Object.keys(files).toSorted());
+
+  const digests = [(await review(project)).digest];
+  for (const name of Object.keys(files)) {
     project.write(name, `${project.read(name)}\n`);
     digests.push((await review(project)).digest);
   }

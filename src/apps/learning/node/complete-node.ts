@@ -107,9 +107,6 @@ function applySite(node: LoadedNode, configuration: NodeConfiguration, site: Wit
   if (!isSubmitted && site.needsApproval === true) {
     notes.push('warning: approval has no effect, because this node runs only the scenario that its owner starts.');
   }
-  if (!isSubmitted && configuration.trainer !== undefined && specification.role.carrier === undefined) {
-    notes.push('warning: trainer has no effect, because this network takes no submitted trainings.');
-  }
 
   const notesForApproval = site.needsApproval === true ? site.notes : undefined;
   const completed: SiteNode = { ...node, network, specification, notes, notesForApproval, siteRefusal: site.refused };

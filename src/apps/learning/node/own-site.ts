@@ -16,7 +16,6 @@ import { readOptionalFile } from '../../../platform/optional-file.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
 import { revocationOperations } from '../../../protocols/personal-data/revocation.ts';
-import type { PolicyFile } from '../../../scenario/site-policy-file.ts';
 import type { ReleaseLog } from './release-log.ts';
 
 /** Whether a role trains by the jobs of `orrery/ml`. */
@@ -25,19 +24,15 @@ export const hasJobs = (role: Pick<RoleDefinition, 'protocols'> | undefined): bo
 
 /**
  * Why a site of such a role must not read its data; undefined if it may. code-approval.ts has compared the digest, but
- * it does not see a role that a program gives in place of a file, and it lets a role with a built-in name pass.
+ * it does not see a role that a program gives in place of a file.
  */
 export function whyNotGuarded(
   { scenario, registry }: Pick<LoadedScenario, 'scenario' | 'registry'>,
   id: string,
-  owners: PolicyFile | undefined,
 ): string | undefined {
   const given = [...registry.own].find((name) => scenario.roles[name] === undefined);
   if (given !== undefined) {
     return `the role ${given} has no file, so the owner of ${id} cannot approve it: name its file under roles`;
-  }
-  if (owners?.policy['roles'] === undefined) {
-    return `${id} needs a policy that approves its code: name it with --policy`;
   }
   const isWrapped = scenario.wrap.some(({ nodes }) => nodes.includes(id));
   return isWrapped ? `an adversary sees all that ${id} computes, so it cannot wrap a site: set wrap={}` : undefined;

@@ -10,12 +10,16 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import { isModulePath } from '../../../kernel/user-code/modules.ts';
 import { isRecord } from '../../../kernel/values/rich-values.ts';
 import { needsOf, type LoadedScenario, type SectionNeed } from '../../../live/service/data/node-needs.ts';
+import { FolderRefused } from '../../../platform/refused.ts';
 import { dataSourceOf, isPublishedFile, isShipped } from '../../../scenario/data/data-sources.ts';
 import { deploymentProblems } from '../../../scenario/live-refusals.ts';
 import { loadScenario, type LoadRequest } from '../../../scenario/load.ts';
+import { findRealFile } from '../../../scenario/roles/code-listing.ts';
 import { ownRolesOf } from '../../../scenario/roles/role-files.ts';
 import { firstEdition } from '../../../scenario/stored/edition.ts';
 import { namedProgram } from '../../../scenario/subprocesses/programs.ts';
+import { checkInstalled, type CodeOwner } from '../node/installed-digests.ts';
+import type { ScenarioCode } from '../node/scenario-code.ts';
 import { folderKeys, TrainingRefused } from './submission.ts';
 
 export interface Installation extends Pick<LoadRequest, 'systems'> {
@@ -29,6 +33,8 @@ export interface Installation extends Pick<LoadRequest, 'systems'> {
   readonly isSite: boolean;
   /** The file or folder of the node's own data. */
   readonly site: string | undefined;
+  /** Set for a site, whose installed code must stay as its owner has approved it. */
+  readonly owner?: CodeOwner | undefined;
 }
 
 /** The scenario is loaded as if it were a file of this name in the node's folder. */
@@ -60,8 +66,11 @@ export async function admitScenario(
   const { node, folder, deployed } = installation;
   const pathKey = [...folderKeys, 'recording'].find((key) => Object.hasOwn(words, key));
   if (pathKey !== undefined) refuse(pathKey, `a submitted scenario may name no path of ${node}`);
-  const refuseModule = (path: string): string | undefined =>
-    isInstalledModule(path, installation) ? undefined : notInstalled(path, installation);
+  const refuseModule = (path: string): string | undefined => {
+    if (!isInstalledModule(path, installation)) return notInstalled(path, installation);
+    refuseChangedModule(path, installation);
+    return undefined;
+  };
   const roles = withDeployedCode(isRecord(words['roles']) ? words['roles'] : {}, deployed);
   for (const [name, path] of Object.entries(roles)) {
     const refusal = typeof path === 'string' ? refuseModule(path) : 'expected the path of a role file';
@@ -79,9 +88,30 @@ export async function admitScenario(
   if (loaded.kind === 'refused') throw new TrainingRefused(loaded.problems);
   const problems = deploymentProblems(loaded);
   if (problems.length > 0) throw new TrainingRefused(problems);
-  refuseOtherCommand(loaded, hasSummary, installation);
+  const placed = deployed === undefined ? loaded : inDeployedFolders(loaded, deployed);
+  refuseOtherCommand(placed, hasSummary, installation);
   if (installation.isSite) refuseOnSite(loaded, hasSummary, installation);
-  return deployed === undefined ? loaded : inDeployedFolders(loaded, deployed);
+  return placed;
+}
+
+/** Refuses code that is installed under `name`, if its files have changed since the site first used them. */
+function refuseChanged(name: string, code: ScenarioCode, { node, owner }: Installation): void {
+  try {
+    if (owner !== undefined) checkInstalled(name, code, owner);
+  } catch (error) {
+    if (!(error instanceof FolderRefused)) throw error;
+    const message = `the owner of ${node} has not approved the present files of "${name}"`;
+    throw new TrainingRefused([{ at: { file: fileName }, path: '', message, output: [error.message] }]);
+  }
+}
+
+/** A module of the node's own scenario is not checked here, because it was approved when the node started. */
+function refuseChangedModule(path: string, installation: Installation): void {
+  const { folder, trainer } = installation;
+  const name = trainer.find((entry) => resolve(folder, entry) === resolve(folder, path));
+  const file = findRealFile(resolve(folder, path));
+  if (name === undefined || file === undefined) return;
+  refuseChanged(name, { modules: [file], commands: [], folder }, installation);
 }
 
 const deployedCode = (deployed: LoadedScenario | undefined): ReturnType<typeof ownRolesOf> =>
@@ -132,10 +162,14 @@ function refuseOtherCommand(loaded: LoadedScenario, hasSummary: boolean, install
     refuse(`${program.section}.${program.key}`, `only the owner of ${node} installs a ${program.key}: leave it out`);
   }
   const deployedCodeNames = deployed === undefined ? [] : codeOfProgram(deployed, false, node).map(({ name }) => name);
-  const other = codeOfProgram(loaded, hasSummary, node).find(
-    ({ name }) => !trainer.includes(name) && !deployedCodeNames.includes(name),
-  );
+  const code = codeOfProgram(loaded, hasSummary, node);
+  const other = code.find(({ name }) => !trainer.includes(name) && !deployedCodeNames.includes(name));
   if (other !== undefined) refuse(other.path, notInstalled(other.name, installation));
+
+  const commands = code.map(({ name }) => name);
+  if (!commands.some((name) => trainer.includes(name))) return;
+  const folder = resolve(installation.folder, loaded.scenario.programFolder ?? '.');
+  refuseChanged(commands.join(' '), { modules: [], commands, folder }, installation);
 }
 
 /** The private files and folders that a scenario has a node read. */

@@ -23,6 +23,7 @@ import { sharedMachineOf } from '../../../live/service/machine/member-places.ts'
 import type { Membership } from '../../../live/service/membership/membership.ts';
 import { loadNodeOf, type LoadNodeOptions, type NodeLoaded } from '../../../live/service/start/load-node.ts';
 import type { MemberHandle, MemberLoaded } from '../../../live/service/supervisor/member.ts';
+import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { findWayOfRole } from '../../../protocols/learning/training/site-options.ts';
 import { personalHandles } from '../../../protocols/personal-data/store.ts';
@@ -65,7 +66,8 @@ export async function loadParticipant(
   const installation: Participant['installation'] = async () => {
     const current = await withCurrentSettings(configuration, request, isBesideWorker(configuration.id, deployed));
     const { id: node, trainer = [], site } = current;
-    return { node, trainer, site, isSite, configuration: current, folder, deployed, systems };
+    const owner = isSite ? { data: current.data, approvedDigests: await readApprovedDigests(current) } : undefined;
+    return { node, trainer, site, isSite, owner, configuration: current, folder, deployed, systems };
   };
   const participant = { membership, work: system.work, dataFolders, deployed, installation };
   const loaded = { ...idle.node, notes: await checkPolicy(configuration), run: lastingNetworkId(membership.founders) };
@@ -82,6 +84,17 @@ async function checkPolicy(configuration: NodeConfiguration): Promise<string[]> 
   } catch (error) {
     if (!(error instanceof FolderRefused)) throw error;
     return [printable(`warning: ${error.message}. Until then, this site declines trainings.`)];
+  }
+}
+
+/** A policy that cannot be read approves nothing. The training that needs it reports the cause. */
+async function readApprovedDigests(configuration: NodeConfiguration): Promise<readonly string[]> {
+  try {
+    const policy: Partial<SitePolicy> = (await loadPolicy(configuration))?.policy ?? {};
+    return policy.roles ?? [];
+  } catch (error) {
+    if (error instanceof FolderRefused) return [];
+    throw error;
   }
 }
 

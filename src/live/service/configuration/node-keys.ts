@@ -27,7 +27,7 @@ export const nodeKeys = {
   data: { form: 'path', about: 'the folder for the key, records and journal of the node', default: 'nodes/ID' },
   trainer: {
     form: 'lines',
-    about: 'a command or module of this machine that a submitted training may name',
+    about: 'a command of this machine that a training may name, or a module for a submitted one',
     default: 'none',
   },
   masks: { form: 'text', about: '"required" declines a training without secure aggregation', default: 'optional' },

@@ -98,7 +98,7 @@ export async function loadOwnScenario(
   const request = { file, overrides, systems, variables, givenRoles, strangerRole: strangerRoleOf(id) };
   return loadScenario({
     ...request,
-    ...requireApproval(configuration, systems),
+    ...requireApproval(configuration, { startsTrainer: true }),
     isDeployed: true,
     underWay: readUnderWay(configuration),
     ...(seed === undefined ? {} : { seed }),

@@ -27,6 +27,9 @@ const builtInForm = /^flower:\w+$/u;
 export const isFlower = (word: unknown): word is `flower:${string}` =>
   typeof word === 'string' && word.startsWith(prefix);
 
+/** Whether a trainer or a strategy names a file or a module of the user's Flower project. */
+export const namesFlowerCode = (word: string): boolean => codeForm.test(word);
+
 const choiceOf = ({ strategy = {} }: RawStrategyOptions): Readonly<Record<string, string | number>> =>
   typeof strategy === 'string' ? { name: strategy } : strategy;
 

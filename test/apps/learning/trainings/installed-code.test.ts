@@ -106,3 +106,26 @@ test('a peer takes no bundle from a submitted scenario, even if it was deployed 
   const admitted = site([], 'peer-01').admit(withBundle('python other.py'), false, deployed);
   await expect(admitted).rejects.toThrow('only the owner of peer-01 installs a bundle');
 });
+
+test.each([
+  ['python train.py', 'train.py', atSites('python train.py')],
+  ['other.mjs', 'other.mjs', { training: { model: './other.mjs' } }],
+])('a site declines "%s" once its files have changed, until its policy approves them', async (name, file, words) => {
+  const folder = temporaryFolder();
+  for (const written of [file, 'identity.pem']) writeFileSync(join(folder, written), '');
+  const admit = (approvedDigests: string[] = []) =>
+    admitScenario({ name: 'study', nodes, ...words }, true, {
+      node: 'worker-00',
+      folder,
+      trainer: [name],
+      systems,
+      isSite: true,
+      owner: { data: folder, approvedDigests },
+    });
+  await admit();
+
+  writeFileSync(join(folder, file), '\n');
+  const refusal = await admit().catch((error) => error);
+  expect(refusal.reason).toBe(`the owner of worker-00 has not approved the present files of "${name}"`);
+  await admit([/roles: \["(\w+)"\]/u.exec(refusal.message)[1]]);
+});

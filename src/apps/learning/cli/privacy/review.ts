@@ -2,16 +2,17 @@
 import { readFileSync } from 'node:fs';
 import { relative } from 'node:path';
 import { counted, printable, printableJson } from '../../../../kernel/text/plain-words.ts';
+import { isModulePath } from '../../../../kernel/user-code/modules.ts';
 import { readScenarioText } from '../../../../scenario/load.ts';
 import { problemText } from '../../../../scenario/problems.ts';
 import { openScenario } from '../../../../scenario/resolve.ts';
-import { listCode, listEntryFiles, type CodeListing } from '../../../../scenario/roles/code-listing.ts';
+import type { CodeListing } from '../../../../scenario/roles/code-listing.ts';
 import { locateSetModules } from '../../../../scenario/roles/role-files.ts';
 import { nodeAt, plainValue, type SourceNode } from '../../../../scenario/text/source.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
-import { findTrainer } from '../../node/code-approval.ts';
+import { findScenarioCode, listScenarioCode, type ScenarioCode } from '../../node/scenario-code.ts';
 import { findRowJobs, type RowJob } from './row-jobs.ts';
 
 /** The flags of the command. */
@@ -37,7 +38,8 @@ async function readRoot(file: string, overrides: readonly string[]): Promise<Sou
   return opened.root;
 }
 
-function makeReview(root: SourceNode, { files, digest, nodeModules }: CodeListing): Review {
+function makeReview(root: SourceNode, code: ScenarioCode): Review {
+  const { files, digest, nodeModules } = listScenarioCode(code);
   const own = files
     .filter((file) => file.package === undefined)
     .map(({ path, sha256 }) => ({ file: relative('.', path), sha256, text: readFileSync(path, 'utf8') }));
@@ -51,8 +53,8 @@ function makeReview(root: SourceNode, { files, digest, nodeModules }: CodeListin
     files: own.map(({ text, ...file }) => ({ ...file, lines: text.trimEnd().split('\n').length })),
     packages: Array.from(byPackage, ([name, { length }]) => ({ package: name, files: length })),
     nodeModules,
-    jobs: own.flatMap(({ file, text }) => findRowJobs(file, text)),
-    trainer: findTrainer(root) ?? null,
+    jobs: own.flatMap(({ file, text }) => (isModulePath(file) ? findRowJobs(file, text) : [])),
+    trainer: code.commands[0] ?? null,
     privacy: privacy === undefined ? null : plainValue(privacy),
   };
 }
@@ -67,29 +69,27 @@ function describeCode({ files, packages, nodeModules, trainer }: Review): string
       : [
           `warning: this code imports ${nodeModules.join(', ')}, so it can act outside of Orrery. A role needs no module of Node.`,
         ]),
-    ...(trainer === null
-      ? []
-      : [`It also starts the trainer "${trainer}", which gets the rows. No digest covers its files.`]),
+    ...(trainer === null ? [] : [`The digest also covers the command of the trainer, which gets the rows: ${trainer}`]),
   ];
 }
 
-function describeJobs({ jobs, privacy }: Review): string[] {
+function describeJobs({ jobs, privacy, trainer }: Review): string[] {
+  const withoutJobs = trainer === null ? ['Its text shows no job that reads rows.'] : [];
   return [
-    jobs.length === 0 ? 'Its text shows no job that reads rows.' : 'Its text shows these jobs that read rows:',
+    ...(jobs.length === 0 ? withoutJobs : ['Its text shows these jobs that read rows:']),
     ...jobs.map(({ name, place, about }) => `  ${name}, ${about} (${place})`),
     privacy === null
-      ? 'The scenario has no privacy, so no ε bounds what these jobs reveal. To require one, set epsilonMax in your policy.'
+      ? 'The scenario has no privacy, so no ε bounds what this code reveals. To require one, set epsilonMax in your policy.'
       : `The scenario has privacy: ${JSON.stringify(privacy)}. The digest does not cover that, so set epsilonMax in your policy.`,
   ];
 }
 
-function describePolicy({ digest, jobs, trainer }: Review): string[] {
+function describePolicy({ digest, jobs }: Review): string[] {
   const ownJobs = [...new Set(jobs.filter(({ isOwn }) => isOwn).map(({ name }) => name))];
   return [
     'Orrery is no sandbox: approved code can do all that you can. If you have read and trust it, add to policy.yaml:',
     `roles: ["${digest}"]`,
     ...(ownJobs.length === 0 ? [] : [`jobs: ${JSON.stringify(ownJobs)}`]),
-    ...(trainer === null ? [] : [`trainers: ${JSON.stringify([trainer])}`]),
   ];
 }
 
@@ -99,12 +99,12 @@ function describePolicy({ digest, jobs, trainer }: Review): string[] {
  */
 export async function review(file: string, { set, json }: ReviewFlags, { terminal }: Surroundings): Promise<number> {
   const root = await readRoot(file, set);
-  const entryFiles = listEntryFiles(root, file);
-  if (entryFiles.length === 0) {
-    throw new CommandRefused(`${file} names no role file or module, so it needs no approval`);
+  const code = findScenarioCode(root, file);
+  if (code.modules.length + code.commands.length === 0) {
+    throw new CommandRefused(`${file} names no role file, module or trainer, so it needs no approval`);
   }
 
-  const found = makeReview(root, listCode(entryFiles));
+  const found = makeReview(root, code);
   const lines = [...describeCode(found), ...describeJobs(found), ...describePolicy(found)];
   for (const line of json === true ? [printableJson(found)] : lines) terminal.result(printable(line));
   return exitCodes.pass;
