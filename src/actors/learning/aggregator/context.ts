@@ -102,6 +102,8 @@ export type SecureSumState = {
   readonly exposed?: number;
   /** The number of workers that were invited to the sum. The quorum is a fraction of this number. */
   readonly invited: number;
+  /** The workers that sent no keys in an earlier attempt, and without which the sum was formed anew. */
+  readonly passedOver?: readonly NodeId[];
   /**
    * The step of the protocol that is under way; null before the first step. The next fields track that step's requests.
    */

@@ -25,11 +25,13 @@ export function listFailed({ workers, options }: AggregatorContext): FailedWorke
 
 /**
  * Whether a merge left the model unchanged because every site failed. Under secure sums a site hides its failure by
- * sending an update of zero, so only the model can show this.
+ * sending an update of zero, so only the model can show this. The default masks must not stop a training whose updates
+ * are zero for another reason, such as a model whose layers are all personal.
  */
 function maskedUpdatesAreZero({ options, ledger }: AggregatorContext, merged: BlobRef): boolean {
   const { sites, secureAggregation, statistics } = options;
   if (sites === undefined || secureAggregation === undefined || statistics !== undefined) return false;
+  if (secureAggregation.followsPresent === true) return false;
   return merged.blob === ledger.model?.blob && hyperparametersOf(options, ledger.round + 1).rate > 0;
 }
 

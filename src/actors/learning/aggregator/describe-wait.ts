@@ -115,7 +115,10 @@ function describeMissingAnswers(context: AggregatorContext): string | undefined 
   const { secureSum, ledger, absent = [] } = context;
   const withoutKeys = openSelection(ledger) === undefined ? absent : [];
   const workers = listNodes(context, secureSum ? listAwaitedWorkers(secureSum) : withoutKeys);
-  return workers && `${workers} in the step "${secureSum?.serving?.step ?? 'keys'}" of its secure sum`;
+  return (
+    workers &&
+    `${workers} in the step "${secureSum?.serving?.step ?? 'keys'}" of its secure sum (training.secureAggregation)`
+  );
 }
 
 /**

@@ -16,6 +16,7 @@ import { admissionOf, countTakingPart, takesPart } from '../../../protocols/lear
 import { workersPerEntryMax } from '../../../protocols/learning/round-commit/messages.ts';
 import type { JoinRequested } from '../../../protocols/learning/training/messages.ts';
 import { countQuorum } from '../../../protocols/learning/training/rules.ts';
+import { trainsAtSites } from '../../../protocols/learning/training/site-metrics.ts';
 import { isUnderWay, paceAfter, sentNow } from '../../../protocols/learning/training/transfers.ts';
 import type { ServedWorker } from '../../../protocols/learning/work-sharing/rules.ts';
 import { putRow, listRosterRows, rowCountOf } from '../roster-tree.ts';
@@ -287,7 +288,9 @@ function answerUnservedWorker(step: AggregatorStep, from: NodeId, round: number)
   }
   if (!leads(step.state)) return redirectWorker(step, from);
   step.reject('foreignHeartbeat', from);
-  if (admitted === undefined) step.send(from, { kind: 'JoinInvited' });
+  // A site that was dropped for its silence does not know that it has left.
+  const wasDropped = admitted?.removed === 'left' && trainsAtSites(step.state.options);
+  if (admitted === undefined || wasDropped) step.send(from, { kind: 'JoinInvited' });
 }
 
 /** Removes a site whose data or sample count does not fit the training. It may join again once that is corrected. */

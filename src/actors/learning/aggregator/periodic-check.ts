@@ -21,7 +21,7 @@ import { dropRemovedWorkers } from './following-roster.ts';
 import { admitLateWorkers, setWorker } from './joining.ts';
 import { readCheckpointList, readCohort, readParts, writeCheckpointList } from './list-tasks.ts';
 import { applyRaftOutcome } from './raft-member.ts';
-import { askAgainForRemovals } from './removing.ts';
+import { askAgainForRemovals, dropLostSite } from './removing.ts';
 import { silenceTestOf, watchMembers } from './serving-members.ts';
 import { repeatSiteRequest } from './site-requests.ts';
 import type { AggregatorStep } from './step.ts';
@@ -86,6 +86,7 @@ export function runPeriodicCheck(step: AggregatorStep): void {
   openNextRound(step);
   repeatSiteRequest(step);
   askAgainForRemovals(step);
+  dropLostSite(step);
   dropRemovedWorkers(step);
   cutMissingShards(step);
   readCohort(step);

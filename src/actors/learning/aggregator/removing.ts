@@ -3,6 +3,8 @@
  *
  * The member that serves a worker asks the leader for the removal until the committee has committed it.
  *
+ * One of three sites also counts as having left after a long silence (`dropLostSite`).
+ *
  * To expose equivocation, a worker sends its update to the member that serves it, and the update's digest to a second
  * member, its witness. The witness compares that digest with the digest in the leader's evidence. It reports a mismatch
  * to the serving member, which holds the other signed frame. The two contradicting frames are the proof.
@@ -12,21 +14,24 @@ import { isFrameSignedBy, type SignedFrame } from '../../../authoring/protocols/
 import { ed25519Pure } from '../../../crypto/ed25519.ts';
 import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
+import { microsPerSecond } from '../../../kernel/time.ts';
 import type { CommitteeEntry } from '../../../protocols/learning/round-commit/committee.ts';
-import { takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
+import { countTakingPart, takesPart } from '../../../protocols/learning/round-commit/ledger.ts';
 import type { CountedUpdate, MergeEvidence } from '../../../protocols/learning/round-commit/messages.ts';
 import { logEntriesMax } from '../../../protocols/learning/round-commit/sizes.ts';
+import { countQuorum } from '../../../protocols/learning/training/rules.ts';
+import { trainsAtSites } from '../../../protocols/learning/training/site-metrics.ts';
 import type { RemovalRequested } from '../../../protocols/learning/work-sharing/messages.ts';
 import { areEquivocal, statementOf } from '../../../protocols/learning/work-sharing/rules.ts';
 import { findRow, putRow } from '../roster-tree.ts';
 import { rowOf, withRow } from '../roster.ts';
 import { membersOfWorker } from './assigning-workers.ts';
-import { isLargeTraining, leads, type AggregatorContext } from './context.ts';
+import { isLargeTraining, isOver, leads, type AggregatorContext } from './context.ts';
 import { isProposed, proposeCommand } from './raft-member.ts';
 import type { AggregatorStep, EventOf } from './step.ts';
 import { findWorker, withWorker, workerFilter } from './worker-table.ts';
 
-type Reason = RemovalRequested['reason'];
+type Reason = Exclude<RemovalRequested['reason'], 'silent'>;
 
 /** Asks the committee to remove a worker. `askAgainForRemovals` repeats the request until the removal is committed. */
 export function askForRemoval(
@@ -52,6 +57,36 @@ function proposeRemoval(step: AggregatorStep, worker: NodeId, reason: Reason): v
   if (isLargeTraining(step.state) && step.state.agreement.log.length >= logEntriesMax) return;
   if (isProposed(step.state, (decree) => decree.kind === 'workerRemoved' && decree.worker === worker)) return;
   proposeCommand(step, { kind: 'workerRemoved', worker, reason });
+}
+
+/** How long the rounds wait for the third of three sites, so that a restart or a short outage costs the model nothing. */
+const silenceMaxUs = 60 * microsPerSecond;
+
+/** Whether the quorum means to tolerate a loss, and yet rounds up to all three sites, as the default of 70% does. */
+function needsAllThreeSites({ options, ledger }: AggregatorContext): boolean {
+  const sites = countTakingPart(ledger);
+  return trainsAtSites(options) && sites === 3 && options.quorum < 1 && countQuorum(options.quorum, sites) === sites;
+}
+
+const listSuspected = workerFilter(({ suspected }) => suspected);
+
+/** Lets the other two of three sites go on without one that has long been silent. It joins again when it is back. */
+export function dropLostSite(step: AggregatorStep): void {
+  if (!needsAllThreeSites(step.state) || isOver(step.state)) return;
+  const [lost, ...others] = listSuspected(step.state.workers);
+  // If several sites are silent, the fault may well lie in this member's own line.
+  if (lost === undefined || others.length > 0 || step.mono - lost.pulse.heardUs < silenceMaxUs) return;
+  const { leader, self } = step.state.agreement;
+  if (leads(step.state)) proposeDropping(step, lost.node);
+  else if (leader !== null && leader !== self) {
+    step.send(leader, { kind: 'RemovalRequested', worker: lost.node, reason: 'silent', proof: [] });
+  }
+}
+
+/** Two members may each have lost a site, and only one of those sites may be dropped. */
+function proposeDropping(step: AggregatorStep, worker: NodeId): void {
+  if (!needsAllThreeSites(step.state) || isProposed(step.state, ({ kind }) => kind === 'workerRemoved')) return;
+  proposeRemoval(step, worker, 'left');
 }
 
 const listLeaving = workerFilter(({ leaving }) => leaving !== null);
@@ -102,6 +137,7 @@ function handleRemovalRequest(step: AggregatorStep, { from, message }: EventOf<'
   const isUnproven = reason === 'equivocation' && !provesEquivocation(step.state, worker, proof);
   if (!step.state.agreement.members.includes(from)) step.reject('foreignMember', from);
   else if (isUnproven) step.reject('unprovenEquivocation', from);
+  else if (reason === 'silent') proposeDropping(step, worker);
   else proposeRemoval(step, worker, reason);
 }
 

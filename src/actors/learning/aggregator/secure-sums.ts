@@ -8,9 +8,13 @@
  *
  * A worker masks only one update in a round. So a sum that fails after its selection cannot be repeated, and the round
  * is skipped.
+ *
+ * Under `threshold: present`, the default at sites, a sum goes on or waits wherever a round without masks would. The
+ * leader forms it anew if too few of the invited workers send keys, and it waits for a worker that a quorum needs.
  */
 import { present } from '../../../kernel/assert.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { leastUpdates, refusalOf } from '../../../ml/rules/aggregation-rule.ts';
 import { sampleWorkers, selectionKey } from '../../../ml/selection/sampling.ts';
 import {
@@ -25,9 +29,11 @@ import {
   countTakingPart,
   openSelection,
   quorumBaseOf,
+  takesPart,
   takingPart,
 } from '../../../protocols/learning/round-commit/ledger.ts';
-import type { SecureSumOptions } from '../../../protocols/learning/secure-sum/options.ts';
+import { clientsMaxOf, type SecureSumOptions } from '../../../protocols/learning/secure-sum/options.ts';
+import { formSumGroups, isSumQuorum, seatsOf } from '../../../protocols/learning/secure-sum/rules.ts';
 import type { Serving } from '../../../protocols/learning/secure-sum/server.ts';
 import { maskedLengthOf } from '../../../protocols/learning/training/blob-sizes.ts';
 import { toShortText } from '../../../protocols/learning/training/messages.ts';
@@ -38,7 +44,13 @@ import type { FailedWorkers } from '../../../protocols/learning/work-sharing/mes
 import { hasQuorum, whyNoQuorum } from '../../../protocols/learning/work-sharing/rules.ts';
 import { membersOfWorker } from './assigning-workers.ts';
 import { bypassMember, hasRoomToBypass, handOverWorkersAndLead } from './bypassing-members.ts';
-import { partsHaveQuorum, noProposalPending, partRequestIsAnswered, roundIsComplete } from './closing-rounds.ts';
+import {
+  partsHaveQuorum,
+  noProposalPending,
+  partRequestIsAnswered,
+  roundIsComplete,
+  whyTooFewAreLeft,
+} from './closing-rounds.ts';
 import {
   clipOf,
   secureSumWorkersMin,
@@ -99,7 +111,7 @@ function beginSecureSum(step: AggregatorStep): void {
   step.set({
     secureSum: { parts, invited, serving: null, answers: {}, declined: {}, unsent: [], inFlight: [], tries: 0 },
   });
-  if (transcript === undefined) return inviteToSum(step);
+  if (transcript === undefined) return inviteToSum(step, drawWorkers(context, []));
   if (!partsHaveQuorum(context, parts)) {
     if (retryWithoutMember(step, findMemberWithoutUpdates(context))) return;
     const failed = parts.flatMap((part) => part.failed ?? []);
@@ -109,21 +121,27 @@ function beginSecureSum(step: AggregatorStep): void {
       ? whyTooManyFailed(context, countTakingPart(context.ledger), lasting)
       : undefined;
     if (stopReason !== undefined && lasting.length > 0) return step.set({ secureSum: null, stopReason });
+    if (lasting.length === failed.length && mayAwaitMissingUpdates(context)) return step.set({ secureSum: null });
     return skipRound(step, describeTooFewWorkers(context, invited, failed));
   }
-  const survivors = parts.flatMap(({ counted }) => counted.map(({ worker }) => worker));
+  const survivors = parts.flatMap((part) => part.counted.map(({ worker }) => worker));
   const masked = { survivors, parts: parts.flatMap(({ sum }) => sum ?? []) };
   step.vault('sum', beginUnmasking.call({ options: optionsOf(context), transcript, masked }));
 }
+
+/** Whether missing workers can still bring their updates, and a next round would have no others in their place. */
+const mayAwaitMissingUpdates = (context: AggregatorContext): boolean =>
+  optionsOf(context).followsPresent === true &&
+  takingPart(context.ledger).every((worker) => context.cohort?.workers.includes(worker));
 
 /**
  * Finds a member that got no update, although its workers have just exchanged keys and other members got updates.
  */
 function findMemberWithoutUpdates(context: AggregatorContext): NodeId | undefined {
   const parts = offeredParts(context);
-  if (parts.every(({ counted }) => counted.length === 0)) return undefined;
+  if (parts.every((part) => part.counted.length === 0)) return undefined;
   const servers = new Set(context.cohort?.workers.map((worker) => membersOfWorker(context, worker)?.server));
-  return parts.find(({ node, counted, failed }) => servers.has(node) && counted.length === 0 && !failed)?.node;
+  return parts.find((part) => servers.has(part.node) && part.counted.length === 0 && !part.failed)?.node;
 }
 
 /** Retries the sum without a member that may be cut off from the workers. Returns false if it cannot do so. */
@@ -136,16 +154,25 @@ function retryWithoutMember(step: AggregatorStep, member: NodeId | undefined): b
   return true;
 }
 
-/** Samples the round's workers, and asks the vault for the requests that invite them to exchange keys. */
-function inviteToSum(step: AggregatorStep): void {
+/** Samples the workers of the open round. The next ones of the draw replace those that are `passedOver`. */
+function drawWorkers(context: AggregatorContext, passedOver: readonly NodeId[]): NodeId[] {
+  const { options, ledger } = context;
+  const workers = takingPart(ledger);
+  const wanted = workersPerRound(options, workers.length);
+  // More workers may have joined than the protocol can take. A Poisson sample is drawn later, from all workers.
+  const count = poissonRateOf(context) < 1 ? wanted : Math.min(wanted, clientsMaxOf(optionsOf(context)));
+  const excluded = new Set(passedOver);
+  const candidates = workers.filter((worker) => !excluded.has(worker));
+  return sampleWorkers(candidates, count, selectionKey(options.seed, ledger.round + 1));
+}
+
+/** Asks the vault for the requests that invite these workers to exchange keys. */
+function inviteToSum(step: AggregatorStep, workers: readonly NodeId[]): void {
   const context = step.state;
   const { options, ledger, agreement } = context;
   const round = ledger.round + 1;
   const keyCount = context.keyCount + 1;
-  const workers = takingPart(ledger);
-  const clients = inIdOrder(
-    sampleWorkers(workers, workersPerRound(options, workers.length), selectionKey(options.seed, round)),
-  );
+  const clients = inIdOrder(workers);
   const about = {
     model: present(ledger.model, 'the model of a round').blob,
     broadcast: ledger.carried?.broadcast?.blob ?? '',
@@ -170,6 +197,7 @@ export const listAwaitedWorkers = ({ serving, answers, declined }: SecureSumStat
 
 function beginSumStep(step: AggregatorStep, serving: Serving): void {
   const unsent = inIdOrder(Object.keys(serving.asked));
+  const isFirstInvitation = serving.step === 'keys' && currentSumOf(step.state).passedOver === undefined;
   updateSum(step, {
     serving,
     answers: {},
@@ -177,7 +205,7 @@ function beginSumStep(step: AggregatorStep, serving: Serving): void {
     unsent,
     inFlight: [],
     tries: 1,
-    ...(serving.step === 'keys' && { invited: unsent.length }),
+    ...(isFirstInvitation && { invited: unsent.length }),
   });
   step.observe('sum-step-begun', { round: serving.round, step: serving.step, workers: unsent.length });
   sendRequests(step);
@@ -200,10 +228,31 @@ function sendRequests(step: AggregatorStep): void {
 /** Whether this many workers reach the threshold. Before they have masked, they must also be a quorum of the round. */
 function areEnoughWorkers(context: AggregatorContext, count: number): boolean {
   const isMasked = openSelection(context.ledger) !== undefined;
-  return (
-    count >= secureSumWorkersMin(context) &&
-    (isMasked || hasQuorum(count, currentSumOf(context).invited, context.options.quorum))
-  );
+  const quorumBase = Math.min(currentSumOf(context).invited, countTakingPart(context.ledger));
+  return count >= secureSumWorkersMin(context) && (isMasked || hasQuorum(count, quorumBase, context.options.quorum));
+}
+
+/**
+ * Forms the sum anew if those who have sent keys are too few for it: of them alone if they are a quorum of the round,
+ * and otherwise with further workers of the draw. Returns false if that is not needed, or not possible.
+ */
+function inviteOthers(step: AggregatorStep, { round, asked }: Serving): boolean {
+  const context = step.state;
+  const options = optionsOf(context);
+  if (options.followsPresent !== true) return false;
+
+  const { answers, passedOver: earlier = [] } = currentSumOf(context);
+  const [clients, answering] = [Object.keys(asked), Object.keys(answers)];
+  const isQuorum = areEnoughWorkers(context, answering.length);
+  const group = formSumGroups(options, { round, clients, length: 0 })[0]!;
+  if (isQuorum && isSumQuorum(group, seatsOf(group, answering))) return false;
+
+  const passedOver = [...earlier, ...inIdOrder(clients.filter((worker) => !(worker in answers)))];
+  const workers = isQuorum ? answering : drawWorkers(context, passedOver);
+  if (!isQuorum && workers.every((worker) => worker in answers)) return false;
+  updateSum(step, { passedOver });
+  inviteToSum(step, workers);
+  return true;
 }
 
 /** Hands the step's answers to the vault, which computes the next step. Abandons the sum if they are too few. */
@@ -212,7 +261,11 @@ function endSumStep(step: AggregatorStep): void {
   const secureSum = currentSumOf(context);
   const { answers } = secureSum;
   const serving = present(secureSum.serving, 'the step of a sum');
-  if (serving.step === 'keys') step.set({ absent: inIdOrder(listAwaitedWorkers(secureSum)) });
+  if (serving.step === 'keys') {
+    const absentEarlier = secureSum.passedOver?.filter((worker) => context.absent?.includes(worker)) ?? [];
+    step.set({ absent: inIdOrder([...absentEarlier, ...listAwaitedWorkers(secureSum)]) });
+    if (inviteOthers(step, serving)) return;
+  }
   if (!areEnoughWorkers(context, Object.keys(answers).length)) return abandonSum(step);
   updateSum(step, { hadKeys: true });
   const isWeighted = context.options.privacy?.mechanism !== 'dp-fedavg';
@@ -242,7 +295,9 @@ function receiveSumAnswer(step: AggregatorStep, { from, message }: EventOf<'SumA
   const context = step.state;
   const awaited = listAwaitedWorkers(currentSumOf(context));
   // Workers that missed the last exchange of keys are not awaited, or a dead one would cost every round a time-out.
-  const awaitsOnlyAbsent = message.step === 'keys' && awaited.every((worker) => context.absent?.includes(worker));
+  const isAbsent = (worker: NodeId): boolean =>
+    context.absent?.includes(worker) === true || !takesPart(context.ledger, worker);
+  const awaitsOnlyAbsent = message.step === 'keys' && awaited.every(isAbsent);
   const mayEndEarly = awaitsOnlyAbsent && areEnoughWorkers(context, Object.keys(currentSumOf(context).answers).length);
   if (awaited.length === 0 || mayEndEarly) endSumStep(step);
 }
@@ -339,6 +394,19 @@ const describeTooFewWorkers = (context: AggregatorContext, invited: number, fail
   whyTooManyFailed(context, invited, failed) ??
   `too few of ${invited} workers stayed for the quorum and the threshold of ${optionsOf(context).threshold}, so nothing is revealed`;
 
+/** Why the training stops once fewer workers take part than a sum needs. */
+function describeTooFewLeft(context: AggregatorContext): string {
+  const admitted = countTakingPart(context.ledger);
+  if (admitted === 0) return whyTooFewAreLeft(context)!;
+  const { threshold, followsPresent } = optionsOf(context);
+  const left = `${counted(admitted, 'worker')} ${admitted === 1 ? 'is' : 'are'} left`;
+  if (followsPresent === true) {
+    return `${left}, and masks need ${threshold}: with training.secureAggregation: off, aggregators see single updates`;
+  }
+  const needed = `${leastUpdates(context.options.aggregate)} × the threshold of ${threshold}`;
+  return `${left}, and a round needs ${needed} (training.secureAggregation)`;
+}
+
 /**
  * Ends a sum for which too few workers are left. If all workers were invited and none has masked its update yet, the
  * leader tries again, unless the workers can never be enough.
@@ -350,8 +418,7 @@ function abandonSum(step: AggregatorStep): void {
   const failed = inIdOrder(Object.keys(declined)).map((worker) => ({ workers: 1, reason: declined[worker]! }));
   const admitted = countTakingPart(ledger);
   if (admitted < secureSumWorkersMin(context) && ledger.workers.length >= declaredWorkers) {
-    const needed = `${leastUpdates(options.aggregate)} × the threshold of ${optionsOf(context).threshold}`;
-    return step.set({ secureSum: null, stopReason: `${admitted} workers are left, and a round needs ${needed}` });
+    return step.set({ secureSum: null, stopReason: describeTooFewLeft(context) });
   }
   const isSampled = poissonRateOf(context) < 1 || workersPerRound(options, admitted) < admitted;
   // The Poisson sample was too small. To draw again would bias the sampling, on which the privacy accountant relies.
@@ -360,7 +427,8 @@ function abandonSum(step: AggregatorStep): void {
   }
   // Attempts that keep failing after the exchange of keys skip the round, because the next round has other groups.
   const isStuck = hadKeys && failedAttempts + 1 >= triesMax;
-  if (isSampled || isStuck || openSelection(ledger) !== undefined) {
+  const needsOtherSample = isSampled && optionsOf(context).followsPresent !== true;
+  if (needsOtherSample || isStuck || openSelection(ledger) !== undefined) {
     return skipRound(step, describeTooFewWorkers(context, invited, failed));
   }
   const reason = serving?.step === 'keys' ? whyTooManyFailed(context, invited, failed) : undefined;

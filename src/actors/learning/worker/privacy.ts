@@ -15,6 +15,7 @@ import type { VaultCall } from '../../../kernel/vault.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { unreleasedRangesOf } from '../../../ml/models/tensor-kinds.ts';
 import { describePublicly } from '../../../ml/training/public-failures.ts';
+import { whyNoUpdate } from '../../../protocols/learning/learner/releases.ts';
 import {
   beginAccess,
   beginRevocation,
@@ -278,8 +279,9 @@ function askVaultToMask(step: WorkerStep): void {
  */
 function useMaskedUpdate(step: WorkerStep, { results }: EventOf<'vaultDone'>): void {
   const trained = present(step.state.trained, 'the result of a training');
-  step.set({ trained: { ...trained, update: results.at(-1) as BlobRef } });
-  step.observe('update-masked', { round: step.state.round });
+  const update = results.at(-1) as BlobRef;
+  step.set({ trained: { ...trained, update } });
+  step.observe('update-masked', { round: step.state.round, update: update.blob });
 }
 
 // The secure sum.
@@ -293,6 +295,8 @@ function askVaultForSumAnswer(step: WorkerStep, { from, message: request }: Even
   if (options.secureAggregation === undefined || parseNodeId(from)?.role !== 'aggregator') {
     return step.reject('foreignSum', from);
   }
+  // A site that is about to leave must not raise the threshold of the others.
+  if (whyNoUpdate(options) !== undefined) return;
   const checks = request.step === 'keys' ? checkingCalls(learnerSiteOf(step.state), step) : [];
   const answerCall = answerSumRequest.call({
     options: options.secureAggregation,
@@ -310,6 +314,8 @@ function sendSumAnswer(step: WorkerStep, event: VaultAnswer): void {
   const { from, ...sumStep } = event.ticket as SumTicket;
   if (event.type === 'vaultRefused') {
     if (event.reason === 'staleSum') return step.reject(event.reason, from);
+    // The disk has failed, and may work when the leader asks again.
+    if (event.call < 0) return;
     const refusal = { ...sumStep, reason: describeActRefusal(event.reason) };
     step.observe('sum-declined', refusal);
     return step.send(from, { kind: 'SumDeclined', ...refusal });

@@ -192,14 +192,14 @@ function recordLocalMetrics(step: WorkerStep, event: EventOf<'computed' | 'compu
  * Whether the worker must save before it submits, because it has state of its own, or because a restart could change
  * its update. Fresh noise, a revocation, a site's new data or the rounding of an accelerator would change it, and to
  * send two different updates in a round is equivocation. Secure aggregation rules that out already, because a worker
- * masks only one update in a round.
+ * masks only one update in a round. But a worker that stays in its sum after a restart needs that very update again.
  */
 export function hasStateToSave({ context }: WorkerArguments): boolean {
   const { kept, numerics } = trainingResultOf(context);
   if (kept !== null) return true;
   const { consent, privacy, sites, secureAggregation } = context.options;
   const mayDiffer = consent !== undefined || privacy !== undefined || sites !== undefined || numerics !== undefined;
-  return mayDiffer && secureAggregation === undefined;
+  return mayDiffer && (secureAggregation === undefined || secureAggregation.followsPresent === true);
 }
 
 /** Whether the event ends the save of this round. The disk may still be answering the save of an earlier one. */

@@ -55,7 +55,10 @@ export const neverBothShares: Property<ByRound<{ readonly survived: boolean; rea
   },
 });
 
-export const oneSumPerUpdate: Property<{ masked: { [worker: NodeId]: number }; sums: ByRound<string> }> = property({
+/** A worker's newest masked update. */
+type Masked = { readonly round: number; readonly update: string | null };
+
+export const oneSumPerUpdate: Property<{ masked: { [worker: NodeId]: Masked }; sums: ByRound<string> }> = property({
   name: 'an update enters one unmasked sum at most',
   kind: 'always',
   watches: ['update-masked', 'shares-revealed'],
@@ -64,8 +67,10 @@ export const oneSumPerUpdate: Property<{ masked: { [worker: NodeId]: number }; s
     const { node, kind } = observation;
     const { round } = observation.data;
     if (kind === 'update-masked') {
-      const isAgain = (masked[node] ?? 0) >= round;
-      masked[node] = round;
+      const { update = null } = observation.data;
+      const earlier = masked[node];
+      const isAgain = earlier !== undefined && earlier.round >= round && (update === null || update !== earlier.update);
+      masked[node] = { round, update };
       return isAgain
         ? violated(`${node} masked a second update`, factOf(observation, `${node} masked one in round ${round}`))
         : satisfied;

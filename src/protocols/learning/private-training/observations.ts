@@ -3,7 +3,7 @@ import * as Schema from 'effect/Schema';
 import { CountSchema, NodeIdSchema, type DataByKind } from '../../../authoring/protocols/define.ts';
 
 export const privateTrainingRecordFields = {
-  'update-masked': { round: CountSchema },
+  'update-masked': { round: CountSchema, update: Schema.optionalKey(Schema.String) },
   'shares-revealed': {
     round: CountSchema,
     of: Schema.Array(NodeIdSchema),

@@ -27,7 +27,7 @@ import { consentColumnsAbout, RawConsentColumns } from '../../data-sets/words.ts
 import { Delta, Epsilon, isWithin, type Charge, type Limit } from '../../personal-data/budget.ts';
 import { DayOrTimestamp, Name } from '../../personal-data/documents.ts';
 import { personsMax } from '../../personal-data/store.ts';
-import { prepareSecureSum, RawSecureSumOptions, type SecureSumOptions } from '../secure-sum/options.ts';
+import { isMaskable, prepareSecureSum, RawSecureSumOptions, type SecureSumOptions } from '../secure-sum/options.ts';
 import { workersPerRound, type SelectionOptions } from '../training/participation.ts';
 import { whyMetricsLeak } from '../training/site-metrics.ts';
 import type { TrainingWay } from '../training/site-options.ts';
@@ -136,7 +136,10 @@ export const privateOptionFields = {
   ),
 } as const;
 
-export type RawPrivateOptions = Schema.Struct.Type<typeof privateOptionFields>;
+export type RawPrivateOptions = Omit<Schema.Struct.Type<typeof privateOptionFields>, 'secureAggregation'> & {
+  /** Null where federated rounds decline their default (training/masks.ts). */
+  readonly secureAggregation?: typeof RawSecureSumOptions.Type | null;
+};
 
 export type ConsentOptions = typeof RawConsent.Type;
 
@@ -192,7 +195,7 @@ export const sumsSecurely = ({
 }: {
   readonly secureAggregation?: unknown;
   readonly privacy?: { readonly mechanism: string };
-}): boolean => secureAggregation !== undefined || privacy?.mechanism === 'dp-fedavg';
+}): boolean => (secureAggregation ?? null) !== null || privacy?.mechanism === 'dp-fedavg';
 
 /**
  * What one round costs each of a worker's persons. An aggregator sees which workers take part, so their sampling
@@ -470,7 +473,7 @@ function prepareSums(
   raw: RawOptions,
   { aggregate, workers, model, vectors }: Training,
   perRound: number,
-): SecureSumOptions {
+): SecureSumOptions | undefined {
   refuseLeaks(raw, 'secure aggregation');
   if (raw.selection?.availability !== undefined) {
     refuse(
@@ -486,6 +489,18 @@ function prepareSums(
     refuse('a rule sees only sums of groups, and no single worker: remove this key', 'trustedWorker');
   }
   const given = raw.secureAggregation ?? Schema.decodeUnknownSync(RawSecureSumOptions)({});
+  const length = contributionLength(vectors * parameterCount(model));
+  if (given.threshold === 'present') {
+    if (raw.privacy?.mechanism === 'dp-fedavg') {
+      refuse(
+        'the noise of dp-fedavg is planned for a fixed threshold: remove this key',
+        'secureAggregation',
+        'threshold',
+      );
+    }
+    // The default is chosen before the size of the model is known.
+    if (!isMaskable(length)) return undefined;
+  }
   const unservable = refusalOf(aggregate, given.groups, 'Byzantine worker');
   if (unservable !== undefined || (aggregate.name !== 'mean' && given.groups === 1)) {
     const why = unservable ?? 'one sum leaves it nothing to compare';
@@ -497,7 +512,7 @@ function prepareSums(
   // A Poisson sample is next to never six deviations above its mean.
   const most =
     raw.selection === undefined ? Math.min(workers, Math.ceil(perRound + 6 * Math.sqrt(perRound))) : perRound;
-  return prepareSecureSum(given, Math.round(perRound), most, contributionLength(vectors * parameterCount(model)));
+  return prepareSecureSum(given, Math.round(perRound), most, length);
 }
 
 /** Throws `SectionRefused`. Each round of a secure sum has a selection, which lists the workers that hold keys. */
@@ -509,12 +524,13 @@ export function preparePrivate(
   const perRound = poissonRate === undefined ? workersPerRound(raw, training.workers) : poissonRate * training.workers;
   const consent = (raw.consent ?? raw.privacy) && prepareConsent(raw, training);
   const privacy = raw.privacy && preparePrivacy(raw, training, consent, perRound);
+  const secureAggregation = sumsSecurely(raw) ? prepareSums(raw, training, perRound) : undefined;
   return {
     ...(consent && { consent }),
     ...(privacy && { privacy }),
     ...prepareRateLimit(raw, training, privacy, perRound),
-    ...(sumsSecurely(raw) && {
-      secureAggregation: prepareSums(raw, training, perRound),
+    ...(secureAggregation && {
+      secureAggregation,
       ...(raw.selection === undefined && { selection: { by: 'random', fraction: 1 } }),
     }),
   };

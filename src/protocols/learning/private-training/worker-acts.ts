@@ -48,7 +48,8 @@ const refusals: Readonly<Record<string, string>> = {
   ...siteRefusals,
   noRows: 'no rows are enrolled at this worker (a simulated run needs `rows: dealt`), or they have too many persons',
   unfitRows: "the persons' rows are damaged or differ in their layout",
-  unfitUpdate: 'the update has numbers that are not finite, or too large to be summed',
+  unfitUpdate:
+    'the update has numbers that are not finite, or too large to be summed, as under too high a learning rate',
   otherModel: 'the sum was opened for another model',
   laterFormat: 'a later version of Orrery wrote the vault',
 };

@@ -10,7 +10,9 @@
  * messages.ts lists the five steps of a sum. An *advert* is a client's signed public keys and the digest of its seed. A
  * *seat* is a client's index in its group (rules.ts).
  *
- * Masks and their secrets stay in memory, so a client that restarts drops out of the sum.
+ * Masks and their secrets stay in memory, so a client that restarts drops out of the sum. Under `threshold: present`,
+ * the session is also on disk once the client can mask. After a restart, it may then mask the very same vector again,
+ * which gives the same bytes and so reveals nothing new.
  */
 import { ActRefused, defineAct, type ActContext } from '../../../crypto/acts.ts';
 import { signatureBytes } from '../../../crypto/identity.ts';
@@ -62,34 +64,74 @@ function refuse(reason: keyof typeof sumRefusals): never {
 
 const handles = {
   session: 'secure-sum/session',
+  savedSession: 'secure-sum/saved-session',
   lastMasked: 'secure-sum/last-masked',
   training: 'secure-sum/training',
 } as const;
 
+/** A backup must not hold this entry, because a restored client could sign a second list of survivors with it. */
+export const savedSessionHandle = handles.savedSession;
+
 /**
  * The vault entry of a client that was restored from a backup. The client may have masked any round since the backup,
- * so it refuses all rounds.
+ * so it refuses all rounds, unless its sums follow the clients that are present (`lastMaskedRound`).
  */
 export const everyRoundMasked = { [handles.lastMasked]: Number.MAX_SAFE_INTEGER } as const;
 
 /** `receivingKey` opens the share that this neighbour deals. */
 type Neighbour = Commitment & { readonly seat: number; readonly receivingKey: Uint8Array };
 
-type Session = {
+/** `Body` is a reference to a blob in memory, and the blob's bytes on disk. */
+type Session<Body = BlobRef> = {
   readonly options: SecureSumOptions;
   readonly sum: Sum;
   readonly group: SumGroup;
   readonly seat: number;
-  /** Null once the vector is masked. */
+  /** Null once the client will mask no more. */
   readonly secrets: (Secrets & { readonly cipherSecret: Uint8Array }) | null;
   /** The answer to each step so far, so that a repeated request gets the same answer. */
-  readonly answered: { readonly [step in SumStep]?: { readonly request: BlobRef; readonly answer: BlobRef } };
+  readonly answered: { readonly [step in SumStep]?: { readonly request: Body; readonly answer: Body } };
   /** The hash of the sum and of the group's adverts. Keys and signatures are bound to it, which prevents replays. */
   readonly context?: Uint8Array;
   /** The holders that published keys; after `deliver`, only the holders that also dealt. This client is among them. */
   readonly neighbours?: readonly Neighbour[];
+  /** Set once a vector is masked and the secrets are kept: the hash of that vector. */
+  readonly vectorDigest?: Uint8Array;
   readonly survivors?: readonly number[];
 };
+
+function convertBodies<From, To>(session: Session<From>, convert: (body: From) => To): Session<To> {
+  const answered = Object.entries(session.answered).map(([step, { request, answer }]) => [
+    step,
+    { request: convert(request), answer: convert(answer) },
+  ]);
+  return { ...session, answered: Object.fromEntries(answered) };
+}
+
+function loadSession(vault: ActContext): Session | undefined {
+  const session = vault.get(handles.session) as Session | undefined;
+  if (session !== undefined) return session;
+  const saved = vault.get(handles.savedSession) as Session<Uint8Array> | undefined;
+  return saved && convertBodies(saved, (bytes) => vault.blobs.write(bytes));
+}
+
+function storeSession(vault: ActContext, session: Session): void {
+  vault.put(handles.session, session, 'memory');
+  // Before `deliver`, the server can begin another attempt. The answer to `unmask` can be computed again.
+  const { deliver, unmask } = session.answered;
+  if (session.options.followsPresent !== true || deliver === undefined || unmask !== undefined) return;
+  const saved = convertBodies(session, (ref) => vault.blobs.read(ref));
+  vault.put(handles.savedSession, saved, 'disk');
+}
+
+/**
+ * The last round in which this client has masked a vector. A restored client does not know it. Under `threshold:
+ * present` it takes part all the same: a second vector tells a lying server no more than one model in two rounds does.
+ */
+function lastMaskedRound(vault: ActContext, options: SecureSumOptions | undefined): number {
+  const round = (vault.get(handles.lastMasked) ?? -1) as number;
+  return options?.followsPresent === true && round === everyRoundMasked[handles.lastMasked] ? -1 : round;
+}
 
 type ClientStepResult = { readonly session: Session; readonly answer: Uint8Array };
 
@@ -111,17 +153,17 @@ const nonce = new Uint8Array(12);
  * Enters a training. A later training counts its rounds from 1 again. An earlier training is refused from then on, so
  * no round is masked twice.
  */
-function enterTraining(training: number, vault: ActContext): void {
+function enterTraining(training: number, options: SecureSumOptions, vault: ActContext): void {
   const latestTraining = (vault.get(handles.training) ?? 1) as number;
   if (training < latestTraining) refuse('earlierTraining');
   // A client restored from a backup may already have masked in this training, so it must keep refusing all rounds.
-  if (training === latestTraining || vault.get(handles.lastMasked) === everyRoundMasked[handles.lastMasked]) return;
+  if (training === latestTraining || lastMaskedRound(vault, options) === everyRoundMasked[handles.lastMasked]) return;
   vault.put(handles.training, training, 'disk');
   vault.forget(handles.lastMasked);
+  vault.forget(handles.savedSession);
 }
 
-function advertise({ options, self, length, request, training }: SumClientInput, vault: ActContext): ClientStepResult {
-  if (training !== undefined) enterTraining(training, vault);
+function advertise({ options, self, length, request }: SumClientInput, vault: ActContext): ClientStepResult {
   const sum = readSumBody(vault.blobs.read(request.body));
   if (sum?.round !== request.round || sum.attempt !== request.attempt) refuse('malformedRequest');
   const role = parseNodeId(self)?.role;
@@ -133,7 +175,7 @@ function advertise({ options, self, length, request, training }: SumClientInput,
   ) {
     refuse('foreignSum');
   }
-  if (sum.round <= ((vault.get(handles.lastMasked) ?? -1) as number)) refuse('alreadyMasked');
+  if (sum.round <= lastMaskedRound(vault, options)) refuse('alreadyMasked');
   if (!isSumQuorum(group, [...group.members.keys()])) refuse('belowThreshold');
   const { primitives } = vault;
   const seed = vault.random(keyBytes);
@@ -209,14 +251,15 @@ function receive(session: Session, request: Uint8Array, vault: ActContext): Clie
 }
 
 function confirm(session: Session, request: Uint8Array, vault: ActContext): ClientStepResult {
-  const { group, seat, secrets, context, neighbours } = session;
-  if (secrets !== null) refuse('outOfOrder');
+  const { group, seat, secrets, vectorDigest, context, neighbours } = session;
+  if (secrets !== null && vectorDigest === undefined) refuse('outOfOrder');
   const survivors = [...(readSeatTable(request, group, 0) ?? refuse('malformedRequest')).keys()];
   if (!isSumQuorum(group, survivors)) refuse('belowThreshold');
   const isKnown = (holder: number): boolean =>
     !survivors.includes(holder) || neighbours!.some((neighbour) => neighbour.seat === holder);
   if (!survivors.includes(seat) || !shareHoldersOf(group, seat).every(isKnown)) refuse('unknownSurvivor');
-  return { session: { ...session, survivors }, answer: vault.signatures.sign(survivorsStatement(context!, survivors)) };
+  const answer = vault.signatures.sign(survivorsStatement(context!, survivors));
+  return { session: { ...session, secrets: null, survivors }, answer };
 }
 
 function reveal(session: Session, request: Uint8Array, vault: ActContext): ClientStepResult {
@@ -259,7 +302,8 @@ function revealedBy({ group: { members, threshold, sharesNeeded }, neighbours, s
 
 export const answerSumRequest = defineAct('secure-sum/answer', (input: SumClientInput, vault): ClientAnswer => {
   const { round, attempt, step, body } = input.request;
-  const knownSession = vault.get(handles.session) as Session | undefined;
+  if (input.training !== undefined) enterTraining(input.training, input.options, vault);
+  const knownSession = loadSession(vault);
   const order = knownSession === undefined ? 1 : round - knownSession.sum.round || attempt - knownSession.sum.attempt;
   if (order < 0) refuse('staleSum');
   if (order > 0 && step !== 'keys') refuse('unknownSum');
@@ -270,11 +314,7 @@ export const answerSumRequest = defineAct('secure-sum/answer', (input: SumClient
   const { session, answer } =
     step === 'keys' ? advertise(input, vault) : laterSteps[step](knownSession!, vault.blobs.read(body), vault);
   const answerBlob = vault.blobs.write(answer);
-  vault.put(
-    handles.session,
-    { ...session, answered: { ...session.answered, [step]: { request: body, answer: answerBlob } } },
-    'memory',
-  );
+  storeSession(vault, { ...session, answered: { ...session.answered, [step]: { request: body, answer: answerBlob } } });
   return step === 'unmask' ? { body: answerBlob, revealed: revealedBy(session) } : { body: answerBlob };
 });
 
@@ -284,13 +324,15 @@ export const answerSumRequest = defineAct('secure-sum/answer', (input: SumClient
  */
 export function forgetRounds(vault: ActContext): void {
   vault.forget(handles.lastMasked);
+  vault.forget(handles.savedSession);
   vault.forget(handles.training);
 }
 
 /** The sum of a round for which this client can mask a vector now. Throws `ActRefused`. */
 export function requireMaskableSum(vault: ActContext, round: number): Pick<Session, 'sum' | 'group'> {
-  if (round <= ((vault.get(handles.lastMasked) ?? -1) as number)) refuse('alreadyMasked');
-  const session = vault.get(handles.session) as Session | undefined;
+  const session = loadSession(vault);
+  const mayRepeat = session?.sum.round === round && session.vectorDigest !== undefined && session.secrets !== null;
+  if (round <= lastMaskedRound(vault, session?.options) && !mayRepeat) refuse('alreadyMasked');
   return session?.sum.round === round && session.answered.deliver !== undefined ? session : refuse('unknownSum');
 }
 
@@ -301,13 +343,15 @@ export function maskVector(vault: ActContext, round: number, vector: BigUint64Ar
   const session = requireMaskableSum(vault, round) as Session;
   const { options, group, seat, secrets, neighbours } = session;
   assert(vector.length === group.length, 'a vector has the length of its sum');
+  const vectorDigest = options.followsPresent && vault.primitives.hash('SHA256', bytesOfWords(vector));
+  if (session.vectorDigest !== undefined && !equalBytes(session.vectorDigest, vectorDigest!)) refuse('alreadyMasked');
   const neighboursBySeat = new Map(
     neighbours!.filter((neighbour) => neighbour.seat !== seat).map((neighbour) => [neighbour.seat, neighbour]),
   );
   if (!maskingSchemeOf(options).mask(vault.primitives, group, seat, secrets!, neighboursBySeat, vector)) {
     refuse('badKeys');
   }
-  vault.put(handles.session, { ...session, secrets: null }, 'memory');
+  storeSession(vault, vectorDigest === undefined ? { ...session, secrets: null } : { ...session, vectorDigest });
   vault.put(handles.lastMasked, round, 'disk');
   return vault.blobs.write(bytesOfWords(vector));
 }

@@ -17,9 +17,10 @@ export const RawSecureSumOptions = Schema.Struct({
   protocol: withDefault(Schema.Literals(['secagg', 'secagg+', 'lightsecagg']), 'secagg').annotateKey(
     about('Masks between all pairs (Bonawitz et al.), between neighbours on a graph, or coded masks.'),
   ),
-  threshold: Schema.optionalKey(count(2)).annotateKey(
+  threshold: Schema.optionalKey(Schema.Union([count(2), Schema.Literal('present')])).annotateKey(
     about(
-      'How many workers of a group must stay to the end; no sum of fewer is revealed. By default the least safe number.',
+      'How many workers of a group must stay to the end; no sum of fewer is revealed. By default the least safe number ' +
+        'for all workers. With present, it is that number for the workers that begin a round, and at least colluders + 2.',
     ),
   ),
   colluders: withDefault(count(0), 0).annotateKey(
@@ -36,7 +37,19 @@ export const RawSecureSumOptions = Schema.Struct({
   ),
 });
 
-export type SecureSumOptions = typeof RawSecureSumOptions.Type & { readonly threshold: number };
+export type SecureSumOptions = Omit<typeof RawSecureSumOptions.Type, 'threshold'> & {
+  /** The least threshold. A larger group raises it (rules.ts). */
+  readonly threshold: number;
+  /**
+   * Set under `threshold: present`, whose sums go on wherever rounds without masks would: a sum is formed anew of the
+   * clients that answer, and a client keeps its place in it through a restart.
+   */
+  readonly followsPresent?: true;
+};
+
+/** The most clients that a sum of these options can have. */
+export const clientsMaxOf = ({ protocol, groups }: SecureSumOptions): number =>
+  protocol === 'secagg+' ? sumClientsMax : Math.min(sumClientsMax, groups * shareHoldersMax);
 
 /** The least t with 2t > n + colluders: any two sets of t clients then have an honest one in common. */
 export const safeThreshold = (clients: number, colluders: number): number => Math.floor((clients + colluders) / 2) + 1;
@@ -84,12 +97,15 @@ export function largestBodyOf(
 /** A vault masks a whole vector in one step, and holds several copies of it meanwhile. */
 const maskedBytesMax = 1024 * 1024 * 1024;
 
+/** Whether a vector of this many words can be masked. */
+export const isMaskable = (length: number): boolean => length * wordBytes <= maskedBytesMax;
+
 function refuseLargeBlobs(options: SecureSumOptions, length: number): void {
   const beyond = (bytes: number, bytesMax: number): string =>
     `${Math.ceil(bytes / 1_048_576)} MiB, and a blob holds ${bytesMax / 1_048_576}`;
   const sums = options.groups * length * wordBytes;
   const body = largestBodyOf(options, length);
-  if (sums > maskedBytesMax) {
+  if (!isMaskable(options.groups * length)) {
     refuse(
       'groups',
       `the masked sums of ${options.groups} groups take ${beyond(sums, maskedBytesMax)}: use fewer groups or a smaller model`,
@@ -101,6 +117,31 @@ function refuseLargeBlobs(options: SecureSumOptions, length: number): void {
       `the shares of one worker could take ${beyond(body, limits.blobBytesMax)}: raise threshold − colluders, or use secagg`,
     );
   }
+}
+
+/** The threshold for groups that are planned for `size` clients. Throws `SectionRefused`. */
+function prepareThreshold(
+  raw: typeof RawSecureSumOptions.Type,
+  size: number,
+): Pick<SecureSumOptions, 'threshold' | 'followsPresent'> {
+  const { protocol, colluders, groups } = raw;
+  const least = safeThreshold(size, colluders);
+  const { threshold = least } = raw;
+  if (threshold === 'present') {
+    if (groups === 1 && protocol !== 'lightsecagg') return { threshold: colluders + 2, followsPresent: true };
+    refuse('threshold', `present needs one group, and secagg or secagg+: use ${least} to ${size}`);
+  }
+  if (threshold < least) {
+    refuse(
+      'threshold',
+      `a lying aggregator could unmask a worker: 2 × threshold must exceed ${size} workers + ${colluders} colluders, ` +
+        `but 2 × ${threshold} = ${2 * threshold}. Use at least ${least}, which lets ${size - least} drop out if the quorum allows it`,
+    );
+  }
+  if (threshold > size) {
+    refuse('threshold', `a sum of ${size} workers never reaches a threshold of ${threshold}: use ${least} to ${size}`);
+  }
+  return { threshold };
 }
 
 /**
@@ -127,20 +168,9 @@ export function prepareSecureSum(
     );
   }
   if (raw.stepTimeout === 0) refuse('stepTimeout', 'no worker can answer in no time: 2s is usual');
-  const least = safeThreshold(size, colluders);
-  const { threshold = least } = raw;
-  if (threshold < least) {
-    refuse(
-      'threshold',
-      `a lying aggregator could unmask a worker: 2 × threshold must exceed ${size} workers + ${colluders} colluders, ` +
-        `but 2 × ${threshold} = ${2 * threshold}. Use at least ${least}, which lets ${size - least} drop out if the quorum allows it`,
-    );
-  }
-  if (threshold > size) {
-    refuse('threshold', `a sum of ${size} workers never reaches a threshold of ${threshold}: use ${least} to ${size}`);
-  }
-  refuseLargeBlobs({ ...raw, threshold }, length);
-  if (protocol === 'secagg+') return { ...raw, threshold, neighbours: neighboursFor(raw, size) };
+  const options = { ...raw, ...prepareThreshold(raw, size) };
+  refuseLargeBlobs(options, length);
+  if (protocol === 'secagg+') return { ...options, neighbours: neighboursFor(raw, size) };
   if (raw.neighbours !== undefined) {
     refuse('neighbours', `in ${protocol} all workers are neighbours: remove it, or use protocol: secagg+`);
   }
@@ -150,5 +180,5 @@ export function prepareSecureSum(
       `${protocol} takes ${shareHoldersMax} workers in a group, not ${largest}: use secagg+ or more groups`,
     );
   }
-  return { ...raw, threshold };
+  return options;
 }

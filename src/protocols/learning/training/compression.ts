@@ -43,11 +43,10 @@ export function prepareCompression(raw: RawOptions, form: UpdateForm): Compressi
   const compression = compressionOf(raw);
   if (compression === null) return {};
   if (sumsSecurely(raw)) {
-    const secureSumCause =
-      raw.secureAggregation === undefined
-        ? 'dp-fedavg adds its noise inside a secure sum'
-        : 'secure aggregation is set';
-    const remedy = raw.secureAggregation === undefined ? 'use dp-sgd' : 'remove secureAggregation';
+    const secureSumCause = raw.secureAggregation
+      ? 'secure aggregation is set'
+      : 'dp-fedavg adds its noise inside a secure sum';
+    const remedy = raw.secureAggregation ? 'remove secureAggregation' : 'use dp-sgd';
     refuse(
       `${secureSumCause}, whose masks cancel only where all workers send every coordinate on one scale: set compression to off, or ${remedy}`,
     );

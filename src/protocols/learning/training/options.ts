@@ -76,6 +76,7 @@ import {
   withPlaceholderEpochs,
   withoutEpochsIfStepsAreSet,
 } from './local-work.ts';
+import { maskOptionFields, withDefaultMasks } from './masks.ts';
 import { modelModules } from './model.ts';
 import {
   participationFiles,
@@ -161,6 +162,7 @@ const RawTrainingOptions = Schema.Struct({
   ...strategyOptionFields,
   ...compressionOptionFields,
   ...privateOptionFields,
+  ...maskOptionFields,
   heartbeatEvery: withDefault(DurationUsOrOff, '1s').annotateKey(about('How often a worker says that it lives.')),
   suspectAt: withDefault(Schema.Union([numberBetween(0.1, 1_000), Off]), 8).annotateKey(
     about('How unlikely a silence must be, as the power of ten φ, before a node is not waited for.'),
@@ -292,7 +294,7 @@ function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
     : preparedRule;
   const indices = input.indices?.['worker'];
   const isWeightedByAssignedRows = !hasSites(raw) && learning.train !== null && Object.keys(weighing).length === 0;
-  const { compression: _, sites: __, ...rest } = withoutSiteDate(section);
+  const { compression: _, sites: __, secureAggregation: ___, ...rest } = withoutSiteDate(section);
   return {
     ...rest,
     ...learning,
@@ -330,6 +332,7 @@ const defaultingSteps: readonly ((section: ValueMap, input: DefaultsInput) => Va
   withDefaultPartition,
   withDefaultFigures,
   withDefaultScore,
+  withDefaultMasks,
   withDefaultTimeouts,
 ];
 

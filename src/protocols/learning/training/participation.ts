@@ -42,15 +42,17 @@ export const participationOptionFields = {
   ),
 } as const;
 
-type RawOptions = Schema.Struct.Type<typeof participationOptionFields> & { readonly dataset?: string };
+export type RawParticipationOptions = Schema.Struct.Type<typeof participationOptionFields> & {
+  readonly dataset?: string;
+};
 export type SelectionOptions = Omit<typeof RawSelection.Type, 'availability'> & { readonly availability?: BlobRef };
 export type ParticipationOptions = { readonly selection?: SelectionOptions };
 
 /** Whether workers send nothing while they are not selected. */
-export const restsSilently = ({ resting }: Pick<RawOptions, 'resting'>): boolean => resting === 'silent';
+export const restsSilently = ({ resting }: Pick<RawParticipationOptions, 'resting'>): boolean => resting === 'silent';
 
 /** Why these workers always have something to say; undefined if they can rest in silence. */
-function whyNotSilent({ selection, dataset }: RawOptions): string | undefined {
+function whyNotSilent({ selection, dataset }: RawParticipationOptions): string | undefined {
   if (selection === undefined) return 'without selection, every worker trains in every round';
   if (dataset === 'sites') return 'a site evaluates every model, also if it is not selected';
   if (selection.devices !== undefined) return 'under selection.devices, workers keep reporting their devices';
@@ -62,7 +64,7 @@ function whyNotSilent({ selection, dataset }: RawOptions): string | undefined {
  * the section asks for silence and its workers cannot be silent.
  */
 export function withDefaultResting(section: ValueMap): ValueMap {
-  const raw = section as RawOptions;
+  const raw = section as RawParticipationOptions;
   const obstacle = whyNotSilent(raw);
   if (obstacle !== undefined && restsSilently(raw)) {
     throw new SectionRefused(`no worker rests in silence, because ${obstacle}: remove this key`, ['resting']);
@@ -71,7 +73,10 @@ export function withDefaultResting(section: ValueMap): ValueMap {
 }
 
 /** How many of this many workers a round asks for. */
-export function workersPerRound({ selection }: RawOptions | ParticipationOptions, admitted: number): number {
+export function workersPerRound(
+  { selection }: RawParticipationOptions | ParticipationOptions,
+  admitted: number,
+): number {
   const { fraction, workers } = selection ?? {};
   return Math.min(
     admitted,
@@ -80,7 +85,7 @@ export function workersPerRound({ selection }: RawOptions | ParticipationOptions
 }
 
 /** The files that `selection` reads: its file of availability, if it has one. */
-export const participationFiles = ({ selection }: RawOptions): readonly string[] =>
+export const participationFiles = ({ selection }: RawParticipationOptions): readonly string[] =>
   selection?.availability === undefined ? [] : [selection.availability];
 
 function refuseUnfitSelection({
@@ -109,7 +114,10 @@ function refuseUnfitSelection({
 }
 
 /** Reads the traces into a blob. Throws `SectionRefused`. */
-export function prepareParticipation({ selection }: RawOptions, input: PrepareInput): ParticipationOptions {
+export function prepareParticipation(
+  { selection }: RawParticipationOptions,
+  input: PrepareInput,
+): ParticipationOptions {
   if (selection === undefined) return {};
   refuseUnfitSelection(selection);
   const { availability: name, ...rest } = selection;

@@ -26,7 +26,6 @@ type RawOptions = Schema.Struct.Type<typeof siteMetricsOptionFields> & {
   readonly statistics?: string;
   readonly sites?: object;
   readonly privacy?: unknown;
-  readonly secureAggregation?: unknown;
   readonly earlyStopping?: EarlyStopping;
 };
 
@@ -101,18 +100,10 @@ function heldOutAdvice({ sites = {} }: RawOptions): string[] {
   ];
 }
 
-function sharingAdvice(raw: RawOptions): string[] {
-  const { siteMetrics, privacy, secureAggregation } = raw;
-  if (siteMetrics !== undefined) return [];
-  if (privacy !== undefined) {
-    const remedy = 'Write siteMetrics: local to confirm that, or shared to pool them in a simulation.';
-    return [`training.privacy adds no noise to metrics, so each site keeps its own. ${remedy}`];
-  }
-  if (secureAggregation === undefined) return [];
-  const remedy = 'Write siteMetrics: shared to confirm that, or local to keep them at the sites.';
-  return [
-    `training.secureAggregation masks only updates: an aggregator sees each site's metrics and counts. ${remedy}`,
-  ];
+function sharingAdvice({ siteMetrics, privacy }: RawOptions): string[] {
+  if (siteMetrics !== undefined || privacy === undefined) return [];
+  const remedy = 'Write siteMetrics: local to confirm that, or shared to pool them in a simulation.';
+  return [`training.privacy adds no noise to metrics, so each site keeps its own. ${remedy}`];
 }
 
 /** Explains that exact metrics escape the privacy guarantee, if a training has both; otherwise undefined. */

@@ -16,7 +16,7 @@ export function whyAllHoldData(section: ValueMap): string | undefined {
   if (partition === 'column' || partition === 'files') {
     return `under partition: ${partition}, the data name their workers`;
   }
-  const protection = ['privacy', 'consent', 'secureAggregation'].find((key) => section[key] !== undefined);
+  const protection = ['privacy', 'consent', 'secureAggregation'].find((key) => (section[key] ?? null) !== null);
   return protection && `under training.${protection}, a worker takes part only with rows in its vault`;
 }
 

@@ -124,7 +124,7 @@ const removalRequested = defineMessage(
   'RemovalRequested',
   {
     worker: NodeIdSchema,
-    reason: Schema.Literals(['left', 'emptyShare', 'equivocation']),
+    reason: Schema.Literals(['left', 'emptyShare', 'equivocation', 'silent']),
     proof: listOf(SignedFrameSchema, 2),
   },
   ['worker'],
