@@ -23,21 +23,23 @@
  *   refused.
  * - missing values: an empty field, `?`, `NA`, `N/A`, `NaN`, `null`, `-`, `#N/A` and the like: the row is left out, and
  *   the count is reported. It adds no category or class. Under `missing: fill` only a gap in the label loses a row.
+ * - persons: a column that identifies persons is no feature, and keeps a person's rows on one side of the split.
  * - consent: a column that asks for consent is no feature, and leaves out the persons without a yes.
  * - free text: the columns of `training.text` are the only features, and stay as they are written (table/prose.ts).
  * - totals: a row that begins or ends with a word such as `Total` or `Subtotal`, and holds the sums of the rows above
  *   it, is left out and reported.
  */
 import { compareText } from '../../kernel/ids.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import { classesMax, DatasetRefused, type NamedFile } from './dataset.ts';
 import type { Gunzip } from './datasets.ts';
 import { areHardlyClasses, byteClassesMax, labelsOf, type LabelArray } from './labels.ts';
 import { notesOnNegativeLabels } from './negative-labels.ts';
 import type { OwnOptions } from './own-options.ts';
-import { fewOf, type DataFile, type OwnSamples } from './own-samples.ts';
+import { fewOf, inNaturalOrder, type DataFile, type OwnSamples, type SamplePersons } from './own-samples.ts';
 import { textRowsOf } from './persons/column-search.ts';
 import { screenDataSet, type ScreenedDataSet } from './persons/data-set-rows.ts';
-import { notesOnRepeatedPersons } from './persons/repeated-persons.ts';
+import { findTablePersons, findUnusableRows, numberPersons, type TablePersons } from './persons/person-rows.ts';
 import { otherText, type TableCells } from './table/cells.ts';
 import { columnsOf, gapsOf, proseColumnsOf, withCategoriesIn, type Columns } from './table/columns.ts';
 import { notesOnUnit } from './table/earlier-model.ts';
@@ -53,7 +55,7 @@ export interface CsvTable extends OwnSamples {
 }
 
 /** The table of a file. Throws `DatasetRefused`. */
-export function parseCsv(file: NamedFile, options: TableOptions, gunzip: Gunzip): CsvTable {
+export function parseCsv(file: NamedFile, options: OwnOptions, gunzip: Gunzip): CsvTable {
   return parseCsvFiles(file.name, [{ ...file, isTest: false }], options, gunzip);
 }
 
@@ -66,8 +68,10 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   const { cells, layout, encoding, decimal, outputs, client, trainingRows } = table;
   const hasTargets = options.predict === 'numbers';
   const learned = outputs.map((column) => layout.columns[column]!);
-  const { ofAllRows, screened } = chooseFeatures(table, learned, options);
-  const features = ofAllRows.features.map(({ column }) => column);
+  const persons = findTablePersons(table, options);
+  const unusable = findUnusableRows(table, persons);
+  const screened = screenDataSet(table.files, { learned, declarations: options.consentColumns, keys: persons.keys });
+  const ofAllRows = chooseFeatures(table, { persons, screened }, options);
   requireColumns(table, ofAllRows, files[0]!.name);
   if (hasTargets) requireNumbers(cells, outputs, 'training.predict is numbers');
   if (options.features === 'tokens' && table.prose.length === 0) {
@@ -77,7 +81,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
       'training.features is tokens',
     );
   }
-  const kept = keptRows(table, ofAllRows, options, screened.leftOut);
+  const kept = keptRows(table, ofAllRows, options, new Set([...screened.leftOut, ...unusable.rows]));
   const classes =
     hasTargets || outputs.length === 0
       ? { names: [], counts: [], labels: new Uint8Array(kept.rows.length) }
@@ -89,6 +93,9 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     const unit = table.units[at];
     return unit === undefined ? [] : [{ column: layout.columns[at]!, ...unit }];
   });
+  const byColumn = client !== undefined && options.given !== 'files';
+  const clientsByColumn = byColumn ? clientsOfRows(table, trained, persons) : undefined;
+  const keptPersons = numberPersons(persons, kept.rows);
   const { separator, headerLine } = layout;
   const reading: TableReading = {
     file: name,
@@ -105,18 +112,17 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     ...(filled && { rowsFilled: filled }),
     notes: [
       ...screened.notes,
-      ...notesOf(table, columns, kept, classes),
-      ...(options.tellsOfRepeatedPersons === true
-        ? notesOnRepeatedPersons(table, kept.rows, { features, learned })
-        : []),
+      ...unusable.notes,
+      ...notesOf(table, columns, { kept, classes, clients: clientsByColumn }),
+      ...notesOnPersons(keptPersons),
       ...[...outputs, ...columns.features.map(({ at }) => at)].flatMap((at) => notesOnCodes(cells, at)),
       ...notesOnFilling(filled),
       ...units.flatMap((unit) => notesOnUnit(unit.column, unit)),
     ],
   };
-  const byColumn = client !== undefined && options.given !== 'files';
-  const clientOf = (row: number): string =>
-    byColumn ? clientIn(cells, client, row) : cells.fileAt(cells.lineOf(row)).client;
+  const hasClientFiles = !byColumn && files[1]?.isTest === false;
+  const fileOfRow = (row: number): string => cells.fileAt(cells.lineOf(row)).client;
+  const clientsByFile = hasClientFiles ? Array.from(trained, fileOfRow) : undefined;
   return {
     name,
     kind: options.features === 'tokens' ? 'tokens' : 'columns',
@@ -133,7 +139,9 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
       : undefined,
     featureName: (feature) => `column ${quoted(columns.features.findLast(({ slot }) => slot <= feature)!.column)}`,
     firstTested: trainingRows < cells.rows ? trained.length : undefined,
-    clients: byColumn || files[1]?.isTest === false ? Array.from(trained, clientOf) : undefined,
+    clients: clientsByColumn ?? clientsByFile,
+    persons: keptPersons,
+    identifying: persons.identifying,
     findOrigin: (row) => cells.findOrigin(kept.rows[row]!),
     notes: reading.notes,
     reading,
@@ -152,23 +160,28 @@ function makeTextReader({ files, cells, prose }: ReadTable, kept: Uint32Array): 
   throw new DatasetRefused(cells.placeOf(cells.lineOf(long)), `a text has more than ${textBytesMax} bytes: ${remedy}`);
 }
 
-/** Chooses the features, and finds the rows without a consent. Throws `DatasetRefused`. */
+const whyPersonIsNoFeature = 'it identifies persons, unless training.person is off';
+const whyQuestionIsNoFeature = 'it asks for consent, so it chooses the rows and is no feature';
+
+/** Chooses the features among the columns that neither identify persons nor ask for consent. Throws `DatasetRefused`. */
 function chooseFeatures(
   table: ReadTable,
-  learned: readonly string[],
+  { persons, screened }: { readonly persons: TablePersons; readonly screened: ScreenedDataSet },
   options: OwnOptions,
-): { readonly ofAllRows: Columns; readonly screened: ScreenedDataSet } {
-  const { files, layout, outputs, client } = table;
-  const { ignore = [], consentColumns: declarations } = options;
+): Columns {
+  const { outputs, client } = table;
   const taken = client === undefined ? outputs : [...outputs, client];
-  const screened = screenDataSet(files, { learned, declarations });
-  if (table.prose.length > 0) return { ofAllRows: proseColumnsOf(table, taken), screened };
+  if (table.prose.length > 0) return proseColumnsOf(table, taken);
 
-  const questions = screened.questions.filter((name) => layout.columns.includes(name));
-  const others = columnsOf(table, { ...options, ignore: [...ignore, ...questions] }, taken);
-  const why = 'it asks for consent, so it chooses the rows and is no feature';
-  const leftOut = others.leftOut.map((one) => (questions.includes(one.column) ? { ...one, why } : one));
-  return { ofAllRows: { ...others, leftOut }, screened };
+  const reasons = new Map([
+    ...persons.identifying.map((column) => [column, whyPersonIsNoFeature] as const),
+    ...screened.questions.map((column) => [column, whyQuestionIsNoFeature] as const),
+  ]);
+  const unused = new Map(table.unused);
+  for (const [at, column] of table.layout.columns.entries()) {
+    if (reasons.has(column)) unused.set(at, reasons.get(column)!);
+  }
+  return columnsOf({ ...table, unused }, options, taken);
 }
 
 /** Refuses a file that lacks a column of the first one, unless that column is left out. */
@@ -202,9 +215,22 @@ function clientIn(cells: TableCells, column: number, row: number): string {
   );
 }
 
+/** The client of each of these rows. Clients are shown in notes and reports, so those who are persons get numbers. */
+function clientsOfRows(
+  { cells, client }: ReadTable,
+  rows: Uint32Array,
+  { identifying, unit, keys }: TablePersons,
+): string[] {
+  const column = cells.columns[client!]!;
+  const names = Array.from(rows, (row) => (column === unit ? keys[row]! : clientIn(cells, client!, row)));
+  if (!identifying.includes(column)) return names;
+  const numbered = new Map(inNaturalOrder(names).map((name, place) => [name, `person ${place + 1}`]));
+  return names.map((name) => numbered.get(name)!);
+}
+
 interface KeptRows {
   readonly rows: Uint32Array;
-  /** How many rows of consenting persons are left out. */
+  /** How many rows are left out only because of their gaps. */
   readonly withGaps: number;
   /** How many values are missing, by column. */
   readonly gaps: Readonly<Record<string, number>>;
@@ -212,14 +238,14 @@ interface KeptRows {
 }
 
 /**
- * The rows with all required values, apart from the `unconsenting` ones. Throws `DatasetRefused` if `missing` forbids
+ * The rows with all required values, apart from the `excluded` ones. Throws `DatasetRefused` if `missing` forbids
  * dropping rows, or is unset and most would be dropped.
  */
 function keptRows(
   table: ReadTable,
   { features }: Columns,
   { missing, predict }: TableOptions,
-  unconsenting: ReadonlySet<number>,
+  excluded: ReadonlySet<number>,
 ): KeptRows {
   const {
     cells,
@@ -237,13 +263,13 @@ function keptRows(
   const gaps = new Map<string, number>();
   let firstGapLine = 0;
   for (let row = 0; row < cells.rows; row += 1) {
-    if (unconsenting.has(row)) continue;
+    if (excluded.has(row)) continue;
     const lacking = (row < trainingRows ? needed : inTests).filter((one) => one.gaps.has(cells.texts[one.at]!.at(row)));
     if (lacking.length === 0) rows.push(row);
     else if (firstGapLine === 0) firstGapLine = cells.lineOf(row);
     for (const { at } of lacking) gaps.set(cells.columns[at]!, (gaps.get(cells.columns[at]!) ?? 0) + 1);
   }
-  const withGaps = cells.rows - unconsenting.size - rows.length;
+  const withGaps = cells.rows - excluded.size - rows.length;
   const [worst, count] = [...gaps].reduce((most, one) => (one[1] > most[1] ? one : most), ['', 0]);
   const where = cells.placeOf(firstGapLine);
   if (gaps.get(cells.columns[label]!) === cells.rows) {
@@ -325,6 +351,14 @@ function notesOnCodes(cells: TableCells, at: number): string[] {
   return [`In ${column}, ${change}: training.verbatim: [${column}] takes codes as they are written.`];
 }
 
+function notesOnPersons(persons: SamplePersons | undefined): string[] {
+  if (persons === undefined) return [];
+  const { column, count } = persons;
+  return [
+    `By ${quoted(column)}, the rows belong to ${counted(count, 'person')}. No person is both trained and tested on.`,
+  ];
+}
+
 function notesOnFilling(filled: TableReading['rowsFilled']): string[] {
   if (filled === undefined || filled.rows === 0) return [];
   const where = Object.entries(filled.columns).map(([column, count]) => `${quoted(column)} (${count})`);
@@ -337,10 +371,9 @@ const amountClassesMin = 10;
 
 /** Notes for the user on how a table was read. */
 function notesOf(
-  { cells, encoding, layout: { label, columns }, outputs, client, trainingRows, surplus }: ReadTable,
+  { cells, encoding, layout: { label, columns }, outputs, trainingRows, surplus }: ReadTable,
   { features, leftOut }: Columns,
-  kept: KeptRows,
-  classes: Classes,
+  { kept, classes, clients = [] }: { kept: KeptRows; classes: Classes; clients: readonly string[] | undefined },
 ): string[] {
   const notes: string[] = [];
   const lost = kept.withGaps;
@@ -382,8 +415,7 @@ function notesOf(
   if (single.length > 0 && trainingRows === cells.rows) {
     notes.push(`The test set lacks the classes that have only one row: ${single.slice(0, 10).map(quoted).join(', ')}.`);
   }
-  const clients = client === undefined ? [] : (cells.texts[client]?.texts ?? []);
-  for (const texts of [classes.names, clients, ...features.map((feature) => feature.texts)]) {
+  for (const texts of [classes.names, [...new Set(clients)], ...features.map((feature) => feature.texts)]) {
     for (const names of nearlyEqual(texts)) {
       notes.push(
         `${names.map(quoted).join(' and ')} are treated as different values: spell them alike if they are the same.`,

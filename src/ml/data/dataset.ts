@@ -11,7 +11,7 @@
  * Flags extend the layouts. 1: f32 targets follow. 2: a u32 owner for each sample follows, after any targets.
  * 4: the values of version 2 are token ids, and the first four of its eight bytes are the u32 vocabulary size.
  * 8: 32 bytes of salt come last. 16: the values of version 2 are the lengths of texts, whose bytes follow any owners
- * (texts.ts). Above 256 classes, a label is a u16.
+ * (texts.ts). 32: a u32 person for each sample follows any owners, before any texts. Above 256 classes, a label is a u16.
  */
 import { assert } from '../../kernel/assert.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
@@ -31,6 +31,8 @@ interface LabelledSamples {
   readonly targets?: Float32Array;
   /** The client index of each sample where the partition is `given`, or its person in a site's set for DP-SGD. */
   readonly owners?: Uint32Array;
+  /** The person of each sample, in the training set of a data set where some person has several samples. */
+  readonly persons?: Uint32Array;
 }
 
 /** Samples with one byte per value, such as images. */
@@ -56,7 +58,7 @@ export interface NumberDataset extends LabelledSamples {
 export type Dataset = PixelDataset | NumberDataset;
 
 /** The fields of a dataset that partitioning reads. */
-export type Labels = Pick<Dataset, 'labels' | 'classes' | 'targets' | 'owners'>;
+export type Labels = Pick<Dataset, 'labels' | 'classes' | 'targets' | 'owners' | 'persons'>;
 
 /** A training and a test set with the same shape, classes and statistics. */
 export interface DatasetSplit<Kind extends Dataset = Dataset> {
@@ -105,7 +107,7 @@ export function fileOf({ files }: { readonly files: ReadonlyMap<string, Uint8Arr
 const magic = [0x4f, 0x52, 0x44, 0x53]; // "ORDS"
 const pixelLayout = 1;
 const numberLayout = 2;
-const flags = { targets: 1, owners: 2, tokens: 4, salt: 8, text: 16 } as const;
+const flags = { targets: 1, owners: 2, tokens: 4, salt: 8, text: 16, persons: 32 } as const;
 /** The length of the salt that `withSalt` takes. */
 export const saltBytes = 32;
 export const datasetHeaderBytes = 32;
@@ -135,7 +137,7 @@ export function samplesInBytes(bytes: number, features: number): number {
 const paddedLabels = (bytes: number): number => Math.ceil(bytes / 4) * 4;
 
 export function encodeDataset(dataset: Dataset): Uint8Array {
-  const { labels, targets, owners } = dataset;
+  const { labels, targets, owners, persons } = dataset;
   const vocabulary = 'values' in dataset ? dataset.vocabulary : undefined;
   const values = 'values' in dataset ? dataset.values : dataset.pixels;
   assert(values.length === labels.length * featuresPerSample(dataset), 'a dataset has one label for each sample');
@@ -148,13 +150,15 @@ export function encodeDataset(dataset: Dataset): Uint8Array {
   const targetsAt = valuesAt + values.byteLength;
   const ownersAt = targetsAt + (targets?.byteLength ?? 0);
   const text = hasText(dataset) ? dataset.text : undefined;
-  const textAt = ownersAt + (owners?.byteLength ?? 0);
+  const personsAt = ownersAt + (owners?.byteLength ?? 0);
+  const textAt = personsAt + (persons?.byteLength ?? 0);
   const bytes = new Uint8Array(textAt + (text?.length ?? 0));
   const view = new DataView(bytes.buffer);
   bytes.set(magic);
   view.setUint8(4, 'values' in dataset ? numberLayout : pixelLayout);
   const valueFlags = (vocabulary ? flags.tokens : 0) | (text ? flags.text : 0);
-  view.setUint8(5, (targets ? flags.targets : 0) | (owners ? flags.owners : 0) | valueFlags);
+  const holderFlags = (owners ? flags.owners : 0) | (persons ? flags.persons : 0);
+  view.setUint8(5, (targets ? flags.targets : 0) | holderFlags | valueFlags);
   view.setUint16(6, dataset.classes, true);
   view.setUint32(8, labels.length, true);
   view.setUint32(12, dataset.channels, true);
@@ -171,6 +175,7 @@ export function encodeDataset(dataset: Dataset): Uint8Array {
   }
   if (targets !== undefined) bytes.set(bytesOfFloats(targets), targetsAt);
   owners?.forEach((owner, sample) => view.setUint32(ownersAt + 4 * sample, owner, true));
+  persons?.forEach((person, sample) => view.setUint32(personsAt + 4 * sample, person, true));
   if (text !== undefined) bytes.set(text, textAt);
   return bytes;
 }
@@ -198,7 +203,15 @@ function decodeHeader(bytes: Uint8Array, refuseIf: (condition: boolean, reason: 
   );
   const has = (flag: number): boolean => (view.getUint8(5) & flag) !== 0;
   refuseIf(
-    has(~(flags.targets | flags.owners | flags.salt | (version === numberLayout ? flags.tokens | flags.text : 0))),
+    has(
+      ~(
+        flags.targets |
+        flags.owners |
+        flags.persons |
+        flags.salt |
+        (version === numberLayout ? flags.tokens | flags.text : 0)
+      ),
+    ),
     `the flags ${bytes[5]} are unknown`,
   );
   const classes = view.getUint16(6, true);
@@ -230,7 +243,8 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
   const valuesAt = datasetHeaderBytes + (version === pixelLayout ? labelBytes : paddedLabels(labelBytes));
   const targetsAt = valuesAt + samples * channels * height * width * (version === pixelLayout ? 1 : 4);
   const ownersAt = targetsAt + (has(flags.targets) ? 4 * samples * classes : 0);
-  const textAt = ownersAt + (has(flags.owners) ? 4 * samples : 0);
+  const personsAt = ownersAt + (has(flags.owners) ? 4 * samples : 0);
+  const textAt = personsAt + (has(flags.persons) ? 4 * samples : 0);
   const expectedBytes = textAt + (has(flags.salt) ? saltBytes : 0);
   const textBytes = has(flags.text) ? Math.max(0, bytes.length - expectedBytes) : 0;
   refuseIf(
@@ -241,10 +255,17 @@ export function decodeDataset(bytes: Uint8Array, name: string): Dataset {
   const wrong = labels.findIndex((label) => label >= classes);
   refuseIf(wrong >= 0, `sample ${wrong} has label ${labels[wrong]}, but there are ${classes} classes`);
   const targets = has(flags.targets) ? finiteFloats(bytes.subarray(targetsAt, ownersAt), 'target', name) : undefined;
-  const owners = has(flags.owners)
-    ? new Uint32Array(samples).map((_, sample) => view.getUint32(ownersAt + 4 * sample, true))
-    : undefined;
-  const shape = { channels, height, width, classes, ...(targets && { targets }), ...(owners && { owners }) };
+  const numbersAt = (start: number): Uint32Array =>
+    new Uint32Array(samples).map((_, sample) => view.getUint32(start + 4 * sample, true));
+  const shape = {
+    channels,
+    height,
+    width,
+    classes,
+    ...(targets && { targets }),
+    ...(has(flags.owners) && { owners: numbersAt(ownersAt) }),
+    ...(has(flags.persons) && { persons: numbersAt(personsAt) }),
+  };
   if (version === pixelLayout) {
     const mean = view.getFloat32(24, true);
     const deviation = view.getFloat32(28, true);
@@ -296,13 +317,13 @@ function finiteFloats(bytes: Uint8Array, what: string, name: string): Float32Arr
   return floats;
 }
 
-/** The given samples of a dataset, in the given order, as a dataset of their own, which has no owners. */
+/** The given samples of a dataset, in the given order, as a dataset of their own, without owners and persons. */
 export function selectSamples<Kind extends Dataset>(dataset: Kind, indices: ArrayLike<number>): Kind {
   const size = featuresPerSample(dataset);
   const labels = newLabels(dataset.classes, indices.length);
   const from = 'values' in dataset ? dataset.values : dataset.pixels;
   const values = 'values' in dataset ? new Float32Array(indices.length * size) : new Uint8Array(indices.length * size);
-  const { owners: _owners, ...common } = dataset;
+  const { owners: _owners, persons: _persons, ...common } = dataset;
   const { classes } = dataset;
   const targets = dataset.targets && new Float32Array(indices.length * classes);
   for (let position = 0; position < indices.length; position += 1) {
@@ -321,11 +342,18 @@ export function selectSamples<Kind extends Dataset>(dataset: Kind, indices: Arra
   } as unknown as Kind;
 }
 
+/** As `selectSamples`, but the samples keep their persons, whom a worker needs for its own test rows and for ε. */
+export function selectShare(dataset: Dataset, indices: readonly number[]): Dataset {
+  const { persons } = dataset;
+  const share = selectSamples(dataset, indices);
+  return persons === undefined ? share : { ...share, persons: Uint32Array.from(indices, (index) => persons[index]!) };
+}
+
 /** The samples of at least one dataset, in order, without owners. Throws `DatasetRefused` if their layouts differ. */
 export function joinDatasets(parts: readonly Dataset[], name: string): Dataset {
   const layouts = new Set(parts.map((part) => encodeDataset(selectSamples(part, [])).join()));
   if (layouts.size !== 1) throw new DatasetRefused(name, 'its parts differ in shape, classes or scale');
-  const { owners: _owners, ...first } = parts[0]!;
+  const { owners: _owners, persons: _persons, ...first } = parts[0]!;
   const labelBytes = concatBytes(...parts.map((part) => bytesOfLabels(first.classes, part.labels)));
   const labels = labelsOfBytes(first.classes, labelBytes);
   const values = concatBytes(...parts.map((part) => ('values' in part ? bytesOfFloats(part.values) : part.pixels)));

@@ -40,11 +40,8 @@ export interface OwnOptions extends TableOptions {
   readonly mayLackClasses?: boolean;
   /** Whether the user has already been told what each file is used for, so that no note repeats it. */
   readonly hasToldRoles?: boolean;
-  /**
-   * Whether the notes warn of a person who is in both training and test rows. The warning advises keys of
-   * `training`, so peers and the drafts of sites leave it out.
-   */
-  readonly tellsOfRepeatedPersons?: boolean;
+  /** The column of a table that names the person of each row, or `off`. By default it is detected. */
+  readonly person?: string | undefined;
   readonly channels?: 'first' | 'last' | undefined;
   readonly colour?: 'grey' | 'rgb' | undefined;
   readonly imageSize?: ImageSize | undefined;

@@ -5,6 +5,7 @@
  */
 import { limits } from '../../kernel/limits.ts';
 import { inNaturalOrder } from '../../kernel/text/natural-order.ts';
+import { counted } from '../../kernel/text/plain-words.ts';
 import {
   DatasetRefused,
   datasetHeaderBytes,
@@ -18,7 +19,7 @@ import {
 } from './dataset.ts';
 import { bytesPerLabel, labelsOf } from './labels.ts';
 import type { OwnOptions } from './own-options.ts';
-import { stratified, type Split } from './splits.ts';
+import { groupRowsByPerson, rowsOfGroups, stratified, stratifiedGroups, type Split } from './splits.ts';
 import { checkedSplit, scaledRows, statisticsOf, type LabelledTable } from './standardised-features.ts';
 import type { PartitionKeys } from './table/partition-keys.ts';
 import type { TableReading } from './table/reading.ts';
@@ -53,6 +54,14 @@ export interface RowOrigin {
   readonly index?: number;
 }
 
+/** To whom the rows of a table belong. */
+export interface SamplePersons {
+  readonly column: string;
+  readonly count: number;
+  /** The number of each row's person, which tells nothing of the id. */
+  readonly ofRows: Uint32Array;
+}
+
 export interface OwnSamples extends LabelledTable {
   /** Columns are scaled individually and planes per channel; pixels are kept as bytes and share one scale. */
   readonly kind: 'columns' | 'planes' | 'pixels' | 'tokens' | 'text';
@@ -68,6 +77,10 @@ export interface OwnSamples extends LabelledTable {
   readonly firstTested: number | undefined;
   /** The client of each row before `firstTested`; undefined where the data name none. */
   readonly clients: readonly string[] | undefined;
+  /** Set where some person has several rows. */
+  readonly persons?: SamplePersons | undefined;
+  /** The columns of a table that identify persons. */
+  readonly identifying?: readonly string[];
   /** Left out for a site's table, whose rows no run lists. */
   readonly findOrigin?: (row: number) => RowOrigin;
   /** Non-fatal notes for the user, one sentence each. */
@@ -133,12 +146,16 @@ function partsOf(samples: OwnSamples, split: Split, options: OwnOptions): Datase
     ...(outputs && { targets: scaledRows(outputs, split[which], targets) }),
   });
   const owners = options.given === undefined ? {} : { owners: ownersOf(samples, split.train) };
-  return { train: { ...part('train'), ...owners }, test: part('test'), scales: { features: features.scale, targets } };
+  const ofRows = samples.persons?.ofRows;
+  const persons = ofRows && { persons: Uint32Array.from(split.train, (row) => ofRows[row]!) };
+  const train = { ...part('train'), ...owners, ...persons };
+  return { train, test: part('test'), scales: { features: features.scale, targets } };
 }
 
 /** A fifth of each class is for testing, but no client is left without a sample. */
 function drawnSplit(samples: OwnSamples, seed: number): Split {
   return checkedSplit(samples, (labels) => {
+    if (samples.persons !== undefined) return splitByPersons(samples, samples.persons, seed);
     const split = stratified(labels, samples.classes, seed);
     const { clients } = samples;
     if (clients === undefined) return split;
@@ -152,6 +169,35 @@ function drawnSplit(samples: OwnSamples, seed: number): Split {
     if (test.length > 0) return { train: train.sort((a, b) => a - b), test };
     throw new DatasetRefused(samples.name, 'no client can spare a sample for testing: give training.testData');
   });
+}
+
+/**
+ * A fifth of the persons of each class is for testing. A person stays for training if a class, or a client with several
+ * persons, would otherwise have no training row.
+ */
+function splitByPersons(samples: OwnSamples, { column, count, ofRows }: SamplePersons, seed: number): Split {
+  const { name, labels, clients = [] } = samples;
+  const groups = groupRowsByPerson(ofRows);
+  const drawn = stratifiedGroups(samples, groups, seed);
+  const rowsOfClients = [...Map.groupBy(clients.keys(), (row) => clients[row]).values()];
+  const clientsArePersons = rowsOfClients.every((rows) => rows.every((row) => ofRows[row] === ofRows[rows[0]!]));
+  const needsOf = (person: number): (number | string)[] =>
+    groups[person]!.flatMap((row) => (clientsArePersons ? [labels[row]!] : [labels[row]!, clients[row]!]));
+
+  const train = [...drawn.train];
+  const test: number[] = [];
+  const served = new Set(train.flatMap(needsOf));
+  for (const person of drawn.test) {
+    const needs = needsOf(person);
+    (needs.every((need) => served.has(need)) ? test : train).push(person);
+    for (const need of needs) served.add(need);
+  }
+  if (test.length > 0) return { train: rowsOfGroups(groups, train), test: rowsOfGroups(groups, test) };
+
+  const problem = `by the column ${quoted(column)} the rows belong to ${counted(count, 'person')}, of whom none can be spared for testing`;
+  const remedy =
+    'give training.testData with other persons, or set training.person (--person) to another column or to off';
+  throw new DatasetRefused(name, `${problem}: ${remedy}`);
 }
 
 function givenSplit(samples: OwnSamples, firstTested: number): Split {
@@ -174,7 +220,7 @@ function givenSplit(samples: OwnSamples, firstTested: number): Split {
 
 /** Throws `DatasetRefused` if the given number of rows does not fit into a blob. */
 export function refuseTooLarge(
-  { name, shape: { channels, height, width }, kind, classes, readTargets }: OwnSamples,
+  { name, shape: { channels, height, width }, kind, classes, readTargets, persons }: OwnSamples,
   rows: number,
 ): void {
   const sides = `${channels} × ${height} × ${width}`;
@@ -185,10 +231,12 @@ export function refuseTooLarge(
     );
   }
   const labelAndOwner = bytesPerLabel(classes) + 4;
+  const person = persons === undefined ? 0 : 4;
   const each =
     channels * height * width * (kind === 'pixels' ? 1 : 4) +
     (readTargets === undefined ? 0 : 4 * classes) +
-    labelAndOwner;
+    labelAndOwner +
+    person;
   const most = Math.floor((limits.blobBytesMax - 2 * datasetHeaderBytes) / each);
   if (rows > most) {
     throw new DatasetRefused(
@@ -291,10 +339,14 @@ function vocabularyOf({ name, shape, labels, readRow, featureName }: OwnSamples)
   return largest + 1;
 }
 
+/** The clients that have some of these training rows, in their order. A client who is a person may be held out. */
+export const listTrainedClients = (clients: readonly string[], rows: readonly number[]): readonly string[] =>
+  inNaturalOrder(rows.map((row) => clients[row]!));
+
 function ownersOf({ name, clients }: OwnSamples, rows: readonly number[]): Uint32Array {
   if (clients === undefined) {
     throw new DatasetRefused(name, 'training.partition: files needs a folder with several files, one a worker');
   }
-  const places = new Map(inNaturalOrder(clients).map((client, place) => [client, place]));
+  const places = new Map(listTrainedClients(clients, rows).map((client, place) => [client, place]));
   return Uint32Array.from(rows, (row) => places.get(clients[row]!)!);
 }

@@ -15,6 +15,8 @@
  * `shuffled` gives shares of the same kind as `iid`. It takes one draw for each sample, where `iid` takes one for each
  * sample and worker, but nearly all samples move when the workers change.
  *
+ * Where the data name persons, the rules deal persons in place of samples, so the sizes above count persons.
+ *
  * `given` is not a rule: the data name the client of each sample, and a sample never moves to another worker.
  */
 import * as Schema from 'effect/Schema';
@@ -24,8 +26,9 @@ import { inIdOrder, parseNodeId, type NodeId } from '../../kernel/ids.ts';
 import { permutation, streamOf } from '../streams.ts';
 import { DatasetRefused, type Labels } from './dataset.ts';
 import { ownersByDirichlet } from './dirichlet-partition.ts';
-import type { LabelArray } from './labels.ts';
+import { labelsOf, type LabelArray } from './labels.ts';
 import { ownersByHash, rankWords } from './sharding.ts';
+import { groupRowsByPerson } from './splits.ts';
 
 /** Bounds of the `dirichlet` concentration: below them one worker gets all of a class; above them shares are equal. */
 export const alphaBounds = { minimum: 1e-3, maximum: 1e6 } as const;
@@ -72,9 +75,24 @@ export function samplesOfShares(division: Division, data: Labels): Shares {
   const held = workers.map((): number[] => []);
   const shares = new Map(workers.map((worker, place) => [worker, held[place]!]));
   assert(shares.size === workers.length, 'each worker is named once');
-  ownersOf({ ...division, workers }, withClasses(data)).forEach((owner, sample) => held[owner]?.push(sample));
+  ownersOfPersons({ ...division, workers }, withClasses(data)).forEach((owner, sample) => held[owner]?.push(sample));
   latest = { name, shares };
   return shares;
+}
+
+/**
+ * As `ownersOf`, but all samples of a person have one owner, by the label of the first. Samples are dealt singly where
+ * persons are too few to give each worker one.
+ */
+function ownersOfPersons(division: Division, data: Labels): Uint32Array {
+  const { labels, classes, persons } = data;
+  const groups = persons === undefined || division.partition.name === 'given' ? [] : groupRowsByPerson(persons);
+  if (groups.length === 0 || groups.length < division.workers.length) return ownersOf(division, data);
+
+  const ofGroups = ownersOf(division, { classes, labels: labelsOf(classes, groups, (rows) => labels[rows[0]!]!) });
+  const owners = new Uint32Array(labels.length);
+  for (const [group, rows] of groups.entries()) for (const row of rows) owners[row] = ofGroups[group]!;
+  return owners;
 }
 
 /**

@@ -1,7 +1,7 @@
 /** Splits of data that come as one set: a fifth is for testing. */
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
 import { permutation, streamOf } from '../streams.ts';
-import type { LabelArray } from './labels.ts';
+import { labelsOf, type LabelArray } from './labels.ts';
 
 /** Indices of both parts. The functions of this file give them in ascending order. */
 export interface Split {
@@ -36,4 +36,30 @@ export function stratified(labels: LabelArray, classes: number, seed: number): S
     train: indices.filter((sample) => isForTesting[sample] === 0),
     test: indices.filter((sample) => isForTesting[sample] === 1),
   };
+}
+
+/** The rows of each person, in the order of the persons' first rows. `persons` has the person of each row. */
+export function groupRowsByPerson(persons: Uint32Array): number[][] {
+  return [...Map.groupBy(persons.keys(), (row) => persons[row]!).values()];
+}
+
+/** The rows of some of these groups, in ascending order. */
+export function rowsOfGroups(groups: readonly (readonly number[])[], chosen: Iterable<number>): number[] {
+  return [...chosen].flatMap((group) => groups[group]!).sort((a, b) => a - b);
+}
+
+/**
+ * As `stratified`, but of groups of rows, such as the visits of one person. A group counts for the rarest class among its
+ * rows, so that rare classes reach both parts. It gives the places of the groups.
+ */
+export function stratifiedGroups(
+  { labels, classes }: { readonly labels: LabelArray; readonly classes: number },
+  groups: readonly (readonly number[])[],
+  seed: number,
+): Split {
+  const counts = new Uint32Array(classes);
+  for (const label of labels) counts[label]! += 1;
+  const rarestClassOf = (rows: readonly number[]): number =>
+    rows.map((row) => labels[row]!).reduce((rarest, label) => (counts[label]! < counts[rarest]! ? label : rarest));
+  return stratified(labelsOf(classes, groups, rarestClassOf), classes, seed);
 }

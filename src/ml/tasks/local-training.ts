@@ -15,8 +15,8 @@ import { notesKey } from '../../kernel/verdicts/notes.ts';
 import { poisonRows, scaleChange } from '../attacks/backdoor.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
 import { greatestMagnitudeOf, subtractInto } from '../compression/workspace.ts';
-import { encodeDataset, featuresPerSample, selectSamples, type Dataset } from '../data/dataset.ts';
-import type { Split } from '../data/splits.ts';
+import { encodeDataset, featuresPerSample, selectSamples, type Dataset, type Labels } from '../data/dataset.ts';
+import { groupRowsByPerson, rowsOfGroups, type Split } from '../data/splits.ts';
 import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
 import { coordinateMax, isMergeable } from '../merging/merge.ts';
 import { tensorsOf } from '../models/models.ts';
@@ -237,12 +237,19 @@ function dataOf(input: Input, context: TaskContext): Pick<BegunTraining, 'data' 
   return { ...parts, ...poisoned, samples: data.labels.length };
 }
 
-/** Draws the rows that are held out; undefined if none is. At least one row is left to train on. */
-export function chooseHeldOut(rows: number, share: number, seed: number): Split | undefined {
-  const tested = share > 0 ? Math.min(rows - 1, Math.max(1, Math.round(share * rows))) : 0;
+/**
+ * Draws the rows that are held out; undefined if none is. At least one row is left to train on. If the rows have persons,
+ * it draws whole persons.
+ */
+export function chooseHeldOut({ labels, persons }: Labels, share: number, seed: number): Split | undefined {
+  if (share <= 0) return undefined;
+  const groups = persons && groupRowsByPerson(persons);
+  const count = (groups ?? labels).length;
+  const tested = Math.min(count - 1, Math.max(1, Math.round(share * count)));
   if (tested <= 0) return undefined;
-  const order = [...permutation(rows, streamOf(childKey(seedKey(seed, 0), 'held out')))];
-  return { train: order.slice(tested), test: order.slice(0, tested) };
+  const order = [...permutation(count, streamOf(childKey(seedKey(seed, 0), 'held out')))];
+  const rowsOf = (drawn: number[]): number[] => (groups === undefined ? drawn : rowsOfGroups(groups, drawn));
+  return { train: rowsOf(order.slice(tested)), test: rowsOf(order.slice(0, tested)) };
 }
 
 /** Splits a data set into the rows to train on, and those that `chooseHeldOut` draws. */
@@ -251,7 +258,7 @@ export function holdOut(
   share: number,
   seed: number,
 ): { readonly data: Dataset; readonly heldOut: Dataset | null } {
-  const parts = chooseHeldOut(rows.labels.length, share, seed);
+  const parts = chooseHeldOut(rows, share, seed);
   if (parts === undefined) return { data: rows, heldOut: null };
   return { data: selectSamples(rows, parts.train), heldOut: selectSamples(rows, parts.test) };
 }

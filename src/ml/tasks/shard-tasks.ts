@@ -4,7 +4,7 @@ import * as Schema from 'effect/Schema';
 import { limits } from '../../kernel/limits.ts';
 import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
-import { encodeDataset, selectSamples } from '../data/dataset.ts';
+import { encodeDataset, selectShare } from '../data/dataset.ts';
 import { Partition, samplesOfShares } from '../data/partitions.ts';
 import { Model } from '../models/models.ts';
 import { quadraticSamplesPerWorker } from '../models/quadratic.ts';
@@ -88,7 +88,7 @@ function sharesOf(
     if (excluded.has(owner)) return claim;
     const indices = shares.get(owner)!;
     return {
-      shard: indices.length === 0 ? null : context.write(encodeDataset(selectSamples(dataset, indices))),
+      shard: indices.length === 0 ? null : context.write(encodeDataset(selectShare(dataset, indices))),
       samples: indices.length,
     };
   });

@@ -67,6 +67,11 @@ const ownWords = {
   verbatim: Schema.optionalKey(Schema.Array(Column)).annotateKey(
     about('Of a CSV file: columns of codes, taken as written. NA is no gap there, and 250.10 is not 250.1.'),
   ),
+  person: Schema.optionalKey(Column).annotateKey(
+    about(
+      'Of a table: the column that names the person of each row, or off if no column identifies persons. By default it is found by its name.',
+    ),
+  ),
   consentColumns: Schema.optionalKey(RawConsentColumns).annotateKey(about(consentColumnsAbout)),
   decimal: Schema.optionalKey(Schema.Literals(['point', 'comma'])).annotateKey(
     about('Of a CSV file: what marks decimals.'),
@@ -116,7 +121,7 @@ export const wordsOfFormats: readonly {
 }[] = [
   { what: 'a CSV file', formats: ['csv'], words: ['decimal', 'verbatim'] },
   { what: 'a CSV or Parquet file', formats: tableFormats, words: ['categories', 'consentColumns'] },
-  { what: 'a table', formats: tableFormats, words: ['text'] },
+  { what: 'a table', formats: tableFormats, words: ['text', 'person'] },
   {
     what: 'a table or arrays',
     formats: [...tableFormats, 'numpy', 'safetensors'],
@@ -191,6 +196,7 @@ export function ownOptionsOf(words: ReadingWords): OwnOptions {
     ignore: words.ignore?.map(String),
     categories: words.categories?.map(String),
     verbatim: words.verbatim?.map(String),
+    person: words.person?.toString(),
     consentColumns: words.consentColumns,
     testLabel: words.testLabel?.toString(),
     partitionBy: words.partitionBy?.toString(),

@@ -93,7 +93,7 @@ export const effectiveKeys: Record<string, [value: unknown, others?: object]> = 
 
 /** These say how data and models are read and how a trainer's process is run. The same code does that outside of every world. */
 export const keysOutsideOfWorlds = `dataset label ignore categories verbatim decimal missing predict targets features
-  consentColumns text
+  consentColumns person text
   testData testLabel inputs channels imageSize colour partitionBy start drawnInBase
   trainerConfig trainerTimeout trainerAnswers`.split(/\s+/u);
 

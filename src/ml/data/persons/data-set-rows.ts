@@ -1,9 +1,8 @@
 /** Leaves the persons who do not consent out of a data set that is a table, such as `csv:visits.csv`. */
 import { DatasetRefused } from '../dataset.ts';
-import { isNamedForPersons } from '../sites/site-table.ts';
 import { columnNamed } from '../table/layout.ts';
 import type { TableFile } from '../table/table-file.ts';
-import { quoted, visibleText } from '../table/values.ts';
+import { quoted } from '../table/values.ts';
 import type { TextColumn } from './column-answers.ts';
 import { findConsentColumns, textRowsOf, toSearchedFile } from './column-search.ts';
 import { judgeColumns, meaningOf, type Finding } from './consent-columns.ts';
@@ -23,13 +22,15 @@ export interface ScreenedDataSet {
 export interface DataSetColumns {
   readonly learned: readonly string[];
   readonly declarations: ConsentDeclarations | undefined;
+  /** The key of each row's person. It is empty where no column identifies persons. */
+  readonly keys: readonly (string | undefined)[];
 }
 
 const adviceOnShow = '`orrery data show` has --means-yes, --means-no and --ignore-column for that';
 const advice = `${adviseOnKey('in the scenario')}. ${adviceOnShow}`;
 
 /** For each name, its cells in all files. A cell is undefined where its file lacks the column. */
-function readColumns(files: readonly TableFile[], names: readonly string[]): (string | undefined)[][] {
+export function readColumns(files: readonly TableFile[], names: readonly string[]): (string | undefined)[][] {
   const columns = names.map((): (string | undefined)[] => []);
   for (const file of files) {
     const places = names.map((name) => columnNamed(file.name, file.layout.columns, name));
@@ -40,16 +41,9 @@ function readColumns(files: readonly TableFile[], names: readonly string[]): (st
   return columns;
 }
 
-/** The column that tells whose each row is, such as `patient_id`. */
-export const findPersonColumn = (files: readonly TableFile[]): string | undefined =>
-  files[0]!.layout.columns.find(isNamedForPersons);
-
 /** The person of each row. A row without an id counts as its own person. */
-export function readPersons(files: readonly TableFile[], rows: number): string[] {
-  const named = findPersonColumn(files);
-  const [ids = []] = named === undefined ? [] : readColumns(files, [named]);
-  return Array.from({ length: rows }, (_, row) => visibleText(ids[row] ?? '') || `unnamed person of row ${row}`);
-}
+const listPersons = (keys: DataSetColumns['keys'], rows: number): string[] =>
+  Array.from({ length: rows }, (_, row) => keys[row] ?? `unnamed person of row ${row}`);
 
 /** The columns that may say who consents, with their cells. The label is not among them, unless it is declared. */
 function readConsentColumns(
@@ -86,7 +80,7 @@ function describeRefusals(
 /** Tells what it means that the owner has declared a question to be something else, because `ignore` has two uses. */
 function describeDisregarded(
   files: readonly TableFile[],
-  { learned, declarations = {} }: DataSetColumns,
+  { learned, declarations = {}, keys }: DataSetColumns,
   rules: ScreeningRules,
 ): string[] {
   const entries = Object.entries(declarations);
@@ -94,7 +88,7 @@ function describeDisregarded(
   if (disregarded.length === 0) return [];
 
   const columns = readConsentColumns(files, learned, Object.fromEntries(entries.filter(([, one]) => one !== 'ignore')));
-  const persons = readPersons(files, columns[0]?.cells.length ?? 0);
+  const persons = listPersons(keys, columns[0]?.cells.length ?? 0);
   return judgeQuestions(columns, persons)
     .filter(({ column, persons: { size } }) => size > 0 && columnNamed(column.name, disregarded, column.name) >= 0)
     .map(
@@ -110,13 +104,13 @@ function describeDisregarded(
  * judged. Throws `DatasetRefused`.
  */
 export function screenDataSet(files: readonly TableFile[], given: DataSetColumns): ScreenedDataSet {
-  const { learned, declarations = {} } = given;
-  const rules: ScreeningRules = { advice, unit: findPersonColumn(files) === undefined ? 'row' : 'person' };
+  const { learned, declarations = {}, keys } = given;
+  const rules: ScreeningRules = { advice, unit: keys.length === 0 ? 'row' : 'person' };
   const all = readConsentColumns(files, learned, declarations);
   const disregardedNotes = describeDisregarded(files, given, rules);
   if (all.length === 0) return { leftOut: new Set(), questions: [], notes: disregardedNotes };
 
-  const persons = readPersons(files, all[0]!.cells.length);
+  const persons = listPersons(keys, all[0]!.cells.length);
   const questions = judgeQuestions(all, persons);
   const { unconsenting, warnings } = screenRows(all, persons, rules);
   const leftOut = new Set([...persons.keys()].filter((row) => unconsenting.has(persons[row]!)));

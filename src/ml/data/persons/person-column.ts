@@ -3,8 +3,10 @@
  * sites, posted jobs, leases and peers all ask here, so that they agree on who a person is.
  */
 import { DatasetRefused } from '../dataset.ts';
+import { fewOf } from '../own-samples.ts';
 import { columnNamed } from '../table/layout.ts';
 import { isMissing, isWeaklyMissing, quoted, visibleText } from '../table/values.ts';
+import { judgeCells } from './person-cells.ts';
 import { holdingOf, type Holding } from './person-names.ts';
 import { spellingKeyOf } from './spelling.ts';
 
@@ -42,78 +44,36 @@ export interface PersonColumns {
   readonly unit: string | undefined;
 }
 
+const isGap = (text: string): boolean => isMissing(text) || isWeaklyMissing(text);
+
 /**
  * The key of the person whom a cell names. Two spellings of an id have one key, so that they share a side of the split,
  * a refusal and a budget. It is undefined for a cell that names nobody.
  */
 export function personKeyOf(cell: string | undefined): string | undefined {
   const text = visibleText(cell ?? '');
-  return isMissing(text) || isWeaklyMissing(text) ? undefined : spellingKeyOf(text);
+  return isGap(text) ? undefined : spellingKeyOf(text);
 }
 
 /** Whether the name of a column allows that it identifies persons, so that `findPersonColumns` may ask for its cells. */
 export const isNamedForPersons = (column: string): boolean => holdingOf(column) !== undefined;
 
-/** The different values of a column, and the number of rows that have one. */
-interface Values {
-  readonly texts: readonly string[];
-  readonly filledRows: number;
-}
-
+/** A column that identifies persons. */
 interface Candidate {
   readonly column: string;
   readonly holding: Holding;
-  /** Undefined where the cells may not be read. */
-  readonly values: Values | undefined;
-}
-
-function valuesOf(cells: Iterable<string | undefined>): Values {
-  const counts = new Map<string, number>();
-  for (const cell of cells) counts.set(cell ?? '', (counts.get(cell ?? '') ?? 0) + 1);
-  const filled = [...counts].filter(([cell]) => personKeyOf(cell) !== undefined);
-  return {
-    texts: filled.map(([cell]) => visibleText(cell)),
-    filledRows: filled.reduce((sum, [, count]) => sum + count, 0),
-  };
-}
-
-const flagForm = /^(?:[01](?:[.,]0+)?|y|n|yes|no|t|f|true|false|ja|nein|oui|non|s[ií]|unknown)$/iu;
-const fractionForm = /^[+-]?\d*[.,]\d*[1-9]\d*$/u;
-const schoolSubjectForm =
-  /^(?:math|english|reading|writing|science|physics|chemistry|biology|history|geography|economics|arts?$|music)/iu;
-
-const isTrueOfMost = (texts: readonly string[], test: (text: string) => boolean): boolean =>
-  2 * texts.filter(test).length > texts.length;
-
-/** Whether these values show that a column is ordinary data in spite of its name. */
-function holdsData(holding: Holding, texts: readonly string[]): boolean {
-  if (texts.length === 0) return true;
-  if (holding === 'email') return !isTrueOfMost(texts, (text) => text.includes('@') || text.length >= 16);
-  if (holding === 'phone') return !isTrueOfMost(texts, (text) => /(?:\d[ ()/-]*){6}/u.test(text));
-  if (holding === 'person id') return false;
-  if (texts.every((text) => flagForm.test(text))) return true;
-  if (isTrueOfMost(texts, (text) => fractionForm.test(text))) return true;
-  if (holding !== 'role') return false;
-  const holdsSentences = isTrueOfMost(texts, (text) => text.split(' ').length > 4);
-  return texts.length <= 2 || holdsSentences || texts.some((text) => schoolSubjectForm.test(text));
-}
-
-/** The kinds of column that can tell whose a row is, the most reliable first. */
-const unitOrder: readonly Holding[] = ['person id', 'person', 'role', 'id', 'email', 'phone', 'name', 'last name'];
-
-const repeats = ({ values }: Candidate): boolean => values !== undefined && values.texts.length < values.filledRows;
-
-function chooseUnit(candidates: readonly Candidate[]): string | undefined {
-  const ranked = unitOrder.flatMap((holding) => candidates.filter((candidate) => candidate.holding === holding));
-  const [first] = ranked;
-  // An `id` that is different in every row may number the visits.
-  if (first?.holding === 'id' && !repeats(first)) return (ranked.find(repeats) ?? first).column;
-  return first?.column;
+  /** The key of each row's person. It is undefined where the cells may not be read. */
+  readonly keys: readonly (string | undefined)[] | undefined;
+  /** Whether its few values may as well name kinds of thing. */
+  readonly isUnclear: boolean;
 }
 
 /** Whether a column is listed among `names`, which may spell it in another letter case. */
 const isAmong = (names: readonly string[], column: string): boolean =>
   names.some((name) => columnNamed(column, [column], name) === 0);
+
+/** These names fit other things too, so a user who names such a column for a purpose is believed. */
+const vagueHoldings: ReadonlySet<Holding> = new Set(['role', 'id', 'short form', 'name']);
 
 /** The column as a candidate; none if it does not identify persons. */
 function judgeColumn(column: string, { person, learned = [], features = [], cellsOf }: PersonSearch): Candidate[] {
@@ -121,13 +81,102 @@ function judgeColumn(column: string, { person, learned = [], features = [], cell
   if (holding === undefined) return [];
 
   const feature = features.find(({ name }) => isAmong([name], column));
-  const isVague = holding === 'role' || holding === 'name' || holding === 'id';
-  if (isVague && isAmong(learned, column)) return [];
-  if (isVague && feature !== undefined && person !== undefined) return [];
+  const isClearedByOwner = feature !== undefined && person !== undefined;
+  if (vagueHoldings.has(holding) && (isClearedByOwner || isAmong(learned, column))) return [];
 
-  const values = cellsOf === undefined ? undefined : valuesOf(cellsOf(column));
-  const texts = values?.texts ?? feature?.categories;
-  return texts !== undefined && holdsData(holding, texts) ? [] : [{ column, holding, values }];
+  const cells = cellsOf && Array.from(cellsOf(column), (cell) => visibleText(cell ?? ''));
+  const texts = cells?.filter((text) => !isGap(text)) ?? feature?.categories;
+  const verdict = texts === undefined ? 'persons' : judgeCells(holding, texts);
+  if (verdict === 'data') return [];
+  return [{ column, holding, keys: cells?.map(personKeyOf), isUnclear: verdict === 'unclear' }];
+}
+
+/** The kinds of column that can tell whose a row is, the most reliable first. */
+const unitOrder: readonly Holding[] = [
+  'person id',
+  'person',
+  'role id',
+  'role',
+  'id',
+  'short form',
+  'full name',
+  'last name',
+  'email',
+  'phone',
+  'name',
+  'first name',
+];
+
+/** Many rows lack these, and many persons share them. So they are a unit only where rows must be kept together. */
+const weakHoldings: ReadonlySet<Holding> = new Set(['last name', 'email', 'phone', 'name', 'first name']);
+
+const countPersons = ({ keys = [] }: Candidate): number => new Set(keys.filter((key) => key !== undefined)).size;
+const countNamedRows = ({ keys = [] }: Candidate): number => keys.filter((key) => key !== undefined).length;
+const repeats = (candidate: Candidate): boolean => countPersons(candidate) < countNamedRows(candidate);
+
+/** Whether the rows that one column gives to a person all belong to one person of the `outer` column too. */
+function isNestedIn({ keys: outerKeys = [] }: Candidate, { keys: innerKeys = [] }: Candidate): boolean {
+  const outerOfInner = new Map<string, string>();
+  return innerKeys.every((inner, row) => {
+    const outer = outerKeys[row];
+    if (inner === undefined || outer === undefined) return true;
+    if (!outerOfInner.has(inner)) outerOfInner.set(inner, outer);
+    return outerOfInner.get(inner) === outer;
+  });
+}
+
+/** Persons share first and last names. A person has several rows only if both names repeat together. */
+function repeatsAsPerson(candidate: Candidate, all: readonly Candidate[]): boolean {
+  const isPartOfName = ({ holding }: Candidate): boolean => holding === 'first name' || holding === 'last name';
+  if (!isPartOfName(candidate)) return repeats(candidate);
+  const parts = all.filter(isPartOfName);
+  const keys = candidate.keys?.map((key, row) => key && parts.map((part) => part.keys?.[row]).join(' '));
+  return repeats({ ...candidate, keys });
+}
+
+/** The units between which only the key `person` can decide, or the one unit, or none. */
+type Choice = readonly Candidate[];
+
+const ofFirstKind = (ranked: Choice): Choice => ranked.filter(({ holding }) => holding === ranked[0]!.holding);
+
+function chooseByCells(ranked: Choice, all: readonly Candidate[]): Choice {
+  const usable = ranked.filter((candidate) => {
+    if (vagueHoldings.has(candidate.holding) && countPersons(candidate) === 1) return false;
+    return !weakHoldings.has(candidate.holding) || repeatsAsPerson(candidate, all);
+  });
+  const clear = usable.filter(({ isUnclear }) => !isUnclear);
+  // An `id` that is different in every row may number the visits.
+  const others = clear.filter((candidate) => candidate.holding !== 'id' || repeats(candidate));
+  const choice = ofFirstKind(
+    [others, usable.filter(({ isUnclear }) => isUnclear), clear].find((some) => some.length > 0) ?? [],
+  );
+  if (choice.length <= 1) return choice;
+
+  const widest = choice.filter((outer) => choice.every((inner) => isNestedIn(outer, inner)));
+  return widest.length === 0 ? choice : widest.toSorted((a, b) => countNamedRows(b) - countNamedRows(a)).slice(0, 1);
+}
+
+function chooseByHeader(ranked: Choice): Choice {
+  const [first] = ranked;
+  if (first?.holding === 'role id') return ofFirstKind(ranked);
+  if (first?.holding !== 'id') return ranked.slice(0, 1);
+
+  // An `id` may number the visits. A person's name covers all of them, and an email address or a plain name may not.
+  const name = ranked.find(({ holding }) => holding === 'full name' || holding === 'last name');
+  return name === undefined ? [first, ...ranked.filter(({ holding }) => holding !== 'id')] : [name];
+}
+
+/** Throws `DatasetRefused` if only the key `person` can tell. */
+function chooseUnit(candidates: readonly Candidate[], { file, personKey, cellsOf }: PersonSearch): string | undefined {
+  const ranked = unitOrder.flatMap((holding) => candidates.filter((candidate) => candidate.holding === holding));
+  const choice = cellsOf === undefined ? chooseByHeader(ranked) : chooseByCells(ranked, candidates);
+  const [first] = choice;
+  if (choice.length <= 1 && first?.isUnclear !== true) return first?.column;
+
+  const names = fewOf(choice.map(({ column }) => column));
+  const doubt = choice.length === 1 ? `the column ${names} may name` : `each of the columns ${names} may name`;
+  const remedy = `set ${personKey} to the column that does, or to off if no column identifies persons`;
+  throw new DatasetRefused(file, `${doubt} the person of a row, whose rows must stay together: ${remedy}`);
 }
 
 /**
@@ -154,5 +203,5 @@ export function findPersonColumns(search: PersonSearch): PersonColumns {
       `the column ${quoted(used)} identifies persons, so no model may learn it: ${remedy}`,
     );
   }
-  return { identifying, unit: declared ?? chooseUnit(candidates) };
+  return { identifying, unit: declared ?? chooseUnit(candidates, search) };
 }

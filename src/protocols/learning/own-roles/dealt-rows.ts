@@ -5,8 +5,9 @@ import { described, Share } from '../../../authoring/protocols/schemas/quantitie
 import { present } from '../../../kernel/assert.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { makeNodeId, parseNodeId, type NodeId } from '../../../kernel/ids.ts';
-import { samplesMax, selectSamples, type Dataset } from '../../../ml/data/dataset.ts';
+import { samplesMax, selectShare, type Dataset } from '../../../ml/data/dataset.ts';
 import { samplesOfShares } from '../../../ml/data/partitions.ts';
+import { groupRowsByPerson } from '../../../ml/data/splits.ts';
 import { permutation, streamOf } from '../../../ml/streams.ts';
 import { chooseHeldOut } from '../../../ml/tasks/local-training.ts';
 import { learnersOf, type LearnerOptions } from '../learner/options.ts';
@@ -45,16 +46,21 @@ export function drawNameOf(node: NodeId): NodeId {
   return index === undefined ? node : makeNodeId('worker', index);
 }
 
-function drawPublicRows(rows: number, wanted: number, seed: number): number[] {
+/** Where the rows have persons, it draws whole persons until there are enough rows. */
+function drawPublicRows({ labels, persons }: Dataset, wanted: number, seed: number): number[] {
   if (wanted === 0) return [];
+  const rows = labels.length;
   const count = wanted > 1 ? wanted : Math.max(1, Math.round(wanted * rows));
-  if (count >= rows) {
-    throw new SectionRefused(`the data have ${rows} training rows, so none is left for the learners: take fewer`, [
-      'publicRows',
-    ]);
+  const groups = groupRowsByPerson(persons ?? Uint32Array.from(labels.keys()));
+  const drawn: number[] = [];
+  for (const group of permutation(groups.length, streamOf(childKey(seedKey(seed, 0), 'public rows')))) {
+    if (drawn.length >= count) break;
+    for (const row of groups[group]!) drawn.push(row);
   }
-  const shuffled = permutation(rows, streamOf(childKey(seedKey(seed, 0), 'public rows')));
-  return [...shuffled.subarray(0, count).sort()];
+  if (drawn.length < rows) return drawn.sort((a, b) => a - b);
+  throw new SectionRefused(`the data have ${rows} training rows, so none is left for the learners: take fewer`, [
+    'publicRows',
+  ]);
 }
 
 /** Divides the rows at `places` among the learners, as `learning/cut-shards` divides all rows. */
@@ -62,7 +68,7 @@ function divideRows(options: LearnerOptions, all: Dataset, places: readonly numb
   const { train, partition, seed } = options;
   const nodes = learnersOf(options);
   const owners = all.owners && Uint32Array.from(places, (place) => all.owners![place]!);
-  const rows = places.length === all.labels.length ? all : { ...selectSamples(all, places), ...(owners && { owners }) };
+  const rows = places.length === all.labels.length ? all : { ...selectShare(all, places), ...(owners && { owners }) };
   // The seed and the count decide which rows are left, so the count completes the name of these data.
   const data = `${present(train, 'the training set').blob} ${places.length}`;
   const shares = samplesOfShares({ partition, seed, workers: nodes.map(drawNameOf), data }, rows);
@@ -75,13 +81,13 @@ function divideRows(options: LearnerOptions, all: Dataset, places: readonly numb
 /** Sets the public rows aside, cuts the shares from the others, and holds out a part of each. Throws `SectionRefused`. */
 export function dealRows(options: LearnerOptions & SetAside, all: Dataset, isVertical: boolean): DealtRows {
   const { seed, clientTest = 0 } = options;
-  const publicRows = drawPublicRows(all.labels.length, options.publicRows ?? 0, seed);
+  const publicRows = drawPublicRows(all, options.publicRows ?? 0, seed);
   const taken = new Set(publicRows);
   const others = [...all.labels.keys()].filter((place) => !taken.has(place));
   const shares: [NodeId, number[]][] = isVertical ? [[allParties, others]] : divideRows(options, all, others);
 
   const holdOut = (places: readonly number[]): SharePlaces => {
-    const parts = chooseHeldOut(places.length, clientTest, seed);
+    const parts = clientTest === 0 ? undefined : chooseHeldOut(selectShare(all, places), clientTest, seed);
     if (parts === undefined) return { train: places, heldOut: [] };
     return { train: parts.train.map((row) => places[row]!), heldOut: parts.test.map((row) => places[row]!) };
   };

@@ -4,7 +4,7 @@ import { present } from '../../../kernel/assert.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { TaskContext } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { decodeDataset, encodeDataset, selectSamples, type Dataset } from '../../../ml/data/dataset.ts';
+import { decodeDataset, encodeDataset, selectShare, type Dataset } from '../../../ml/data/dataset.ts';
 import { findDataset } from '../../../ml/data/datasets.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { makeRowFinder } from '../../../ml/data/row-origins.ts';
@@ -37,7 +37,7 @@ export interface ShareSource {
 }
 
 const writeRows = (data: Dataset, places: readonly number[], { write }: TaskContext): BlobRef | null =>
-  places.length === 0 ? null : write(encodeDataset(selectSamples(data, places)));
+  places.length === 0 ? null : write(encodeDataset(selectShare(data, places)));
 
 function writeShare(data: Dataset, { train, heldOut }: SharePlaces, blobs: TaskContext): OfNode {
   const share = { train: writeRows(data, train, blobs), heldOut: writeRows(data, heldOut, blobs) };

@@ -15,6 +15,7 @@ import { modelColumnsOf } from '../../../ml/data/table/earlier-model.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
 import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-sets/words.ts';
 import { describeConsentFeature } from './consent-features.ts';
+import { describePersonFeature, refuseDividedPersons } from './data-persons.ts';
 import {
   readStartMetadata,
   encodingIn,
@@ -48,7 +49,6 @@ export function readingOptionsOf(raw: RawDataOptions, files: PrepareInput['files
   const columns = modelColumnsOf(encodingIn(metadata), 'orrery.version' in metadata);
   return {
     ...ownOptionsOf(raw),
-    tellsOfRepeatedPersons: true,
     ...(columns.size > 0 && { modelColumns: [...columns] }),
   };
 }
@@ -63,6 +63,7 @@ export function prepareData(
   if (raw.model === 'bowl') return { options: { partition, train: null, test: null } };
   if (hasSites(raw)) return prepareSites(raw, input, workers);
   const { train, test, ...fitted } = loadTrainAndTest(raw, input);
+  refuseDividedPersons(raw, train, workers);
   const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
   return { options: { partition, ...parts, ...provenanceOf(fitted, raw, input) }, train };
 }
@@ -173,7 +174,8 @@ export function loadTrainAndTest(
     if (samples === undefined) return parts;
     const earlier = encodingIn(readStartMetadata(raw, files) ?? {});
     const askingConsent = samples.reading?.askingConsent;
-    refuseConsentFeature(raw, earlier, askingConsent);
+    refuseEarlierModel(raw, describeConsentFeature(earlier, askingConsent));
+    refuseEarlierModel(raw, describePersonFeature(earlier, samples.identifying));
     const fitted = fittedParts(parts, encodingOf(samples, parts, ownOptionsOf(raw)), earlier);
     return { ...fitted, ...(askingConsent && { askingConsent }) };
   } catch (error) {
@@ -182,8 +184,7 @@ export function loadTrainAndTest(
   }
 }
 
-function refuseConsentFeature(raw: RawDataOptions, earlier: Encoding | undefined, asking?: readonly string[]): void {
-  const cause = describeConsentFeature(earlier, asking);
+function refuseEarlierModel(raw: RawDataOptions, cause: string | undefined): void {
   if (cause === undefined) return;
   const key = raw.resume === undefined ? 'start' : 'resume';
   const remedy = `Otherwise, begin a new training without ${key}. The earlier model stays as it is`;

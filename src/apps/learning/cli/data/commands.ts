@@ -77,6 +77,7 @@ function addShow(data: Command, surroundings: Surroundings, end: (exitCode: numb
       [],
     )
     .option('--text <column>', 'tables: a column of free text for a trainer; may be repeated', collect)
+    .option('--person <column>', 'tables: the column that names the person of each row, or off')
     .option('--categories <column>', 'tables: a categorical column; may be repeated', collect, [])
     .option('--verbatim <column>', 'CSV: a column of codes, such as NA or 250.10; may be repeated', collect, [])
     .addOption(new Option('--decimal <mark>', 'CSV: the decimal separator').choices(['point', 'comma']))

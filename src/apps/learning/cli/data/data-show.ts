@@ -18,8 +18,7 @@ import {
   type Scale,
 } from '../../../../ml/data/dataset.ts';
 import { encodingOf, type Encoding } from '../../../../ml/data/encoding.ts';
-import type { OwnOptions } from '../../../../ml/data/own-options.ts';
-import { inNaturalOrder } from '../../../../ml/data/own-samples.ts';
+import { chooseSplit, inNaturalOrder, listTrainedClients } from '../../../../ml/data/own-samples.ts';
 import { alphaBounds, samplesOfShares, type Partition } from '../../../../ml/data/partitions.ts';
 import type { FeatureReading, TableReading } from '../../../../ml/data/table/reading.ts';
 import { quoted } from '../../../../ml/data/table/values.ts';
@@ -71,7 +70,7 @@ export async function showData(given: string, flags: DataShowFlags, { terminal }
     return showShape(draft.words, draft.read, flags.json === true, terminal);
   }
 
-  const shown = await load(words, { seed, places, tellsOfRepeatedPersons: true });
+  const shown = await load(words, { seed, places });
   if (flags.sites === true) return showShape(words, shown, flags.json === true, terminal);
   const { classNames, reading, clients, notes } = shown;
   const { train, test, scales } = shown.split;
@@ -245,16 +244,16 @@ function partitionOf({ partition, alpha, gamma }: DataShowFlags, workers: number
   return { name: partition };
 }
 
-interface Loading extends Pick<OwnOptions, 'tellsOfRepeatedPersons'> {
+interface Loading {
   readonly seed: number;
   readonly places: DataPlaces;
   /** A packed folder whose files have their roles already. It stands for that of the data set. */
   readonly site?: FoundFile | undefined;
 }
 
-async function load(words: ReadingWords, { seed, places, site, ...options }: Loading): Promise<Shown> {
+async function load(words: ReadingWords, { seed, places, site }: Loading): Promise<Shown> {
   const name = site === undefined ? words.dataset : words.dataset.replace(/^parquet:/u, 'csv:');
-  const dataset = datasetNamed(name, { ...ownOptionsOf(words), ...options, ...(site && { hasToldRoles: true }) });
+  const dataset = datasetNamed(name, { ...ownOptionsOf(words), ...(site && { hasToldRoles: true }) });
   const { files, problems, notes } =
     site === undefined
       ? await readNamedFiles(dataset.files, places)
@@ -271,7 +270,7 @@ async function load(words: ReadingWords, { seed, places, site, ...options }: Loa
       encoding,
       reading: samples?.reading && { ...samples.reading, features: encoding!.columns! },
       classNames: samples?.outputs ?? dataset.classNames,
-      clients: split.train.owners && inNaturalOrder(samples?.clients ?? []),
+      clients: split.train.owners && listTrainedClients(samples!.clients!, chooseSplit(samples!, seed).train),
       notes: [...notes, ...(samples?.notes ?? []), ...tableAdvice(words)],
     };
   } catch (error) {

@@ -26,6 +26,7 @@ export interface DataShowFlags extends DeclarationFlags {
   readonly imageSize?: string;
   readonly colour?: 'grey' | 'rgb';
   readonly partitionBy?: string;
+  readonly person?: string;
   readonly ignore: readonly string[];
   readonly categories: readonly string[];
   readonly verbatim?: readonly string[];

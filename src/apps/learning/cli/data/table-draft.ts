@@ -2,7 +2,6 @@
 import { fewOf } from '../../../../ml/data/own-samples.ts';
 import { packFolder } from '../../../../ml/data/packed-folder.ts';
 import { assignFileRoles } from '../../../../ml/data/sites/file-roles.ts';
-import { isNamedForPersons } from '../../../../ml/data/sites/site-table.ts';
 import { wordsOf } from '../../../../ml/data/split-names.ts';
 import type { TableReading } from '../../../../ml/data/table/reading.ts';
 import { isTypedTable } from '../../../../ml/data/table/typed-table.ts';
@@ -12,11 +11,11 @@ import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { readGivenTables } from './given-tables.ts';
 
 /**
- * Whether a column is named like an id, such as `patient`, `visit_id`, or the row numbers that pandas leaves behind.
+ * Whether a column is named like an id, such as `visit_id`, or the row numbers that pandas leaves behind.
  */
 function namesIds(column: string): boolean {
   if (/^(?:unnamed: ?\d+|index|level_\d+)$/iu.test(column)) return true;
-  return isNamedForPersons(column) || /^(?:id|uuid|guid)$/u.test(wordsOf(column).at(-1) ?? '');
+  return /^(?:id|uuid|guid)$/u.test(wordsOf(column).at(-1) ?? '');
 }
 
 /**
