@@ -1,4 +1,6 @@
 /** The verbs that send one transaction. Each checks its arguments before it asks a node. */
+import { isStrictPublicKey } from '../../../crypto/ed25519.ts';
+import { fromHex } from '../../../kernel/encoding/bytes.ts';
 import { chainKey, validatorKey } from '../../../protocols/chain/ledger/entries.ts';
 import { choices, type Action } from '../../../protocols/chain/ledger/transactions.ts';
 import { replacingRules, unseatingRules } from '../../../protocols/chain/ledger/vote-keys.ts';
@@ -12,8 +14,14 @@ import { accountOf } from './wallets.ts';
 
 const sendAction = (call: Call, action: Action): Promise<Shown> => sendTransaction(call, () => action);
 
-export const transfer = (call: Call, to: string, amount: string): Promise<Shown> =>
-  sendAction(call, { type: 'transfer', to: accountOf(to, call), amount: amountOf(amount, 'the amount') });
+/** Only one in sixteen strings of digits is a public key, so this refuses most mistyped accounts. */
+export function transfer(call: Call, receiver: string, amount: string): Promise<Shown> {
+  const to = accountOf(receiver, call);
+  if (!isStrictPublicKey(fromHex(to))) {
+    throw new CommandRefused(`no wallet can have the account ${to}, so the tokens would be lost: check its digits`);
+  }
+  return sendAction(call, { type: 'transfer', to, amount: amountOf(amount, 'the amount') });
+}
 
 export const stake = (call: Call, amount: string): Promise<Shown> =>
   sendAction(call, { type: 'stake', amount: amountOf(amount, 'the amount') });

@@ -51,7 +51,10 @@ export const readingFlags = (): Option[] => [
 export const sendingFlags = (): Option[] => [
   from(),
   new Option('--fee <amount>', 'the fee (default: minimumFee)'),
-  new Option('--nonce <n>', "the nonce; with it the command is safe to repeat (default: the account's next)"),
+  new Option(
+    '--nonce <n>',
+    "the nonce (default: that of an equal command that had no outcome, or else the account's next)",
+  ),
   new Option('--timeout <seconds>', 'how long to try').default('60'),
   new Option('--no-wait', 'end when a validator has taken the transaction, before it is final'),
   ...readingFlags(),

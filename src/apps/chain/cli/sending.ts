@@ -1,11 +1,13 @@
 /**
  * Signs a transaction, and sends it until a proof shows that it is final.
  *
- * The same action, nonce and fee give the same transaction, and a nonce is used once. So a command with `--nonce` can
- * be repeated. A party's node signs for the same account. If it takes the nonce, the command signs with the next one.
+ * The same action, nonce and fee give the same transaction, and a nonce is used once. So a command that has ended
+ * without an outcome can be repeated (unconfirmed.ts). A party's node signs for the same account. If it takes
+ * the nonce, the command signs with the next one.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Value, ValueMap } from '../../../kernel/codec.ts';
+import { encode, type Value, type ValueMap } from '../../../kernel/codec.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { headerDigest, type Header } from '../../../protocols/chain/ledger/blocks.ts';
 import { accountKey, parametersKey } from '../../../protocols/chain/ledger/entries.ts';
 import {
@@ -19,6 +21,7 @@ import { amountOf, countOf, decimal, type Call } from './flags.ts';
 import { validatorsOf } from './nodes.ts';
 import { ChainFailed, type Shown } from './outcomes.ts';
 import { openReader, ownVerifier, Reader } from './reader.ts';
+import { forgetUnconfirmed, locateUnconfirmed, readUnconfirmed, saveUnconfirmed } from './unconfirmed.ts';
 import { notVerified, trustOf } from './verifier.ts';
 import { walletOf } from './wallets.ts';
 
@@ -104,8 +107,16 @@ const callTypeOf = (action: ValueMap): Value | undefined => (action['call'] as V
 const isOfNode = ({ action }: Transaction, own: Transaction): boolean =>
   Object.hasOwn(action, 'call') && callTypeOf(action) !== callTypeOf(own.action);
 
+/** A transaction to send. It `isResumed` if it has the nonce of an earlier command that ended without an outcome. */
+type Sending = { readonly transaction: Transaction; readonly isResumed: boolean };
+
+/** Whether the action has yet to be done, although `winner` has taken its nonce. */
+const isOvertakenBy = (winner: Transaction, { transaction, isResumed }: Sending): boolean =>
+  isResumed ? !equalBytes(encode(winner.action), encode(transaction.action)) : isOfNode(winner, transaction);
+
 /** A height at which the transaction is final; undefined while its nonce is unused. */
-async function finalBy(transaction: Transaction, reader: Reader): Promise<number | undefined> {
+async function finalBy(sending: Sending, reader: Reader): Promise<number | undefined> {
+  const { transaction } = sending;
   const { from, nonce } = transaction;
   const { entry, header } = await reader.read(accountKey(from));
   if (entry === null || entry.nonce <= nonce) return undefined;
@@ -115,13 +126,14 @@ async function finalBy(transaction: Transaction, reader: Reader): Promise<number
   if (used === transactionId(transaction)) return header.height;
   if (used === undefined) {
     const words = `nonce ${nonce} was used in a block that ${reader.status.node} has pruned, perhaps by this transaction`;
-    throw new ChainFailed('pending', 'pruned', `${words}. Nothing was sent now; the balances show what happened`);
+    const remedy = `the balances show what happened, and --nonce ${entry.nonce} sends a new transaction`;
+    throw new ChainFailed('pending', 'pruned', `${words}. Nothing was sent now; ${remedy}`);
   }
   throw new ChainFailed(
     'declined',
     'nonceUsed',
     `the transaction ${used} has used nonce ${nonce}, so this one can never be executed`,
-    winner !== undefined && isOfNode(winner, transaction) ? { isOvertaken: true } : {},
+    winner !== undefined && isOvertakenBy(winner, sending) ? { isOvertaken: true } : {},
   );
 }
 
@@ -139,19 +151,14 @@ async function submit(transaction: Transaction, { validator }: Reader, mayReturn
 
 type OpenNext = (before: Reader) => Promise<Reader>;
 
-async function deliver(
-  call: Call,
-  untilMs: number,
-  transaction: Transaction,
-  first: Reader,
-  open: OpenNext,
-): Promise<Shown> {
+async function deliver(call: Call, untilMs: number, sending: Sending, first: Reader, open: OpenNext): Promise<Shown> {
+  const { transaction } = sending;
   const { from, nonce, action } = transaction;
   const id = transactionId(transaction);
   const fee = decimal(transaction.fee);
   const waits = call.flags.wait !== false;
   const facts = { id, from, nonce, fee, type: action.type };
-  const again = `Repeat the command with --nonce ${nonce} --fee ${fee}, which cannot execute it twice`;
+  const again = 'Repeat the command, which cannot execute it twice';
   call.terminal.words(`Sending ${id} with --nonce ${nonce} --fee ${fee}`);
   let reader = first;
   let polls = 0;
@@ -162,7 +169,7 @@ async function deliver(
       // A failure leads to another validator at once.
       polls = pollsPerSubmission;
       if (turn === pollsPerSubmission) reader = await open(reader);
-      const height = await finalBy(transaction, reader);
+      const height = await finalBy(sending, reader);
       if (height !== undefined) return height;
       if (turn % pollsPerSubmission === 0) {
         await submit(transaction, reader, passingFor(call)).catch((error: unknown) => {
@@ -203,12 +210,7 @@ async function deliver(
       throw new ChainFailed(kind, reason, message, { ...facts, ...error.facts });
     }
     if (!isOpen) {
-      throw new ChainFailed(
-        kind,
-        reason,
-        `${message}. That is its word alone: if you try again, give --nonce ${nonce}`,
-        facts,
-      );
+      throw new ChainFailed(kind, reason, message, facts);
     }
     throw new ChainFailed('pending', reason, `the transaction may still become final (${message}). ${again}`, facts);
   }
@@ -227,7 +229,7 @@ export async function sendTransaction(call: Call, actionOf: ActionOf): Promise<S
       const isOvertaken = error instanceof ChainFailed && error.facts['isOvertaken'] === true;
       const isOver = terminal.nowMs() >= untilMs || terminal.interrupted.aborted;
       if (!isOvertaken || flags.nonce !== undefined || isOver) throw error;
-      terminal.words("The account's node has taken that nonce.");
+      terminal.words('Another transaction of the account has taken that nonce.');
     }
   }
 }
@@ -240,13 +242,13 @@ async function sendOnce(call: Call, untilMs: number, actionOf: ActionOf): Promis
   const validators = validatorsOf(call);
   const own = await ownVerifier(call);
   let hasWaited = false;
-  const { reader, unsigned } = (await persisting(call, untilMs, async () => {
+  const { reader, fresh } = (await persisting(call, untilMs, async () => {
     try {
       const { validator, status, verifier } = await openReader(validators, own);
       const opened = new Reader(validator, status, verifier, call.views);
       const nonce = givenNonce ?? (await opened.entry(accountKey(from)))?.nonce ?? 0;
       const fee = givenFee ?? (await opened.need(parametersKey)).entry.minimumFee;
-      return { reader: opened, unsigned: { from, nonce, fee, action: await actionOf(from, opened) } };
+      return { reader: opened, fresh: { from, nonce, fee, action: await actionOf(from, opened) } };
     } catch (error) {
       if (!hasWaited && error instanceof ChainFailed && error.kind === 'unavailable') {
         terminal.words(`Waiting: ${error.message}`);
@@ -255,11 +257,27 @@ async function sendOnce(call: Call, untilMs: number, actionOf: ActionOf): Promis
       throw error;
     }
   }))!;
+
+  const file = locateUnconfirmed(call, reader.chain, fresh);
+  const earlier = givenNonce === undefined ? readUnconfirmed(file) : undefined;
+  if (earlier !== undefined) terminal.words('An equal command has ended without an outcome, so this one continues it.');
+  const unsigned = earlier === undefined ? fresh : { ...fresh, nonce: earlier.nonce, fee: givenFee ?? earlier.fee };
   const transaction = { ...unsigned, signature: sign(bytesToSign(reader.chain, unsigned)) };
+  if (givenNonce === undefined) saveUnconfirmed(file, transaction);
+
   const open: OpenNext = ({ validator: before }) => {
     const others = validators.filter((validator) => validator !== before);
     const openReaderOfAll = (): Promise<Reader> => openReader(validators, own, reader.chain);
     return others.length === 0 ? openReaderOfAll() : openReader(others, own, reader.chain).catch(openReaderOfAll);
   };
-  return deliver(call, untilMs, transaction, reader, open);
+  try {
+    const shown = await deliver(call, untilMs, { transaction, isResumed: earlier !== undefined }, reader, open);
+    forgetUnconfirmed(file);
+    return shown;
+  } catch (error) {
+    // A refusal is no outcome, because a Byzantine validator may pass on a transaction that it has refused.
+    const hasOutcome = error instanceof ChainFailed && error.reason === 'nonceUsed';
+    if (hasOutcome && givenNonce === undefined) forgetUnconfirmed(file);
+    throw error;
+  }
 }

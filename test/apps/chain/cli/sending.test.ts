@@ -15,7 +15,7 @@ it('after a time-out the printed flags repeat a transfer without doubling it', a
   const late = await served.chain(...pay, '--timeout', '0');
   expect(late).toMatchObject({ exitCode: 22, json: { error: 'pending', nonce: 0, fee: '1' } });
   expect(late.words).toContain('no quorum');
-  const again = /Repeat the command with (--nonce \d+ --fee \d+)/u.exec(late.words)![1]!.split(' ');
+  const again = /Sending \w+ with (--nonce \d+ --fee \d+)/u.exec(late.words)![1]!.split(' ');
   expect((await served.chain(...pay, ...again, '--no-wait')).json).toMatchObject({
     status: 'submitted',
     id: late.json['id'],
@@ -34,6 +34,53 @@ it('after a time-out the printed flags repeat a transfer without doubling it', a
   served.oldestBlock = 3;
   expect(await served.chain(...pay, ...again)).toMatchObject({ exitCode: 22, json: { reason: 'pruned' } });
   expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '601' });
+});
+
+it.each([
+  { meanwhile: 'nothing happens', isFinalized: false, others: 0 },
+  { meanwhile: 'it becomes final', isFinalized: true, others: 0 },
+  { meanwhile: 'it becomes final, and the account moves on', isFinalized: true, others: 2 },
+])('a transfer that is repeated after a time-out is paid once if $meanwhile', async ({ isFinalized, others }) => {
+  const served = await ServedLedger.open();
+  served.isLive = false;
+  const late = await served.chain(...pay, '--timeout', '0');
+  expect(late.exitCode).toBe(22);
+  if (isFinalized) served.finalize();
+  else served.mempool.length = 0;
+  served.isLive = true;
+  for (let sent = 0; sent < others; sent += 1) await served.chain('stake', '1', '--from', 'alice');
+
+  expect(await served.chain(...pay)).toMatchObject({ exitCode: 0, json: { status: 'final', id: late.json['id'] } });
+  expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '600' });
+
+  // The sender knows the outcome now, so the same words mean a further transfer.
+  await served.chain(...pay);
+  expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '700' });
+});
+
+it('a repeated transfer takes a new nonce only if another action has taken the earlier one', async () => {
+  const served = await ServedLedger.open();
+  served.isLive = false;
+  await served.chain(...pay, '--timeout', '0');
+  served.mempool.length = 0;
+  served.isLive = true;
+  await served.chain('stake', '1', '--from', 'alice');
+  expect(await served.chain(...pay)).toMatchObject({ exitCode: 0, json: { nonce: 1 } });
+
+  served.isLive = false;
+  await served.chain(...pay, '--timeout', '0');
+  served.finalize();
+  expect(await served.chain(...pay, '--fee', '9')).toMatchObject({ exitCode: 20, json: { reason: 'nonceUsed' } });
+  expect((await served.chain('account', 'bob')).json).toMatchObject({ balance: '700' });
+});
+
+it('a transfer to digits that no wallet can have is refused before anything is sent', async () => {
+  const served = await ServedLedger.open();
+  // RFC 8032, test 1, and the same key with its first digit mistyped.
+  const account = 'd75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a';
+  const mistyped = await served.chain('transfer', `c${account.slice(1)}`, '5', '--from', 'alice');
+  expect(mistyped).toMatchObject({ exitCode: 2, words: expect.stringContaining('check its digits') });
+  expect(await served.chain('transfer', account, '5', '--from', 'alice')).toMatchObject({ json: { nonce: 0 } });
 });
 
 it('a transaction that stays pending is submitted again after every ten polls', async () => {

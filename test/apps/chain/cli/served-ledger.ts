@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { trainingWork } from '../../../../src/actors/learning/training-work.ts';
 import { systems } from '../../../../src/actors/systems.ts';
+import { makeValidator } from '../../../../src/authoring/protocols/schemas/acceptance.ts';
 import { main } from '../../../../src/cli/main.ts';
 import type { Value, ValueMap } from '../../../../src/kernel/codec.ts';
 import { toHex } from '../../../../src/kernel/encoding/bytes.ts';
@@ -207,7 +208,9 @@ export class ServedLedger {
       case 'chain.anyBlock': {
         const final = this.finals[input.height - 1];
         if (input.height < this.oldestBlock) return 'pruned';
-        return final === undefined ? 'notFinal' : { block: final.block, certificate: final.certificate };
+        if (final === undefined) return 'notFinal';
+        const result = { block: final.block, certificate: final.certificate };
+        return makeValidator(chainOperations[name].result, 'refused')(result) ? result : 'laterActions';
       }
       case 'chain.prove': {
         const { key } = input;

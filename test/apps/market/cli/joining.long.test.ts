@@ -139,7 +139,7 @@ test("an auditor raises its stake, and leaves without its node; the founder's wh
 
   network.start('provider-00');
   await network.until(['status'], () => network.observed('provider-00').some(({ kind }) => kind === 'order-confirmed'));
-  await transfer(network.folder, 'provider-00', '6'.repeat(64), 1);
+  await transfer(network.folder, 'provider-00', 'validator-00', 1);
   await succeeds('backup', network.folder, '--out', backup);
   await Promise.all([network.stop('validator-00'), network.kill('provider-00')]);
   rmSync(network.folder, { recursive: true });

@@ -1,0 +1,40 @@
+/**
+ * Remembers a transaction until its sender has been told the outcome, so that a command which is repeated after a
+ * time-out or a kill sends the same transaction, and does not pay twice.
+ */
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { orRefuse } from '../../../platform/refused.ts';
+import { replaceFile } from '../../../platform/whole-file.ts';
+import { digestOf } from '../../../protocols/chain/ledger/blocks.ts';
+import type { Transaction } from '../../../protocols/chain/ledger/transactions.ts';
+import { amountOf, countOf, decimal, walletFileOf, type Call } from './flags.ts';
+
+type Terms = Pick<Transaction, 'nonce' | 'fee'>;
+
+/** The file for one action of one account. It lies beside the wallet, which every repetition of the command names. */
+export function locateUnconfirmed(
+  call: Call,
+  chain: string,
+  { from, action }: Pick<Transaction, 'from' | 'action'>,
+): string {
+  const name = digestOf('unconfirmed', [chain, from, action]);
+  return join(dirname(walletFileOf(call.flags.from!, call)), `${name}.unconfirmed`);
+}
+
+/** Undefined unless an earlier command has ended without an outcome. Throws `CommandRefused` for a damaged file. */
+export function readUnconfirmed(file: string): Terms | undefined {
+  if (!existsSync(file)) return undefined;
+  const text = orRefuse('read', file, () => readFileSync(file, 'utf8'));
+  const [nonce = '', fee = ''] = text.trim().split(' ');
+  return { nonce: countOf(nonce, `the nonce in ${file}`), fee: amountOf(fee, `the fee in ${file}`) };
+}
+
+export function saveUnconfirmed(file: string, { nonce, fee }: Terms): void {
+  orRefuse('write', file, () => mkdirSync(dirname(file), { recursive: true, mode: 0o700 }));
+  replaceFile(file, `${nonce} ${decimal(fee)}\n`, { flush: true });
+}
+
+export function forgetUnconfirmed(file: string): void {
+  orRefuse('write', file, () => rmSync(file, { force: true }));
+}
