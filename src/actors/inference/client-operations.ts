@@ -52,6 +52,7 @@ function describe(step: ClientStep, id: string): void {
   const {
     model: name,
     manifest: { digest, shape, endTokens },
+    tokenizer: { blob: tokenizer },
     verifyEvery,
     cacheTokens,
   } = step.state.options;
@@ -61,7 +62,7 @@ function describe(step: ClientStep, id: string): void {
     route.some((hop) => hop.server === server && hop.from <= layer && layer < hop.to);
   const ready = route.length > 0 && (verifyEvery === null || routeOf(step, all, works) !== null);
   const contextTokens = Math.min(shape.contextTokens, cacheTokens);
-  step.answer(id, { name, digest, shape, contextTokens, endTokens, ready, route } satisfies ModelAnswer);
+  step.answer(id, { name, digest, shape, contextTokens, endTokens, tokenizer, ready, route } satisfies ModelAnswer);
 }
 
 const operations: Readonly<Record<string, (step: ClientStep, id: string, input: never) => void>> = {

@@ -88,6 +88,9 @@ const Later = Schema.Struct({ format: Schema.Literal(format), version: Int.check
 /** The content of the tokenizer's blob. */
 export const TokenizerBlob = Schema.Struct({ files: Tokenizer, vocabulary: Int });
 
+export const encodeTokenizer = (files: TokenizerFiles, { vocabulary }: { readonly vocabulary: number }): Uint8Array =>
+  encode({ files, vocabulary });
+
 interface Parsed {
   readonly fields: Omit<Manifest, 'digest'>;
   readonly tokenizer: Uint8Array;
@@ -112,7 +115,7 @@ function parse(file: Uint8Array): Parsed {
   }
   return {
     fields: { shape, precision, layers, endTokens },
-    tokenizer: encode({ files: tokenizer, vocabulary: shape.vocabulary }),
+    tokenizer: encodeTokenizer(tokenizer, shape),
   };
 }
 

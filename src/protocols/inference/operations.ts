@@ -65,6 +65,11 @@ export const inferenceOperations = {
       digest: Schema.String,
       shape,
       endTokens: tokens,
+      tokenizer: Schema.optionalKey(
+        Schema.String.annotate({
+          description: 'The digest of its tokenizer and chat template. Nodes of 0.5.0 leave it out.',
+        }),
+      ),
       contextTokens: CountSchema.annotate({
         description: 'The most tokens of a request with its prompt, by the model and the caches.',
       }),

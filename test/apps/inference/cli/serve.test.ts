@@ -107,10 +107,12 @@ it('refuses what cannot work, and says why', async () => {
     [200, { result: { ...described, name: 'large', shape: { ...shape, blocks: 9 } } }],
   );
   const base = await clientNode([], [200, { result: { ...described, name: 'base', endTokens: [99] } }]);
+  const retokenized = await clientNode([], [200, { result: { ...described, tokenizer: 'b'.repeat(64) } }]);
   const locked = await clientNode([], [401, { message: "send this node's token" }]);
   for (const [words, message] of [
     [other.words, 'the network serves large, which has another shape than tiny'],
     [base.words, 'the network serves base, which has other end tokens than tiny'],
+    [retokenized.words, 'the network serves tiny, which has another tokenizer or chat template than tiny'],
     [locked.words, "send this node's token"],
     [other.words.slice(0, 2), 'needs its token'],
     ...(platformHas('fileModes') ? [[['--key-file', secretFile(0o644)], 'chmod 600'] as const] : []),

@@ -10,8 +10,10 @@ import { parseNodeId } from '../../../../kernel/ids.ts';
 import { printable } from '../../../../kernel/text/plain-words.ts';
 import { readToken } from '../../../../live/service/configuration/secret-file.ts';
 import { readControlAddresses } from '../../../../live/service/control/control-addresses.ts';
+import { encodeTokenizer } from '../../../../ml/transformer/manifest-file.ts';
 import type { Precision } from '../../../../ml/transformer/shape.ts';
 import type { HttpSettings } from '../../../../platform/http/limits.ts';
+import { sha256Node } from '../../../../platform/sha256.ts';
 import { problemText } from '../../../../scenario/problems.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
@@ -45,6 +47,7 @@ export function serve(name: string, flags: ServeFlags, terminal: Terminal): Prom
     const model = await openNamedModel(name, terminal);
     const { tokenizer, endTokens } = model;
     const shape = { ...model.shape };
+    const tokenizerDigest = sha256Node.hex!(encodeTokenizer(model.tokenizerFiles, shape));
     const adopt = (served: NodeModel): void => {
       const refuse = (what: string): never => {
         throw new CommandRefused(
@@ -54,6 +57,7 @@ export function serve(name: string, flags: ServeFlags, terminal: Terminal): Prom
       if (!isDeepStrictEqual(served.shape, model.shape)) refuse('another shape');
       // A chat model has the shape of its base model.
       if (!isDeepStrictEqual(served.endTokens, endTokens)) refuse('other end tokens');
+      if ((served.tokenizer ?? tokenizerDigest) !== tokenizerDigest) refuse('another tokenizer or chat template');
       shape.contextTokens = served.contextTokens;
     };
     // If the node does not answer yet, `watch` says why, and compares the models later.
