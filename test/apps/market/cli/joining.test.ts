@@ -41,11 +41,13 @@ it('refuses a genesis that was changed, or that names code or other roles', asyn
   expect(await tryJoin('test/compatibility/stored/chain/genesis.json')).toEqual(refusal('admits no strangers'));
 });
 
-it("warns of a renewed genesis that changes a founder's key", async () => {
+it("refuses a renewed genesis that changes a founder's key, unless the user accepts it", async () => {
   const [text, folder, file] = [readFileSync(stored, 'utf8'), temporaryFolder(), join(temporaryFolder(), 'new.json')];
   writeFileSync(join(folder, 'genesis.json'), text);
   writeFileSync(file, text.replace(/(?<="id": "auditor-02",\s+"publicKey": ")\w+/u, 'a'.repeat(64)));
-  expect((await tryJoin(file, ['--stake', '1'], folder)).words).toContain('changes the key of auditor-02.');
+  expect((await tryJoin(file, [], folder)).words).toMatch(/changes the key of auditor-02.*--accept-keys/u);
+  expect(readFileSync(join(folder, 'genesis.json'), 'utf8')).toBe(text);
+  expect((await tryJoin(file, ['--stake', '1', '--accept-keys'], folder)).words).toContain('from 1000');
   expect((await tryJoin(stored, ['--stake', '1'], folder)).words).not.toContain('changes the key');
 });
 

@@ -50,9 +50,11 @@ async function planOf(call: JoinCall, given: string | undefined, address: string
   const genesis = asOpenGenesis(await readFile('checkpoint', file), file);
   const { id, before } = await inspectFolder(folder, genesis.chain);
   const changed = await foundersWithNewKeys(folder, genesis);
-  if (changed.length > 0) {
-    const advice = "Unless the chain's founder confirms that, stop, and join with the earlier file";
-    call.terminal.words(`Warning: ${file} changes the key of ${changed.join(', ')}. ${advice}.`);
+  if (changed.length > 0 && flags.acceptKeys !== true) {
+    const remedy = "If the chain's founder confirms that, add --accept-keys";
+    throw new CommandRefused(
+      `${file} changes the key of ${changed.join(', ')}, which the chain's digest does not cover. ${remedy}`,
+    );
   }
   const role = parseNodeId(id ?? '')?.role ?? flags.as ?? 'provider';
   if (role !== (flags.as ?? role)) {

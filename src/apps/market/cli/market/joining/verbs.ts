@@ -15,6 +15,7 @@ export type JoinCall = Call<{
   readonly announce?: readonly string[];
   readonly relay?: string;
   readonly trust?: string;
+  readonly acceptKeys?: boolean;
   readonly model?: readonly string[];
   readonly trainer?: string;
   readonly policy?: string;
@@ -34,6 +35,7 @@ const joining = (): Option[] => [
   new Option('--foreign-weights', "let that trainer start from a requester's weights, as a joint lease needs"),
   new Option('--relay <mode>', '"use" where others cannot dial this machine').choices(['use', 'off']),
   new Option('--trust <validator>', "take this validator's word for a checkpoint once the genesis has expired"),
+  new Option('--accept-keys', "take a renewed genesis although it changes a founder's node key"),
   new Option('--timeout <seconds>', 'how long to try to reach the chain').default('30'),
   ...folderFlags(),
 ];
