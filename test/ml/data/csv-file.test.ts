@@ -168,7 +168,7 @@ describe('numbers', () => {
 
   test('that are fractions are never taken for thousands because of what stands before them', () => {
     expect(() => parse('address;x;label\n10.100.200.100;0.123;a\n10.100.200.101;0.456;b\n')).toThrow(
-      /^own\.csv:2: column "x" holds "0\.123", which is not a valid number, where a comma marks decimals/u,
+      /^own\.csv:2: column "address" holds "10\.100\.200\.100", which is not a valid number, where a point marks/u,
     );
     expect(
       rowsOf('address;x;label\n10.100.200.100;0.123;a\n10.100.200.101;0.456;b\n', { ignore: ['address'] })[0],

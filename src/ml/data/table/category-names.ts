@@ -1,12 +1,15 @@
-/** Matches the cells of a table with declared categories. Equal numbers are one category, unless both are declared. */
+/**
+ * Matches the cells of a table with declared categories. Letter case and the way in which a number is written tell two
+ * categories apart only if both are declared.
+ */
 import { categoryText, visibleText } from './values.ts';
 
 const isTruth = (name: string): boolean => /^(?:true|false)$/iu.test(name);
 
-/** Equal for the ways to write one category: pandas writes True, R writes TRUE, and Parquet gives true. */
-export const categoryKey = (name: string): string => (isTruth(name) ? name.toLowerCase() : categoryText(name, 'point'));
+/** Equal for the ways to write one category: Yes and yes, or 1 and 1.0. */
+export const categoryKey = (name: string): string => categoryText(name, 'point').toLowerCase();
 
-/** As `categoryKey`, but the codes 250.1 and 250.10 differ. */
+/** Tells a from A, and the code 250.1 from 250.10. pandas writes True, R writes TRUE, and Parquet gives true. */
 export const exactKey = (name: string): string => (isTruth(name) ? name.toLowerCase() : visibleText(name));
 
 /** The categories that only their spelling tells from another one. */

@@ -91,7 +91,9 @@ function makeColumn(name: string, values: readonly (Json | undefined)[]): TypedC
   const cellAt = (row: number): Cell => {
     const value = values[row] ?? null;
     if (value === null || typeof value === 'string') return value;
-    return type === 'category' ? JSON.stringify(value) : Number(value);
+    // A number beyond the doubles is a gap like Python's Infinity, whatever the other rows make of the column.
+    if (typeof value === 'number' && !Number.isFinite(value)) return null;
+    return type === 'category' ? JSON.stringify(value) : Number(value) + 0;
   };
   return { name, type, cellAt };
 }

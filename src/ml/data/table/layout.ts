@@ -126,6 +126,19 @@ export function plainLayoutOf(name: string, pieces: () => Iterable<string>, aske
   return withColumns(name, 'comma', rows, header, header.fields.length, askedLabel);
 }
 
+/** The layout that a header gives by itself, without a label. `rows` begin with the header. Throws `DatasetRefused`. */
+export function headerLayoutOf(name: string, separator: Separator, rows: readonly Row[]): Layout {
+  const header = rows[0]!;
+  const subheaders = subheadersOf(header, rows);
+  const [questions, ids] = subheaders;
+  // Some cells of one person must not turn the row above them into questions.
+  if (ids !== undefined && !ids.fields.every(isImportId) && !asksResponseId(header, questions!)) {
+    const why = 'it is unclear whether this is a row of questions, as Qualtrics writes it';
+    throw new DatasetRefused(`${name}:${questions!.line}`, `${why}: export the column ResponseId too`);
+  }
+  return withColumns(name, separator, [header, ...subheaders], header, header.fields.length, null);
+}
+
 /** The layout of a table whose format names its columns. `body` has some of its rows, as texts. */
 export function knownLayoutOf(
   name: string,
@@ -297,12 +310,16 @@ function isCounting({ fields }: Row): boolean {
   );
 }
 
+const isImportId = (field: string): boolean => field.startsWith('{"ImportId":');
+const asksResponseId = (header: Row, { fields }: Row): boolean =>
+  fields[header.fields.indexOf('ResponseId')] === 'Response ID';
+
 /** The rows that Qualtrics writes below the names: the questions, and usually also their ids for an import. */
 function subheadersOf(header: Row, rows: readonly Row[]): Row[] {
   const [questions, ids] = rows.filter(({ line }) => line > header.line);
   if (questions === undefined) return [];
-  if (ids?.fields.some((field) => field.startsWith('{"ImportId":')) === true) return [questions, ids];
-  return questions.fields[header.fields.indexOf('ResponseId')] === 'Response ID' ? [questions] : [];
+  if (ids?.fields.some(isImportId) === true) return [questions, ids];
+  return asksResponseId(header, questions) ? [questions] : [];
 }
 
 function withColumns(

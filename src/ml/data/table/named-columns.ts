@@ -5,7 +5,7 @@
 import { DatasetRefused, samplesMax } from '../dataset.ts';
 import { fitsTextLimit } from '../texts.ts';
 import { cellsMax, placeIn } from './cells.ts';
-import type { Layout } from './layout.ts';
+import { commonDecimal, decimalInRow, isUnclear } from './decimal-marks.ts';
 import type { ColumnScale } from './scale-check.ts';
 import { isText, type TableFile, type TextFile, type TypedFile } from './table-file.ts';
 import { categoryReader, numberReader } from './typed-cells.ts';
@@ -79,28 +79,6 @@ class ColumnBuilder extends Numbers {
   }
 }
 
-/** A file's decimal mark is decided by this many numbers that have one. */
-const decimalVotes = 25;
-
-/** The mark that most of the first numbers show; undefined where none does. */
-function commonDecimal(file: TextFile, columns: readonly number[]): Decimal | undefined {
-  if (columns.length === 0) return undefined;
-  const votes = { point: 0, comma: 0, either: 0 };
-  for (const { fields } of file.records()) {
-    for (const at of columns) {
-      const shown = decimalShownBy(fields[at] ?? '');
-      if (shown !== undefined) votes[shown] += 1;
-    }
-    if (votes.point + votes.comma >= decimalVotes) break;
-  }
-  if (votes.point + votes.comma === 0) return undefined;
-  return votes.comma > votes.point ? 'comma' : 'point';
-}
-
-/** Where the decimal mark is unknown, 1.234 is no number, unless commas separate the fields. */
-const isUnclear = (cell: string, { separator }: Layout): boolean =>
-  (separator !== 'comma' || cell.includes(',')) && decimalShownBy(cell) === 'either';
-
 function numberIn(cell: string, decimal: Decimal | undefined): number {
   const quick = quickNumber(cell, decimal === 'comma' ? 0x2c : 0x2e);
   const value = Number.isNaN(quick) ? writtenNumber(cell, decimal ?? 'point') : quick;
@@ -124,6 +102,12 @@ function categoryIn(cell: string, decimal: Decimal | undefined, builder: ColumnB
   const mayHaveComma = decimal === 'comma' || (decimal === undefined && decimalShownBy(text) === 'comma');
   const hasDecimalComma = mayHaveComma && !Number.isNaN(plainNumber(text, 'comma'));
   return builder.placeOf(hasDecimalComma ? text.replace(',', '.') : text);
+}
+
+/** One odd value makes a column of JSON a column of texts, in which true and false must stay 1 and 0. */
+function typedNumber(cell: number | string): number {
+  if (cell === 'true' || cell === 'false') return Number(cell === 'true');
+  return typeof cell === 'number' && Number.isFinite(Math.fround(cell)) ? cell : Infinity;
 }
 
 /** A text beyond the limit does not fit, as a word does not among numbers. */
@@ -179,20 +163,28 @@ export class NamedColumns {
   }
 
   #addText(file: TextFile, order: readonly number[], asked: Decimal | undefined): void {
-    const areNumbers = this.#wanted.map(({ as }) => as === 'number');
-    const numeric = order.filter((at, place) => areNumbers[place] === true && at < file.ownColumns);
+    const numeric = order.filter((at, place) => this.#wanted[place]!.as === 'number' && at < file.ownColumns);
     const forced = this.#trustsFiles ? undefined : asked;
-    const decimal = file.decimal ?? forced ?? commonDecimal(file, numeric) ?? asked;
+    const { separator } = file.layout;
+    const isByRow = file.isPrivate && file.decimal === undefined;
+    // In a private file, this mark is for categories. A person's id must be read alike in all rows, and by all scenarios.
+    const ofHeader = separator === 'semicolon' ? 'comma' : undefined;
+    const decimal = isByRow ? ofHeader : (file.decimal ?? forced ?? commonDecimal(file.records(), numeric) ?? asked);
     const isKey = order.map((at) => at >= file.ownColumns);
 
     for (const { line, fields } of file.records()) {
       this.#addRow(file, line);
       for (const [at, builder] of this.#builders.entries()) {
         const cell = fields[order[at]!] ?? '';
-        const mark = isKey[at] ? 'point' : decimal;
-        if (this.#wanted[at]!.as === 'text') builder.push(placeText(cell, builder));
-        else if (!areNumbers[at]) builder.push(categoryIn(cell, mark, builder));
-        else if (mark === undefined && isUnclear(cell, file.layout)) builder.push(this.#markUnclear(cell));
+        const { as, scale } = this.#wanted[at]!;
+        let mark = isKey[at] ? 'point' : decimal;
+        if (isByRow && as === 'number' && !isKey[at]) {
+          mark = decimalInRow(cell, { fields, numeric, separator, scale, asked });
+        }
+
+        if (as === 'text') builder.push(placeText(cell, builder));
+        else if (as === 'category') builder.push(categoryIn(cell, mark, builder));
+        else if (mark === undefined && (isByRow || isUnclear(cell, separator))) builder.push(this.#markUnclear(cell));
         else builder.push(numberIn(cell, mark));
       }
     }
@@ -220,7 +212,7 @@ export class NamedColumns {
         const cell = read?.(row) ?? null;
         if (cell === null) builder.push(Number.NaN);
         else if (!isNumber) builder.push(builder.placeOf(String(cell)));
-        else builder.push(typeof cell === 'number' && Number.isFinite(Math.fround(cell)) ? cell : Infinity);
+        else builder.push(typedNumber(cell));
       }
     }
   }

@@ -8,7 +8,8 @@ import { isBlank, rowsOf } from './rows.ts';
 import { joinLines, type TableText } from './text.ts';
 import { visibleText } from './values.ts';
 
-function* splitLines({ pieces }: TableText): Generator<string> {
+/** The lines of a text, without their ends. */
+export function* splitLines({ pieces }: TableText): Generator<string> {
   let rest = '';
   for (const piece of pieces()) {
     const lines = (rest + piece).split('\n');
@@ -43,12 +44,12 @@ function hasSingleColumn(text: TableText, textColumns: readonly string[]): boole
 }
 
 /** The line of the first row that spans lines, if the text is a valid table when quotes enclose fields. */
-function findJoinedLines(text: TableText): number | undefined {
+function findJoinedLines(text: TableText, fromLine: number): number | undefined {
   let width: number | undefined;
   let joined: number | undefined;
   try {
     for (const { line, fields } of rowsOf('', text.pieces(), 'tab')) {
-      if (isBlank(fields)) continue;
+      if (line < fromLine || isBlank(fields)) continue;
       width ??= fields.length;
       if (fields.length !== width) return undefined;
       if (fields.some((field) => field.includes('\n'))) joined ??= line;
@@ -61,7 +62,10 @@ function findJoinedLines(text: TableText): number | undefined {
 }
 
 const quote = (field: string): string => `"${field.replaceAll('"', '""')}"`;
-const ensureQuoted = (field: string): string => (/^"[^"]*(?:""[^"]*)*"$/u.test(field) ? field : quote(field));
+/** Whether a field has the quoting of RFC 4180. */
+export const isQuoted = (field: string): boolean => /^"[^"]*(?:""[^"]*)*"$/u.test(field);
+const ensureQuoted = (field: string): string => (isQuoted(field) ? field : quote(field));
+export const unquoted = (field: string): string => (isQuoted(field) ? field.slice(1, -1).replaceAll('""', '"') : field);
 
 function* quoteFields(text: TableText): Generator<string> {
   for (const line of splitLines(text)) {
@@ -88,8 +92,7 @@ function* quoteBareLines(text: TableText): Generator<string> {
  * Gives a text the quoting of RFC 4180. Many TSV files, such as those of GLUE, have one row a line and no quoting, so a
  * text that begins with a quote would swallow the following rows. Throws `DatasetRefused` if the rows are ambiguous.
  *
- * Differential privacy needs each row to be read alike whatever the others hold. A field within a line therefore loses
- * its quotes by its own form alone, and lines that could each be a row are never joined.
+ * A field within a line loses its quotes by its own form alone, and lines that could each be a row are never joined.
  */
 export function withQuoting(name: string, text: TableText, textColumns: readonly string[]): TableText {
   const rewritten = (rewrite: typeof quoteLines): TableText => ({ ...text, pieces: () => joinLines(rewrite(text)) });
@@ -97,9 +100,19 @@ export function withQuoting(name: string, text: TableText, textColumns: readonly
   if (isSingle && /\.csv(?:\.gz)?$/iu.test(name)) return rewritten(quoteBareLines);
   if (!isSingle && !hasTabbedLines(text)) return text;
 
-  const joined = findJoinedLines(text);
-  if (joined === undefined) return rewritten(isSingle ? quoteLines : quoteFields);
-  const remedy = `save the table as JSON Lines${isSingle ? ', or name the file .csv if its quotes enclose texts' : ''}`;
+  refuseJoinedLines(name, text, { isSingleColumn: isSingle, fromLine: 1 });
+  return rewritten(isSingle ? quoteLines : quoteFields);
+}
+
+/** Before a text is read as one row a line: throws `DatasetRefused` if its quotes may join lines. */
+export function refuseJoinedLines(
+  name: string,
+  text: TableText,
+  { isSingleColumn, fromLine }: { readonly isSingleColumn: boolean; readonly fromLine: number },
+): void {
+  const joined = findJoinedLines(text, fromLine);
+  if (joined === undefined) return;
+  const remedy = `save the table as JSON Lines${isSingleColumn ? ', or name the file .csv if its quotes enclose texts' : ''}`;
   throw new DatasetRefused(
     `${name}:${joined}`,
     `a quote here may enclose a text of several lines, or each line may be a row: ${remedy}`,

@@ -4,10 +4,11 @@
  */
 import { DatasetRefused } from '../dataset.ts';
 import { isNumber, type Layout } from './layout.ts';
+import { privateRowsOf, type PrivateFile } from './private-rows.ts';
 import { repeatsHeader } from './prose.ts';
 import { isBlank, rowsOf, type Row } from './rows.ts';
 import type { TableText } from './text.ts';
-import { Totals } from './totals.ts';
+import { looksLikeTotal, Totals } from './totals.ts';
 import { isMissing } from './values.ts';
 
 /** This many lines tell whether the first column has numbers. Then a row that begins with "#" is a comment. */
@@ -23,8 +24,9 @@ export interface OmittedLines {
 
 /** Yields the data rows of a table, without rows of totals. Throws `DatasetRefused`. */
 export function* recordsOf(name: string, text: TableText, layout: Layout, omitted: OmittedLines = {}): Generator<Row> {
-  const totals = new Totals(() => filledRowsOf(name, text, layout, {}));
-  for (const row of filledRowsOf(name, text, layout, omitted)) {
+  const readRows = (): Iterable<Row> => rowsOf(name, text.pieces(), layout.separator);
+  const totals = new Totals(() => filledRowsOf(name, readRows(), layout, {}));
+  for (const row of filledRowsOf(name, readRows(), layout, omitted)) {
     if (totals.isTotal(row)) omitted.onRemark?.(row.line);
     else yield row;
   }
@@ -42,23 +44,65 @@ export function* recordsOfProse(
 ): Generator<Row> {
   // Misplaced quotes are slow to refuse if spaces are kept, so this pass refuses them first.
   for (const _ of rowsOf(name, text.pieces(), layout.separator));
-  for (const row of filledRowsOf(name, text, layout, omitted, true)) {
+  const rows = rowsOf(name, text.pieces(), layout.separator, { keepsSpaces: true });
+  for (const row of filledRowsOf(name, rows, layout, { ...omitted, keepsFullRows: true })) {
     if (repeatsHeader(row.fields, layout)) omitted.onRemark?.(row.line);
     else yield row;
   }
 }
 
+/**
+ * The same under differential privacy. A line is left out only by its own form. One that only the other rows show to be
+ * a comment or a total is refused: it can be neither left out nor kept, as a total depends on every person.
+ */
+export function* privateRecordsOf(file: PrivateFile, layout: Layout, omitted: OmittedLines = {}): Generator<Row> {
+  const { name } = file;
+  const hasProse = file.textColumns.length > 0;
+  const isNoData = ({ fields }: Row): boolean =>
+    repeatsHeader(fields, layout) || (!hasProse && (looksLikeTotal(fields) || looksLikeComment(fields)));
+  function* readRows(listener: OmittedLines): Generator<Row> {
+    for (const row of filledRowsOf(name, privateRowsOf(file, layout), layout, { ...listener, keepsFullRows: true })) {
+      if (isNoData(row)) listener.onRemark?.(row.line);
+      else yield row;
+    }
+  }
+  if (hasProse) return yield* readRows(omitted);
+
+  const refusal = ({ line }: Row, what: string): DatasetRefused =>
+    new DatasetRefused(
+      `${name}:${line}`,
+      `this line seems to be ${what}, which differential privacy does not allow: delete it`,
+    );
+  const totals = new Totals(() => readRows({}));
+  let beginsWithNumbers = false;
+  for (const row of readRows(omitted)) {
+    const first = row.fields[0]!;
+    if (beginsWithNumbers && hasCommentMark(first)) throw refusal(row, 'a row that is commented out');
+    if (totals.isTotal(row)) throw refusal(row, 'the total of other rows');
+    beginsWithNumbers ||= isNumber(first);
+    yield row;
+  }
+}
+
+const hasCommentMark = (first: string): boolean => first.startsWith('#') && !isMissing(first);
+const looksLikeComment = ([first = '', ...others]: readonly string[]): boolean =>
+  hasCommentMark(first) && (/^#+\s/u.test(first) || isBlank(others));
+
+interface RowRules extends OmittedLines {
+  /** Whether a row that has all fields is kept even if it begins with "#" among numbers. */
+  readonly keepsFullRows?: boolean;
+}
+
 /** The rows below the header that have a field for each column. */
 function* filledRowsOf(
   name: string,
-  text: TableText,
+  rows: Iterable<Row>,
   layout: Layout,
-  { onRemark, onEmptyRow }: OmittedLines,
-  hasProse = false,
+  { onRemark, onEmptyRow, keepsFullRows = false }: RowRules,
 ): Generator<Row> {
   const width = layout.columns.length;
   let beginsWithNumbers = false;
-  for (const row of rowsOf(name, text.pieces(), layout.separator, { keepsSpaces: hasProse })) {
+  for (const row of rows) {
     const { line, fields } = row;
     const first = fields[0]!;
     if (line < layout.firstLine) continue;
@@ -75,7 +119,7 @@ function* filledRowsOf(
     }
 
     if (!fits) throw misfit(name, row, layout);
-    beginsWithNumbers ||= !hasProse && line <= layout.firstLine + inspectedLines && isNumber(first);
+    beginsWithNumbers ||= !keepsFullRows && line <= layout.firstLine + inspectedLines && isNumber(first);
     yield row;
   }
 }
@@ -86,15 +130,20 @@ function isRemark(fields: readonly string[]): boolean {
   return filled.length === 1 && !isNumber(filled[0]!);
 }
 
-function misfit(name: string, { line, fields }: Row, { columns: { length }, separator }: Layout): DatasetRefused {
+function misfit(
+  name: string,
+  { line, fields }: Row,
+  { columns: { length }, separator, firstLine }: Layout,
+): DatasetRefused {
   const maySplitNumber = separator === 'comma' && fields.length > length && fields.some(isSplitNumber);
-  const fix = maySplitNumber ? `: ${splitNumberFix}` : '';
+  const mayNameRow = maySplitNumber || (line === firstLine && fields.length === length + 1);
+  const fixes = [...(maySplitNumber ? [splitNumberFix] : []), ...(mayNameRow ? [rowNameFix] : [])];
+  const fix = fixes.length === 0 ? '' : `: ${fixes.join('; ')}`;
   return new DatasetRefused(`${name}:${line}`, `${fields.length} fields, but the table has ${length} columns${fix}`);
 }
 
 /** Whether this field and the next could be one number, such as 1,5, split at its decimal comma. */
 const isSplitNumber = (field: string, at: number, fields: readonly string[]): boolean =>
   /^\s*-?\d+$/u.test(field) && /^\d+\s*$/u.test(fields[at + 1] ?? '');
-const splitNumberFix =
-  'put numbers with a decimal comma in quotes ("1,5"), or semicolons between the fields; ' +
-  'if a field names the row, name its column in the header';
+const splitNumberFix = 'put numbers with a decimal comma in quotes ("1,5"), or semicolons between the fields';
+const rowNameFix = 'if a field names the row, name its column in the header';

@@ -13,7 +13,7 @@ export interface Row {
 }
 
 /** Maximum row length; without it an unclosed quote would consume the rest of the file. */
-const rowCharactersMax = 8 * 1024 * 1024;
+export const rowCharactersMax = 8 * 1024 * 1024;
 /** Parsing gives up after this many misplaced quotes in an unfinished row. */
 const problemsMax = 100;
 
@@ -45,9 +45,9 @@ export function* rowsOf(
   name: string,
   pieces: Iterable<string>,
   separator: Separator,
-  { keepsSpaces = false } = {},
+  { keepsSpaces = false, firstLine = 1 } = {},
 ): Generator<Row> {
-  let line = 1;
+  let line = firstLine;
   let rest = '';
   const read = function* (text: string, isWhole: boolean): Generator<Row> {
     const { data, errors, meta } = parse(text, separator, isWhole);

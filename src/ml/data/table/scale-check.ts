@@ -30,13 +30,7 @@ export function compareWithScale(values: Float64Array, scale: ColumnScale): Scal
   const numbers = values.filter((value) => Number.isFinite(value));
   if (numbers.length === 0) return undefined;
 
-  let sum = 0;
-  let squares = 0;
-  for (const value of numbers) sum += value;
-  const mean = sum / numbers.length;
-  for (const value of numbers) squares += (value - mean) * (value - mean);
-  const deviation = Math.sqrt(squares / numbers.length);
-
+  const { mean, deviation } = scaleOf(numbers);
   const shift = (mean - scale.mean) / scale.deviation;
   const hasMany = numbers.length >= valuesMin;
   const isAmount = hasMany && scale.mean > 0 && numbers.every((value) => value >= 0);
@@ -48,6 +42,75 @@ export function compareWithScale(values: Float64Array, scale: ColumnScale): Scal
   const isNarrower = hasMany && !isCount && deviation * spreadRatioMax < scale.deviation;
   if (!isShifted && !isWider && !isNarrower) return undefined;
   return { own: { mean, deviation }, isOnlyNarrower: !isShifted && !isWider };
+}
+
+/** This share of the values at either end is moved to the nearest other value, so that outliers decide nothing. */
+const outlierShare = 0.1;
+/** That leaves about this share of the deviation of normal and of uniform values. */
+const keptDeviationShare = 0.85;
+/** No group of patients lies this many deviations away. A body temperature in °F lies 90 from one in °C. */
+const farInDeviations = 10;
+/** Most units differ by more than this factor: months and years by 12, and mg/dL and mmol/L of glucose by 18. */
+const largeFactorMin = 8;
+/** Pounds and kilograms differ by 2.2, and centimetres and inches by 2.54. Other patients can differ as much. */
+const smallFactorMin = 2;
+const smallFactorMax = 3;
+/** So a small factor counts only if it moves this many values this far, and changes their deviation as their mean. */
+const smallFactorValuesMin = 20;
+const smallFactorShiftMin = 2;
+const factorMismatchMax = 1.3;
+/** Flags and counts up to this size have no unit, and a chosen group may have a rare value in every row. */
+const countMax = 10;
+
+function scaleOf(numbers: Float64Array): ColumnScale {
+  const mean = numbers.reduce((sum, value) => sum + value, 0) / numbers.length;
+  const squares = numbers.reduce((sum, value) => sum + (value - mean) * (value - mean), 0);
+  return { mean, deviation: Math.sqrt(squares / numbers.length) };
+}
+
+/** The finite values in ascending order, with those at both ends moved inwards (winsorised). */
+function withoutOutliers(values: Float64Array): Float64Array {
+  const sorted = values.filter((value) => Number.isFinite(value)).toSorted();
+  const moved = Math.ceil(outlierShare * sorted.length);
+  if (sorted.length < valuesMin) return sorted;
+  return sorted.fill(sorted[moved]!, 0, moved).fill(sorted.at(-1 - moved)!, -moved);
+}
+
+/** Whether a value lies farther from a column's scale than a group of patients does. */
+export const isFarFrom = ({ mean, deviation }: ColumnScale, value: number): boolean =>
+  Math.abs(value - mean) > farInDeviations * deviation;
+
+/** Whether the values are those of the scale, multiplied by a factor. Other patients rather shift them. */
+function isMultiplied(own: ColumnScale, scale: ColumnScale, count: number): boolean {
+  const shift = Math.abs(own.mean - scale.mean) / scale.deviation;
+  const meanFactor = Math.abs(own.mean / scale.mean);
+  const spreadFactor = own.deviation / keptDeviationShare / scale.deviation;
+  if (spreadFactor > largeFactorMin) return true;
+  // Most values of a skewed column lie far below its mean, but within one deviation of it.
+  if (Math.max(meanFactor, spreadFactor) < 1 / largeFactorMin) return shift > 1 && own.deviation > 0;
+
+  const isSmallFactor =
+    meanFactor > smallFactorMin || (meanFactor < 1 / smallFactorMin && meanFactor > 1 / smallFactorMax);
+  const mismatch = Math.max(meanFactor / spreadFactor, spreadFactor / meanFactor);
+  return isSmallFactor && count >= smallFactorValuesMin && shift > smallFactorShiftMin && mismatch < factorMismatchMax;
+}
+
+/**
+ * The median of values that evidently have another unit than the scale, or else undefined. Outliers, a single value,
+ * and patients who are merely older or younger give undefined. Values that are not finite are ignored.
+ */
+export function findOtherUnit(values: Float64Array, scale: ColumnScale): number | undefined {
+  const numbers = withoutOutliers(values);
+  const isCount =
+    scale.deviation < 2 && numbers.every((value) => Number.isInteger(value) && Math.abs(value) <= countMax);
+  if (numbers.length < 2 || isCount) return undefined;
+
+  const median = numbers[Math.floor(numbers.length / 2)]!;
+  const isOther =
+    numbers.length < valuesMin
+      ? numbers.every((value) => isFarFrom(scale, value))
+      : isFarFrom(scale, median) || isMultiplied(scaleOf(numbers), scale, numbers.length);
+  return isOther ? rounded(median) : undefined;
 }
 
 /** As in "the mean 1.2 and the deviation 0.4". */

@@ -6,6 +6,7 @@ import type { DataFile } from '../own-samples.ts';
 import { readJsonLines } from './json-lines.ts';
 import {
   columnNamed,
+  folded,
   knownLayoutOf,
   labelNames,
   layoutOf,
@@ -13,15 +14,24 @@ import {
   type AskedLabel,
   type Layout,
 } from './layout.ts';
+import { privateLayoutOf } from './private-rows.ts';
 import { withQuoting } from './prose.ts';
-import { recordsOf, recordsOfProse, type OmittedLines } from './records.ts';
+import { privateRecordsOf, recordsOf, recordsOfProse, type OmittedLines } from './records.ts';
 import type { Row } from './rows.ts';
 import { openText, type TableText } from './text.ts';
 import { isTypedTable, textOfCell, unpackTable, type TypedColumn, type TypedTable } from './typed-table.ts';
-import { visibleText, type Decimal } from './values.ts';
+import { quoted, visibleText, type Decimal } from './values.ts';
+
+/** A file to open as a table. */
+export interface TableSource extends DataFile {
+  /** The columns that will be read from a private file. Its first line is the header if it names them all. */
+  readonly declaredColumns?: readonly string[] | undefined;
+}
 
 interface OpenFile {
   readonly name: string;
+  /** Whether each row is read by itself, as differential privacy needs. */
+  readonly isPrivate: boolean;
   /** The keys of a partition are its last columns. */
   readonly layout: Layout;
   /** How many of the columns are the file's own. */
@@ -78,7 +88,7 @@ function labelKeyOf(
 
 /** Finds the layout of the file's own columns, and appends the keys that it has no column for. */
 function layoutWithKeys(
-  { name, keys = new Map() }: DataFile,
+  { name, keys = new Map(), isPrivate = false }: DataFile,
   findLayout: (asked: AskedLabel) => Layout,
   asked: AskedLabel,
 ): { readonly file: OpenFile; readonly added: readonly (string | null)[] } {
@@ -89,7 +99,7 @@ function layoutWithKeys(
 
   const columns = [...own.columns, ...added.map(([key]) => visibleText(key))];
   const label = labelKey < 0 ? own.label : columnNamed(name, columns, names[labelKey]!);
-  const file = { name, layout: { ...own, columns, label }, ownColumns: own.columns.length };
+  const file = { name, isPrivate, layout: { ...own, columns, label }, ownColumns: own.columns.length };
   return { file, added: added.map(([, value]) => value) };
 }
 
@@ -103,26 +113,60 @@ function openTyped(source: DataFile, table: TypedTable, asked: AskedLabel, hasPr
   return { ...file, rows: table.rows, columns: [...table.columns, ...keys] };
 }
 
+/**
+ * In JSON Lines, one row can add a column. That column must not take the place of another one, or of a key of the
+ * partition. Throws `DatasetRefused`.
+ */
+function withPrivateKeys({ name, keys = new Map() }: DataFile, { rows, columns }: TypedTable): TypedTable {
+  const alike = [...Map.groupBy(columns, (column) => folded(column.name)).values()].find(({ length }) => length > 1);
+  if (alike !== undefined) {
+    const spellings = alike.map((column) => quoted(column.name)).join(' and ');
+    throw new DatasetRefused(name, `the keys ${spellings} may be one column: spell them alike, or rename one`);
+  }
+  const partition = new Map([...keys].map(([key, value]) => [folded(key), value]));
+  const withKey = (column: TypedColumn): TypedColumn => {
+    const value = partition.get(folded(column.name));
+    return value === undefined ? column : { ...column, cellAt: (row) => column.cellAt(row) ?? value };
+  };
+  return { rows, columns: columns.map(withKey) };
+}
+
+function openPrivateText(source: TableSource, text: TableText): TextFile {
+  const { name, keys = new Map(), textColumns = [], declaredColumns = textColumns } = source;
+  const isOwn = (column: string): boolean => columnNamed(name, [...keys.keys()], column) < 0;
+  const read = { name, text, textColumns, declaredColumns: declaredColumns.filter(isOwn) };
+  const own = privateLayoutOf(read);
+  const { file, added } = layoutWithKeys(source, () => own, null);
+  const records: TextFile['records'] = (omitted) =>
+    withKeys(privateRecordsOf(read, own, omitted), file.ownColumns, added);
+  return { ...file, text, decimal: undefined, records };
+}
+
 /** Whether a file is read as JSON Lines by its name. This includes `.json`, which the search of a folder skips. */
 export const namesJson = (name: string): boolean => fileEndings.jsonl.test(name) || /\.json(?:\.gz)?$/iu.test(name);
 
-/** `isDecoded` says that a text was once a Parquet file, as in the runs that earlier versions stored. */
+/**
+ * `isDecoded` says that a text was once a Parquet file, as in the runs that earlier versions stored. No label is looked
+ * for in a private text.
+ */
 export function openTableFile(
-  source: DataFile,
+  source: TableSource,
   asked: AskedLabel,
   gunzip: Gunzip,
   isDecoded: boolean = fileEndings.parquet.test(source.name),
 ): TableFile {
   const { name, problem } = source;
   if (problem !== undefined) throw new DatasetRefused(name, problem);
-  const { textColumns = [] } = source;
+  const { textColumns = [], isPrivate = false } = source;
   const hasProse = textColumns.length > 0;
   if (isTypedTable(source.bytes)) return openTyped(source, unpackTable(source), asked, hasProse);
 
-  const written = openText(source, gunzip, hasProse);
+  const written = openText(source, gunzip, hasProse || isPrivate);
   if (source.isJsonLines === true || namesJson(name)) {
-    return openTyped(source, readJsonLines(name, written), asked, hasProse);
+    const table = readJsonLines(name, written);
+    return openTyped(source, isPrivate ? withPrivateKeys(source, table) : table, asked, hasProse);
   }
+  if (isPrivate && !isDecoded) return openPrivateText(source, written);
   const text = hasProse ? withQuoting(name, written, textColumns) : written;
   const findLayout = isDecoded ? plainLayoutOf : layoutOf;
   const { file, added } = layoutWithKeys(source, (label) => findLayout(name, text.pieces, label, textColumns), asked);

@@ -7,16 +7,17 @@ import type { Gunzip } from '../datasets.ts';
 import type { DataFile } from '../own-samples.ts';
 import { TableCells, type Spelling } from './cells.ts';
 import { columnsNamed } from './columns.ts';
+import { commonDecimal, isUnclear } from './decimal-marks.ts';
 import { hasVerbatimCategories, makeSpellingMatcher, type DurationUnit } from './earlier-model.ts';
 import { columnNamed, labelNames, listed, type Layout } from './layout.ts';
 import { isPartFile } from './partition-keys.ts';
 import type { TableOptions } from './reading.ts';
-import { rowsOf } from './rows.ts';
+import { rowsOf, type Row } from './rows.ts';
 import { isText, openTableFile, type TableFile, type TextFile } from './table-file.ts';
 import type { Encoding, TableText } from './text.ts';
 import { categoryReader, durationUnitOf, numberReader, type CellReader } from './typed-cells.ts';
 import type { TypedColumn } from './typed-table.ts';
-import { decimalShownBy, quoted, visibleText, type Decimal } from './values.ts';
+import { quoted, visibleText, type Decimal } from './values.ts';
 
 export interface ReadTable {
   readonly cells: TableCells;
@@ -280,29 +281,29 @@ function addRows(cells: TableCells, file: TableFile, order: readonly number[], t
 }
 
 /**
- * Detects the decimal mark from the first unambiguous number. Throws if there are only ambiguous ones such as 1.234,
+ * Detects the decimal mark from the first unambiguous numbers. Throws if there are only ambiguous ones such as 1.234,
  * except that in a comma-separated file such a point is taken as the decimal mark.
  */
 export function decimalOf(name: string, text: TableText, layout: Layout, withoutNumbers: ReadonlySet<number>): Decimal {
   const { separator, firstLine } = layout;
   const mayTell = (piece: string): boolean => (separator === 'comma' ? piece.includes('"') : /\d[.,]/u.test(piece));
   if (!hasPiece(text, mayTell)) return 'point';
-  let unclear: DatasetRefused | undefined;
-  for (const { line, fields } of rowsOf(name, text.pieces(), separator)) {
-    if (line < firstLine) continue;
-    for (const [column, cell] of fields.entries()) {
-      const shown = withoutNumbers.has(column) ? undefined : decimalShownBy(cell);
-      if (shown === undefined) continue;
-      if (shown !== 'either') return shown;
-      if (separator === 'comma' && !cell.includes(',')) continue;
-      const [asPoint, asComma] = cell.includes('.') ? ['a fraction', 'thousands'] : ['thousands', 'a fraction'];
-      unclear ??= new DatasetRefused(
-        `${name}:${line}`,
-        `${quoted(cell.trim())} could be ${asPoint} or ${asComma}, and no other number tells: say training.decimal: point, or comma`,
-      );
-    }
+  const columns = [...layout.columns.keys()].filter((column) => !withoutNumbers.has(column));
+  function* readBody(): Generator<Row> {
+    for (const row of rowsOf(name, text.pieces(), separator)) if (row.line >= firstLine) yield row;
   }
-  if (unclear !== undefined) throw unclear;
+  const common = commonDecimal(readBody(), columns);
+  if (common !== undefined) return common;
+
+  for (const { line, fields } of readBody()) {
+    const cell = columns.map((column) => fields[column] ?? '').find((field) => isUnclear(field, separator));
+    if (cell === undefined) continue;
+    const [asPoint, asComma] = cell.includes('.') ? ['a fraction', 'thousands'] : ['thousands', 'a fraction'];
+    throw new DatasetRefused(
+      `${name}:${line}`,
+      `${quoted(cell.trim())} could be ${asPoint} or ${asComma}, and no other number tells: say training.decimal: point, or comma`,
+    );
+  }
   return 'point';
 }
 

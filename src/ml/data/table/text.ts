@@ -17,6 +17,8 @@ export interface TableText {
 }
 
 const pieceBytes = 1024 * 1024;
+const lineFeed = 0x0a;
+const carriageReturn = 0x0d;
 
 /** Magic bytes of formats that are often mistaken for CSV, each with advice. */
 const foreign: readonly (readonly [readonly number[], string])[] = [
@@ -34,10 +36,10 @@ const beginsWith = (bytes: Uint8Array, head: readonly number[]): boolean =>
   head.every((byte, index) => bytes[index] === byte);
 
 /**
- * Opens the text of a file. With `hasProse`, only the lines that are not UTF-8 are read as Windows-1252, so that one row
+ * Opens the text of a file. With `isByLine`, only the lines that are not UTF-8 are read as Windows-1252, so that one row
  * cannot change the texts of the others. Throws `DatasetRefused` for what is not text.
  */
-export function openText(file: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Array, hasProse = false): TableText {
+export function openText(file: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Array, isByLine = false): TableText {
   const packed = beginsWith(file.bytes, [0x1f, 0x8b]); // RFC 1952 §2.3.1
   const bytes = packed ? unpacked(file, gunzip) : file.bytes;
   const known = foreign.find(([head]) => beginsWith(bytes, head));
@@ -45,8 +47,10 @@ export function openText(file: NamedFile, gunzip: (bytes: Uint8Array) => Uint8Ar
   const label = detectTextEncoding(bytes);
   if (label === 'windows-1252' && controlShare(bytes) > 0.01) throw new DatasetRefused(file.name, 'is not text');
   const encoding = label === 'utf-8' ? 'UTF-8' : label === 'windows-1252' ? 'Windows-1252' : 'UTF-16';
-  const isByLine = hasProse && label === 'windows-1252';
-  return { encoding, packed, pieces: () => (isByLine ? joinLines(decodeLines(bytes)) : decoded(bytes, label)) };
+  if (isByLine && encoding !== 'UTF-16') return { encoding, packed, pieces: () => joinLines(decodeLines(bytes)) };
+  // One stray byte would shift all the letters after it.
+  if (isByLine && bytes.length % 2 === 1) throw new DatasetRefused(file.name, 'is damaged UTF-16: save it as UTF-8');
+  return { encoding, packed, pieces: () => decoded(bytes, label) };
 }
 
 /** Ends each line, and joins them into pieces. */
@@ -71,10 +75,10 @@ function* decodeLines(bytes: Uint8Array): Generator<string> {
     }
   };
   for (let start = 0; start < bytes.length;) {
-    const found = bytes.indexOf(0x0a, start);
-    const end = found < 0 ? bytes.length : found;
-    yield* decode(bytes.subarray(start, end)).replace(/\r$/u, '').split('\r');
-    start = end + 1;
+    let end = start;
+    while (end < bytes.length && bytes[end] !== lineFeed && bytes[end] !== carriageReturn) end += 1;
+    yield decode(bytes.subarray(start, end));
+    start = end + (bytes[end] === carriageReturn && bytes[end + 1] === lineFeed ? 2 : 1);
   }
 }
 

@@ -1,4 +1,5 @@
 /** Recognises the rows of totals that spreadsheets put below a table, or below a part of it. */
+import { isNumber } from './layout.ts';
 import type { Row } from './rows.ts';
 import { writtenNumber, type Decimal } from './values.ts';
 
@@ -6,6 +7,17 @@ const totalWord =
   /(?<!\p{L})(?:(?:sub)?tota(?:l|ls|le|al)|sum|suma|somme|(?:zwischen)?summe|(?:ins)?gesamt\p{L}*)(?!\p{L})/iu;
 /** A total may differ from the sum by this share, because cells are saved as they are shown: rounded. */
 const roundingShare = 1e-3;
+
+const totalCaption = new RegExp(`^(?:grand )?${totalWord.source}:?$`, 'iu');
+
+/** Whether a row is a total by its own form: a caption such as "Total", and beside it numbers and an empty cell. */
+export function looksLikeTotal(fields: readonly string[]): boolean {
+  const filled = fields.map((field) => field.trim()).filter((field) => field !== '');
+  const [caption = '', ...others] = filled;
+  return (
+    filled.length < fields.length && /^\p{Lu}/u.test(caption) && totalCaption.test(caption) && others.every(isNumber)
+  );
+}
 
 /** The sums of the columns, as they are with one decimal mark. */
 class ColumnSums {
