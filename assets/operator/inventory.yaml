@@ -253,6 +253,15 @@ entries:
     purpose: The worker masks only one update in a round.
     retention: Until the next round replaces it.
     deletion: Run orrery privacy reset.
+  - kind: vault
+    names: [secure-sum/saved-session]
+    roles: [worker]
+    holds: The keys and shares of the worker's newest masked sum
+    personal: no
+    purpose: A worker that restarts within a round stays in its sum.
+    retention: Until the next round replaces it.
+    deletion: Run orrery privacy reset.
+    inNotices: false
 
   - kind: record
     names: [async-model/*, async-entry/*, async-result/*]

@@ -27,6 +27,7 @@ import type { StatisticsDefinition } from './results/statistics.ts';
 import { makeValidator } from './schemas/acceptance.ts';
 import { findLargestBlob, type BlobSize } from './schemas/sized-blobs.ts';
 import type { CarriedTimeout } from './sections/carried-timeouts.ts';
+import type { Exposure } from './sections/exposure.ts';
 import type { KnownFailure, SeedKey } from './sections/hunt-keys.ts';
 import type { IdleKeys } from './sections/idle-keys.ts';
 import type { CastStandIns, PlaceSection } from './sections/placed-sections.ts';
@@ -326,6 +327,8 @@ export interface SectionDefinition {
   readonly shares?: (section: ValueMap, indices: NonNullable<PrepareInput['indices']>) => DeployedShares | undefined;
   /** Set for a deployed node that has data of its own. */
   readonly siteOf?: (section: ValueMap, node: NodeId) => SiteDefinition | undefined;
+  /** @internal Set if the nodes of a role may train on data of their own. */
+  readonly exposure?: Exposure;
   /** For a role's own section: applies the policy of a deployed node that has personal rows, but no site. */
   readonly followPolicy?: (policy: ValueMap) => SiteRead;
   /** Which of the blobs attached to the files (kernel/storage/attached-blobs) a live node has at every start. */

@@ -8,6 +8,7 @@ import { specificationOf } from '../../../live/service/network/live-network.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
 import type { LoadedNode, NodeLoaded } from '../../../live/service/start/load-node.ts';
 import { federatedRounds } from '../../../protocols/learning/training/site-options.ts';
+import { describeExposure } from '../../../scenario/exposure.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import { addErasure, hasJobs } from './own-site.ts';
 import { withSite, type Refusal, type SiteSource, type WithSite } from './site.ts';
@@ -48,10 +49,23 @@ export async function completeNode(
     if (error instanceof NodeFolderRefused) return refusedBy(configuration, error.message);
     throw error;
   }
-  if (completed.kind === 'refused' || site.source === undefined) return completed;
+  if (completed.kind === 'refused') return completed;
+  const exposure = describeExposure(scenario, node.network.sections, node.specification.role.name);
+  const withExposure = addOwnerNotes(completed.node, exposure);
+  if (site.source === undefined) return { kind: 'loaded', node: withExposure };
   const repeat = (): Promise<SiteNode> => readSiteAgain(node, configuration, scenario);
-  const withReading: SiteNode = { ...completed.node, siteReading: { source: site.source, repeat } };
+  const withReading: SiteNode = { ...withExposure, siteReading: { source: site.source, repeat } };
   return { kind: 'loaded', node: withReading };
+}
+
+/** Adds notes to a node's log, and to what its owner is shown for approval. */
+function addOwnerNotes(node: SiteNode, added: readonly string[]): SiteNode {
+  const { notes, notesForApproval } = node;
+  return {
+    ...node,
+    notes: [...notes, ...added],
+    notesForApproval: notesForApproval && [...notesForApproval, ...added],
+  };
 }
 
 /**

@@ -13,6 +13,7 @@ import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
 import { withPersonalValues } from '../../../ml/strategies/strategy.ts';
 import type { ComparedFigures, Comparison } from '../learner/comparison-task.ts';
+import type { PrivateOptions } from '../private-training/options.ts';
 import { asTrainedSection, trainedModelFile } from '../training/provenance.ts';
 import { isKind, roundFigure, siteFileNames, tabulateComparisons } from '../training/site-delivery.ts';
 import type { StrategyOptions } from '../training/strategy.ts';
@@ -142,11 +143,13 @@ export class SiteResultsWatch {
       (entry) => 'joining' in entry && entry.joining === 'did not pay',
     );
     const encoding = parseEncoding(asTrainedSection(this.#section).modelProvenance?.encoding);
-    const canAddSiteFeature =
-      Boolean(encoding?.columns) && encoding?.kind !== 'text' && this.#section['secureAggregation'] === undefined;
+    const { secureAggregation: masks }: PrivateOptions = this.#section;
+    const hasChosenMasks = masks !== undefined && masks.followsPresent !== true;
+    const canAddSiteFeature = Boolean(encoding?.columns) && encoding?.kind !== 'text' && !hasChosenMasks;
     if (!hasSiteThatLost || !canAddSiteFeature || encoding?.siteColumn !== undefined) return [];
+    const price = masks === undefined ? '' : ', which rules out masks';
     return [
-      'Where joining did not pay, the sites may differ in a way that no column shows: try sites.asFeature: true. ' +
+      `Where joining did not pay, the sites may differ in a way that no column shows: try sites.asFeature: true${price}. ` +
         'A site with only one class wins alone by always answering that class.',
     ];
   }

@@ -1,15 +1,18 @@
-/** Decides whether workers that hold their own data mask their updates, if the scenario does not say so itself. */
+/** Decides whether workers that hold their own data mask their updates, and says what other nodes then see of them. */
 import * as Schema from 'effect/Schema';
 import { Off, switchable } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { Exposure, TrainingNodes } from '../../../authoring/protocols/sections/exposure.ts';
 import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { groupDigits } from '../../../kernel/text/plain-words.ts';
 import { compressionOf } from '../compression-options.ts';
-import { isAtSites, sumsSecurely, type RawPrivateOptions } from '../private-training/options.ts';
+import { isAtSites, sumsSecurely, type PrivateOptions, type RawPrivateOptions } from '../private-training/options.ts';
 import { RawSecureSumOptions, sumClientsMax } from '../secure-sum/options.ts';
 import { flowerStrategyName, type RawFlowerOptions } from './flower.ts';
 import { workersPerRound, type RawParticipationOptions } from './participation.ts';
 import { countQuorum } from './rules.ts';
+import { noisesMetrics, sharesMetrics } from './site-metrics.ts';
+import { federatedRounds } from './site-options.ts';
 import { siteNamesOf, type SiteDataShape } from './site-shape.ts';
 
 /** `off` is kept as a value, so that a stored scenario does not get the default in its place. */
@@ -23,26 +26,20 @@ export const maskOptionFields = {
   }),
 } as const;
 
-export type RawMaskOptions = Omit<RawFlowerOptions, keyof RawPrivateOptions> &
+type RawMaskOptions = Omit<RawFlowerOptions, keyof RawPrivateOptions> &
   RawPrivateOptions &
   RawParticipationOptions & {
     readonly quorum: number;
     readonly sites?: SiteDataShape;
     readonly trustedWorker?: string;
+    readonly statistics?: string;
   };
-
-/** The workers of a scenario. */
-export interface Workers {
-  readonly count: number;
-  /** Whether a run makes some of them attackers. */
-  readonly hasAttackers: boolean;
-}
 
 /** Masks between all pairs cost the square of the workers, so larger rounds use masks between neighbours. */
 const pairedWorkersMax = 64;
 
 /** Whether each worker has data that no other node may see. */
-export const holdsOwnData = (raw: Pick<RawMaskOptions, 'dataset' | 'consent'>): boolean =>
+const holdsOwnData = (raw: Pick<RawMaskOptions, 'dataset' | 'consent'>): boolean =>
   isAtSites(raw) || raw.consent?.rows === 'enrolled';
 
 function whySelectionRulesOutMasks({ selection }: RawMaskOptions): string | undefined {
@@ -65,7 +62,7 @@ function whyCountRulesOutMasks(raw: RawMaskOptions, workers: number): string | u
  * The key with which masks would be refused, or would change the model, as a clause that continues "because". Undefined
  * if the keys allow masks.
  */
-export function whyNoMasks(raw: RawMaskOptions, workers: Workers): string | undefined {
+function whyNoMasks(raw: RawMaskOptions, workers: TrainingNodes): string | undefined {
   if (raw.secureAggregation === null) return 'training.secureAggregation is off';
   if (raw.aggregate !== 'mean') return 'the rule of training.aggregate compares single updates';
   if ([raw.preAggregate ?? []].flat().length > 0) return 'training.preAggregate works on single updates';
@@ -91,3 +88,44 @@ export function withDefaultMasks(section: ValueMap, { nodes, isWritten, isDeploy
   const secureAggregation = Schema.decodeUnknownSync(RawSecureSumOptions)({ protocol, threshold: 'present' });
   return { ...section, secureAggregation };
 }
+
+/** What a site sends beside its masked updates, as the end of a sentence. */
+function describeFigures(raw: RawMaskOptions): string {
+  if (!isAtSites(raw)) return '';
+  if (noisesMetrics(raw)) return ", and each site's noised score (training.siteMetrics)";
+  return sharesMetrics(raw) ? ", and each site's metrics and counts (training.siteMetrics)" : '';
+}
+
+/** `seers` names the nodes that get the updates. */
+function describeUnmasked({ privacy }: RawMaskOptions, reason: string, seers: string): string {
+  const noise = privacy === undefined || privacy.mock === true ? '' : ', with its noise';
+  return `Updates are not masked, because ${reason}: ${seers} see each site's own update${noise}.`;
+}
+
+/** What aggregators see in federated rounds. */
+export const roundsExposure: Exposure = {
+  role: federatedRounds.role,
+  describe(section, { secureAggregation }: PrivateOptions, workers) {
+    const raw = section as unknown as RawMaskOptions;
+    if (!holdsOwnData(raw)) return undefined;
+    if (secureAggregation !== undefined) {
+      const subject = raw.statistics === undefined ? 'Updates' : 'Statistics';
+      const sums = `sums over at least ${secureAggregation.threshold} sites`;
+      return `${subject} are masked: aggregators see only ${sums}${describeFigures(raw)}.`;
+    }
+    // Masks are wanted and yet not prepared only for a very large model.
+    const reason = sumsSecurely(raw)
+      ? 'training.model or training.trainer is too large for masks'
+      : whyNoMasks(raw, workers);
+    return describeUnmasked(raw, reason ?? 'the training began without training.secureAggregation', 'aggregators');
+  },
+};
+
+/** What other nodes see in a way of training that has no masks. `reason` continues "because". */
+export const makeUnmaskedExposure = (role: string, reason: string): Exposure => ({
+  role,
+  describe(section) {
+    const raw = section as unknown as RawMaskOptions;
+    return holdsOwnData(raw) ? describeUnmasked(raw, reason, 'other nodes') : undefined;
+  },
+});

@@ -60,6 +60,11 @@ export const ownerSection: SectionDefinition = {
   ...installingHooks,
   withDefaults: (section) => ({ score: 'on', ...section }),
   migration: ownerMigration,
+  exposure: {
+    role: 'owner',
+    describe: () =>
+      "Updates are not masked, because a lease has no masks: its requester sees each owner's own update, with its noise.",
+  },
   advise: (section) => listPolicyWarnings((section as OwnerOptions).policy),
   followPolicy: (policy) => ({
     options: { policy },
