@@ -132,7 +132,8 @@ export function headerLayoutOf(name: string, separator: Separator, rows: readonl
   const subheaders = subheadersOf(header, rows);
   const [questions, ids] = subheaders;
   // Some cells of one person must not turn the row above them into questions.
-  if (ids !== undefined && !ids.fields.every(isImportId) && !asksResponseId(header, questions!)) {
+  const hasAllIds = header.fields.every((_, column) => isImportId(ids?.fields[column] ?? ''));
+  if (ids !== undefined && !hasAllIds && !asksResponseId(header, questions!)) {
     const why = 'it is unclear whether this is a row of questions, as Qualtrics writes it';
     throw new DatasetRefused(`${name}:${questions!.line}`, `${why}: export the column ResponseId too`);
   }
