@@ -65,7 +65,7 @@ entries:
     retention: Until the scenario or the code changes.
     deletion: Remove the file. The node makes it again from the scenario's data set.
   - kind: file
-    names: [defaults.json, defaults.json.*]
+    names: [defaults.json, defaults.json.*, restored-from.txt*]
     holds: The values that the node's last start gave to the keys that its scenario leaves out
     personal: no
     purpose: A training keeps its values through an upgrade.
@@ -105,7 +105,7 @@ entries:
     retention: Until the operator removes them.
     deletion: Remove the files.
   - kind: file
-    names: [releases.jsonl, last-policy.json*, approval*.json*]
+    names: [releases.jsonl, last-policy.json*, installed-code.json*, approval*.json*]
     roles: [worker, async-worker, swarm-peer, gossip-learner]
     holds: The log of what has left a site, with its metrics, a copy of its policy, and the training that waits for its owner's approval
     personal: derived

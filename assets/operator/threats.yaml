@@ -531,8 +531,8 @@ boundaries:
       - id: disk-theft
         category: information disclosure
         threat: Another user, or the thief of a disk, reads keys and rows.
-        control: Secrets have mode 0600, and a node refuses those that others can read. `deploy` keeps keys out of git and of images.
-        remaining: Vaults and backups are encrypted only with a passphrase; node keys, records and journals never. Encrypt the disk.
+        control: Secrets have mode 0600, and a node refuses those that others can read. `deploy` keeps keys out of git and of images, and backups are encrypted.
+        remaining: Vaults are encrypted only with a passphrase; node keys, records and journals never. Encrypt the disk.
         tests:
           test/live/node/storage/identity.test.ts: ['is refused where others can read it, with the command that mends it']
           test/live/node/storage/vault-file.test.ts: ['only its owner can read it, and a forgotten entry is in no file']

@@ -26,6 +26,7 @@ const targetsOf: readonly (readonly [flag: keyof DeployFlags, targets: readonly 
   ['host', networkTargets],
   ['port', networkTargets],
   ['invite', networkTargets],
+  ['withAttackers', networkTargets],
   ['image', ['kubernetes-job', 'compose', 'kubernetes']],
   ['include', ['kubernetes-job', 'compose', 'kubernetes']],
 ];
@@ -108,6 +109,7 @@ export function addDeploy(program: Command, surroundings: Surroundings, end: (ex
 function addFlagsOfNetworks(verb: Command): void {
   verb
     .addOption(inviteOption())
+    .option('--with-attackers', 'also deploy the nodes that the scenario makes misbehave, for a drill')
     .addOption(
       new Option('--control-port <port>', 'compose: host port of the first client; other clients use the next ports')
         .argParser(parseFixedPort)

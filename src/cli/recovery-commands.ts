@@ -8,6 +8,7 @@ import type { Surroundings } from '../terminal/surroundings.ts';
 
 export interface BackupFlags {
   readonly out?: string;
+  readonly unencrypted?: boolean;
   readonly verify?: string;
   readonly node?: readonly string[];
   readonly json?: boolean;
@@ -30,12 +31,17 @@ export function addRecovery(program: Command, surroundings: Surroundings, end: (
     .command('backup')
     .description('copy the keys, records and vaults of live nodes while they run')
     .argument('[places...]', placesWords)
-    .option('--out <folder>', `the new folder of the backup; ${passphraseWords} encrypts it`)
+    .option(
+      '--out <folder>',
+      `the new folder of the backup; it is encrypted with ${passphraseWords}, or else with a file backup.key`,
+    )
+    .option('--unencrypted', 'write the secret keys without encryption')
     .addOption(nodeOption())
     .addOption(
       new Option('--verify <folder>', 'check every digest of a backup instead, and show its age').conflicts([
         'out',
         'node',
+        'unencrypted',
       ]),
     )
     .option('--json', 'print each line as JSON')
@@ -53,7 +59,7 @@ export function addRecovery(program: Command, surroundings: Surroundings, end: (
   program
     .command('restore')
     .description('fill the empty folders of stopped nodes from a backup')
-    .argument('<backup>', `the folder of the backup; an encrypted one needs ${passphraseWords}`)
+    .argument('<backup>', `the folder of the backup; it needs its backup.key, or ${passphraseWords}`)
     .argument('[places...]', placesWords)
     .addOption(nodeOption())
     .addOption(

@@ -1,8 +1,8 @@
 /**
  * Lists the nodes that a scenario makes misbehave, either under `wrap` or by a key of a system.
  *
- * A deployment leaves faults out, but these nodes attack in a deployment as they do in a run. The user who deploys them
- * is therefore warned, and so is the owner of each such node.
+ * A deployment leaves faults out, but these nodes attack in a deployment as they do in a run. They are therefore
+ * deployed only on request, and each such node tells its owner.
  */
 import type { Misbehaviour } from '../authoring/protocols/define.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
@@ -33,7 +33,15 @@ const describe = ({ path, nodes, conduct }: Misbehaviour): string =>
 /** One sentence for each misbehaviour, without a final stop: `wrap.worker: worker-00 will attack as the adversary zero`. */
 export const describeMisbehaviours = (loaded: LoadedScenario): string[] => listMisbehaviours(loaded).map(describe);
 
-/** The warnings for the user who deploys a scenario. With `node`, only the warnings for that node's log. */
+/** The refusal of a scenario whose live network would attack itself; undefined if all its nodes are honest. */
+export function whyNotHonest(loaded: LoadedScenario): string | undefined {
+  const sentences = describeMisbehaviours(loaded);
+  if (sentences.length === 0) return undefined;
+  const remedy = 'For an honest network, remove that key from the scenario. For a drill, add --with-attackers';
+  return `${sentences.join('; ')}. ${remedy}`;
+}
+
+/** The warnings for the user who has asked to deploy attackers. With `node`, only the warnings for that node's log. */
 export function listMisbehaviourWarnings(loaded: LoadedScenario, node?: NodeId): string[] {
   return listMisbehaviours(loaded)
     .filter(({ nodes }) => node === undefined || nodes.includes(node))

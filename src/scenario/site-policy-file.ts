@@ -13,6 +13,9 @@ import type { LooseSchema } from './words.ts';
 
 const fileNames = ['policy.yaml', 'policy.yml'];
 
+/** The policy of a site's rehearsal, which `orrery deploy` puts beside the site's node.yaml. */
+export const rehearsedPolicyName = 'rehearsed-policy.yaml';
+
 /** Where a policy is looked for, first to last: the node key `policy`, the site's folder, and the folder above. */
 export const policyPlaces = ['named', 'inside', 'beside'] as const;
 

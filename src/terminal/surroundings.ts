@@ -134,6 +134,7 @@ export interface HuntWorkerFlags extends QueueFlags {
 /** Flags of `deploy`. Each target refuses flags that it does not use. */
 export interface DeployFlags {
   readonly invite?: readonly string[];
+  readonly withAttackers?: boolean;
   readonly target: 'kubernetes-job' | 'compose' | 'kubernetes' | 'systemd';
   readonly out: string;
   readonly set: readonly string[];

@@ -121,7 +121,7 @@ it('a validator is restored while the chain runs, and the whole chain after a to
   await network.deploy();
   network.start(...validators);
   await pay(0, 1);
-  await succeeds('backup', network.folder, '--out', backup);
+  await succeeds('backup', network.folder, '--out', backup, '--unencrypted');
   await pay(1, 10);
   await balanceAt('validator-01', 2);
 

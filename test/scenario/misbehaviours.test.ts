@@ -1,5 +1,5 @@
 /** Whoever deploys a node that attacks is told so, and so is the owner of that node. */
-import { writeFileSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { assert, expect, test } from 'vitest';
 import { systems } from '../../src/actors/systems.ts';
@@ -49,18 +49,30 @@ test.for<[object, string[]]>([
   expect(describeMisbehaviours(loaded)).toEqual(sentences);
 });
 
-async function deploy(target: string) {
+async function deploy(target: string, ...flags: string[]) {
   const folder = temporaryFolder();
   const scenario = { name: 'net', ...liar, expect: [{ eventually: 'training finished' }] };
   writeFileSync(join(folder, 'net.yaml'), JSON.stringify(scenario));
   writeFileSync(join(folder, 'package.json'), JSON.stringify({ dependencies: { orrery: '*' } }));
-  return { folder, ...(await orreryHere(['deploy', 'net.yaml', '--target', target, '--out', 'net'], { folder })) };
+  return {
+    folder,
+    ...(await orreryHere(['deploy', 'net.yaml', '--target', target, '--out', 'net', ...flags], { folder })),
+  };
 }
 
 const attack = 'worker-01 will attack as the adversary sign-flip';
 
-test.for(['systemd', 'compose', 'kubernetes', 'kubernetes-job'])('deploy --target %s names it', async (target) => {
-  const { exitCode, stderr } = await deploy(target);
+const networkTargets = ['systemd', 'compose', 'kubernetes'];
+
+test.for(networkTargets)('deploy --target %s refuses it, and writes nothing', async (target) => {
+  const { exitCode, stderr, folder } = await deploy(target);
+  expect(exitCode).toBe(2);
+  expect(stderr.replaceAll(/\s+/gu, ' ')).toMatch(new RegExp(`${attack}.*--with-attackers`, 'u'));
+  expect(existsSync(join(folder, 'net'))).toBe(false);
+});
+
+test.for([...networkTargets, 'kubernetes-job'])('deploy --target %s names one that is wanted', async (target) => {
+  const { exitCode, stderr } = await deploy(target, ...(networkTargets.includes(target) ? ['--with-attackers'] : []));
   expect({ exitCode, stderr: stderr.replaceAll(/\s+/gu, ' ') }).toEqual({
     exitCode: 0,
     stderr: expect.stringContaining(attack),
@@ -68,7 +80,7 @@ test.for(['systemd', 'compose', 'kubernetes', 'kubernetes-job'])('deploy --targe
 });
 
 test('only the node that attacks logs a warning at its start', async () => {
-  const { folder } = await deploy('systemd');
+  const { folder } = await deploy('systemd', '--with-attackers');
   const logOf = async (node: string): Promise<string> => {
     const flags = ['--config', `net/127.0.0.1/${node}/node.yaml`, '--listen', '/ip4/127.0.0.1/tcp/0'];
     return (await orreryHere(['node', ...flags, '--control', 'off'], { folder }, AbortSignal.abort())).stderr;

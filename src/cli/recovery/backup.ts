@@ -1,9 +1,9 @@
 /** `orrery backup`: copies nodes one after another, each as it was at one instant, or verifies a backup. */
+import { relative } from 'node:path';
 import { fromHex } from '../../kernel/encoding/bytes.ts';
 import { selectForBackup } from '../../kernel/storage/recovery.ts';
 import { counted, printable, printableJson } from '../../kernel/text/plain-words.ts';
-import { describeBackup, writeBackup, type NodeToBackUp } from '../../live/node/storage/backup.ts';
-import { variablesOf } from '../../live/node/storage/encryption.ts';
+import { describeBackup, writeBackup, type BackedUpNode, type NodeToBackUp } from '../../live/node/storage/backup.ts';
 import { copyNode, hasRecords } from '../../live/node/storage/node-copy.ts';
 import { backedUpFiles } from '../../live/service/data/system-files.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
@@ -11,6 +11,7 @@ import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
 import type { Terminal } from '../../terminal/terminal.ts';
 import type { BackupFlags } from '../recovery-commands.ts';
+import { chooseBackupKey } from './backup-key.ts';
 import { configuredNodes, refusingFiles, withoutRule, type ConfiguredNode } from './configured-nodes.ts';
 import { asFilesOfNode, folderFilesIn, namesOf, readFolderFiles, type FolderFiles } from './folder-files.ts';
 
@@ -58,11 +59,19 @@ export async function backup(
   });
   if (nodes.length === 0) throw new CommandRefused('there is no node to back up');
   const folderFiles = places.length === 1 && flags.node === undefined ? readFolderFiles(places[0]!, nodes) : [];
-  await refusingFiles(() => writeBackup(out, copiesOf(nodes, folderFiles)));
+  const request = { place: places[0], holdsFolder: folderFiles.length > 0, isPlain: flags.unencrypted === true };
+  await refusingFiles(() => writeBackup(out, copiesOf(nodes, folderFiles), chooseBackupKey(request)));
   if (folderFiles.length === 0 && nodes.some(({ rule }) => rule?.folderFiles !== undefined)) {
     terminal.words("The backup lacks the secrets of the network's folder. For those, name only that folder.");
   }
   return showBackup(out, json, terminal);
+}
+
+function describeEncryption({ isEncrypted, keyFile }: BackedUpNode): string {
+  if (isEncrypted !== true) return 'It is not encrypted.';
+  if (keyFile === undefined) return 'It is encrypted, and cannot be restored without its passphrase.';
+  const key = printable(relative('.', keyFile));
+  return `It is encrypted, and cannot be restored without ${key}. Keep a copy of that file on another machine.`;
 }
 
 /** Reads the backup from the disk, so a new one is verified too. */
@@ -85,11 +94,7 @@ function showBackup(folder: string, json: boolean, terminal: Terminal): number {
       `It also holds ${counted(folderFiles.length, 'file')} of the network's folder: ${namesOf(folderFiles)}.`,
     );
   }
-  terminal.words(
-    nodes.every(({ isEncrypted }) => isEncrypted)
-      ? 'It is encrypted, and cannot be restored without its passphrase.'
-      : `It is not encrypted: ${variablesOf('BACKUP').join(' or ')} encrypts a new one.`,
-  );
+  terminal.words(describeEncryption(nodes[0]!));
   if (!isPrivate) terminal.words(`Other users have access to it: run chmod 700 ${folder}`);
   return exitCodes.pass;
 }

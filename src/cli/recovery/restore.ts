@@ -17,6 +17,7 @@ import {
   hasRecords,
   lockEmptyFolder,
 } from '../../live/node/storage/node-copy.ts';
+import { restoredMarkName } from '../../live/node/storage/node-folder.ts';
 import { backedUpFiles } from '../../live/service/data/system-files.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
@@ -83,6 +84,9 @@ function checkRewind(configured: readonly ConfiguredNode[], chosen: readonly Cho
 const livesAt = ({ lives, takenAtMs }: BackedUpNode, nowMs: number): number =>
   lives + 1 + Math.ceil((nowMs - takenAtMs) / 1_000);
 
+const markOf = ({ takenAtMs }: BackedUpNode): Uint8Array =>
+  new TextEncoder().encode(`${new Date(takenAtMs).toISOString()}\n`);
+
 /** Writes what the checks need of a network's folder, and returns the files that wait for them. */
 function prepareFolder(place: string, files: FolderFiles, tell: (words: string) => void): FolderFiles {
   const { beforeChecks, afterChecks, leftOut } = missingFolderFiles(place, files);
@@ -135,7 +139,9 @@ export async function restore(
       for (const { data, rule, publicKey, backedUp } of chosen) {
         const copy = readBackedUp(folder, backedUp);
         const stored = restoreStorage(rule!, copy.stored, { atUs: nowMs * 1_000, rewinds });
-        await fillFolder(data, { ...copy, stored }, livesAt(backedUp, nowMs), backedUpFiles);
+        // A node that was restored before, and has kept its mark, still lacks what followed that earlier backup.
+        const files = { [restoredMarkName]: markOf(backedUp), ...copy.files };
+        await fillFolder(data, { ...copy, stored, files }, livesAt(backedUp, nowMs), backedUpFiles);
         // The key comes last: with a key and nothing else, a node would take itself for a new one.
         openIdentity(data, { secret: copy.secret, publicKey: fromHex(publicKey) }, false);
       }
@@ -150,7 +156,10 @@ export async function restore(
   } finally {
     for (const unlock of unlocks) unlock();
   }
-  if (described.nodes.some(({ isEncrypted }) => isEncrypted) && passphrase === undefined) {
+  if (
+    described.nodes.some(({ isEncrypted, keyFile }) => isEncrypted && keyFile === undefined) &&
+    passphrase === undefined
+  ) {
     warnings.push(
       `Restored vaults are not encrypted until their nodes start with ${variablesOf('VAULT').join(' or ')}.`,
     );

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { cpSync, existsSync, globSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:net';
 import { basename, dirname, join } from 'node:path';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import { inventoryOf, readInventory, scenarioAt } from '../../../src/apps/launch/inventory.ts';
 import type { CheckResult } from '../../../src/apps/launch/ready.ts';
@@ -68,6 +68,8 @@ const blocking = (stdout: string): string[] =>
     .map(({ name }) => name);
 
 test('the steps of the manual lead a chain from no-go to go', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  vi.stubEnv('ORRERY_BACKUP_PASSPHRASE', 'the key of this test');
   const folder = temporaryFolder();
   const orrery = (...words: readonly string[]) => orreryHere(words, { folder });
   const [init, deploy, start, notice, soak, backup, ready] = commandsOf('launch').map((words) => words.slice(1));
@@ -142,7 +144,7 @@ test('the commands of the runbook work on a deployed training', async () => {
   const nodes = ids.map((id) => new NodeHere(project.path(`net/127.0.0.1/${id}/node.yaml`), ['--start', 'stay']));
   await Promise.all(nodes.map((node) => node.says(({ message }) => message.startsWith('listening on'))));
   await nodes[ids.indexOf('client-00')]!.says(({ message }) => message === 'client-finished');
-  await project.output('backup net --out backups/monday');
+  await project.output('backup net --out backups/monday --unencrypted');
   for (const state of ['is revoked', 'was already revoked']) {
     expect(await project.output(`privacy revoke 007 ${dataOf('worker-01')}`)).toContain(state);
   }

@@ -6,6 +6,7 @@ import {
   globSync,
   mkdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   truncateSync,
@@ -34,7 +35,7 @@ const members = ['aggregator-00', 'aggregator-01', 'aggregator-02'];
  * A network whose aggregators and worker have stored something, and its backup `monday`, taken while their folders were
  * open.
  */
-async function backedUpNetwork() {
+async function backedUpNetwork(...flags: string[]) {
   const { folder } = await writeLiveNetwork(temporaryFolder(), { aggregators: 3, workers: 1 });
   const dataOf = (node: string): string => join(folder, 'nodes', node);
   const run = (...words: readonly string[]) => orreryHere(words, { folder });
@@ -50,7 +51,7 @@ async function backedUpNetwork() {
     await Promise.all(all.map(([key, value]) => one.records.save(key, value, () => rows)));
   }
   writeVaultFile(dataOf('worker-00'), [{ handle: 'personal/key/ada', value: 'a planted key', keep: 'disk' }]);
-  const taken = await run('backup', '.', '--out', 'monday', '--json');
+  const taken = await run('backup', '.', '--out', 'monday', '--json', ...flags);
   for (const one of open) one.close();
   const lose = (...nodes: readonly string[]): void =>
     nodes.forEach((node) => rmSync(dataOf(node), { recursive: true }));
@@ -60,7 +61,7 @@ async function backedUpNetwork() {
 const refusal = (words: string) => ({ exitCode: 2, stdout: '', stderr: expect.stringContaining(words) });
 
 it('a backup is private and holds no person, and a restored member has its key and records and knows that it was restored', async () => {
-  const { backup, dataOf, run, lose, taken, shard } = await backedUpNetwork();
+  const { backup, dataOf, run, lose, taken, shard } = await backedUpNetwork('--unencrypted');
   expect(
     taken.stdout
       .trim()
@@ -116,9 +117,32 @@ it('an encrypted backup shows no content, and is restored only with its passphra
   expect(await restore()).toEqual(refusal('does not open with ORRERY_VAULT_PASSPHRASE'));
 });
 
+it('without a passphrase, a backup is encrypted with one key file, which a restore finds or is given', async () => {
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const { folder, backup, dataOf, run, lose, taken } = await backedUpNetwork();
+  const [keyFile] = globSync('**/backup.key', { cwd: folder });
+  expect(taken.stderr.replaceAll(/\s+/gu, ' ')).toContain(`cannot be restored without ${keyFile}`);
+  const { secret } = readBackedUp(backup, nodesOfBackup(backup).at(-1));
+  for (const name of globSync(['*.*', 'blobs/*'], { cwd: backup })) {
+    for (const plain of [secret, rows]) expect(readFileSync(join(backup, name)).includes(plain)).toBe(false);
+  }
+  const key = readFileSync(join(folder, keyFile), 'utf8');
+  await run('backup', '.', '--out', 'tuesday');
+  expect(readFileSync(join(folder, keyFile), 'utf8')).toBe(key);
+
+  const copy = join(temporaryFolder(), 'copy.key');
+  renameSync(join(folder, keyFile), copy);
+  lose('worker-00');
+  const restore = () => run('restore', 'monday', '.', '--node', 'worker-00');
+  expect(await restore()).toEqual(refusal('name your copy of that file'));
+  vi.stubEnv('ORRERY_BACKUP_KEY_FILE', copy);
+  expect(await restore()).toMatchObject({ exitCode: 0 });
+  expect(existsSync(join(dataOf('worker-00'), 'identity.pem'))).toBe(true);
+});
+
 describe('restore refuses', () => {
   it('a backup in which any file is changed, cut short or missing, and one of a later format', async () => {
-    const { backup, dataOf, run, lose } = await backedUpNetwork();
+    const { backup, dataOf, run, lose } = await backedUpNetwork('--unencrypted');
     for (const name of ['backup.json', 'worker-00.cbor', ...globSync('blobs/*', { cwd: backup })]) {
       const path = join(backup, name);
       const whole = readFileSync(path);
@@ -186,7 +210,8 @@ describe('restore refuses', () => {
     await network.deploy();
     const [data, wallets] = [network.dataOf('validator-00'), network.file('wallets')];
     openNodeFolder(data).close();
-    await run('backup', '.', '--out', 'monday');
+    expect(await run('backup', '.', '--out', 'monday')).toEqual(refusal('this one holds the wallets'));
+    await run('backup', '.', '--out', 'monday', '--unencrypted');
     expect((await run('backup', '--verify', 'monday')).stderr).toContain('wallets');
     rmSync(wallets, { recursive: true });
     rmSync(network.file('keys', 'validator-00.pem'));
@@ -208,7 +233,7 @@ describe('restore refuses', () => {
     await network.deploy();
     const key = readFileSync(network.dataOf('validator-02', 'identity.pem'), 'utf8');
     openNodeFolder(network.dataOf('validator-02')).close();
-    await run('backup', '.', '--out', 'monday');
+    await run('backup', '.', '--out', 'monday', '--unencrypted');
     rmSync(network.file('127.0.0.1', 'validator-02'), { recursive: true });
     expect(await run('restore', '.', 'monday')).toEqual(refusal('orrery restore BACKUP DEPLOYMENT'));
     expect(await run('restore', 'monday', '.', '--node', 'validator-02')).toEqual(refusal('repeat `orrery deploy`'));

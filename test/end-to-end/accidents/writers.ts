@@ -8,7 +8,7 @@ import type { Writer } from './project.ts';
 
 async function withLostValidator(folder: string): Promise<void> {
   withChain(folder);
-  for (const line of [deployChain, 'backup chain --out monday']) await simulatedMachine({ folder, line });
+  for (const line of [deployChain, 'backup chain --out monday --unencrypted']) await simulatedMachine({ folder, line });
   rmSync(join(folder, 'chain/127.0.0.1/validator-00/data'), { recursive: true });
 }
 
@@ -44,7 +44,7 @@ export const writers: readonly Writer[] = [
   })),
   { line: 'deploy small.yaml --target systemd --invite worker --out network' },
   {
-    line: 'backup chain --out monday',
+    line: 'backup chain --out monday --unencrypted',
     prepare: withChain,
     after: [deployChain],
     usedBy: 'backup --verify monday',
@@ -53,7 +53,7 @@ export const writers: readonly Writer[] = [
   {
     line: 'restore monday chain --rewind',
     prepare: withLostValidator,
-    usedBy: 'backup chain --out again',
+    usedBy: 'backup chain --out again --unencrypted',
     isOnce: true,
   },
   ...commandsOfSystems.flatMap((commands) => commands.writers ?? []),

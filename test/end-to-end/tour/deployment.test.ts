@@ -55,7 +55,7 @@ async function loseAndRestoreValidator(shell: Shell): Promise<void> {
   };
   const blocks = storedBlocks();
   expect(blocks).not.toEqual({});
-  await shell.run('backup chain --out backup');
+  await shell.run('backup chain --out backup --unencrypted');
   rmSync(shell.path(data), { recursive: true });
   await shell.run('restore backup chain --rewind');
   expect(shell.read(`${data}/identity.pem`)).toBe(key);

@@ -77,6 +77,7 @@ test('the budget lasts across restarts, and a restored site trains only after it
 
   project.remove(data);
   await project.run('restore backup net');
+  project.remove(`${data}/restored-from.txt`);
   expect(await runSite(project)).toContain("the site's backup may lack charges");
   await project.run(`privacy reset ${data}`);
   expect(await runSite(project)).toMatch(/^trained/u);

@@ -1,6 +1,9 @@
 /** The two files in a site's node folder that erasures need: who is erased, and where the site's data are. */
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
+import { restoredMarkName } from '../../../live/node/storage/node-folder.ts';
+import { readOptionalFile } from '../../../platform/optional-file.ts';
+import { FolderRefused } from '../../../platform/refused.ts';
 import { readNodeFile, writeNodeFile } from './node-files.ts';
 
 const ErasedPersons = Schema.Struct({ format: Schema.Literal(1), ids: Schema.Array(Schema.String) });
@@ -24,6 +27,20 @@ const lastSiteFileOf = (folder: string): string => join(folder, 'last-site.json'
 export function readErased(folder: string): readonly string[] {
   const remedy = "restore it, or remove it once the site's files have no rows of erased persons";
   return readNodeFile(erasedFileOf(folder), ErasedPersons, remedy)?.ids ?? [];
+}
+
+/**
+ * What the owner of a restored site must do first, because a backup lacks the erasures that followed it. Undefined for a
+ * site that was not restored, or whose owner has confirmed them. Throws `FolderRefused`.
+ */
+export function adviseOnRestoredErasures(folder: string): string | undefined {
+  const mark = join(folder, restoredMarkName);
+  const takenAt = readOptionalFile(FolderRefused, mark)?.toString().trim();
+  if (takenAt === undefined) return undefined;
+  return (
+    `It was restored from a backup of ${takenAt}, and does not know whom you have erased since. Repeat ` +
+    `orrery privacy delete for each of those persons. Then remove ${mark}, and start the node again.`
+  );
 }
 
 /** Adds an id to the list. It is on the disk afterwards. Throws `FolderRefused`. */

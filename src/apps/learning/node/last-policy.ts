@@ -1,27 +1,24 @@
 /** Keeps a copy of a site's policy in its node's folder, to notice when the policy is gone or cut short. */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import * as Option from 'effect/Option';
 import * as Schema from 'effect/Schema';
 import { identityFileName } from '../../../live/node/storage/identity.ts';
-import { readOptionalFile } from '../../../platform/optional-file.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
 import { RawSitePolicy } from '../../../protocols/learning/training/site-policy.ts';
-import { policyPlaces, readSitePolicy, type PolicyFile, type SitePaths } from '../../../scenario/site-policy-file.ts';
+import {
+  policyPlaces,
+  readSitePolicy,
+  rehearsedPolicyName,
+  type PolicyFile,
+  type SitePaths,
+} from '../../../scenario/site-policy-file.ts';
+import { readNodeFile } from './node-files.ts';
 
 const lastPolicyName = 'last-policy.json';
 
 const LastPolicy = Schema.Struct({ file: Schema.String, place: Schema.Literals(policyPlaces), text: Schema.String });
 type LastPolicy = typeof LastPolicy.Type;
-
-function readLastPolicy(path: string): LastPolicy | undefined {
-  const bytes = readOptionalFile(FolderRefused, path);
-  if (bytes === undefined) return undefined;
-  const decoded = Schema.decodeUnknownOption(Schema.fromJsonString(LastPolicy))(bytes.toString());
-  if (Option.isSome(decoded)) return decoded.value;
-  throw new FolderRefused(`${path} is damaged: check that the site's policy is in place, and remove this file`, path);
-}
 
 /** What has happened to the last policy, if that looks like an accident. */
 function describeLoss(last: LastPolicy, current: PolicyFile | undefined): string | undefined {
@@ -37,16 +34,27 @@ function describeLoss(last: LastPolicy, current: PolicyFile | undefined): string
   return isCut ? 'its policy has lost its end since' : undefined;
 }
 
+/** It lies beside node.yaml, which is above the folder `data`, or two folders above it for nodes that share a process. */
+const findRehearsedPolicy = (data: string): string | undefined =>
+  ['..', '../..'].map((above) => resolve(data, above, rehearsedPolicyName)).find(existsSync);
+
 /** Reads the policy of a deployed node, and remembers it in the node's folder `data`. Throws `FolderRefused`. */
 export async function loadPolicy(settings: SitePaths & { readonly data: string }): Promise<PolicyFile | undefined> {
   const { site, policy, data } = settings;
   const current = await readSitePolicy({ site: site && resolve(site), policy }, RawSitePolicy);
   const path = join(data, lastPolicyName);
-  const last = readLastPolicy(path);
+  const last = readNodeFile(path, LastPolicy, "check that the site's policy is in place, and remove this file");
   const loss = last && describeLoss(last, current);
   if (last !== undefined && loss !== undefined) {
     const remedy = `put it back. If you changed that on purpose, remove ${path}, which has the earlier text`;
     throw new FolderRefused(`this site followed ${last.file}, and ${loss}: ${remedy}`, last.file);
+  }
+
+  const rehearsed = current === undefined ? findRehearsedPolicy(data) : undefined;
+  if (rehearsed !== undefined) {
+    const remedy =
+      "read it, and save it as policy.yaml beside the site's data, or write {} there for the default policy";
+    throw new FolderRefused(`this site was rehearsed with ${rehearsed}, and now has no policy: ${remedy}`, rehearsed);
   }
 
   // A folder without a key starts no node, and must stay empty for `orrery restore`.

@@ -23,7 +23,7 @@ import { readText } from '../../../scenario/load.ts';
 import { isDialled } from '../../../scenario/machines/invited-machines.ts';
 import { fixedRosterProblems } from '../../../scenario/machines/joining-refusals.ts';
 import { routeOf } from '../../../scenario/machines/route-scenario.ts';
-import { listMisbehaviourWarnings } from '../../../scenario/misbehaviours.ts';
+import { listMisbehaviourWarnings, whyNotHonest } from '../../../scenario/misbehaviours.ts';
 import { toAsciiName } from '../../../scenario/name.ts';
 import { problemText } from '../../../scenario/problems.ts';
 import type { ResolvedScenario } from '../../../scenario/resolved.ts';
@@ -44,7 +44,7 @@ import { codeOverrides } from './deployed-code.ts';
 import { checkCarriedTimeouts } from './deployed-timeouts.ts';
 import { dataWordsOf, describeApproval, findData, listRolesWithoutSite } from './deployment-data.ts';
 import { chooseKeys, type ChosenKeys } from './deployment-keys.ts';
-import { warnOfPolicies } from './deployment-policies.ts';
+import { describePolicies, placePolicies, readRehearsedPolicies } from './deployment-policies.ts';
 import { addedBySystems, withAddedFiles } from './deployment-systems.ts';
 import { networkTarget } from './network-targets.ts';
 import { signedDeployment } from './signed-deployment.ts';
@@ -69,9 +69,11 @@ export async function deployNetwork(
   const [unsafe] = deploymentProblems(loaded);
   if (unsafe !== undefined) throw new CommandRefused(problemText(unsafe));
   for (const note of unappliedKeyNotes(loaded, 'deployment')) surroundings.terminal.words(note);
+  const dishonest = flags.withAttackers === true ? undefined : whyNotHonest(loaded);
+  if (dishonest !== undefined) throw new CommandRefused(dishonest);
   for (const warning of listMisbehaviourWarnings(loaded)) surroundings.terminal.words(warning);
   const { scenario, registry } = loaded;
-  await warnOfPolicies(loaded, file!, surroundings.terminal);
+  const policies = await readRehearsedPolicies(loaded, file!, surroundings.terminal);
   const data = await findData(loaded, file!, flags, surroundings.terminal);
   await checkCarriedTimeouts(loaded, data, surroundings.terminal);
   const duties = dutiesOf(registry);
@@ -114,7 +116,9 @@ export async function deployNetwork(
   const route: CarrierRoute | undefined = signed && routeOf(loaded, systemAdditions.files);
   const routeFiles = route === undefined ? [] : [[routeFileOf('roster.json'), routeText(route)] as const];
   const added = { ...systemAdditions, files: new Map([...systemAdditions.files, ...routeFiles]) };
-  const files = withAddedFiles(new Map([...target.otherFiles, ...target.files(keys.publicKeys, added)]), added);
+  const policyFiles = placePolicies(policies, (node) => target.folderOfNode?.(node));
+  const ownFiles = new Map([...target.otherFiles, ...policyFiles, ...target.files(keys.publicKeys, added)]);
+  const files = withAddedFiles(ownFiles, added);
   const formerEntries = entriesIn(flags.out, rosterNamesIn(flags.out));
   const changed = changeFolder(flags.out, { ...record, keys: keys.history }, files, () => {
     keepSecretsOutOfGit(flags.out);
@@ -127,7 +131,16 @@ export async function deployNetwork(
   const moves = describeMoves(formerEntries, entriesIn(flags.out, written));
   return reportDeployment(
     files.size,
-    [...keys.words, ...changed, ...moves, ...(signed?.words ?? []), ...target.words, ...added.words, ...dataWords],
+    [
+      ...keys.words,
+      ...changed,
+      ...moves,
+      ...(signed?.words ?? []),
+      ...target.words,
+      ...added.words,
+      ...dataWords,
+      ...describePolicies(policyFiles, flags.out),
+    ],
     flags,
     surroundings,
   );

@@ -14,7 +14,7 @@ import { readDataFiles } from '../../../scenario/data/data-files.ts';
 import { dataFoldersOf, lastFoldersOf, splitFolders } from '../../../scenario/data/data-folders.ts';
 import { dataSourceOf, isShipped } from '../../../scenario/data/data-sources.ts';
 import { problemText } from '../../../scenario/problems.ts';
-import { warningsOfProgram } from '../../../scenario/subprocesses/programs.ts';
+import { namedProgram, warningsOfProgram } from '../../../scenario/subprocesses/programs.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { DeployFlags } from '../../../terminal/surroundings.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';
@@ -174,15 +174,16 @@ function siteWordsOf(loaded: LoadedScenario, { target }: DeployFlags, ownNodes: 
   return nodes.length === 0 ? [] : [`The data of ${whoOf(nodes, loaded)} stay at its site: ${how}.`];
 }
 
-/** The paragraph of README.txt on the approval that a site needs before it loads a user's own role. */
+/** The paragraph of README.txt on the approval that a site needs before it runs code of the scenario. */
 export function describeApproval(loaded: LoadedScenario): string[] {
-  const nodes = listSiteNodes(loaded).filter((node) => loaded.registry.own.has(parseNodeId(node)?.role ?? ''));
-  if (nodes.length === 0) return [];
+  const { scenario, registry } = loaded;
+  const hasCode = Object.keys(scenario.roles).length > 0 || namedProgram(scenario, registry) !== undefined;
+  if (!hasCode || listSiteNodes(loaded).length === 0) return [];
   return [
     '',
-    "A site runs your own roles only with its owner's approval. Send each owner the scenario, the role files, the roster",
-    'and, in secret, its key. The owner runs `orrery privacy review SCENARIO`, reads the code, copies the line `roles` into',
-    'policy.yaml in the folder of its data, and names that folder with `site` in node.yaml.',
+    "A site runs your code only with its owner's approval, so send each owner the scenario and its code. The owner runs",
+    '`orrery privacy review SCENARIO`, reads the code, copies the line `roles` into policy.yaml in the folder of its data,',
+    'and names that folder with `site` in node.yaml. For a trainer alone, the owner can name its command with --trainer.',
     'The guide is node_modules/orrery/docs/learning/own-sites.md.',
   ];
 }

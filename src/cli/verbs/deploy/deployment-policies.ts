@@ -1,33 +1,75 @@
-/** The policies that a run of a scenario applies do not become part of its deployment, which the user must know. */
-import { dirname, resolve } from 'node:path';
+/**
+ * Keeps the policies with which a scenario's sites were rehearsed for their owners.
+ *
+ * Only an owner decides a site's policy, so no node follows such a file by itself. But a node that finds the file beside
+ * its folder does not fall back to the default policy unasked (apps/learning/node/last-policy.ts).
+ */
+import { dirname, join, posix, resolve } from 'node:path';
+import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
 import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { readNamedFiles } from '../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../scenario/data/data-folders.ts';
-import { dataSourceOf } from '../../../scenario/data/data-sources.ts';
+import { rehearsedPolicyName } from '../../../scenario/site-policy-file.ts';
+import { yamlText } from '../../../scenario/text/yaml-text.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';
 
-/** Warns if the scenario's sites have policies. Throws `CommandRefused` if one cannot be read. */
-export async function warnOfPolicies(
+/** The text of each site's policy in a run of the scenario. Throws `CommandRefused` if one cannot be read. */
+export async function readRehearsedPolicies(
   { scenario, registry }: LoadedScenario,
   file: string,
   terminal: Terminal,
-): Promise<void> {
+): Promise<Map<NodeId, string>> {
   const sites = Object.entries(scenario.sections).flatMap(([key, words]) =>
-    nodeIdsOf(scenario.nodes).flatMap((node) => registry.sections.get(key)?.siteOf?.(words, node) ?? []),
+    nodeIdsOf(scenario.nodes).flatMap((node) => {
+      const names = registry.sections.get(key)?.siteOf?.(words, node)?.simulatedPolicies ?? [];
+      return names.map((name) => ({ node, name }));
+    }),
   );
-  const names = [...new Set(sites.flatMap(({ simulatedPolicies }) => simulatedPolicies))];
+  const names = [...new Set(sites.map(({ name }) => name))];
   const beside = dirname(file);
   const named = scenario.dataFolder && resolve(beside, scenario.dataFolder);
   const places = { named, folders: dataFoldersOf(terminal.environment), beside };
-
   const { files, problems } = await readNamedFiles(names, places, names);
   if (problems.length > 0) throw new CommandRefused(`${file} has its sites in ${problems[0]}`);
-  for (const name of files.keys()) {
-    const remedy = "Put each site's policy.yaml into its folder or beside its data, or name it with --policy";
-    terminal.words(
-      `warning: the policies in ${dataSourceOf(name).name} are not deployed. ${remedy}: without it, the defaults hold.`,
-    );
-  }
+
+  const listed = new Map(Array.from(files, ([name, bytes]) => [name, parsePolicies(bytes)]));
+  return new Map(
+    sites.flatMap(({ node, name }) => {
+      const policy = listed.get(name)?.[parseNodeId(node)!.index]?.policy;
+      return policy === undefined ? [] : [[node, policyText(node, policy)] as const];
+    }),
+  );
+}
+
+/** Such a data file lists the sites in the order of their nodes. */
+const parsePolicies = (bytes: Uint8Array): readonly { readonly policy?: object }[] =>
+  JSON.parse(new TextDecoder().decode(bytes)) as { readonly policy?: object }[];
+
+const policyText = (node: NodeId, policy: object): string =>
+  `# The rehearsal of ${node} followed this policy. Read it, and save it as policy.yaml beside the site's data.\n` +
+  yamlText(policy);
+
+/** The files of the policies by their paths in the deployment. A node's file lies beside its node.yaml, if it has one. */
+export function placePolicies(
+  policies: ReadonlyMap<NodeId, string>,
+  folderOfNode: (node: NodeId) => string | undefined,
+): Map<string, string> {
+  return new Map(
+    Array.from(policies, ([node, text]) => {
+      const folder = folderOfNode(node);
+      return [folder === undefined ? `policies/${node}.yaml` : posix.join(folder, rehearsedPolicyName), text];
+    }),
+  );
+}
+
+/** Tells the coordinator what to do with the files of `placePolicies`. */
+export function describePolicies(placed: ReadonlyMap<string, string>, out: string): string[] {
+  const [first] = placed.keys();
+  if (first === undefined) return [];
+  return [
+    `The rehearsed policies are kept for the owners, such as ${join(out, first)}.`,
+    "Each owner reads its file, and saves it as policy.yaml beside the site's data.",
+  ];
 }

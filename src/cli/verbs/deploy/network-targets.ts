@@ -52,6 +52,8 @@ export interface NetworkTarget {
   readonly otherFiles: ReadonlyMap<string, Content>;
   /** The file from which each node reads its key, where that is not in the folder `keys`. */
   readonly keyCopies: ReadonlyMap<NodeId, string>;
+  /** The folder of a node's own node.yaml within the deployment, where each process has one. */
+  readonly folderOfNode?: (node: NodeId) => string | undefined;
   readonly words: readonly string[];
   /** Runs when the keys are saved, and before the files are written. */
   prepareSecrets(): void;
@@ -269,7 +271,9 @@ function systemdTarget(
   if (summary !== undefined) {
     for (const machine of machinesOf([...places.keys()])) otherFiles.set(`${machine}/${summaryFile}`, summary);
   }
-  const placed = placeShares(shares, (id) => places.get(id) && `${places.get(id)!.host}/${processOf(plan, id)[0]}`);
+  const folderOfNode = (id: NodeId): string | undefined =>
+    places.get(id) && `${places.get(id)!.host}/${processOf(plan, id)[0]}`;
+  const placed = placeShares(shares, folderOfNode);
   const sharePaths = listSharePaths(plan, placed);
   const ownData = items.filter(({ kind }) => kind === 'own').map(({ name }) => name);
   const hasSharedUnit = hosts.some((machine) => existsSync(join(out, machine, 'orrery-node@.service')));
@@ -281,6 +285,7 @@ function systemdTarget(
     keyCopies: new Map(
       [...places].map(([id, place]) => [id, join(out, dataFolderOf(plan, id, place), 'identity.pem')]),
     ),
+    folderOfNode,
     words: hasSharedUnit ? [renamed] : [],
     prepareSecrets() {
       if (operated.length > 0) makeTokenFile(join(out, 'keys'), token);

@@ -9,17 +9,18 @@
  * In format 2, all files but the manifest are encrypted (encryption.ts).
  */
 import { createHmac, hash } from 'node:crypto';
-import { chmodSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { chmodSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { decode, encode, type ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import { limits } from '../../../kernel/limits.ts';
 import { forEachBlobRef } from '../../../kernel/storage/blobs.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import { gitIgnoreName, keepFolderOutOfGit } from '../../../platform/git-ignore.ts';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { draftOf, isDraft, publishDraft, syncFolder } from '../../../platform/whole-file.ts';
-import { decryptWithPassphrase, readPassphrase, type Passphrase } from './encryption.ts';
+import { decryptWithPassphrase, passphraseInFile, readPassphrase, type Passphrase } from './encryption.ts';
 import type { NodeCopy } from './node-copy.ts';
 import { BackupRefused, NodeFolderRefused } from './refused.ts';
 
@@ -40,6 +41,8 @@ const BackedUpNode = Schema.Struct({
   lives: Count,
   sha256: Hex,
   isEncrypted: Schema.optionalKey(Schema.Literal(true)),
+  /** Where the key was when the backup was made, if Orrery has made that key. */
+  keyFile: Schema.optionalKey(Schema.String),
 });
 export type BackedUpNode = typeof BackedUpNode.Type;
 
@@ -64,12 +67,17 @@ export type NodeToBackUp = Pick<BackedUpNode, 'node' | 'scenario' | 'publicKey' 
   readonly copy: NodeCopy;
 };
 
+/** What encrypts a new backup. A restore looks for the passphrase in `keyFile`, and else in the environment. */
+export interface BackupKey {
+  readonly passphrase: Passphrase;
+  readonly keyFile?: string;
+}
+
 /**
  * Writes a whole backup into a new or empty folder, or none. It holds one node in memory at a time. Throws
  * `NodeFolderRefused`.
  */
-export function writeBackup(folder: string, nodes: Iterable<NodeToBackUp>): void {
-  const passphrase = readPassphrase('BACKUP');
+export function writeBackup(folder: string, nodes: Iterable<NodeToBackUp>, key: BackupKey | undefined): void {
   orRefuseAs(BackupRefused, 'write', folder, () => {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     if (isAbandoned(folder)) removeBackup(folder);
@@ -83,7 +91,7 @@ export function writeBackup(folder: string, nodes: Iterable<NodeToBackUp>): void
     // If two commands began together, the second fails here.
     mkdirSync(join(folder, 'blobs'), { mode: 0o700 });
     try {
-      writeFiles(folder, nodes, draft, passphrase);
+      writeFiles(folder, nodes, draft, key);
     } catch (error) {
       removeBackup(folder);
       throw error;
@@ -120,7 +128,8 @@ function removeBackup(folder: string): void {
 }
 
 /** The manifest comes last, so a backup that was interrupted has none. */
-function writeFiles(folder: string, nodes: Iterable<NodeToBackUp>, draft: string, passphrase?: Passphrase): void {
+function writeFiles(folder: string, nodes: Iterable<NodeToBackUp>, draft: string, key: BackupKey | undefined): void {
+  const { passphrase, keyFile } = key ?? {};
   const write = (path: string, bytes: Uint8Array | string): void =>
     writeFileSync(path, bytes, { mode: 0o600, flush: true });
   const asStored = (bytes: Uint8Array): Uint8Array => passphrase?.encrypt(bytes) ?? bytes;
@@ -137,7 +146,8 @@ function writeFiles(folder: string, nodes: Iterable<NodeToBackUp>, draft: string
       encode({ secret, ...stored, ...(files && { files }), ...(notBlobs.length > 0 && { notBlobs }) }),
     );
     write(join(folder, `${named.node}.cbor`), bytes);
-    listed.push({ ...named, lives, sha256: sha256(bytes), ...(passphrase && { isEncrypted: true }) });
+    const encryption = passphrase && { isEncrypted: true as const, ...(keyFile !== undefined && { keyFile }) };
+    listed.push({ ...named, lives, sha256: sha256(bytes), ...encryption });
     for (const blob of [...digests].filter((digest) => blobs.has(digest))) {
       const path = blobPath(folder, blob, passphrase && secret);
       if (!written.has(path)) write(path, asStored(blobs.get(blob)!));
@@ -191,13 +201,29 @@ export function nodesOfBackup(folder: string): readonly BackedUpNode[] {
   return read.value.nodes;
 }
 
+/** Decrypts a node's file, and gives the passphrase that fits. Throws `NodeFolderRefused`. */
+function decryptNode(
+  folder: string,
+  bytes: Uint8Array,
+  keyFile: string | undefined,
+): { readonly plaintext: Uint8Array; readonly passphrase: Passphrase | undefined } {
+  const inFile = keyFile !== undefined && existsSync(keyFile) ? passphraseInFile(keyFile) : undefined;
+  const opened = inFile?.decrypt(bytes);
+  if (opened !== undefined) return { plaintext: opened, passphrase: inFile };
+
+  const plaintext = decryptWithPassphrase('BACKUP', bytes);
+  if (typeof plaintext !== 'string') return { plaintext, passphrase: readPassphrase('BACKUP') };
+  const hint = keyFile === undefined ? '' : `. Its key was in ${printable(keyFile)}, so name your copy of that file`;
+  throw new BackupRefused(`${folder} ${plaintext}${hint}`, folder);
+}
+
 /** One node of a backup, with every digest checked. Throws `BackupRefused`. */
-export function readBackedUp(folder: string, { node, lives, sha256: digest, isEncrypted }: BackedUpNode): NodeCopy {
+export function readBackedUp(folder: string, backedUp: BackedUpNode): NodeCopy {
+  const { node, lives, sha256: digest, isEncrypted, keyFile } = backedUp;
   const path = join(folder, `${node}.cbor`);
   const bytes = readChecked(path, digest);
-  const plaintext = isEncrypted ? decryptWithPassphrase('BACKUP', bytes) : bytes;
-  if (typeof plaintext === 'string') throw new BackupRefused(`${folder} ${plaintext}`, folder);
-  const content: unknown = decode(plaintext);
+  const decrypted = isEncrypted && decryptNode(folder, bytes, keyFile);
+  const content: unknown = decode(decrypted?.plaintext ?? bytes);
   if (!Schema.is(NodeFile)(content)) throw damaged(path, 'it holds no node');
   const stored = { records: content.records as ValueMap, vault: content.vault as ValueMap };
   const blobs = new Map<string, Uint8Array>();
@@ -206,7 +232,7 @@ export function readBackedUp(folder: string, { node, lives, sha256: digest, isEn
     if (notBlobs.has(blob)) return;
     if (!Schema.is(Hex)(blob)) throw damaged(path, 'a record names no blob');
     const file = blobPath(folder, blob, isEncrypted && content.secret);
-    if (!blobs.has(blob)) blobs.set(blob, readChecked(file, blob, isEncrypted && readPassphrase('BACKUP')));
+    if (!blobs.has(blob)) blobs.set(blob, readChecked(file, blob, decrypted?.passphrase));
   });
   return { secret: content.secret, lives, stored, blobs, ...(content.files && { files: content.files }) };
 }

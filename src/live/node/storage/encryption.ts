@@ -1,10 +1,10 @@
 /**
- * Optional encryption of vaults and backups. The passphrase comes from the environment, never from a command line.
+ * Encrypts vaults and backups. The passphrase comes from the environment or a key file, never from a command line.
  *
  * Encrypted bytes are a salt for scrypt (16 bytes), a salt for HKDF-SHA-256 (32), and the AES-256-GCM ciphertext
  * with its tag (16). The slow scrypt runs once in a process; HKDF gives each write its own key.
  */
-import { createCipheriv, createDecipheriv, hkdfSync, randomBytes, scryptSync } from 'node:crypto';
+import { createCipheriv, createDecipheriv, hash, hkdfSync, randomBytes, scryptSync } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { orRefuseAs } from '../../../platform/system-words.ts';
 import { NodeFolderRefused } from './refused.ts';
@@ -76,6 +76,16 @@ function readKeyFile(path: string): Uint8Array {
   const text = orRefuseAs(NodeFolderRefused, 'read', path, () => readFileSync(path, 'latin1'));
   // Editors add a byte order mark and line ends.
   return Buffer.from(text.replace(/^\xEF\xBB\xBF/u, '').replace(/[\r\n]+$/u, ''), 'latin1');
+}
+
+const knownKeys = new Map<string, Passphrase>();
+
+/** The passphrase in a key file. Equal keys share one, so that scrypt runs once. Throws `NodeFolderRefused`. */
+export function passphraseInFile(path: string): Passphrase {
+  const secret = readKeyFile(path);
+  const name = `${hash('sha256', secret)} ${path}`;
+  if (!knownKeys.has(name)) knownKeys.set(name, new Passphrase(secret, path));
+  return knownKeys.get(name)!;
 }
 
 export type Purpose = 'VAULT' | 'NEW_VAULT' | 'BACKUP';

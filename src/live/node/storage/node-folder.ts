@@ -26,6 +26,12 @@ export const vaultMarkName = 'needs-vault';
 /** The defaults of a deployed node's last start (live/service/start/last-defaults.ts). */
 export const lastDefaultsName = 'defaults.json';
 
+/**
+ * Holds the time of the backup from which a node was restored. A site takes no part until its owner has repeated the
+ * erasures since that time, and has removed this file.
+ */
+export const restoredMarkName = 'restored-from.txt';
+
 /** The files that any node or peer stores in its folder, as patterns of a .gitignore. Systems add their own files. */
 export const nodeFileNames: readonly string[] = [
   'identity.pem*',
@@ -49,6 +55,7 @@ export const nodeFileNames: readonly string[] = [
   'vault.with-*',
   earlierMembershipsName,
   'restore.unfinished',
+  `${restoredMarkName}*`,
 ];
 
 /** An empty file that marks a folder while `orrery restore` fills it. */

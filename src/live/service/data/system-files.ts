@@ -1,5 +1,5 @@
 /** The files that systems keep in the folders of live nodes. */
-import { lastDefaultsName, nodeFileNames } from '../../node/storage/node-folder.ts';
+import { lastDefaultsName, nodeFileNames, restoredMarkName } from '../../node/storage/node-folder.ts';
 import { liveServices, type NodeFiles } from '../live-services.ts';
 
 const declared = liveServices.flatMap(({ nodeFiles }) => nodeFiles ?? []);
@@ -23,4 +23,9 @@ export const allFileNames: readonly string[] = [
 ];
 
 /** The files that a backup holds besides key, records and vault. */
-export const backedUpFiles: readonly string[] = ['roster.json', lastDefaultsName, ...systemFiles.backedUp];
+export const backedUpFiles: readonly string[] = [
+  'roster.json',
+  lastDefaultsName,
+  restoredMarkName,
+  ...systemFiles.backedUp,
+];

@@ -127,5 +127,8 @@ test.each([
   writeFileSync(join(folder, file), '\n');
   const refusal = await admit().catch((error) => error);
   expect(refusal.reason).toBe(`the owner of worker-00 has not approved the present files of "${name}"`);
-  await admit([/roles: \["(\w+)"\]/u.exec(refusal.message)[1]]);
+
+  // A process imports a module once, so the approved one still needs a restart.
+  const outcome = await admit([/roles: \["(\w+)"\]/u.exec(refusal.message)[1]]).catch((error) => error);
+  expect(outcome.kind ?? outcome.reason).toMatch(file === name ? /restart/u : /^loaded$/u);
 });

@@ -96,10 +96,10 @@ test('a provider and a requester lose their folders, are restored, work on, and 
   const model = await modelOf('first');
   await provider.says(/Lease begun.*Paid for 1 lease/su);
 
-  await succeeds('backup', mine, '--out', `${mine}-backup`);
+  await succeeds('backup', mine, '--out', `${mine}-backup`, '--unencrypted');
   await provider.kill();
   await post('second');
-  await succeeds('backup', yours, '--out', `${yours}-backup`);
+  await succeeds('backup', yours, '--out', `${yours}-backup`, '--unencrypted');
   await requester.kill();
   await transfer(mine, 'provider', shop, 1);
   for (const folder of [mine, yours]) {
@@ -140,7 +140,7 @@ test("an auditor raises its stake, and leaves without its node; the founder's wh
   network.start('provider-00');
   await network.until(['status'], () => network.observed('provider-00').some(({ kind }) => kind === 'order-confirmed'));
   await transfer(network.folder, 'provider-00', 'validator-00', 1);
-  await succeeds('backup', network.folder, '--out', backup);
+  await succeeds('backup', network.folder, '--out', backup, '--unencrypted');
   await Promise.all([network.stop('validator-00'), network.kill('provider-00')]);
   rmSync(network.folder, { recursive: true });
   await succeeds('restore', backup, network.folder, '--rewind');

@@ -125,7 +125,7 @@ test('an owner trains its own model through a kill, follows a revocation, and le
   expect((await offer()).json).toMatchObject({ persons: 799, excluded: { revoked: 1 } });
   expect((await command(['privacy', 'spent', file('clinic/data')])).out).toMatch(/the-patient-0 .*revoked/u);
 
-  await succeeds('backup', file('clinic'), '--out', file('backup'));
+  await succeeds('backup', file('clinic'), '--out', file('backup'), '--unencrypted');
   await again.kill();
   expect((await command(['privacy', 'access', 'the-patient-1', file('clinic/data')])).out).toContain('"pulse": 61');
   for (const place of [file('clinic/data/journal'), file('backup'), file(first), network.folder]) {

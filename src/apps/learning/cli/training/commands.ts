@@ -46,6 +46,7 @@ function addTrainingCommands(node: Command, { terminal }: Surroundings, end: (ex
     .description('prepare a scenario here, and queue it as the next training')
     .argument('<scenario>', 'a scenario file; the roster takes the place of its nodes')
     .option('--set <path=value>', 'replaces one value of the scenario; may be repeated')
+    .option('--with-attackers', 'submit it although it makes nodes misbehave, for a drill')
     .option('--wait', 'wait until it has ended')
     .option(...asJson);
   declare('list', ['show all trainings', ''], ['the same for a program', '--json'])

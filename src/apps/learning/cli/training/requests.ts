@@ -16,7 +16,7 @@ import {
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
 import { deploymentProblems } from '../../../../scenario/live-refusals.ts';
 import { loadScenario, readText } from '../../../../scenario/load.ts';
-import { listMisbehaviourWarnings } from '../../../../scenario/misbehaviours.ts';
+import { listMisbehaviourWarnings, whyNotHonest } from '../../../../scenario/misbehaviours.ts';
 import { toAsciiName } from '../../../../scenario/name.ts';
 import { systemsOnDemand as systems } from '../../../../scenario/systems-on-demand.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
@@ -38,6 +38,7 @@ import {
 
 export interface TrainingFlags {
   readonly set?: readonly string[];
+  readonly withAttackers?: boolean;
   readonly wait?: boolean;
   readonly force?: boolean;
   readonly json?: boolean;
@@ -67,7 +68,7 @@ export async function submit(command: TrainingCommand): Promise<number> {
 async function prepare(
   file: string,
   { nodes, placing }: { readonly nodes: readonly NodeId[]; readonly placing?: string },
-  { flags: { set = [] }, terminal }: TrainingCommand,
+  { flags: { set = [], withAttackers = false }, terminal }: TrainingCommand,
 ): Promise<{ readonly words: ValueMap; readonly summary: Uint8Array | undefined }> {
   const read = await readText(file);
   if (read.kind === 'refused') throw new TrainingRefused(read.problems);
@@ -85,6 +86,8 @@ async function prepare(
     const counts = Object.entries(loaded.scenario.nodes).map(([role, { length }]) => counted(length, role));
     terminal.words(`The roster takes the place of the scenario's nodes: ${counts.join(', ')}.`);
   }
+  const dishonest = withAttackers ? undefined : whyNotHonest(loaded);
+  if (dishonest !== undefined) throw new CommandRefused(dishonest);
   for (const warning of listMisbehaviourWarnings(loaded)) terminal.words(warning);
   const placed = { ...loaded, place: written.place };
   const warn = (warning: string): void => terminal.words(warning);
