@@ -119,13 +119,19 @@ const trials = new TrialRunner();
  */
 export async function runScenario(source: ScenarioSource, options: RunOptions = {}): Promise<ScenarioRun> {
   const loaded = await scenarioOf(source, options);
-  return runLoaded(loaded, await prepareRuns(loaded), options);
+  return runLoaded(loaded, await prepareRuns(loaded, { isHunt: false }), options);
 }
 
-/** Makes this process ready to run a scenario, and gives its data files. Throws `ScenarioRefused`. */
-export async function prepareRuns({ scenario, registry, place }: LoadedScenario): Promise<ScenarioRun['files']> {
+/**
+ * Makes this process ready to run a scenario, and gives its data files. As in a hunt, a trainer then changes no file of
+ * the user's, unless `opening` says otherwise. Throws `ScenarioRefused`.
+ */
+export async function prepareRuns(
+  { scenario, registry, place }: LoadedScenario,
+  opening = { isHunt: true },
+): Promise<ScenarioRun['files']> {
   assert(scenario.world === 'sim', 'a test runs in the simulator: the scenario names another world');
-  const data = await readDataFiles(scenario, registry, place, dataFoldersOf(process.env));
+  const data = await readDataFiles(scenario, registry, place, dataFoldersOf(process.env), opening);
   if (data.kind === 'refused') throw new ScenarioRefused(data.problems.map(problemText).join('\n'));
   installNodeTripwires();
   await startLearning(scenario, registry);

@@ -31,7 +31,7 @@ import { learnLawsOfTest, type LawsOfTest } from './learned-laws.ts';
 import { replayWords } from './replay-words.ts';
 import {
   prepareRuns,
-  runScenario,
+  runLoaded,
   scenarioOf,
   type LoadedScenario,
   type RunOptions,
@@ -329,6 +329,12 @@ async function learnOnce(options: ScenarioPropertyOptions, set: ScenarioCase['se
 }
 
 /** Runs one case. Throws `ScenarioFailed`. */
+/** Unlike `runScenario`, this keeps a trainer from the user's files, because a property makes many runs. */
+async function runProtected(source: ScenarioSource, options: RunOptions): Promise<ScenarioRun> {
+  const loaded = await scenarioOf(source, options);
+  return runLoaded(loaded, await prepareRuns(loaded), options);
+}
+
 async function runCase(
   options: ScenarioPropertyOptions,
   drawn: ScenarioCase,
@@ -337,7 +343,7 @@ async function runCase(
   const { scenario, accepted = acceptedByDefault, require } = options;
   const laws = await learnOnce(options, drawn.set);
   const set = { ...drawn.set, ...laws.set };
-  const run = laws.failure ?? (await runScenario(scenario, { ...options, ...drawn, set, ...(signal && { signal }) }));
+  const run = laws.failure ?? (await runProtected(scenario, { ...options, ...drawn, set, ...(signal && { signal }) }));
   const [first] = run.findings;
   if (!accepted.includes(run.verdict)) {
     const property = first === undefined || first.property === '' ? '' : `"${first.property}": `;

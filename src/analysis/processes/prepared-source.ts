@@ -112,12 +112,12 @@ export class PreparedSource {
   }
 
   /** The data files of a scenario; the parent process has read them before, so they are there. */
-  async filesOf(scenario: ResolvedScenario, { isHunt = false } = {}): Promise<ReadonlyMap<string, Uint8Array>> {
+  async filesOf(scenario: ResolvedScenario): Promise<ReadonlyMap<string, Uint8Array>> {
     const wanted = dataFileNames(scenario, this.registry).join('\n') + programKey(scenario, this.registry);
     const known = this.#filesRead.get(wanted);
     if (known !== undefined) return known;
     const place = () => ({ at: { file: this.#file }, path: '' });
-    const data = await readDataFiles(scenario, this.registry, place, this.#dataFolder, { isHunt });
+    const data = await readDataFiles(scenario, this.registry, place, this.#dataFolder, { isHunt: true });
     assert(data.kind === 'read', () => (data.kind === 'read' ? '' : data.problems.map(problemText).join('; ')));
     this.#filesRead.set(wanted, data.files);
     return data.files;

@@ -46,7 +46,7 @@ async function makeRun(order: RunOrder): Promise<FromProcess> {
   const resolved = source.resolve(order.seed);
   if (resolved.kind === 'refused') return { kind: 'ended', id: null, figures: resolved.figures };
   await source.importModules(resolved.scenario);
-  const files = await source.filesOf(resolved.scenario, { isHunt: true });
+  const files = await source.filesOf(resolved.scenario);
   const id = source.idOf(resolved.scenario, files);
   const registry = order.mutant === undefined ? source.registry : source.mutated(order.mutant);
   // A trainer may remember earlier runs, so new processes confirm a failure.

@@ -253,7 +253,7 @@ class Planner {
     const wanted = dataFileNames(scenario, registry).join('\n') + programKey(scenario, registry);
     const known = this.#data.get(wanted);
     if (known !== undefined) return known;
-    const data = await readDataFiles(scenario, registry, place, this.#request.dataFolder);
+    const data = await readDataFiles(scenario, registry, place, this.#request.dataFolder, { isHunt: true });
     const files = data.kind === 'read' ? [...data.files] : [];
     const read = { data, digests: Object.fromEntries(files.map(([name, bytes]) => [name, toHex(sha256Node(bytes))])) };
     this.#data.set(wanted, read);

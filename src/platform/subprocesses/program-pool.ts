@@ -15,9 +15,11 @@ import { dirname, join, resolve as resolvePath } from 'node:path';
 import { present } from '../../kernel/assert.ts';
 import type { PackedProgram, ProgramAnswer, ProgramRequest } from '../../kernel/user-code/programs.ts';
 import { temporaryPlace, type TemporaryPlace } from '../guard.ts';
+import { isFolder } from '../site-folders.ts';
 import { whyNotStarted } from './approved-commands.ts';
+import { CopyRefused, copyFolders, importsPythonPackage } from './folder-copy.ts';
 import { choosePython } from './program-environment.ts';
-import { ProgramProcess, type CallOptions } from './program-process.ts';
+import { allowsWrites, ProgramProcess, type CallOptions } from './program-process.ts';
 
 /** The absolute paths of the files or folders that a program reads. */
 export interface ProgramSites {
@@ -119,6 +121,8 @@ export class ProgramPool {
    * them.
    */
   #copies: string | undefined;
+  /** The copy in which a hunted trainer runs that does not make one itself. */
+  #top: string | undefined;
 
   constructor(options: PoolOptions) {
     const { folder, pythonProject } = options;
@@ -148,7 +152,7 @@ export class ProgramPool {
           : await this.#takeOwn(ownProcesses, purpose, options);
       const head = {
         ...programRequest.head,
-        ...(site !== undefined && { site }),
+        ...(site !== undefined && { site: child.sitePath ?? site }),
         ...(this.#options.isLive && { live: true }),
       };
       this.#calling.add(child);
@@ -156,7 +160,7 @@ export class ProgramPool {
       if (ownProcesses === undefined || !child.isUsable) this.#keepOrRetire(child);
       return answer;
     } catch (error) {
-      if (error instanceof NotStarted) return { fault: error.message };
+      if (error instanceof NotStarted || error instanceof CopyRefused) return { fault: error.message };
       throw error;
     } finally {
       const next = this.#queue.shift();
@@ -251,10 +255,17 @@ export class ProgramPool {
     const refusal = whyNotStarted(command, this.folder);
     if (refusal !== undefined) throw new NotStarted(`is not started, because ${refusal}`);
     if (!isHunt || this.python !== undefined) {
-      return new ProgramProcess(command, this.folder, site, this.python, isHunt);
+      return new ProgramProcess(command, this.folder, { site, python: this.python, isHunt });
     }
     this.#copies ??= temporaryPlace('trainer-copies').path;
     const variables = { ORRERY_TRAINER_COPIES: this.#copies, ...(isOwn && { ORRERY_TRAINER_RESTARTS: '1' }) };
-    return new ProgramProcess(command, this.folder, site, undefined, isHunt, variables);
+    this.#top ??= allowsWrites() || importsPythonPackage(command, this.folder) ? '' : copyFolders(this.#listFolders());
+    return new ProgramProcess(command, this.folder, { site, isHunt, variables, top: this.#top });
+  }
+
+  /** The folders in which the processes run. */
+  #listFolders(): string[] {
+    const sites = [...(this.#options.sites?.byNode.values() ?? [])];
+    return [this.folder, ...sites.map((site) => (isFolder(site) ? site : dirname(site)))];
   }
 }

@@ -60,9 +60,26 @@ const quoted = (text: string): string =>
     .slice(0, quotedMax)
     .toWellFormed();
 
+/** How a process is started, beside its command and its folder. */
+interface StartOptions {
+  /** The absolute path of the only site that it serves. */
+  readonly site?: string | undefined;
+  /** Set for a Python project. */
+  readonly python?: string | undefined;
+  readonly isHunt?: boolean;
+  readonly variables?: Readonly<Record<string, string>>;
+  /** If set, the process runs in this copy of its folder and of its site (folder-copy.ts). */
+  readonly top?: string;
+}
+
+/** Whether the user lets the programs of hunts write to real files. */
+export const allowsWrites = (): boolean => process.env['ORRERY_ALLOW_WRITES'] === '1';
+
 export class ProgramProcess {
   /** The only site that it serves. */
   readonly site: string | undefined;
+  /** The path under which the process finds that site. */
+  readonly sitePath: string | undefined;
   readonly #files: SharedFiles = new SharedFiles();
   readonly #child: ChildProcessWithoutNullStreams;
   readonly #ended: Promise<void>;
@@ -77,10 +94,14 @@ export class ProgramProcess {
   #coming: { readonly reply: ProgramReply; filled: number } | undefined;
   #hasExited = false;
 
-  constructor(command: string, folder: string, site?: string, python?: string, isHunt = false, variables: object = {}) {
+  constructor(command: string, realFolder: string, options: StartOptions = {}) {
+    const { python, isHunt = false, variables, top = '' } = options;
+    const folder = top + realFolder;
+    const site = options.site && top + options.site;
     this.#isProject = python !== undefined;
-    const protectsFiles = isHunt && process.env['ORRERY_ALLOW_WRITES'] !== '1';
-    this.site = site;
+    const protectsFiles = isHunt && !allowsWrites();
+    this.site = options.site;
+    this.sitePath = site;
     const launch = site === undefined ? { command, folder, variables: {} } : launchAt(site, command, folder);
     const modulePaths = [site === undefined ? '' : folder, process.env['PYTHONPATH'] ?? '', pythonPackage];
     const PYTHONPATH = modulePaths.filter((path) => path !== '').join(delimiter);

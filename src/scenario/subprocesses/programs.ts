@@ -59,7 +59,10 @@ export interface OpenOptions extends DeployedAs {
    * read.
    */
   readonly fresh?: boolean;
-  /** The runs of a hunt or of shrinking must change no file of the user's, and end at any trouble of the machine. */
+  /**
+   * Set where many runs are made, as by a hunt, a study or shrinking. They must change no file of the user's, and end at
+   * any trouble of the machine.
+   */
   readonly isHunt?: boolean;
   readonly signal?: AbortSignal;
 }

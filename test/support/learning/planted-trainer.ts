@@ -38,7 +38,9 @@ const misbehaviours: Readonly<Record<string, (id: number, weights: Float32Array)
   lossless: (id, weights) => reply({ id }, weights),
 };
 
-appendFileSync('starts.txt', `${process.pid} ${folder}\n`);
+// A hunt starts this trainer in a copy of its folder, and the test reads the real one.
+const realFolder = process.cwd().replace(/^.*\/orrery-trainer-folder-\w+/u, '');
+appendFileSync(join(realFolder, 'starts.txt'), `${process.pid} ${folder}\n`);
 writeFileSync(1, 'a banner before the greeting\n');
 say({ orrery: 1, shared: true });
 let evaluations = 0;

@@ -62,7 +62,14 @@ export async function why(run: string, flags: WhyFlags, surroundings: Surroundin
   const path = namedRun(run);
   const dataFolder = dataFoldersOf(terminal.environment);
   const seed = flags.seed === undefined ? {} : { seed: flags.seed };
-  const found = await findSubject({ path, overrides: flags.set, systems, dataFolder, ...seed });
+  const found = await findSubject({
+    path,
+    overrides: flags.set,
+    systems,
+    dataFolder,
+    opening: { isHunt: true },
+    ...seed,
+  });
   if (found.kind === 'refused') {
     for (const message of found.messages.slice(0, 20)) terminal.words(message);
     return finish({ why: 'invalid' }, exitCodes.invalid);

@@ -1,0 +1,109 @@
+/**
+ * Copies the folders of a trainer that is hunted, so that its checkpoints and logs replace none of the user's files.
+ *
+ * The real path P is `top` + P in the copy. The entries beside each folder, and beside the folders above it, are links,
+ * so that a path such as `../shared/model.py` is still found. A trainer that imports the Python package needs no such
+ * copy, because the package makes one that also covers large folders (sdk/python/orrery_trainer/trainer_copy.py).
+ */
+import * as fs from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
+import { temporaryPlace } from '../guard.ts';
+import { commandWords } from './site-command.ts';
+
+const bytesMax = 4 * 1024 * 1024 * 1024;
+const entriesMax = 100_000;
+
+/** The folders of tools are linked, because they are large and hold no work of the user's. */
+const toolFolders: ReadonlySet<string> = new Set(['.git', 'node_modules', '__pycache__', '.orrery']);
+/** The files by which a Python environment and the output of Orrery are known. */
+const toolMarks = ['pyvenv.cfg', 'conda-meta', 'scenario.resolved.yaml', 'ledger.sqlite'];
+
+/** The folders could not be copied. The message continues a sentence whose subject is the trainer. */
+export class CopyRefused extends Error {}
+
+interface Entry {
+  readonly path: string;
+  /** A `link` is one of the user's. What is `linked` gets a link in the copy. */
+  readonly kind: 'folder' | 'file' | 'link' | 'linked';
+  readonly bytes?: number;
+  readonly changedMs?: number;
+}
+
+/** Whether the command runs the Python package, or names a script that imports it. */
+export function importsPythonPackage(command: string, folder: string): boolean {
+  const words = Array.from(command.matchAll(commandWords), (match) => match[1] ?? match[2] ?? match[3]!);
+  const scripts = words.filter((word) => word.endsWith('.py')).map((word) => resolve(folder, word));
+  const imports = (path: string): boolean =>
+    fs.existsSync(path) && /^(?:from|import) orrery_trainer\b/mu.test(fs.readFileSync(path, 'utf8'));
+  return /-m orrery_trainer\b/u.test(command) || scripts.some(imports);
+}
+
+function describeEntry(path: string, entry: fs.Dirent): Entry {
+  if (entry.isSymbolicLink()) return { path, kind: 'link' };
+  if (entry.isDirectory()) {
+    const isOfTool = toolFolders.has(entry.name) || toolMarks.some((mark) => fs.existsSync(join(path, mark)));
+    return { path, kind: isOfTool ? 'linked' : 'folder' };
+  }
+  const stats = entry.isFile() ? fs.statSync(path, { throwIfNoEntry: false }) : undefined;
+  return stats ? { path, kind: 'file', bytes: stats.size, changedMs: stats.mtimeMs } : { path, kind: 'linked' };
+}
+
+/** The folders with all that they contain, each folder before its entries. */
+function listEntries(folders: readonly string[]): Entry[] {
+  const entries = new Map(folders.map((path): [string, Entry] => [path, { path, kind: 'folder' }]));
+  let bytes = 0;
+  for (const { path, kind } of entries.values()) {
+    if (kind !== 'folder') continue;
+    for (const found of fs.readdirSync(path, { withFileTypes: true })) {
+      const entry = describeEntry(join(path, found.name), found);
+      if (!entries.has(entry.path)) entries.set(entry.path, entry);
+      bytes += entry.bytes ?? 0;
+    }
+    if (bytes > bytesMax || entries.size > entriesMax) {
+      throw new CopyRefused('has more than 4 GiB or 100,000 files: put large data behind a symbolic link');
+    }
+  }
+  return [...entries.values()];
+}
+
+function linkNeighbours(folder: string, top: string): void {
+  for (let inner = folder; inner !== dirname(inner); inner = dirname(inner)) {
+    const outer = dirname(inner);
+    // A folder above the user's own may be closed to listing, and then holds nothing that a trainer could look for.
+    for (const name of fs.globSync(['*', '.*'], { cwd: outer })) {
+      const path = join(outer, name);
+      if (fs.lstatSync(top + path, { throwIfNoEntry: false }) === undefined) fs.symlinkSync(path, top + path);
+    }
+  }
+}
+
+/** The latest copy. The cells of a study use it again, as long as the user's files are unchanged. */
+let latest: { readonly listing: string; readonly top: string } | undefined;
+
+function makeCopy(folders: readonly string[]): string {
+  const entries = listEntries(folders);
+  const listing = JSON.stringify(entries);
+  if (latest?.listing === listing) return latest.top;
+
+  const top = temporaryPlace('trainer-folder').path;
+  for (const { path, kind } of entries) if (kind === 'folder') fs.mkdirSync(top + path, { recursive: true });
+  for (const { path, kind } of entries) {
+    if (kind === 'file') fs.copyFileSync(path, top + path, fs.constants.COPYFILE_FICLONE);
+    else if (kind === 'link') fs.symlinkSync(fs.readlinkSync(path), top + path);
+    else if (kind === 'linked' && !fs.existsSync(top + path)) fs.symlinkSync(path, top + path);
+  }
+  for (const folder of folders) linkNeighbours(folder, top);
+  latest = { listing, top };
+  return top;
+}
+
+/** Copies the folders, which have absolute paths, and gives `top`. Throws `CopyRefused`. */
+export function copyFolders(folders: readonly string[]): string {
+  try {
+    return makeCopy(folders);
+  } catch (error) {
+    const why = error instanceof CopyRefused ? error.message : `cannot be copied (${(error as Error).message})`;
+    const otherwise = 'ORRERY_ALLOW_WRITES=1 starts it among your real files';
+    throw new CopyRefused(`runs in a copy of its folder here, and that folder ${why}. ${otherwise}`);
+  }
+}
