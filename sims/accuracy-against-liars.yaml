@@ -5,7 +5,7 @@ about: >-
 scenario: ../scenarios/byzantine-gradients.yaml
 set:
   nodes.client: 1
-  training: { model: softmax, rounds: 8, localEpochs: 1 }
+  training: { model: softmax, rounds: 8, localEpochs: 1, clippingRadius: 1 }
   wrap.worker: { count: 0, as: sign-flip, factor: 4 }
   # The adversaries differ from those of the scenario, which expects an accuracy of its own.
   expect: [{ always: one model per round }, { sometimes: { attendance: ">= 28" } }, { eventually: training finished }]

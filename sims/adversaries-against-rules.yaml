@@ -5,7 +5,7 @@ about: >-
 scenario: ../scenarios/calm.yaml
 set:
   nodes: { worker: 40, client: 1 }
-  training: { model: softmax, rounds: 6, localEpochs: 1, byzantine: 10 }
+  training: { model: softmax, rounds: 6, localEpochs: 1, clippingRadius: 1, byzantine: 10 }
   expect: [{ always: one model per round }, { sometimes: { attendance: ">= 28" } }, { eventually: training finished }]
 axes:
   adversary:

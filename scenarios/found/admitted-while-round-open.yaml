@@ -14,7 +14,16 @@ about: A worker is admitted between two members' openings of one round. The roun
 seed: 5
 nodes: { aggregator: [ 2, 3 ], bootstrap: 2, client: 1, worker: [ 3, 5 ] }
 committee: { checkpointEvery: 1, trustDisk: false }
-training: { model: bowl, dimensions: 8, rounds: 4, quorum: 50%, roundTimeout: 3s, joinTimeout: 3s, aggregate: centered-clipping }
+training:
+  model: bowl
+  dimensions: 8
+  rounds: 4
+  quorum: 50%
+  roundTimeout: 3s
+  joinTimeout: 3s
+  aggregate: centered-clipping
+  byzantine: 0
+  clippingRadius: 1
 faults:
   - { id: late, at: 50ms, kill: { id: worker-05 }, restart: 8s }
   - { id: full, at: round 3, for: 2s, disk: { nodes: { aggregator: leader }, full: true } }

@@ -84,12 +84,7 @@ export async function addRunStory(result: RunResult, options: RunOptions): Promi
 
   await storeStory(told).catch((error: Error) => options.onReportFailed?.(error.message));
   const story = condenseExplanation(told.explanation);
-  const neededIds = new Set(story.faults.filter(({ without }) => without === 'passes').map(({ id }) => id));
-  return {
-    ...result,
-    needLines: describeNeeds(story).map((line) => line.join(': ')),
-    causingAttacks: told.subject.scenario.wrap.filter(({ id }) => neededIds.has(id)).map((wrap) => wrap.as),
-  };
+  return { ...result, needLines: describeNeeds(story).map((line) => line.join(': ')) };
 }
 
 /** The pages of hunts that may show a failure of this scenario. */

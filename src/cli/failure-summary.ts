@@ -17,7 +17,6 @@ import {
   listExpectations,
   listExpectationWarnings,
   listFigures,
-  listWeakenedAttacks,
   underHeading,
   type ExpectationLine,
 } from './run-summary.ts';
@@ -39,8 +38,6 @@ export function hasShortSummary(result: RunResult): result is FailedRun {
 /** `detailsFile` has the full summary. A replay stores none. */
 export function summariseFailure(result: FailedRun, flags: RunFlags, detailsFile: string | undefined): StyledLine[] {
   const { verdict, failure, folder, needLines, notes = [], disclosures = [] } = result;
-  // It does not matter that an attack was weakened if it broke the run all the same.
-  const weakened = (verdict.weakened ?? []).filter(({ attack }) => result.causingAttacks?.includes(attack) !== true);
   const happened = [...listFigures(result, listOperations(verdict)), ...listComparisons(result, flags)];
   return [
     plain(''),
@@ -50,7 +47,6 @@ export function summariseFailure(result: FailedRun, flags: RunFlags, detailsFile
     ...underHeading('happened:', happened.map(indented)),
     ...listExits(verdict),
     ...listExpectationWarnings(verdict),
-    ...listWeakenedAttacks({ ...verdict, weakened }),
     ...listModelWarnings(result).map(yellow),
     ...disclosures.map(yellow),
     ...(folder === null ? [] : notes.map(plain)),

@@ -39,7 +39,6 @@ export function summaryLines(result: RunResult, file: string, flags: RunFlags): 
     formatHeading(verdict),
     ...underHeading('expected:', listExpectations(result)),
     ...listExpectationWarnings(verdict),
-    ...listWeakenedAttacks(verdict),
     ...listCauses(result),
     ...outcomeLines(result, flags),
     ...listExits(verdict),
@@ -65,15 +64,6 @@ export function formatHeading({ verdict, findings, scenario, seed }: RunResult['
 export function linkToReport({ folder }: RunResult): StyledLine[] {
   const page = folder === null ? undefined : join(folder, runFiles.report);
   return page !== undefined && existsSync(page) ? [plain(`Report: ${pathToFileURL(page).href}`)] : [];
-}
-
-/** A warning for each attack that fell short of its definition. It is true whether or not the model withstood it. */
-export function listWeakenedAttacks({ weakened = [] }: RunResult['verdict']): StyledLine[] {
-  return weakened.flatMap(({ attack, cause, times, example }) => {
-    const what = `the attack ${attack} was weakened ${counted(times, 'time')} (${cause})`;
-    const lines = [`warning: ${what}, so at full strength it may do more harm.`, `  first in ${example}`];
-    return lines.map((line) => yellow(printable(line)));
-  });
 }
 
 /** Which faults a failure needs, if that was examined. */

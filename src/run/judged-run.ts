@@ -24,7 +24,6 @@ import type { Micros } from '../kernel/time.ts';
 import { describeProgramInput } from '../kernel/user-code/program-chart.ts';
 import { blockedKind, limitedKind } from '../kernel/user-code/program-lines.ts';
 import { isStateKind } from '../kernel/verdicts/node-states.ts';
-import { weakenedKind } from '../kernel/verdicts/notes.ts';
 import type { SupervisedRole } from '../programs/restarts/restarter.ts';
 import { listAttacksOnLearning, nameAttack } from '../scenario/faults/attack-ladder.ts';
 import type { RunMerges } from '../scenario/merge-watch.ts';
@@ -38,10 +37,11 @@ import { vocabularyOf, type Registry } from '../scenario/registry.ts';
 import type { MeasureExpectation, ResolvedScenario } from '../scenario/resolved.ts';
 import type { Recreation } from '../simulator/playback/playback.ts';
 import type { Watcher, Witness } from '../simulator/watching/recorder.ts';
+import { AttackStrength, describeWeakening, fullStrengthName } from './attack-strength.ts';
 import { bothWitnesses } from './both-witnesses.ts';
 import { CallOutcomeCounter } from './call-outcomes.ts';
 import { CallTally, type CallCounts } from './call-tally.ts';
-import type { BoundedValue, RunEvidence, TriedAttack, WeakenedAttack } from './evidence.ts';
+import type { BoundedValue, RunEvidence, TriedAttack } from './evidence.ts';
 import { TriggerFields } from './fault-remarks.ts';
 import { JobOutcomeWatch, OutcomeWatch, type Outcome } from './outcome.ts';
 import type { RunRecorder } from './recorder.ts';
@@ -155,8 +155,9 @@ export class JudgedRun {
   readonly #triggerFields: TriggerFields;
   readonly #unexplored: readonly string[];
   readonly #attacks: readonly Pick<TriedAttack, 'as' | 'words'>[];
-  /** By attack and cause. */
-  readonly #weakened = new Map<string, WeakenedAttack>();
+  readonly #attackStrength: AttackStrength;
+  /** Whether the scenario expects its faults or attacks to break a property. */
+  readonly #expectsBreak: boolean;
   /** For unexplored.ts: waits of queries, later stops of nodes, and the run's settling. */
   readonly waitObservations: Observation[] = [];
 
@@ -202,6 +203,8 @@ export class JudgedRun {
       as: wrap.as,
       words: nameAttack(wrap, registry),
     }));
+    this.#attackStrength = new AttackStrength(scenario, registry);
+    this.#expectsBreak = scenario.expect.some(({ kind }) => kind === 'breaks');
     this.watcher = this.#makeWatcher();
   }
 
@@ -254,7 +257,7 @@ export class JudgedRun {
     this.#callOutcomes?.observe(observation);
     this.#exits?.observe(observation);
     if (observation.kind === 'world-fault-hit') this.#noteHit(observation);
-    if (observation.kind === weakenedKind) this.#noteWeakening(observation);
+    this.#attackStrength.observe(observation);
     this.#evaluation.observe(observation);
     this.#laws?.observe(observation);
     this.#outcome.observe(observation);
@@ -269,15 +272,6 @@ export class JudgedRun {
     if (!this.#faultIds.has(fault)) return;
     this.#dueAfterFault ??= this.#listPending();
     this.#appliedBeforeFault ??= this.#evaluation.timesApplied();
-  }
-
-  #noteWeakening({ node, data }: Observation): void {
-    const attack = String(data['attack']);
-    const cause = String(data['cause']);
-    const key = `${attack} ${cause}`;
-    const earlier = this.#weakened.get(key);
-    const example = earlier?.example ?? `round ${String(data['round'])}, ${node}: ${String(data['detail'])}`;
-    this.#weakened.set(key, { attack, cause, times: (earlier?.times ?? 0) + 1, example });
   }
 
   #followWaits(observation: Observation): void {
@@ -356,10 +350,13 @@ export class JudgedRun {
       ...(stopped === undefined ? {} : { stopped, isStopRequested }),
     });
     const summary = { ...judged, findings: [...this.#found(), ...missing, ...judged.findings] };
-    const evidence = this.#collectEvidence(end, missing);
+    const hasFailed = summary.findings.some((finding) => finding.class !== 'vacuous');
+    const untested = end.complete && !hasFailed ? this.#listUntested(outcome, end) : [];
+    const evidence = this.#collectEvidence(end, [...missing, ...untested]);
     const finalValues = end.complete ? outcome.measures : {};
     const expectations = evidence.expectations.map((one) => this.#describeBound(one, finalValues, judged.findings));
     if (end.complete && summary.findings.length === 0) summary.findings.push(...this.#judgeResult(outcome, end));
+    summary.findings.push(...untested);
     const attacks = this.#attacks.map((attack) => ({ ...attack, ...this.#measureHarm(outcome, judged.findings) }));
     this.#writeCheckpoint(false);
     const hashes = this.#writer.finish();
@@ -419,6 +416,19 @@ export class JudgedRun {
     ];
   }
 
+  /** A run shows nothing about a rule that no role has applied, nor about an attack that was weakened. */
+  #listUntested({ unusedRule }: Outcome, { at }: JudgedEnd): Finding[] {
+    const makeFinding = (property: string, message: string): Finding => {
+      return { class: 'vacuous', property, at, node: '', event: this.lastEvent, message, facts: [] };
+    };
+    // An attack that has broken what it was meant to break was strong enough.
+    const [weakened] = this.#expectsBreak ? [] : this.#attackStrength.listWeakened(true);
+    return [
+      ...(unusedRule === undefined ? [] : [makeFinding('the rule is applied', describeUnapplied(unusedRule))]),
+      ...(weakened === undefined ? [] : [makeFinding(fullStrengthName, describeWeakening(weakened))]),
+    ];
+  }
+
   #listPending(): string[] {
     return [
       ...this.#evaluation.listPending(),
@@ -427,7 +437,7 @@ export class JudgedRun {
     ];
   }
 
-  /** `missing` are the findings on what the calls and the restarted programs did not show. */
+  /** `missing` are the findings on what the calls, the restarted programs and the attacks did not show. */
   #collectEvidence({ complete }: JudgedEnd, missing: readonly Finding[]): RunEvidence {
     const before = this.#appliedBeforeFault;
     const atEnd = this.#evaluation.timesApplied();
@@ -443,6 +453,7 @@ export class JudgedRun {
     const outage = this.#calls?.findOutage((node) => this.#programs.has(node));
     const refusals = this.#calls?.listRefusals() ?? [];
     const shortfalls = missing.filter((finding) => finding.class === 'vacuous');
+    const weakened = this.#attackStrength.listWeakened(complete);
     return {
       expectations: [...propertyJudgements, ...(this.#calls?.listJudgements(complete) ?? [])],
       shortfalls: shortfalls.map(({ property, message }) => ({ name: property, because: message })),
@@ -451,7 +462,7 @@ export class JudgedRun {
       ...(refusals.length > 0 && { refusals }),
       ...(this.#exits && { exits: this.#exits.count() }),
       ...(unexplored.length > 0 && { unexplored }),
-      ...(this.#weakened.size > 0 && { weakened: [...this.#weakened.values()] }),
+      ...(weakened.length > 0 && { weakened }),
       ...(outage && { outage: `with seed ${this.#seed}, ${outage}` }),
     };
   }
@@ -459,6 +470,11 @@ export class JudgedRun {
   #told(cause: Cause): Cause {
     return this.#programs.has(cause.node) ? { ...cause, happening: describeProgramInput(cause.event) } : cause;
   }
+}
+
+function describeUnapplied(rule: string): string {
+  const appliers = "Only the job merge applies it, unless it has rule: 'mean', and the tool aggregate of a job";
+  return `no job has applied the rule ${rule}. ${appliers}. Call one of them, or remove training.aggregate`;
 }
 
 function withLawWarnings(outcome: Outcome, brokenLaws: readonly LawWarning[], unjudged: string | undefined): Outcome {

@@ -132,8 +132,6 @@ export interface RunResult {
   readonly failure?: FailureReportInput;
   /** Lines that say which faults the failure needs, if that was examined. */
   readonly needLines?: readonly string[];
-  /** The names of the attacks without which the run passed in that examination. */
-  readonly causingAttacks?: readonly string[];
   /** The folder that was written, as the user would name it. */
   readonly folder: string | null;
   readonly expectations?: readonly ExpectationResult[];

@@ -55,13 +55,15 @@ function findReferenceRule(sections: Readonly<Record<string, ValueMap>>, attacke
   const robustName = isMedian ? 'multi-krum' : 'median';
   const name = attackers === 0 ? 'mean' : robustName;
   // Multi-Krum drops as many updates as `byzantine` says, so without that number it would be the mean.
-  const dropped = name === 'multi-krum' && { byzantine: Math.max(Number(others['byzantine'] ?? 0), attackers) };
+  const told = typeof others['byzantine'] === 'number' ? others['byzantine'] : 0;
+  const dropped = name === 'multi-krum' && { byzantine: Math.max(told, attackers) };
   return { name: `the rule ${name}`, sections: { ...sections, [key]: { ...others, aggregate: name, ...dropped } } };
 }
 
 export const learningOutline: SystemOutline = {
   name: 'learning',
   about: 'Workers train, a committee of aggregators agrees on one model a round, and clients follow it.',
+  updateKinds: { counted: 'update-counted', refused: 'update-refused' },
   progress: {
     opened: 'round-opened',
     closed: 'round-closed',

@@ -47,10 +47,15 @@ export interface Conducted {
 /** Wall time after which a run counts as hung, where the study names none: 10 minutes. */
 const timeUsDefault = 600_000_000;
 
-/** Whether a run has no measurable result: it crashed, or was refused, lost, nondeterministic or interrupted. */
-export function isFailure({ verdict }: Pick<LedgerEntry, 'verdict'>): boolean {
+/**
+ * Whether a run has no measurable result: it crashed, or was aborted, refused, lost, nondeterministic or interrupted. The figures
+ * of a run whose attack was weakened do not count either, because they flatter the rule.
+ */
+export function isFailure({ verdict, evidence }: Pick<LedgerEntry, 'verdict' | 'evidence'>): boolean {
   return (
+    (verdict === 'vacuous' && evidence?.weakened !== undefined) ||
     verdict === 'crash' ||
+    verdict === 'aborted' ||
     verdict === 'invalid' ||
     verdict === 'lost' ||
     verdict === 'nondeterministic' ||

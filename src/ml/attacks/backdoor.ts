@@ -11,7 +11,6 @@ import type { Model } from '../models/models.ts';
 import { untrainedTensorsOf } from '../models/tensor-kinds.ts';
 import { permutation, streamOf } from '../streams.ts';
 import type { Backdoor, Trigger } from '../tasks/task-inputs.ts';
-import type { Weakening } from './forge.ts';
 
 /** A copy of the dataset in which these rows carry the trigger. Throws `TaskRefused` if a row lacks one of its inputs. */
 export function stampTrigger(dataset: Dataset, trigger: Trigger, rows: ArrayLike<number>): Dataset {
@@ -50,23 +49,14 @@ export function poisonRows(dataset: Dataset, { target, share, trigger }: Backdoo
 const changeMax = coordinateMax - 1 / 64;
 
 /** The weights that lie `factor` times as far from `before` as `after` does. Untrained tensors keep their values. */
-export function scaleChange(
-  model: Model,
-  before: Float32Array,
-  after: Float32Array,
-  factor: number,
-): { readonly weights: Float32Array; readonly weakenings: readonly Weakening[] } {
+export function scaleChange(model: Model, before: Float32Array, after: Float32Array, factor: number): Float32Array {
   const isUntrained = new Uint8Array(after.length);
   for (const { offset, length } of untrainedTensorsOf(model)) isUntrained.fill(1, offset, offset + length);
 
-  let clamped = 0;
-  const weights = after.map((weight, index) => {
+  return after.map((weight, index) => {
     // A weight that is not finite stays, so that the training is refused as diverged.
     if (isUntrained[index] === 1 || !Number.isFinite(weight)) return weight;
     const change = factor * (weight - before[index]!);
-    if (Math.abs(change) > changeMax) clamped += 1;
     return before[index]! + Math.max(-changeMax, Math.min(changeMax, change));
   });
-  const detail = `${clamped} of ${weights.length} coordinates were cut to ±${coordinateMax}`;
-  return { weights, weakenings: clamped === 0 ? [] : [{ cause: 'clamped', detail }] };
 }

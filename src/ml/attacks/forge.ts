@@ -2,8 +2,8 @@
  * Makes the update that an adversary sends, from its parameters and what it knows.
  *
  * An update counts only if it is within the range that a merge accepts. So the results of all attacks are clamped,
- * except the one that tests these limits, and clamping is reported as a weakening. An attack that lacks an input throws
- * `TaskRefused`. own-attack.ts calls a user's attack from a file.
+ * except the one that tests these limits. That is no weakening, because a larger update would be refused. An attack that
+ * lacks an input throws `TaskRefused`. own-attack.ts calls a user's attack from a file.
  */
 import { present } from '../../kernel/assert.ts';
 import { childKey, numberedKey, seedKey } from '../../kernel/draws.ts';
@@ -50,14 +50,7 @@ export interface Knowledge {
 
 /** One way in which an attack fell short of its definition. */
 export type Weakening = {
-  readonly cause:
-    | 'clamped'
-    | 'not selected'
-    | 'missed optimum'
-    | 'partial knowledge'
-    | 'not forged'
-    | 'late'
-    | 'no rows';
+  readonly cause: 'not selected' | 'missed optimum' | 'partial knowledge' | 'not forged' | 'late' | 'no rows';
   readonly detail: string;
 };
 
@@ -190,22 +183,13 @@ function searched(attack: Searching, knowledge: Knowledge): Forged {
   return sendable(line.forged, [
     {
       cause: 'missed optimum',
-      detail: `the rule's result moves by ${found}, and would move by ${better}; set search: wide`,
+      detail: `the rule's result moves by ${found}, and would move by ${better}`,
     },
   ]);
 }
 
 function sendable(lie: Float32Array, weakenings: readonly Weakening[] = []): Forged {
-  let beyond = 0;
-  let largest = 0;
-  for (let index = 0; index < lie.length; index += 1) {
-    const size = Math.abs(lie[index]!);
-    if (size > largestCoordinate) beyond += 1;
-    if (size > largest) largest = size;
-  }
-  if (beyond === 0) return { update: lie, weakenings };
-  const detail = `${beyond} of ${lie.length} coordinates were cut to ±${coordinateMax}; the largest was ${Math.round(largest)}`;
-  return { update: clamped(lie), weakenings: [...weakenings, { cause: 'clamped', detail }] };
+  return { update: clamped(lie), weakenings };
 }
 
 function lieOf(

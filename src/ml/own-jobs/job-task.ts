@@ -96,8 +96,8 @@ function scaleBackdoor(gives: ValueMap, { model, given, backdoor }: OwnJobInput,
     return { gives, [notesKey]: [{ cause: 'not forged', detail }] };
   }
   const [start, trained] = [before, after].map((weights) => readVector(model, weights, 'weights', context));
-  const { weights, weakenings } = scaleChange(model, start!, trained!, factor);
-  return { gives: { ...gives, weights: context.write(bytesOfFloats(weights)) }, [notesKey]: weakenings };
+  const weights = scaleChange(model, start!, trained!, factor);
+  return { gives: { ...gives, weights: context.write(bytesOfFloats(weights)) } };
 }
 
 /** The first input with a value that is not finite. Jobs refuse to give such values, so it comes from an attack. */

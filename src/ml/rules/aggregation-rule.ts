@@ -34,8 +34,8 @@ const number = (minimum: number, maximum: number) => Schema.Finite.check(Schema.
 export const aggregationFields = {
   /** f: how many of the updates may be Byzantine. */
   byzantine: integer(0, limits.nodesMax),
-  /** τ of centered clipping, in the Euclidean length of an update. */
-  clippingRadius: number(1e-9, 1e9),
+  /** τ of centered clipping, in the Euclidean length of an update; `auto` is the median distance from the centre. */
+  clippingRadius: Schema.Union([number(1e-9, 1e9), Schema.Literal('auto')]),
   /** L of centered clipping. */
   clippingIterations: integer(1, 100),
   /** ν of the geometric median, in the Euclidean length of an update. */
@@ -70,6 +70,8 @@ export type PreAggregation = typeof PreAggregation.Type;
 
 const common = {
   byzantine,
+  /** If set, a merge tolerates as many Byzantine updates as it can bear, and `byzantine` is only the least number. */
+  bearsMost: Schema.optionalKey(Schema.Literal(true)),
   preAggregate: Schema.optionalKey(Schema.Array(PreAggregation).check(Schema.isMaxLength(preAggregationsMax))),
   /** The training seed, if the rule or a pre-aggregation step uses randomness. */
   seed: Schema.optionalKey(integer(0, Number.MAX_SAFE_INTEGER)),
@@ -135,7 +137,7 @@ export const aggregationRuleNames = [
 /** The settings of all rules together. */
 export interface AggregationSettings {
   readonly byzantine: number;
-  readonly clippingRadius: number;
+  readonly clippingRadius: number | 'auto';
   readonly clippingIterations: number;
   readonly smoothing: number;
   readonly smoothingIterations: number;
@@ -231,6 +233,19 @@ export function leastUpdates(rule: AggregationRule): number {
   return needOf(rule).least;
 }
 
+/**
+ * The rule for a merge of this many updates. Under `bearsMost`, its `byzantine` is the largest minority for which the
+ * updates are enough.
+ */
+export function fitRule<Rule extends RobustRule>(rule: Rule, updates: number): Rule {
+  if (rule.bearsMost === undefined) return rule;
+  const canBear = (tolerated: number): boolean =>
+    2 * tolerated < updates && leastUpdates({ ...rule, byzantine: tolerated }) <= updates;
+  let most = rule.byzantine;
+  while (canBear(most + 1)) most += 1;
+  return { ...rule, byzantine: most };
+}
+
 const titles: Readonly<Record<AggregationRuleName, string>> = {
   mean: 'the mean',
   median: 'the median',
@@ -267,7 +282,9 @@ export function refusalOf(
   const { least, arithmetic } = needOf(rule);
   if (updates >= least) return undefined;
   const among = rule.name === 'mean' ? 'of' : `with ${counted(rule.byzantine, noun)} among`;
-  return `${titleOf(rule)} ${among} ${counted(updates, 'update')}: it needs ${arithmetic}`;
+  const isDefault = rule.name !== 'mean' && rule.name !== 'file' && rule.bearsMost === true && rule.byzantine > 0;
+  const otherwise = isDefault ? ', unless you write byzantine: 0' : '';
+  return `${titleOf(rule)} ${among} ${counted(updates, 'update')}: it needs ${arithmetic}${otherwise}`;
 }
 
 /** What some rules need beside the updates; tasks/rule-merging.ts provides it. */
@@ -288,11 +305,12 @@ export interface RuleAids {
  * begins at 0 where there is none. The mean is not here: see `sumUpdates` and `applySum` of merge.ts.
  */
 export function aggregateUpdates(
-  rule: RobustRule,
+  named: RobustRule,
   given: readonly Float32Array[],
   lastAggregate: Float32Array | undefined,
   aids: RuleAids = {},
 ): Float32Array {
+  const rule = fitRule(named, given.length);
   const stream = (): Stream => present(aids.stream, 'the stream of a rule that draws');
   let updates = given;
   for (const step of rule.preAggregate ?? []) {

@@ -6,10 +6,14 @@
  * Every update counts once, independent of its samples.
  */
 import { squaredDistancesFrom, weightedSum } from '../vector-arithmetic.ts';
+import { middleOf } from './coordinate-median.ts';
 
 export interface Clipping {
-  /** τ > 0: how far from the centre an update may pull. */
-  readonly clippingRadius: number;
+  /**
+   * τ > 0: how far from the centre an update may pull. With `auto`, each step takes the median distance of the updates
+   * from the centre. That fits updates of any size, and no minority can raise it above the honest distances.
+   */
+  readonly clippingRadius: number | 'auto';
   /** How often the centre is moved. At least 1. */
   readonly clippingIterations: number;
 }
@@ -34,11 +38,10 @@ export function centeredClipping(
  * Moves the centre v by the mean of the clipped differences to the updates xᵢ. With the clipping factors cᵢ, v + Σ cᵢ
  * (xᵢ − v) / n is computed as v · (1 − Σ cᵢ / n) + Σ (cᵢ / n) xᵢ.
  */
-function stepFrom(centre: Float64Array, updates: readonly Float32Array[], radius: number): Float64Array {
-  const pulls = squaredDistancesFrom(centre, updates).map((squared) => {
-    const distance = Math.sqrt(squared);
-    return (distance > radius ? radius / distance : 1) / updates.length;
-  });
+function stepFrom(centre: Float64Array, updates: readonly Float32Array[], given: number | 'auto'): Float64Array {
+  const distances = squaredDistancesFrom(centre, updates).map(Math.sqrt);
+  const radius = given === 'auto' ? middleOf(distances.toSorted()) : given;
+  const pulls = distances.map((distance) => (distance > radius ? radius / distance : 1) / updates.length);
   const kept = 1 - pulls.reduce((sum, pull) => sum + pull, 0);
   const next = weightedSum(updates, pulls);
   for (let index = 0; index < next.length; index += 1) next[index] = next[index]! + kept * centre[index]!;

@@ -141,15 +141,38 @@ export function leastOfOwnRule({ file, byzantine }: Settings, { leastUpdates = 1
   throw new TaskRefused(`leastUpdates(${byzantine}) of ${file} gave ${found}: expected a whole number from 1`);
 }
 
+/** The updates on which a rule is tried before a run. */
+interface Trial {
+  readonly count: number;
+  readonly dimensions: number;
+  readonly hasSenders: boolean;
+}
+
+/** Whether a rule that works with `byzantine: 0` needs more updates, or treats them otherwise, with `byzantine: 1`. */
+export function dependsOnByzantine(settings: Settings, exports: ModuleExports, trial: Trial): boolean {
+  const tryWith = (byzantine: number): { least: number; result: Float32Array } => {
+    const told = { ...settings, byzantine };
+    return { least: leastOfOwnRule(told, exports), result: tryOwnRule(told, exports, trial).result };
+  };
+  const withNone = tryWith(0);
+  try {
+    const { least, result } = tryWith(1);
+    return least !== withNone.least || result.some((value, index) => value !== withNone.result[index]);
+  } catch (error) {
+    if (error instanceof TaskRefused) return true;
+    throw error;
+  }
+}
+
 /**
- * Runs a rule twice on the same random updates, and a rule with a memory for a second round too. Says whether it has
- * called `score`, which has no rows here. Throws `TaskRefused` if the rule fails, or if the results differ.
+ * Runs a rule twice on the same random updates, and a rule with a memory for a second round too. Gives its first
+ * result, and says whether it has called `score`, which has no rows here. Throws `TaskRefused` if the rule fails, or if the results differ.
  */
 export function tryOwnRule(
   { file, byzantine, options }: Settings,
   exports: ModuleExports,
-  trial: { count: number; dimensions: number; hasSenders: boolean },
-): { readonly callsScore: boolean } {
+  trial: Trial,
+): { readonly callsScore: boolean; readonly result: Float32Array } {
   const stream = streamOf(seedKey(1, 0));
   const weights = new Float32Array(trial.dimensions).map(() => drawBetween(stream, -0.1, 0.1));
   const updates = Array.from({ length: trial.count }, () => weights.map((weight) => weight * stream()));
@@ -177,7 +200,7 @@ export function tryOwnRule(
   const [one, other] = [run(), run()];
   const isSame = (result: Float32Array, round: number): boolean =>
     result.every((value, index) => value === other.results[round]?.[index]);
-  if (one.results.every(isSame) && equalBytes(one.memory, other.memory)) return { callsScore };
+  if (one.results.every(isSame) && equalBytes(one.memory, other.memory)) return { callsScore, result: one.results[0]! };
   throw new TaskRefused(
     `the rule of ${file} gave two results for the same updates, so the committee could not agree: ` +
       'keep state only in context.memory, and draw with context.random()',

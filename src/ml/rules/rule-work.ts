@@ -3,7 +3,7 @@
  * long.
  */
 import { groupDigits } from '../../kernel/text/plain-words.ts';
-import { titleOf, type RobustRule } from './aggregation-rule.ts';
+import { fitRule, titleOf, type RobustRule } from './aggregation-rule.ts';
 import { powerStepsMax, principalAxisWork } from './geometry.ts';
 import { shiftsMax } from './sign-guard.ts';
 import { countSubsets, smallStepsMax, subsetsMax } from './spectral-rules.ts';
@@ -27,7 +27,7 @@ export function aggregationWork(rule: RobustRule, updates: number, dimensions: n
     work += dimensions * (step.name === 'nnm' ? distances(count) + count * count : 3 * count);
     if (step.name === 'bucketing') count = Math.ceil(count / step.size);
   }
-  return work + workOfLastStep(rule, count, dimensions);
+  return work + workOfLastStep(fitRule(rule, updates), count, dimensions);
 }
 
 function workOfLastStep(rule: RobustRule, count: number, dimensions: number): number {
@@ -57,7 +57,7 @@ function workOfLastStep(rule: RobustRule, count: number, dimensions: number): nu
       return dimensions * (sorting(count) + count);
     case 'dnc': {
       const iteration = Math.min(dimensions, rule.dncCoordinates) * distances(count) + powerStepsMax * count * count;
-      return dimensions * count + rule.dncIterations * iteration;
+      return dimensions * (sorting(count) + 4 * count) + rule.dncIterations * iteration;
     }
     case 'fltrust':
       return dimensions * 8 * count;
@@ -74,7 +74,7 @@ function workOfLastStep(rule: RobustRule, count: number, dimensions: number): nu
 
 /** Why running a rule this many `times` a round would take too long, with the arithmetic; undefined if it would not. */
 export function excessOf(rule: RobustRule, updates: number, dimensions: number, times: number = 1): string | undefined {
-  const { name, byzantine, preAggregate = [] } = rule;
+  const { name, byzantine, preAggregate = [] } = fitRule(rule, updates);
   if (name === 'mda' && byzantine > mdaByzantineMax) {
     return (
       `MDA with ${byzantine} Byzantine workers searches 2^${byzantine} subsets a round, and the limit is 2^${mdaByzantineMax}: ` +

@@ -1,6 +1,7 @@
 /** The rules that judge updates by the direction in which they vary most: DnC, CAF and SMEA. */
 import { permutation, type Stream } from '../streams.ts';
-import { dimensionsOf, weightedSum } from '../vector-arithmetic.ts';
+import { dimensionsOf, squaredDistancesFrom, weightedSum } from '../vector-arithmetic.ts';
+import { coordinateMedian } from './coordinate-median.ts';
 import { distanceRows, findPrincipalAxis, meanAt, outlierScores, ranked, sumOf } from './geometry.ts';
 
 export interface Filtering {
@@ -24,7 +25,13 @@ export function droppedBy({ dncFilter, byzantine }: Filtering): number {
  * V. Shejwalkar, A. Houmansadr, "Manipulating the Byzantine: Optimizing Model Poisoning Attacks and Defenses for
  * Federated Learning", NDSS 2021, algorithm 2.
  *
- * The mean of the updates that no iteration dropped; if there are none, of those that were dropped least often.
+ * The paper's filter looks along one axis, and only at the drawn coordinates. One attacker can set that axis, while the
+ * forgery of another passes at any size. So an update is also dropped if it lies more than twice as far from the
+ * coordinate-wise median as the nearest n − f updates do. Where the paper's filter keeps no such update, the result is
+ * the paper's.
+ *
+ * The result is the mean of the updates that nothing dropped. If there are none, it is the mean of those near the
+ * median that were dropped least often.
  */
 export function divideAndConquer(updates: readonly Float32Array[], filtering: Filtering, stream: Stream): Float32Array {
   const drops = new Uint32Array(updates.length);
@@ -32,11 +39,22 @@ export function divideAndConquer(updates: readonly Float32Array[], filtering: Fi
     const scores = outlierScores(sampled(updates, filtering.dncCoordinates, stream), stream);
     for (const place of ranked(scores).slice(updates.length - droppedBy(filtering))) drops[place]! += 1;
   }
-  const fewest = Math.min(...drops);
+  const near = listNearMedian(updates, filtering.byzantine);
+  const fewest = Math.min(...near.map((place) => drops[place]!));
   return meanAt(
     updates,
-    [...updates.keys()].filter((place) => drops[place] === fewest),
+    near.filter((place) => drops[place] === fewest),
   );
+}
+
+/** How far from the median DnC lets an update lie, as a multiple of the distance within which n − f updates lie. */
+const reachFactor = 2;
+
+/** The indices of the updates within DnC's reach of the coordinate-wise median. There are at least n − f. */
+function listNearMedian(updates: readonly Float32Array[], byzantine: number): number[] {
+  const distances = squaredDistancesFrom(new Float64Array(coordinateMedian(updates)), updates).map(Math.sqrt);
+  const reach = reachFactor * distances.toSorted()[updates.length - byzantine - 1]!;
+  return [...updates.keys()].filter((place) => distances[place]! <= reach);
 }
 
 function sampled(updates: readonly Float32Array[], coordinates: number, stream: Stream): readonly Float32Array[] {

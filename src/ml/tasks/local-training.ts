@@ -11,7 +11,6 @@ import { TaskRefused, type TaskContext } from '../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import { allocateReusable } from '../../kernel/storage/reused-buffers.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
-import { notesKey } from '../../kernel/verdicts/notes.ts';
 import { poisonRows, scaleChange } from '../attacks/backdoor.ts';
 import { flipLabels } from '../attacks/flipped-labels.ts';
 import { greatestMagnitudeOf, subtractInto } from '../compression/workspace.ts';
@@ -332,10 +331,9 @@ export function finishTraining(
   const factor = input.backdoor?.factor ?? 1;
   if (factor === 1) return makeResult(input, begun, trained, context);
 
-  const { weights, weakenings } = scaleChange(input.model, begun.weights, trained.weights, factor);
+  const weights = scaleChange(input.model, begun.weights, trained.weights, factor);
   const { update: _, ...unscaled } = trained;
-  const result = makeResult(input, begun, { ...unscaled, weights }, context);
-  return { ...result, ...(weakenings.length > 0 && { [notesKey]: weakenings }) };
+  return makeResult(input, begun, { ...unscaled, weights }, context);
 }
 
 function makeResult(

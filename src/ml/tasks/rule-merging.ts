@@ -10,7 +10,7 @@ import { faultOfDelta, requireMergeable, type WeightedUpdate } from '../merging/
 import { forwardOperations, parameterCount, type Model } from '../models/models.ts';
 import { evaluateQuadratic } from '../models/quadratic.ts';
 import { applyUpdate, clearRanges, isNeverSent, untrainedTensorsOf } from '../models/tensor-kinds.ts';
-import { aggregateUpdates, hasBuckets, type RobustRule, type RuleAids } from '../rules/aggregation-rule.ts';
+import { aggregateUpdates, fitRule, hasBuckets, type RobustRule, type RuleAids } from '../rules/aggregation-rule.ts';
 import { runOwnRule } from '../rules/own-rule.ts';
 import type { RootTraining } from '../rules/root-training.ts';
 import { copyMemory, isEmptyMemory, type RuleMemory } from '../rules/rule-memory.ts';
@@ -98,7 +98,8 @@ export function aggregateByRule(
  * mean holds for vectors of any meaning. FLTrust and SignGuard work without `byzantine`, and then trim down to the
  * median.
  */
-export function aggregateReports({ name, byzantine }: RobustRule, reports: readonly Float32Array[]): Float32Array {
+export function aggregateReports(rule: RobustRule, reports: readonly Float32Array[]): Float32Array {
+  const { name, byzantine } = fitRule(rule, reports.length);
   const most = Math.floor((reports.length - 1) / 2);
   const isUntold = byzantine === 0 && (name === 'fltrust' || name === 'signguard');
   return trimmedMean(reports, isUntold ? most : Math.min(byzantine, most));
@@ -125,6 +126,7 @@ export function ruleOfRound(
   const score = rule.name === 'file' ? prepareScore(rule, model, weights, lasting) : undefined;
   const key = numberedKey(childKey(childKey(seedKey(rule.seed ?? 0, 0), 'aggregate'), user), round);
   const apply = (updates: readonly WeightedUpdate[], past: RoundPast, stream: Stream): Float32Array => {
+    const { byzantine } = fitRule(rule, updates.length);
     const trusted = rule.name === 'monna' ? updates.findIndex(({ worker }) => worker === rule.trustedWorker) : -1;
     const own: RuleAids['own'] =
       rule.name !== 'file' || score === undefined
@@ -134,7 +136,7 @@ export function ruleOfRound(
               ...past,
               weights,
               score,
-              byzantine: rule.byzantine,
+              byzantine,
               options: rule.options,
               random: stream,
               senders: hasBuckets(rule) ? [] : updates.map(({ worker, samples }) => ({ worker, samples })),
@@ -143,7 +145,7 @@ export function ruleOfRound(
     const deltas = updates.map(({ delta }) => delta);
     const centre = past.lastAggregate && withoutRanges(past.lastAggregate, hidden);
     const aggregate = aggregateBeside(hidden, deltas, (shown) => aggregateUpdates(rule, shown, centre, aids));
-    return withoutRanges(aggregate, unmovedRanges(untrained, deltas, rule.byzantine));
+    return withoutRanges(aggregate, unmovedRanges(untrained, deltas, byzantine));
   };
 
   const applyAgain: WatchedMerge['applyAgain'] = (updates, past, stream) => apply(updates, { ...past, round }, stream);

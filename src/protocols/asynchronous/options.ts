@@ -251,6 +251,7 @@ const sectionOver = (written: ReadonlyMap<string, Uint8Array>): SectionDefinitio
     about: 'What is trained without rounds: FedBuff, or a parameter server that applies each update as it comes.',
     role: 'async-worker',
     schema: AsynchronousWords,
+    choosesRule: true,
     idleKeys: [
       ...idleRuleKeys,
       ...idleAttendanceKeys,

@@ -27,6 +27,7 @@ import {
   type LearnerOptions,
 } from '../learning/learner/options.ts';
 import { adviseOnSlowSteps, chooseTableSteps, type SiteDefaultsInput } from '../learning/learner/site-defaults.ts';
+import { adviseOnByzantine, countTolerated } from '../learning/training/aggregation.ts';
 import { idleRuleKeys } from '../learning/training/idle-keys.ts';
 import { trainsAtSites } from '../learning/training/site-metrics.ts';
 import { toEachPeer } from '../learning/training/timeouts.ts';
@@ -103,7 +104,9 @@ const Words = Schema.Struct({
   ),
 });
 
-export type SwarmOptions = LearnerOptions<typeof Words.Type> & {
+export type SwarmOptions = Omit<LearnerOptions<typeof Words.Type>, 'byzantine'> & {
+  /** How many peers may vouch for a false state. */
+  readonly byzantine: number;
   readonly allReduce: AllReduceSettings;
   /** The vectors that the shared optimiser keeps. */
   readonly moments: number;
@@ -189,6 +192,7 @@ export const swarmSection = learnerSection({
   about: 'What a swarm learns, and how its peers average it.',
   role: 'swarm-peer',
   schema: Words,
+  choosesRule: true,
   idleKeys: [
     // Under any rule, `byzantine` also decides how many peers must vouch for a state.
     ...idleRuleKeys.filter(({ keys }) => !keys.includes('byzantine')),
@@ -205,6 +209,7 @@ export const swarmSection = learnerSection({
   // An outer momentum would add up the noise of many rounds.
   privateDefaults: () => ({ optimizer: 'sgd', outerRate: 1, outerMomentum: 0 }),
   advise: (words, counts) => [
+    ...adviseOnByzantine(words, counts['swarm-peer'] ?? 0),
     ...sparsityAdvice(words),
     ...groupAdvice(words, counts['swarm-peer'] ?? 0),
     ...adviseOnSlowSteps(words, 'swarm', words.rounds * (words.method === 'diloco' ? words.localSteps : 1)),
@@ -236,6 +241,7 @@ export const swarmSection = learnerSection({
     checkGroupSizes({ minGroup: options.minGroup, maxGroup: groupSizeMax, rule: allReduce.rule }, peers);
     const common = {
       allReduce,
+      byzantine: countTolerated(options, allReduce.rule),
       ...(options.privacy && { countsSteps: true }),
       ...(trainsAtSites(options) && { countedSites: learnersOf(options) }),
     };

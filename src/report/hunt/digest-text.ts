@@ -20,7 +20,7 @@ export function digestLines(digests: readonly ScenarioDigest[]): string[] {
 function scenarioLines(digest: ScenarioDigest): string[] {
   const { name, headline, failures, aborted = [], facts, next, lacksFaults, page } = digest;
   const hidden = failures.length - shownFailuresMax;
-  const lines = [`${name}: ${headline}`, ...failures.slice(0, shownFailuresMax).flatMap(failureLines)];
+  const lines = [`${name}: ${headline}`, ...failures.slice(0, shownFailuresMax).flatMap(digestFailureLines)];
   if (hidden > 0) lines.push(`  … and ${hidden} more`);
   lines.push(...aborted.flatMap(abortLines));
   if (failures.length + aborted.length === 0) {
@@ -60,7 +60,8 @@ export function abortLines({ origin, message, commands }: DigestAbort): string[]
   ];
 }
 
-function failureLines(failure: DigestFailure): string[] {
+/** The lines about one failure. */
+export function digestFailureLines(failure: DigestFailure): string[] {
   const { origin, message, commands, briefCommands = commands, controls = [] } = failure;
   const lengthMax = failure.verdict === 'stalled' ? stallLengthMax : messageLengthMax;
   const details = [abridged(messageLine(message), lengthMax), ...controls, ...briefCommands];

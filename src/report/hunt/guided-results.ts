@@ -11,27 +11,30 @@ import { maskKnown } from '../../platform/masking.ts';
 import { shellWord } from '../../platform/user-shell.ts';
 import { jsonKind } from '../file-kinds.ts';
 import { countKnown } from './known-failures.ts';
-import { makeKappaField, makeKappaJson, makeWorstCaseJson, type WorstCases } from './worst-case.ts';
+import { isUnbounded, makeKappaField, makeKappaJson, makeWorstCaseJson, type WorstCases } from './worst-case.ts';
 
 export const guidedJsonKind = jsonKind('summary of a guided hunt', 'hunt', 'search');
 
 export type GuidedResult = ReturnType<typeof guidedClass> | 'interrupted' | 'nondeterministic';
 
+const classOf = (outcomes: readonly SearchOutcome[], worstCases: WorstCases = []): ReturnType<typeof guidedClass> =>
+  worstCases.some(isUnbounded) ? 'found' : guidedClass(outcomes);
+
 /** The result that decides the exit code. An interruption, and runs that do not repeat, go before failures. */
-export function guidedResult(outcomes: readonly SearchOutcome[]): GuidedResult {
+export function guidedResult(outcomes: readonly SearchOutcome[], worstCases?: WorstCases): GuidedResult {
   if (outcomes.some(({ ended }) => ended === 'interrupted')) return 'interrupted';
   const verdicts = outcomes.flatMap(({ finds }) => finds.map(({ verdict }) => verdict));
   return verdicts.includes('nondeterministic') || outcomes.some(isUnconfirmed)
     ? 'nondeterministic'
-    : guidedClass(outcomes);
+    : classOf(outcomes, worstCases);
 }
 
 /** The failed runs of a shape. The file of an earlier search has failed once. */
 const runsOfShape = ({ tally }: SearchOutcome, shape: string): number => tally.failures[shape] ?? 1;
 
-function countsOf(outcomes: readonly SearchOutcome[]): Record<string, number> {
-  const sum = (of: (outcome: SearchOutcome) => number): number =>
-    outcomes.reduce((total, outcome) => total + of(outcome), 0);
+function countsOf(outcomes: readonly SearchOutcome[], worstCases: WorstCases = []): Record<string, number> {
+  const sum = (of: (outcome: SearchOutcome, index: number) => number): number =>
+    outcomes.reduce((total, outcome, index) => total + of(outcome, index), 0);
   return {
     runs: sum(({ tally }) => tally.runs),
     known: sum(({ tally }) => tally.resumedRuns),
@@ -41,7 +44,7 @@ function countsOf(outcomes: readonly SearchOutcome[]): Record<string, number> {
         outcome.lost.length + outcome.tally.unconfirmed,
       ),
     ),
-    distinct: sum(distinctFailures),
+    distinct: sum((outcome, index) => distinctFailures(outcome) || Number(isUnbounded(worstCases[index]))),
     situations: sum(({ tally }) => tally.situations),
   };
 }
@@ -49,9 +52,9 @@ function countsOf(outcomes: readonly SearchOutcome[]): Record<string, number> {
 /** `hunt=clean scenario=NAME runs=900 known=0 failed=0 distinct=0 situations=412 cached=0 cpu=24.100 wall=12.500` */
 export function guidedLastLine(outcomes: readonly SearchOutcome[], worstCases?: WorstCases): string {
   const { processorSeconds, wallSeconds } = outcomes.at(-1)!.spent;
-  const counts = countsOf(outcomes);
+  const counts = countsOf(outcomes, worstCases);
   const fields = {
-    hunt: guidedResult(outcomes),
+    hunt: guidedResult(outcomes, worstCases),
     scenario: outcomes.map(({ name }) => name).join(','),
     ...counts,
     known: countKnown(outcomes),
@@ -79,11 +82,11 @@ export function guidedJson(
   const { seed, spent } = outcomes.at(-1)!;
   const [first] = outcomes.flatMap(({ untilFirstFailure }) => untilFirstFailure ?? []);
   return {
-    hunt: guidedClass(outcomes),
+    hunt: classOf(outcomes, worstCases),
     search: 'guided',
     seed,
     code,
-    ...countsOf(outcomes),
+    ...countsOf(outcomes, worstCases),
     ...makeKappaJson(worstCases),
     interrupted: guidedResult(outcomes) === 'interrupted',
     ...rounded(spent),

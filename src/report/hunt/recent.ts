@@ -11,6 +11,7 @@ import { orRefuse } from '../../platform/refused.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import type { HuntResults } from './results.ts';
 import { HuntSummary } from './summary.ts';
+import { isUnbounded, unboundedFailure } from './worst-case.ts';
 
 /** The default ledger of hunts, relative to the working folder. */
 export const defaultLedger = 'hunts/ledger.sqlite';
@@ -24,9 +25,12 @@ export function huntSummaryOf({
   plan,
   tallies,
   interrupted,
-}: Pick<HuntResults, 'plan' | 'tallies' | 'interrupted'>): HuntSummary {
+  worstCases = [],
+}: Pick<HuntResults, 'plan' | 'tallies' | 'interrupted' | 'worstCases'>): HuntSummary {
   const scenarios = plan.scenarios.map(({ name, file, overrides }, index) => {
-    const { runs, failures, never } = tallies[index]!;
+    const { runs, failures: ofRuns, never } = tallies[index]!;
+    const isOfRule = ofRuns.length === 0 && isUnbounded(worstCases[index]);
+    const failures = isOfRule ? [{ ...unboundedFailure, runs: 0, firstSeed: plan.seeds[0]! }] : ofRuns;
     return { name, file, set: overrides, runs, failures, never };
   });
   return { seeds: huntSeedsText(plan.seeds), interrupted, scenarios };

@@ -12,9 +12,9 @@ import { maskKnown } from '../../platform/masking.ts';
 import { shellWord } from '../../platform/user-shell.ts';
 import { coverageJson } from './coverage.ts';
 import { amount, type DigestAbort } from './digest.ts';
-import { makeKappaJson, makeWorstCaseJson, type WorstCases } from './worst-case.ts';
+import { isUnbounded, makeKappaJson, makeWorstCaseJson, type WorstCases } from './worst-case.ts';
 
-/** The class of a hunt: a run failed, none did, a run was aborted, or something expected was never shown. */
+/** The class of a hunt: a run failed or the rule has no bound, nothing failed, a run was aborted, or something expected was never shown. */
 export type HuntClass = 'found' | 'clean' | 'aborted' | 'vacuous';
 
 /** The commands to paste for one run of a scenario. */
@@ -39,8 +39,8 @@ export interface HuntResults {
 }
 
 /** The class of a hunt. One without runs is vacuous. */
-export function huntClass({ tallies }: Pick<HuntResults, 'tallies'>): HuntClass {
-  if (tallies.some(({ failed }) => failed > 0)) return 'found';
+export function huntClass({ tallies, worstCases = [] }: Pick<HuntResults, 'tallies' | 'worstCases'>): HuntClass {
+  if (tallies.some(({ failed }) => failed > 0) || worstCases.some(isUnbounded)) return 'found';
   if (tallies.some(({ aborted }) => aborted !== undefined)) return 'aborted';
   return tallies.some(({ never, runs }) => never.length > 0 || runs === 0) ? 'vacuous' : 'clean';
 }
@@ -71,12 +71,13 @@ export function listAborts(scenario: HuntScenario, { aborted = [] }: HuntTally, 
 }
 
 /** The counts of the last line. */
-export function huntCounts({ tallies }: Pick<HuntResults, 'tallies'>) {
-  const sum = (of: (tally: HuntTally) => number): number => tallies.reduce((total, tally) => total + of(tally), 0);
+export function huntCounts({ tallies, worstCases = [] }: Pick<HuntResults, 'tallies' | 'worstCases'>) {
+  const sum = (of: (tally: HuntTally, index: number) => number): number =>
+    tallies.reduce((total, tally, index) => total + of(tally, index), 0);
   return {
     runs: sum(({ runs }) => runs),
     failed: sum(({ failed }) => failed),
-    distinct: sum(({ failures }) => failures.length),
+    distinct: sum(({ failures }, index) => failures.length || Number(isUnbounded(worstCases[index]))),
     virtualSeconds: sum(({ virtualUs }) => virtualUs) / microsPerSecond,
     events: sum(({ events }) => events),
   };

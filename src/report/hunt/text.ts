@@ -6,7 +6,7 @@ import { messageLine, withTimerNames } from '../../kernel/node/timer-names.ts';
 import { counted, printable, truncated } from '../../kernel/text/plain-words.ts';
 import { listAttackFacts } from './attacks.ts';
 import { coverageLines } from './coverage.ts';
-import { abortLines, inertLine } from './digest-text.ts';
+import { abortLines, digestFailureLines, inertLine } from './digest-text.ts';
 import type { ScenarioDigest } from './digest.ts';
 import { listEvidenceFacts } from './evidence.ts';
 import { countKnown, listKnownFacts } from './known-failures.ts';
@@ -89,7 +89,8 @@ function failureLines(
   pasteLines: PasteLines,
   digest?: ScenarioDigest,
 ): string[] {
-  if (failures.length === 0) return [];
+  // An unbounded κ is a failure that no run has shown.
+  if (failures.length === 0) return digest?.failures.flatMap(digestFailureLines) ?? [];
   const told = failures.slice(0, toldFailuresMax).flatMap((failure, place) => {
     const { shape, runs, firstSeed, message } = failure;
     const controls = digest?.failures[place]?.controls ?? [];

@@ -1,6 +1,7 @@
 /** What a hunt of either kind says about the worst case of a scenario's rule. */
 import type { HuntedWorstCase } from '../../analysis/hunt/plan.ts';
-import type { DigestFact, ScenarioDigest } from './digest.ts';
+import type { HuntScenario } from '../../analysis/hunt/work.ts';
+import { commandLine, type DigestFact, type DigestFailure, type ScenarioDigest } from './digest.ts';
 
 /** One entry for each scenario of a hunt; undefined where it has no `as: any`. */
 export type WorstCases = readonly (HuntedWorstCase | undefined)[];
@@ -9,6 +10,24 @@ export type WorstCases = readonly (HuntedWorstCase | undefined)[];
 function readKappa(hunted: HuntedWorstCase | undefined): number | 'unbounded' | undefined {
   if (hunted === undefined || typeof hunted.found === 'string') return undefined;
   return hunted.found.kappa === Infinity ? 'unbounded' : hunted.found.kappa;
+}
+
+/** Whether the search has shown that forgeries move the rule's result without bound. The hunt has then found a failure. */
+export const isUnbounded = (hunted: HuntedWorstCase | undefined): boolean => readKappa(hunted) === 'unbounded';
+
+/** The failure of a rule without a bound, for a hunt in which no run has failed. */
+export const unboundedFailure: Pick<DigestFailure, 'verdict' | 'property' | 'shape' | 'message'> = {
+  verdict: 'fail',
+  property: 'the rule is robust',
+  shape: 'fail: the rule is robust',
+  message: 'κ is unbounded: the larger the forgeries, the farther they move the result of the rule',
+};
+
+type HuntedScenario = Pick<HuntScenario, 'file' | 'overrides' | 'givenOverrides'>;
+
+/** Every hunt with `as: any` searches the worst case first, so the shortest one finds it again. */
+function makeSearchCommand({ file, overrides, givenOverrides = overrides }: HuntedScenario): string {
+  return commandLine(['hunt', file, '--seeds', '1'], givenOverrides);
 }
 
 /** The field of a result line. It has a value for each scenario, which is `none` if that has no κ. */
@@ -49,17 +68,29 @@ function makeWorstCaseFact({ found, played }: HuntedWorstCase): DigestFact {
   return { label: worstCaseLabel, parts, isList: true, isWhole: true, isShownBesideFailures: true };
 }
 
-/** Adds the worst case to a digest. A flaw that no run has turned into a failure goes into the headline. */
-export function addWorstCase(digest: ScenarioDigest, hunted: HuntedWorstCase | undefined): ScenarioDigest {
+/**
+ * Adds the worst case to a digest. If no run has failed, an unbounded κ becomes the failure of the hunt, and a smaller
+ * flaw goes into the headline.
+ */
+export function addWorstCase(
+  digest: ScenarioDigest,
+  hunted: HuntedWorstCase | undefined,
+  scenario: HuntedScenario,
+): ScenarioDigest {
   if (hunted === undefined) return digest;
   const facts = [makeWorstCaseFact(hunted), ...digest.facts];
+  if (isUnbounded(hunted) && digest.failures.length === 0) {
+    const origin = 'found by the search for the worst case';
+    const failures = [{ ...unboundedFailure, origin, commands: [makeSearchCommand(scenario)] }];
+    return { ...digest, facts, failures, verdict: 'found', headline: 'the rule is not robust, although no run failed' };
+  }
+
   const isFlawed = typeof hunted.found !== 'string' && hunted.found.aimedPlan !== undefined;
   if (!isFlawed || digest.verdict !== 'clean') return { ...digest, facts };
-  const kappa = readKappa(hunted);
   return {
     ...digest,
     facts,
-    headline: `${digest.headline}. The rule is not robust, though: its κ is ${kappa === 'unbounded' ? kappa : `at least ${kappa}`}`,
+    headline: `${digest.headline}. The rule is not robust, though: its κ is at least ${readKappa(hunted)}`,
     next: 'mend the rule; the forgery under "worst case" shows its flaw, although no run failed by it',
   };
 }

@@ -79,7 +79,7 @@ type Memory = {
   readonly defence: { readonly rule: Value; readonly weights: Value; readonly before: Value } | null;
   /** The honest workers that the forgery under way is made of. */
   readonly sources: readonly NodeId[];
-  /** Where workers are sampled: the round of the latest forgery, until an honest update of it proves to be missed. */
+  /** The round of the latest forgery, until an honest update of it proves to be missed. */
   readonly forgedRound?: number | null;
   /** The training that its worker asked for last; null before the first. */
   readonly training: RequestedTraining | null;
@@ -294,7 +294,7 @@ function forge(memory: Memory): AdversaryReaction<Memory> {
     input: input as unknown as Value,
   };
   const say: AdversaryCommand[] = memory.honest.length === 0 ? [task] : [task, { type: 'cancel', id: patienceTimer }];
-  return { memory: { ...memory, sources, isForging: true, ...(memory.isSampled && { forgedRound: round }) }, say };
+  return { memory: { ...memory, sources, isForging: true, forgedRound: round }, say };
 }
 
 function noteOverheard(memory: Memory, event: InputEvent): AdversaryReaction<Memory> {
@@ -305,7 +305,7 @@ function noteOverheard(memory: Memory, event: InputEvent): AdversaryReaction<Mem
   const earlier = round === known.round ? known.updates : [];
   if (earlier.some(({ worker }) => worker === from)) return {};
   const next: Memory = { ...memory, overheard: { round, updates: [...earlier, { worker: from, update }] } };
-  // The attacker does not know who was sampled, so only a later update shows that it has not waited long enough.
+  // A worker may be dead or not sampled, so only a later update shows that the attacker has not waited long enough.
   if (round === memory.forgedRound) {
     const detail = `its patience ended before it overheard the update of ${from}`;
     return {
@@ -341,13 +341,8 @@ function deliverForgery(memory: Memory, event: InputEvent): AdversaryReaction<Me
       say: [observeWeakening(memory, { cause: 'not forged', detail })],
     };
   }
-  const { attack, honest, sources, isSampled } = memory;
+  const { attack, honest, sources } = memory;
   const { victim, [notesKey]: notes = [] } = event['result'] as { victim?: number; [notesKey]?: readonly Weakening[] };
-  const weakenings = [...notes];
-  if (!isSampled && sources.length !== honest.length) {
-    const detail = `its patience ended with ${sources.length} of ${honest.length} honest updates overheard`;
-    weakenings.push({ cause: 'partial knowledge', detail });
-  }
   // Mimic stays with the victim that it found first.
   const found = attack['victim'] === null &&
     victim !== undefined && { attack: { ...attack, victim: honest.indexOf(sources[victim]!) } };
@@ -356,7 +351,7 @@ function deliverForgery(memory: Memory, event: InputEvent): AdversaryReaction<Me
     give: [{ copy: 0, event: replaceTrained(memory, trained, event) }],
     say: [
       { type: 'act', what: 'sent a forged update' },
-      ...weakenings.map((weakening) => observeWeakening(memory, weakening)),
+      ...notes.map((weakening) => observeWeakening(memory, weakening)),
     ],
   };
 }

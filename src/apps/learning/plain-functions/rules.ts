@@ -21,7 +21,7 @@ export interface RuleWords {
   readonly preAggregate?: string | readonly string[];
   readonly bucketSize?: number;
   readonly clippingNorm?: number;
-  readonly clippingRadius?: number;
+  readonly clippingRadius?: number | 'auto';
   readonly clippingIterations?: number;
   readonly smoothing?: number;
   readonly smoothingIterations?: number;
@@ -31,10 +31,10 @@ export interface RuleWords {
   readonly trustedWorker?: string;
 }
 
-/** An `OwnRule` whose context needs only `byzantine`. FLTrust also needs `root`, the update that it trusts. */
+/** An `OwnRule` whose context is optional. Only FLTrust needs `root` there, which is the update that it trusts. */
 export type PlainRule = (
   updates: readonly ArrayLike<number>[],
-  context: Partial<OwnRuleContext> & { readonly byzantine: number; readonly root?: ArrayLike<number> },
+  context?: Partial<OwnRuleContext> & { readonly root?: ArrayLike<number> },
 ) => Float32Array;
 
 function decodeRule(words: RuleWords): AggregationRule {
@@ -47,7 +47,8 @@ function decodeRule(words: RuleWords): AggregationRule {
     throw new TypeError('makeRule: give byzantine to the rule, as in rule(updates, { byzantine })');
   }
 
-  const rule = ruleOf(Schema.decodeUnknownSync(Schema.Struct(aggregationOptionFields))(words));
+  const bare = { byzantine: 'auto', clippingRadius: 'auto' };
+  const rule = ruleOf(Schema.decodeUnknownSync(Schema.Struct(aggregationOptionFields))({ ...bare, ...words }));
   const steps = new Set([words.preAggregate ?? []].flat());
   const used = new Set(['aggregate', 'preAggregate', ...Object.keys(rule)]);
   if (steps.has('bucketing')) used.add('bucketSize');
@@ -58,34 +59,35 @@ function decodeRule(words: RuleWords): AggregationRule {
 }
 
 /**
- * A built-in rule as a function. It throws if it gets fewer updates than it needs. Without `random`, every call makes
- * the same draws.
+ * A built-in rule as a function. It throws if it gets fewer updates than it needs. Without `byzantine`, it tolerates
+ * as many attackers as it can bear. Without `random`, every call makes the same draws.
  *
  * @example
  * ```ts
  * import { makeRule } from 'orrery/ml';
  *
  * const median = makeRule({ aggregate: 'median' });
- * median([[1], [2], [60]], { byzantine: 1 }); // Float32Array [2]
+ * median([[1], [2], [60]]); // Float32Array [2]
  * ```
  */
 export function makeRule(words: RuleWords): PlainRule {
   const decoded = decodeRule(words);
-  return (given, { byzantine, senders = [], lastAggregate, root, random = streamOf(seedKey(1, 0)) }) => {
+  return (given, { byzantine, senders = [], lastAggregate, root, random = streamOf(seedKey(1, 0)) } = {}) => {
     const updates = toUpdates(given, words.aggregate);
     if (decoded.name === 'mean') {
       return averageBySamples(updates.map((delta, place) => ({ delta, samples: senders[place]?.samples ?? 1 })));
     }
-    if (!Number.isInteger(byzantine) || byzantine < 0) {
+    if (byzantine !== undefined && (!Number.isInteger(byzantine) || byzantine < 0)) {
       throw new RangeError(`${words.aggregate}: byzantine is ${byzantine}: expected a whole number from 0`);
     }
 
-    const rule = { ...decoded, byzantine };
+    const { bearsMost: _, ...fixed } = decoded;
+    const rule = byzantine === undefined ? decoded : { ...fixed, byzantine };
     const refusal =
       refusalOf(rule, updates.length, 'Byzantine worker') ?? excessOf(rule, updates.length, updates[0]!.length);
     if (refusal !== undefined) throw new RangeError(refusal);
     if (rule.name === 'fltrust' && root?.length !== updates[0]!.length) {
-      throw new TypeError('FLTrust needs the update that it trusts: give root, of the same length, beside byzantine');
+      throw new TypeError('FLTrust needs the update that it trusts: give root, of the same length, in the context');
     }
 
     const { trustedWorker } = words;

@@ -2,7 +2,7 @@
 import { trainingSectionKeys } from '../../../actors/learning/outline.ts';
 import { searchRule } from '../../../ml/attacks/worst-case/search.ts';
 import { ownJobPrefix } from '../../../ml/own-jobs/job-input.ts';
-import { leastUpdates, titleOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
+import { fitRule, leastUpdates, titleOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { ruleOf } from '../../../protocols/learning/training/aggregation.ts';
 import { countRounds } from '../../../scenario/faults/wrap.ts';
 import type { Registry } from '../../../scenario/registry.ts';
@@ -71,7 +71,7 @@ function searchTraining(training: Training, rounds: RealRounds, readSeconds?: ()
 
   const workers = largest?.updates.length ?? scenario.nodes[attack.role]!.length;
   // A rule promises nothing for more attackers than it was told of.
-  const told = rule.name === 'mean' || rule.byzantine === 0 ? Infinity : rule.byzantine;
+  const told = rule.name === 'mean' || rule.byzantine === 0 ? Infinity : fitRule(rule, workers).byzantine;
   const attackers = Math.min(attack.nodes.length, told, countAttackersMax(workers));
   if (attackers === 0 || workers < leastUpdates(rule)) return `a merge has only ${workers} updates`;
   if (workers > workersMax) return `a merge has ${workers} updates, and the search takes at most ${workersMax}`;

@@ -27,8 +27,8 @@ export async function addAttackControls(
 ): Promise<ScenarioDigest[]> {
   const completed = [...digests];
   for (const [index, given] of digests.entries()) {
-    const { subject, worstCase } = session.planned[index]!;
-    const digest = addWorstCase(given, worstCase);
+    const { scenario, subject, worstCase } = session.planned[index]!;
+    const digest = addWorstCase(given, worstCase, scenario);
     if (!isHuntOfAttacks(subject)) continue;
     completed[index] =
       digest.verdict === 'clean'
@@ -55,7 +55,7 @@ async function addLowBaseline(
     : { ...digest, facts: [{ label: 'warning', parts: warnings }, ...digest.facts] };
 }
 
-/** `failedRuns` has one run for each failure of the digest. */
+/** `failedRuns` has one run for each failure of the digest that a run has shown. */
 async function addControls(
   digest: ScenarioDigest,
   failedRuns: readonly FailedRun[],

@@ -86,7 +86,7 @@ async function writeResults(outcomes: readonly SearchOutcome[], session: HuntSes
 
   const lines = (): string[] => [...digestLines(digests), guidedLastLine(outcomes, worstCases)];
   return {
-    result: guidedResult(outcomes),
+    result: guidedResult(outcomes, worstCases),
     digests,
     failedRuns,
     lines,

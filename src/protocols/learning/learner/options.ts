@@ -37,6 +37,7 @@ import {
   type PrivateOptions,
 } from '../private-training/options.ts';
 import { dealTables, notesOnTables } from '../private-training/own-tables.ts';
+import { withDefaultRule, withRuleDefaults } from '../training/aggregation.ts';
 import { notesOnData } from '../training/data.ts';
 import { isFlower } from '../training/flower.ts';
 import { idleLearningKeys, idlePrivacyKeys, idleSiteKeys } from '../training/idle-keys.ts';
@@ -129,6 +130,8 @@ export type LearnerOptions<Raw extends RawLearnerOptions = RawLearnerOptions> = 
 interface LearnerSection<Raw extends RawLearnerOptions> {
   readonly key: string;
   readonly about: string;
+  /** Whether the section has the keys `aggregate` and `byzantine`, and leaves their defaults to this function. */
+  readonly choosesRule?: true;
   /** The role that trains. */
   readonly role: string;
   readonly schema: Schema.Codec<Raw, unknown> & { readonly fields: object };
@@ -196,7 +199,10 @@ export function learnerSection<Raw extends RawLearnerOptions>(definition: Learne
     simulatedKeys: simulatedTrainerKeys,
     ...siteHooks(way, (section) => learningFiles(asRawOptions(section))),
     ...privacyHooks(way),
-    withDefaults(section, input) {
+    withDefaults(written, input) {
+      const section = definition.choosesRule
+        ? withRuleDefaults(withDefaultRule(written, input, key), input, key)
+        : written;
       const atSites = withSiteNames(withDefaultComparison(section), input, role);
       const plain = withSiteDefaults(withDefaultScore(withDefaultFigures(atSites)), input, definition);
       return withPrivateDefaults(plain, input, definition);

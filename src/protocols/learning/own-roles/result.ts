@@ -16,7 +16,7 @@ import { listedSitesMax, type Contributions } from '../training/contributions.ts
 import { CompressionUse } from './compression-use.ts';
 import { VectorLineage } from './lineage.ts';
 import type { JobFailure, LearningData, ModelEvaluated } from './observations.ts';
-import { listRuleWarnings, ruleAppliedKind } from './rule-use.ts';
+import { ruleAppliedKind } from './rule-use.ts';
 import type { PreparedTraining } from './section.ts';
 
 type LearnerData = Pick<PreparedTraining, 'share' | 'samples'>;
@@ -106,11 +106,7 @@ class OwnRolesWatch implements ResultWatch {
       ([job, { first, count }]) =>
         `warning: the job ${job} failed ${counted(count, 'time')}, first ${first.replace(/\.$/u, '')}.`,
     );
-    const warnings = [
-      ...failureWarnings,
-      ...listRuleWarnings(this.#section, this.#isRuleApplied),
-      ...this.#compressionUse.listWarnings(this.#section.compression),
-    ];
+    const warnings = [...failureWarnings, ...this.#compressionUse.listWarnings(this.#section.compression)];
     return warnings.length === 0 ? result : { ...result, warnings: [...warnings, ...(result.warnings ?? [])] };
   }
 

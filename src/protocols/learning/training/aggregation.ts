@@ -7,6 +7,8 @@
 import * as Schema from 'effect/Schema';
 import { between, listOf, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
+import type { DefaultsInput } from '../../../authoring/protocols/sections/section-defaults.ts';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import { childKey, seedKey } from '../../../kernel/draws.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import { TaskRefused } from '../../../kernel/node/tasks.ts';
@@ -20,17 +22,19 @@ import {
   aggregationFields,
   aggregationRuleNames,
   aggregationRuleOf,
+  fitRule,
   hasBuckets,
   leastUpdates,
   preAggregationNames,
   preAggregationsMax,
   refusalOf,
+  titleOf,
   type AggregationRule,
   type AggregationRuleName,
   type PreAggregation,
   type RobustRule,
 } from '../../../ml/rules/aggregation-rule.ts';
-import { leastOfOwnRule, tryOwnRule } from '../../../ml/rules/own-rule.ts';
+import { dependsOnByzantine, leastOfOwnRule, tryOwnRule } from '../../../ml/rules/own-rule.ts';
 import type { RootTraining } from '../../../ml/rules/root-training.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
 import type { ServerRows } from '../../../ml/rules/server-score.ts';
@@ -48,16 +52,21 @@ const RuleFile = Schema.String.annotate({ expected: fileForm, description: fileF
 );
 const Step = Schema.Literals(preAggregationNames);
 
+/** `withRuleDefaults` replaces this 0 under a robust rule. A training that began with 0 keeps it. */
+export const Byzantine = withDefault(Schema.Union([aggregationFields.byzantine, Schema.Literal('auto')]), 0);
+
 /** The part of the section `training` that is about the rule. */
 export const aggregationOptionFields = {
   aggregate: withDefault(Schema.Union([Schema.Literals(aggregationRuleNames), RuleFile]), 'mean').annotateKey(
-    about('The rule by which updates become one.'),
+    about('The rule by which updates become one. If you write only `byzantine`, it is trimmed-mean.'),
   ),
-  byzantine: withDefault(aggregationFields.byzantine, 0).annotateKey(
-    about('f: how many of the updates may be Byzantine. Every rule but the mean uses it.'),
+  byzantine: Byzantine.annotateKey(
+    about('f: how many of the updates may be Byzantine. A robust rule defaults to auto: as many as a merge can bear.'),
   ),
   clippingRadius: withDefault(aggregationFields.clippingRadius, 1).annotateKey(
-    about('Centered clipping: how far from the last aggregate an update counts in full.'),
+    about(
+      'Centered clipping: how far from the last aggregate an update counts in full. It defaults to auto, the median.',
+    ),
   ),
   clippingIterations: withDefault(aggregationFields.clippingIterations, 3).annotateKey(
     about('Centered clipping: steps a round.'),
@@ -99,6 +108,41 @@ type RawAggregationOptions = typeof RawAggregationOptions.Type;
 
 /** The rule that a section describes, without what `prepareAggregation` takes from data and files. */
 export function ruleOf(raw: RawAggregationOptions): AggregationRule {
+  if (raw.byzantine !== 'auto') return buildRule({ ...raw, byzantine: raw.byzantine });
+  const rule = buildRule({ ...raw, byzantine: 0 });
+  // A merge that cannot bear even one attacker would not be robust, so a round waits for more updates.
+  return rule.name === 'mean' || !isRobustByName(rule) ? rule : { ...rule, byzantine: 1, bearsMost: true };
+}
+
+/** The rules and steps that promise nothing against a number of attackers. */
+const blindToByzantine: ReadonlySet<string> = new Set(['average', 'file', 'bucketing', 'static-clipping']);
+
+const isRobustByName = (rule: RobustRule): boolean =>
+  [rule, ...(rule.preAggregate ?? [])].some(({ name }) => !blindToByzantine.has(name));
+
+/** The number of attackers that every merge tolerates, for the parts of a protocol that need one fixed number. */
+export function countTolerated({ byzantine }: Pick<RawAggregationOptions, 'byzantine'>, rule: AggregationRule): number {
+  if (byzantine !== 'auto') return byzantine;
+  return rule.name === 'mean' ? 0 : rule.byzantine;
+}
+
+/** Makes a rule robust by its name alone: its unwritten keys then follow from the updates of each merge. */
+export function withRuleDefaults(section: ValueMap, { isWritten }: DefaultsInput, key: string): ValueMap {
+  const { name } = ruleOf(section as RawAggregationOptions);
+  return {
+    ...section,
+    ...(name !== 'mean' && !isWritten([key, 'byzantine']) && { byzantine: 'auto' }),
+    ...(name === 'centered-clipping' && !isWritten([key, 'clippingRadius']) && { clippingRadius: 'auto' }),
+  };
+}
+
+/** A scenario that asks to tolerate attackers and names no rule gets a robust one, because the mean tolerates none. */
+export function withDefaultRule(section: ValueMap, { isWritten }: DefaultsInput, key: string): ValueMap {
+  const namesRule = isWritten([key, 'aggregate']) || section['preAggregate'] !== undefined;
+  return namesRule || section['byzantine'] === 0 ? section : { ...section, aggregate: 'trimmed-mean' };
+}
+
+function buildRule(raw: RawAggregationOptions & { readonly byzantine: number }): AggregationRule {
   const { aggregate, byzantine, bucketSize: size = 2, clippingNorm: norm = 2, aggregateOptions: options = {} } = raw;
   const steps = [raw.preAggregate ?? []].flat().map((name): PreAggregation => {
     if (name === 'bucketing') return { name, size };
@@ -248,6 +292,10 @@ function importAndTryRule(
     if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
     const count = Math.min(updates, Math.max(rule.least, 4 * rule.byzantine + 3, 50));
     const trial = { count, dimensions: parameterCount(training.model), hasSenders: !hasBuckets(rule) };
+    if (raw.byzantine === 'auto' && dependsOnByzantine(rule, exports, trial)) {
+      const remedy = 'write how many attackers it must tolerate, or 0 for none';
+      throw new SectionRefused(`the rule of ${named.file} depends on byzantine: ${remedy}`, ['byzantine']);
+    }
     if (!tryOwnRule(rule, exports, trial).callsScore && exports['usesScore'] !== true) {
       if (raw.rootSamples !== undefined) warnOfIdleRows(named.file);
       return rule;
@@ -267,32 +315,29 @@ export function refuseUnservable(raw: RawAggregationOptions, workers: number): v
   if (refusal !== undefined) throw new SectionRefused(refusal, ['byzantine']);
 }
 
-const blindToByzantine: ReadonlySet<string> = new Set([
-  'fltrust',
-  'signguard',
-  'average',
-  'file',
-  'bucketing',
-  'static-clipping',
-]);
-
-/** A warning if the rule needs `byzantine`, and that is 0. */
-export function adviseOnByzantine(rule: AggregationRule): string[] {
-  if (rule.name === 'mean' || rule.byzantine > 0) return [];
-  if ([rule, ...(rule.preAggregate ?? [])].every(({ name }) => blindToByzantine.has(name))) return [];
-  const name = rule.name === 'file' ? rule.file : rule.name;
-  return [`training.aggregate ${name} assumes no Byzantine workers: set training.byzantine to the number to tolerate.`];
+/** Says how many attackers a rule tolerates among this many `updates`, unless the scenario states a number above 0. */
+export function adviseOnByzantine(raw: RawAggregationOptions, updates: number): string[] {
+  const rule = ruleOf(raw);
+  if (rule.name === 'mean' || !isRobustByName(rule)) return [];
+  if (rule.bearsMost === true) {
+    const most = `${fitRule(rule, updates).byzantine} among ${updates}`;
+    return [`With training.byzantine auto, ${titleOf(rule)} tolerates as many attackers as a merge can bear: ${most}.`];
+  }
+  // These two rules do not use the number.
+  if (rule.byzantine > 0 || rule.name === 'fltrust' || rule.name === 'signguard') return [];
+  const remedy = 'set training.byzantine to the number to tolerate';
+  return [`training.aggregate ${raw.aggregate} assumes no Byzantine workers: ${remedy}.`];
 }
 
 /** Warnings about settings that may not do what the user expects. */
 export function aggregationAdvice(raw: RawAggregationOptions & { readonly quorum: number }, workers: number): string[] {
   const rule = ruleOf(raw);
   if (rule.name === 'mean') return [];
-  const advice = adviseOnByzantine(rule);
+  const advice = adviseOnByzantine(raw, workers);
   const least = leastUpdates(rule);
   const quorum = countQuorum(raw.quorum, workers);
   if (least > quorum && least <= workers) {
-    const ruleText = `training.aggregate ${raw.aggregate} with byzantine ${rule.byzantine}`;
+    const ruleText = `training.aggregate ${raw.aggregate} with byzantine ${raw.byzantine}`;
     advice.push(`${ruleText} closes no round of fewer than ${least} updates, although the quorum is ${quorum}.`);
   }
   return advice;

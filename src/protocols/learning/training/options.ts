@@ -51,9 +51,12 @@ import {
   aggregationAdvice,
   aggregationModules,
   aggregationOptionFields,
+  countTolerated,
   prepareAggregation,
   refuseUnservable,
   ruleOf,
+  withDefaultRule,
+  withRuleDefaults,
 } from './aggregation.ts';
 import { simulatedBlobBytes } from './blob-sizes.ts';
 import { prepareCompression, type CompressionOptions } from './compression.ts';
@@ -182,7 +185,7 @@ type RawOptions = typeof RawTrainingOptions.Type;
 /** `config.training` of every role that speaks the protocol. */
 export type TrainingConfig = Omit<
   RawOptions,
-  keyof LearningOptions | keyof PrivateOptions | 'aggregate' | 'strategy' | 'selection' | 'compression'
+  keyof LearningOptions | keyof PrivateOptions | 'aggregate' | 'byzantine' | 'strategy' | 'selection' | 'compression'
 > &
   LearningOptions &
   StrategyOptions &
@@ -192,7 +195,7 @@ export type TrainingConfig = Omit<
   PrivateOptions &
   WithoutDataOptions &
   RowClaimOptions &
-  CompressionOptions & { readonly aggregate: AggregationRule };
+  CompressionOptions & { readonly aggregate: AggregationRule; readonly byzantine: number };
 
 /** Whether workers send `metrics` with their updates. */
 export const selectionNeedsMetrics = ({ selection }: TrainingConfig): boolean => selection?.by === 'oort';
@@ -299,6 +302,7 @@ function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
     ...rest,
     ...learning,
     aggregate,
+    byzantine: countTolerated(raw, aggregate),
     ...weighing,
     ...strategy,
     ...prepareParticipation(raw, input),
@@ -322,6 +326,8 @@ const sharedFiles = (section: ValueMap): readonly string[] =>
 
 /** The steps that add defaults to the section. Each step sees the defaults of the steps before it. */
 const defaultingSteps: readonly ((section: ValueMap, input: DefaultsInput) => ValueMap)[] = [
+  (section, input) => withDefaultRule(section, input, 'training'),
+  (section, input) => withRuleDefaults(section, input, 'training'),
   (section, input) => withSiteDefaults(section, input, { ...federatedRounds, siteDefaults: chooseRoundDefaults }),
   (section, input) => withPrivateDefaults(section, input, federatedRounds),
   asStatistics,

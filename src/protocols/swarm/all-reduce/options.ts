@@ -9,12 +9,13 @@ import type { Micros } from '../../../kernel/time.ts';
 import type { Compression } from '../../../ml/compression/compression.ts';
 import {
   aggregationRuleNames,
+  fitRule,
   leastUpdates,
   refusalOf,
   type AggregationRule,
 } from '../../../ml/rules/aggregation-rule.ts';
 import { excessOf } from '../../../ml/rules/rule-work.ts';
-import { aggregationOptionFields, ruleOf } from '../../learning/training/aggregation.ts';
+import { aggregationOptionFields, countTolerated, ruleOf } from '../../learning/training/aggregation.ts';
 import { membersMax } from './messages.ts';
 import type { UntrainedRange } from './spans.ts';
 
@@ -41,7 +42,7 @@ export const allReduceWords = {
   clippingNorm: aggregationOptionFields.clippingNorm,
   crossCheck: described(
     Schema.optionalKey(Schema.Boolean),
-    "Whether each member tests the result against the others' sketches; on if byzantine is above 0.",
+    "Whether each member tests the result against the others' sketches; on unless byzantine is 0.",
   ),
   crossCheckTolerance: described(
     withDefault(numberBetween(0.01, 100), 1),
@@ -89,9 +90,11 @@ export function allReduceSettingsOf(
   words: AllReduceWords,
   { compression, length, peers }: Pick<AllReduceSettings, 'compression' | 'length'> & { readonly peers: number },
 ): AllReduceSettings {
-  const { topology, lostParts, slack: slackUs, crossCheck = words.byzantine > 0 } = words;
-  const rule = ruleOf(words);
   const members = Math.min(peers, membersMax);
+  const named = ruleOf(words);
+  // Groups and cross-checks need one fixed number of attackers. A majority of the peers must still form a group.
+  const rule = named.name === 'mean' ? named : fitRule(named, Math.floor(members / 2) + 1);
+  const { topology, lostParts, slack: slackUs, crossCheck = countTolerated(words, rule) > 0 } = words;
   if (rule.name === 'mean' && crossCheck) {
     const advice = 'take a robust rule such as trimmed-mean, or set crossCheck to false';
     throw new SectionRefused(

@@ -2,6 +2,7 @@
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { Step } from '../../../kernel/step.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { fitRule } from '../../../ml/rules/aggregation-rule.ts';
 import { updateBytes } from '../../../ml/tasks/compressed-updates.ts';
 import type { Contributions } from '../../learning/training/contributions.ts';
 import { faultOfCount } from '../../learning/training/site-options.ts';
@@ -131,5 +132,5 @@ export function heededOf(links: readonly Link[]): readonly Link[] {
  */
 export function roundOfNeighbours({ rule, rounds }: GossipOptions, links: readonly Link[]): number {
   const claims = links.filter(({ isSuspect }) => !isSuspect).map(({ round }) => round);
-  return Math.min(rounds, claims.sort((a, b) => b - a)[rule.byzantine] ?? 0);
+  return Math.min(rounds, claims.sort((a, b) => b - a)[fitRule(rule, links.length + 1).byzantine] ?? 0);
 }

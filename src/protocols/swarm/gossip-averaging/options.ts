@@ -18,7 +18,7 @@ import {
 } from '../../learning/learner/options.ts';
 import { chooseTableSteps, type SiteDefaultsInput } from '../../learning/learner/site-defaults.ts';
 import { guardsRows } from '../../learning/learner/site.ts';
-import { aggregationOptionFields, ruleOf } from '../../learning/training/aggregation.ts';
+import { adviseOnByzantine, aggregationOptionFields, Byzantine, ruleOf } from '../../learning/training/aggregation.ts';
 import { idleRuleKeys } from '../../learning/training/idle-keys.ts';
 import { toEachPeer } from '../../learning/training/timeouts.ts';
 import { degreeOf, neighboursMax } from './topology.ts';
@@ -52,14 +52,14 @@ const Words = Schema.Struct({
   ),
   aggregate: described(withDefault(Schema.Literals(ruleNames), 'mean'), 'The rule by which a node combines models.'),
   byzantine: described(
-    withDefault(aggregationFields.byzantine, 0),
-    'f: how many neighbours of one node may be Byzantine.',
+    Byzantine,
+    'f: how many neighbours of one node may be Byzantine. A robust rule defaults to auto: as many as it can bear.',
   ),
   preAggregate: aggregationOptionFields.preAggregate,
   clippingNorm: aggregationOptionFields.clippingNorm,
   clippingRadius: described(
     withDefault(aggregationFields.clippingRadius, 1),
-    'Centered clipping: the longest pull of a neighbour.',
+    'Centered clipping: the longest pull of a neighbour. It defaults to auto, the median.',
   ),
   clippingIterations: described(
     withDefault(aggregationFields.clippingIterations, 1),
@@ -162,6 +162,7 @@ export const gossipAveragingSection = learnerSection({
   about: 'How nodes train and average their models with a few neighbours.',
   role: 'gossip-learner',
   schema: Words,
+  choosesRule: true,
   idleKeys: [
     ...idleRuleKeys,
     ...idleAttendanceKeys,
@@ -189,12 +190,10 @@ export const gossipAveragingSection = learnerSection({
       ifTooShort: 'warning',
     },
   ],
-  advise: ({ aggregate, byzantine }) =>
-    aggregate !== 'mean' && byzantine === 0
-      ? [
-          `gossip-averaging.aggregate ${aggregate} assumes no Byzantine neighbours: set gossip-averaging.byzantine to the number to tolerate.`,
-        ]
-      : [],
+  advise(words, counts) {
+    const learners = { role: 'gossip-learner', count: counts['gossip-learner'] ?? 0 };
+    return adviseOnByzantine(words, degreeOf({ ...words, learners }) + 1);
+  },
 });
 
 export const gossipOptionsOf = (config: ValueMap): GossipOptions =>

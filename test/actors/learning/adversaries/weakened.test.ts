@@ -1,77 +1,96 @@
-/** Every way of running a scenario says when its attack fell short. */
+/** No way of running a scenario passes it if its attack fell short. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { assertScenario, runScenario } from 'orrery/testing';
+import { assertScenario, assertSearch, runScenario } from 'orrery/testing';
 import { expect, test } from 'vitest';
 import { countEvidence, sumEvidence } from '../../../../src/analysis/results/evidence.ts';
+import { exitCodes } from '../../../../src/judge/verdict.ts';
 import { parseVerdictFile } from '../../../../src/run/folder/verdict-file.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
-import { capturePrinted } from '../../../support/printed.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
-/** An update that is scaled by a million is cut to what an update may have, and one that is doubled is not. */
-const scaled = (factor: number) => ({
-  name: 'scaled',
-  nodes: { bootstrap: 1, aggregator: 1, worker: 4, client: 1 },
-  training: { model: 'bowl', rounds: 2, aggregate: 'median', byzantine: 1, quorum: '100%' },
-  wrap: { worker: { who: '0..0', as: 'scaling', factor } },
+const attacked = (attack: object, others: object = {}) => ({
+  name: 'attacked',
+  nodes: { bootstrap: 1, aggregator: 1, worker: 5, client: 1 },
+  training: { model: 'bowl', rounds: 2, aggregate: 'median', byzantine: 1, roundTimeout: '2s' },
+  wrap: { worker: { who: '0..0', ...attack } },
   expect: [{ eventually: 'training finished' }],
+  ...others,
 });
 
-function writeScenario(factor: number): string {
+const pause = (worker: string, time: string) => ({
+  faults: [{ id: 'pause', at: 'round 1', for: time, pause: { worker } }],
+});
+
+/** One honest worker is paused for half a second, so an attacker with less patience misses its update. */
+const waiting = (patience: string) => attacked({ as: 'ipm', patience }, pause('1..1', '500ms'));
+const [hasty, patient] = [waiting('100ms'), waiting('1s')];
+
+function writeScenario(scenario: object): string {
   const folder = temporaryFolder();
-  writeFileSync(join(folder, 'scaled.yaml'), JSON.stringify(scaled(factor)));
+  writeFileSync(join(folder, 'attacked.yaml'), JSON.stringify(scenario));
   return folder;
 }
 
 test.each([
-  { factor: 1e6, warnings: ['warning: the attack scaling was weakened 2 times (clamped)'], times: [2] },
-  { factor: 2, warnings: null, times: undefined },
-])('a run with the factor $factor tells the terminal and verdict.json', async ({ factor, warnings, times }) => {
-  const folder = writeScenario(factor);
-  const { exitCode, stdout, stderr } = await orreryHere(['run', 'scaled.yaml', '--out', 'run', '--no-report'], {
+  { scenario: hasty, cause: 'partial knowledge', remedy: 'Raise patience' },
+  { scenario: attacked({ as: 'sign-flip' }, pause('0..0', '60s')), cause: 'never counted', remedy: 'roundTimeout' },
+])('a run with the weakening "$cause" is vacuous, and names the key', async ({ scenario, cause, remedy }) => {
+  const folder = writeScenario(scenario);
+  const { exitCode, stdout, stderr } = await orreryHere(['run', 'attacked.yaml', '--out', 'run', '--no-report'], {
     folder,
   });
-  expect(exitCode).toBe(0);
-  expect((stdout + stderr).match(/warning: the attack .*\)/gu)).toEqual(warnings);
+  expect(exitCode).toBe(exitCodes.vacuous);
+  expect((stdout + stderr).replaceAll(/\s+/gu, ' ')).toContain(remedy);
   const { verdict } = parseVerdictFile(readFileSync(join(folder, 'run', 'verdict.json'), 'utf8'));
-  expect(verdict.weakened?.map((one) => one.times)).toEqual(times);
+  expect(verdict.weakened).toMatchObject([{ cause }]);
+});
+
+const death = { faults: [{ id: 'death', at: 'round 2', kill: { worker: '1..1' } }] };
+
+test.each([
+  ['waits for all honest updates', patient],
+  ['has the largest update that a merge accepts', attacked({ as: 'scaling', factor: 1e6 })],
+  ['is refused for what it sends', attacked({ as: 'non-finite' })],
+  ['misses only the update of a dead worker', attacked({ as: 'ipm', patience: '100ms' }, death)],
+  ['searches its strength as it does by default', attacked({ as: 'optimal-alie' })],
+])('an attack that %s has its full strength', async (_, scenario) => {
+  const { verdict, execution } = await runScenario(scenario);
+  expect([verdict, execution.evidence.weakened]).toEqual(['pass', undefined]);
+});
+
+test('a run that fails in spite of a weakened attack has only that finding', async () => {
+  const { verdict, findings } = await runScenario({ ...hasty, expect: [{ atEnd: { loss: '<= -1' } }] });
+  expect([verdict, findings.length]).toEqual(['fail', 1]);
 });
 
 test('the evidence of several runs counts those whose attack was weakened', async () => {
   const counted = [];
-  for (const factor of [1e6, 2, 1e6]) counted.push(countEvidence((await runScenario(scaled(factor))).execution));
+  for (const scenario of [hasty, patient, hasty]) counted.push(countEvidence((await runScenario(scenario)).execution));
   expect(sumEvidence(counted).weakened).toEqual([
-    {
-      name: 'scaling (clamped)',
-      runs: 2,
-      because: expect.stringMatching(/^round 1, worker-00: \d+ of \d+ coordinates/u),
-    },
+    { name: 'ipm (partial knowledge)', runs: 2, because: expect.stringMatching(/^round 1, worker-00: its patience/u) },
   ]);
 });
 
-test('assertScenario warns although it passes', async () => {
-  const readPrinted = capturePrinted();
-  await assertScenario({ scenario: scaled(2) }, { numRuns: 2 });
-  expect(readPrinted()).not.toContain('weakened');
-  await assertScenario({ scenario: scaled(1e6) }, { numRuns: 2 });
-  expect(readPrinted()).toContain('warning: an attack was weakened: scaling (clamped) in 2 runs');
+test('a test fails if the attack was weakened in all its runs', async () => {
+  await assertScenario({ scenario: patient }, { numRuns: 2 });
+  await expect(assertScenario({ scenario: hasty }, { numRuns: 2 })).rejects.toThrow(/vacuous.*Raise patience/su);
+  await expect(assertSearch(hasty, { runs: 1 })).rejects.toThrow(/vacuous.*Raise patience/su);
 });
 
-test('a clean hunt says in how many runs the attack was weakened', async () => {
-  const folder = writeScenario(1e6);
-  const { exitCode, stdout } = await orreryHere(['hunt', 'scaled.yaml', '--seeds', '1..2', '--jobs', '1'], { folder });
-  expect(exitCode).toBe(0);
-  expect(stdout).toContain('  weakened    scaling (clamped) in 2 runs, as in round 1, worker-00: ');
+test('a hunt is vacuous if the attack was weakened in all its runs', async () => {
+  const words = ['hunt', 'attacked.yaml', '--seeds', '1..2', '--jobs', '1'];
+  const { exitCode, stdout } = await orreryHere(words, { folder: writeScenario(hasty) });
+  expect(exitCode).toBe(exitCodes.vacuous);
+  expect(stdout).toMatch(/Raise patience.*hunt=vacuous/su);
 });
 
-test('a study names the cells in which the attack was weakened', async () => {
-  const folder = writeScenario(2);
-  const axes = { factor: { path: 'wrap.worker.factor', values: [2, 1e6] } };
-  const study = { name: 'factors', about: 'Two factors.', scenario: 'scaled.yaml', axes, seeds: 1, measures: ['loss'] };
+test('a study takes no figure from a run whose attack was weakened', async () => {
+  const folder = writeScenario(patient);
+  const axes = { patience: { path: 'wrap.worker.patience', values: ['1s', '100ms'] } };
+  const study = { name: 'waits', about: 'Two waits.', scenario: 'attacked.yaml', axes, seeds: 1, measures: ['loss'] };
   writeFileSync(join(folder, 'study.yaml'), JSON.stringify(study));
-  const { stderr } = await orreryHere(['study', 'study.yaml', '--jobs', '1', '--out', 'out'], { folder });
-  const note = 'factor=1000000: an attack was weakened: scaling (clamped) in 1 run';
-  expect(stderr.match(/.*weakened.*? run\b/gu), stderr).toEqual([note]);
-  expect(readFileSync(join(folder, 'out', 'study.html'), 'utf8')).toContain(note);
+  const { exitCode, stdout, stderr } = await orreryHere(['study', 'study.yaml', '--jobs', '1'], { folder });
+  expect(exitCode).toBe(exitCodes.fail);
+  expect((stdout + stderr).match(/patience=\S+ seed=1: \w+/gu)).toEqual(['patience=100ms seed=1: vacuous']);
 });
