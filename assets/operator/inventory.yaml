@@ -66,7 +66,7 @@ entries:
     deletion: Remove the file. The node makes it again from the scenario's data set.
   - kind: file
     names: [defaults.json, defaults.json.*, restored-from.txt*]
-    holds: The values that the node's last start gave to the keys that its scenario leaves out
+    holds: The values that the node's last start gave to the keys that its scenario leaves out, and the time of the backup from which it was restored
     personal: no
     purpose: A training keeps its values through an upgrade.
     retention: Until a start with other settings replaces them.
