@@ -160,7 +160,7 @@ function makeTextReader({ files, cells, prose }: ReadTable, kept: Uint32Array): 
   throw new DatasetRefused(cells.placeOf(cells.lineOf(long)), `a text has more than ${textBytesMax} bytes: ${remedy}`);
 }
 
-const whyPersonIsNoFeature = 'it identifies persons, unless training.person is off';
+const whyPersonIsNoFeature = 'it seems to identify persons (training.person decides)';
 const whyQuestionIsNoFeature = 'it asks for consent, so it chooses the rows and is no feature';
 
 /** Chooses the features among the columns that neither identify persons nor ask for consent. Throws `DatasetRefused`. */

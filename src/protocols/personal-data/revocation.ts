@@ -7,6 +7,7 @@ import type { BlobRef } from '../../kernel/storage/blobs.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { parseJson } from '../../kernel/values/plain-values.ts';
 import { isPrivateRef, type VaultCall } from '../../kernel/vault.ts';
+import { makeSpellingFinder, spellingKeyOf } from '../../ml/data/persons/spelling.ts';
 import { isConsent, type AnyConsent } from './consent.ts';
 import { Name, timestampOf } from './documents.ts';
 import { hasWrongSignature, withdraws } from './signatures.ts';
@@ -111,8 +112,13 @@ export function applyRevocation(vault: ActContext, input: RevocationInput, at: s
   if (deletes && dataProduct !== null) throw new ActRefused('deleteTakesAllProducts');
   if (!hasPersonalData(vault) || !Schema.is(Name)(subject)) return { revocations: [] };
   const signed = withdrawal === undefined ? undefined : takeWithdrawal(vault, input, withdrawal);
+  // Another spelling may be another person, so it keeps its key, which could not be brought back.
+  const alike = makeSpellingFinder(enrolledPersons(vault).map((person) => person.subject))(subject);
+  const only = deletes ? null : (signed?.dataProduct ?? dataProduct);
+  const ofAlike = alike.flatMap((other) => revokeConsents(vault, other, only, at));
   if (signed !== undefined && !deletes) return { revocations: [signed] };
   const all = revokeConsents(vault, subject, dataProduct, at);
+  if (all.length === 0 && !deletes) return { revocations: ofAlike };
   const revocations = all.map((one) => (one.dataProduct === signed?.dataProduct ? signed : one));
   return deletes && deletePerson(vault, subject, at) ? { revocations, isErased: true } : { revocations };
 }
@@ -147,8 +153,9 @@ function revoke(request: Request, vault: ActContext): Revoked {
   const applied = applyRevocation(vault, input, timestampOf(atUs));
   const products = new Set(applied.revocations.map((one) => one.dataProduct));
   const sealed = (rows && readSealedRows(vault.blobs.read(rows))) ?? [];
+  const key = spellingKeyOf(subject);
   const places = sealed.flatMap((one, place) =>
-    one.subject === subject && products.has(one.dataProduct) ? place : [],
+    spellingKeyOf(one.subject) === key && products.has(one.dataProduct) ? place : [],
   );
   return { ...applied, places };
 }

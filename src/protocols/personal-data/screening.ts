@@ -4,7 +4,7 @@
  */
 import { counted } from '../../kernel/text/plain-words.ts';
 import { fewOf } from '../../ml/data/own-samples.ts';
-import { listSpellings, makeSpellingFinder } from '../../ml/data/persons/spelling.ts';
+import { groupSpellings, listSpellings, makeSpellingFinder } from '../../ml/data/persons/spelling.ts';
 import { faultOfConsent, type AnyConsent, type consentFaults, type Use } from './consent.ts';
 import { personsMax } from './store.ts';
 
@@ -80,6 +80,19 @@ export function describeNearMatches(subjects: readonly string[], otherIds: Itera
   const groups = subjects.map((subject) => [subject, ...findAlike(subject)]).filter((group) => group.length > 1);
   if (groups.length === 0) return '';
   return `Ids must match exactly, and these differ only in spelling: ${listSpellings(groups)}`;
+}
+
+/**
+ * Why these new subjects cannot get a privacy budget each; undefined if they can. `enrolled` are the subjects who have
+ * one already.
+ */
+export function whyBudgetIsDoubled(subjects: Iterable<string>, enrolled: Iterable<string> = []): string | undefined {
+  const known = new Set(enrolled);
+  const groups = groupSpellings([...known, ...subjects]).filter((group) => group.some((id) => !known.has(id)));
+  if (groups.length === 0) return undefined;
+  const remedy =
+    'Write one id for one person, also in the manifests, or give different persons ids that differ in more';
+  return `some ids differ only in spelling, so one person would get two privacy budgets: ${listSpellings(groups)}. ${remedy}`;
 }
 
 /** Says that these manifests match no row of a table. */

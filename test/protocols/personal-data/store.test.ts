@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { ActContext } from '../../../src/crypto/acts.ts';
 import { encode, type Value } from '../../../src/kernel/codec.ts';
 import { primitivesNode } from '../../../src/platform/primitives.ts';
+import { openPersons, storeCharges } from '../../../src/protocols/learning/learner/persons.ts';
 import { boundWords, epsilonOf, withCharge, type Budget } from '../../../src/protocols/personal-data/budget.ts';
 import { grantConsent } from '../../../src/protocols/personal-data/consent.ts';
 import {
@@ -53,6 +54,33 @@ function pay(vault: ActContext): string {
   if (typeof budget !== 'string') vault.put(personalHandles.budget(ada), budget, 'disk');
   return typeof budget === 'string' ? budget : 'paid';
 }
+
+/** A vault in which an earlier version enrolled Ada under two spellings. `train` gives the subjects of one round. */
+function enrolTwice() {
+  const vault = enrolled();
+  const shouted = { ...ada, subject: 'ADA' };
+  enrolPerson(vault, node, consentOf(shouted), limit);
+  const sealed = [shouted, ada, bo].map((person) => sealRows(vault, person, rows)!);
+  function train(cost: { charge: typeof charge; limit: typeof limit } | null): string[] {
+    const { opened } = openPersons(vault, sealed, { ...use, node, takes: () => true, cost });
+    storeCharges(vault, opened);
+    return opened.map(({ person }) => person.subject);
+  }
+  return { vault, train };
+}
+
+test('two stored spellings of an id share one budget, which keeps what each has spent', () => {
+  const { vault, train } = enrolTwice();
+  pay(vault);
+  expect([train({ charge, limit }), train({ charge, limit })]).toEqual([['ADA', 'bo'], ['bo']]);
+});
+
+test('a stored revocation under one spelling holds for the other', () => {
+  const { vault, train } = enrolTwice();
+  expect(train(null)).toEqual(['ADA', 'ada', 'bo']);
+  revokePerson(vault, ada, year(2025));
+  expect(train(null)).toEqual(['bo']);
+});
 
 test('a budget pays until the next charge would exceed it, and nothing refunds it', () => {
   const vault = enrolled();

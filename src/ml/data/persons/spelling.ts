@@ -1,8 +1,8 @@
 /**
  * Finds ids of persons that differ only in spelling, such as 007, 7 and 7.0, or Ada and ada.
  *
- * Stored ids keep their spelling, because two such ids may also be two persons. The owner is warned of such ids, and a
- * refusal under one spelling applies to all spellings.
+ * Such ids are one person for the split, a refusal and a privacy budget. They may also be two persons, as pseudonyms in
+ * Base64 can be, but to join two persons protects both, while to divide one does not. Stored ids keep their spelling.
  */
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { quoted, visibleText } from '../table/values.ts';

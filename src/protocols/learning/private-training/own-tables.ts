@@ -10,7 +10,6 @@ import { parseJson } from '../../../kernel/values/plain-values.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type NamedFile } from '../../../ml/data/dataset.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { adviseOnKey } from '../../../ml/data/persons/declarations.ts';
-import { checkSpellings } from '../../../ml/data/persons/spelling.ts';
 import { quoted } from '../../../ml/data/table/values.ts';
 import { consentFaults, isConsent, type AnyConsent } from '../../personal-data/consent.ts';
 import { expandDay, Name } from '../../personal-data/documents.ts';
@@ -18,6 +17,7 @@ import {
   describeNearMatches,
   describeUnmatched,
   judgeConsents,
+  whyBudgetIsDoubled,
   whyTooManyPersons,
   type Verdict,
 } from '../../personal-data/screening.ts';
@@ -112,8 +112,7 @@ function readTable(consent: ConsentOptions, index: number, form: RowForm, input:
   const table = readPersonalRows(fileOf(rows), form, subjectColumn, gunzip, isExcluded, use.at, reading);
   refuseUnusable(table, rows, subjectColumn);
 
-  const { persons, excluded } = table;
-  const rowWarnings = [...table.warnings, ...checkSpellings([...persons.keys(), ...excluded])];
+  const { persons, excluded, warnings: rowWarnings } = table;
   const manifestWarnings = verdicts
     ? [...describeFaults(verdicts, date), ...describeRefusable(verdicts, table, rows, date !== undefined)]
     : [];
@@ -172,6 +171,8 @@ export function dealTables(raw: RawTableOptions, input: PrepareInput, role: stri
       const node = makeNodeId(role, index);
       if (index >= consent.tables!.length) throw new DatasetRefused(node, 'it has no table: add one');
       const { persons } = readTable(consent, index, form, input);
+      const doubled = raw.privacy && whyBudgetIsDoubled(persons.keys());
+      if (doubled !== undefined) throw new DatasetRefused(consent.tables![index]!.rows, doubled);
       const pairs = Array.from(persons, ([subject, data]) => [subject, encodeDataset(data)]);
       return [node, { ownPersons: input.write(encode(pairs)) }];
     });

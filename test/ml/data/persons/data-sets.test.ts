@@ -1,7 +1,7 @@
 /** Persons who refuse must not be trained on by default, in a data set or at a site without a policy. */
 import { gunzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { parseCsv, parseCsvFiles } from '../../../../src/ml/data/csv-file.ts';
+import { parseCsv } from '../../../../src/ml/data/csv-file.ts';
 import { rowFormOf } from '../../../../src/protocols/learning/private-training/personal-rows.ts';
 import { loadTrainAndTest, notesOnData } from '../../../../src/protocols/learning/training/data.ts';
 import { file, readEntries } from '../site-files.ts';
@@ -69,20 +69,6 @@ describe('in a data set', () => {
       55,
       expect.stringMatching(/no clear yes in 5 rows.*"ask my son" \(2 rows\)/u),
     ]);
-  });
-
-  test('persons who may be in both the training and the test rows are told of', () => {
-    const [header, ...rows] = makeTable({ name: 'remark' }).split('\n');
-    const part = (start: number, end: number, isTest: boolean) => ({
-      ...file([header, ...rows.slice(start, end)].join('\n')),
-      isTest,
-    });
-    const notesOf = (...files) =>
-      parseCsvFiles('t', files, { label: 'y', tellsOfRepeatedPersons: true }, gunzipSync).notes.join();
-    expect(notesOf(part(0, 60, false))).toMatch(/of whom 30 have several rows.*"patient_id" is a feature/u);
-    expect(notesOf(part(0, 30, false), part(30, 34, true))).toContain('share 4 persons');
-    expect(notesOf(part(0, 20, false), part(20, 30, true))).not.toContain('person');
-    expect(notesOf(part(0, 30, false))).not.toContain('person');
   });
 });
 

@@ -1,7 +1,6 @@
 /** `orrery privacy consent`: writes manifests. */
 import { DatasetRefused } from '../../../../ml/data/dataset.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
-import { checkSpellings } from '../../../../ml/data/persons/spelling.ts';
 import { primitivesNode } from '../../../../platform/primitives.ts';
 import { grantConsent } from '../../../../protocols/personal-data/consent.ts';
 import { whyTooManyPersons } from '../../../../protocols/personal-data/screening.ts';
@@ -53,7 +52,6 @@ function readPersons(
   if (hasTable === hasArguments) refuse('name the persons either as arguments or by --subjects');
   if (file === undefined) {
     if (tableFlags.some((flag) => flags[flag] !== undefined)) refuse('a column needs a table: give --subjects');
-    for (const warning of checkSpellings(subjects)) say(`warning: ${warning}`);
     return Array.from(new Set(subjects), (subject) => [nameOf('A subject', subject), {}]);
   }
   try {

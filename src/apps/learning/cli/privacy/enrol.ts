@@ -10,7 +10,7 @@ import { makeNodeId, parseNodeId, type NodeId } from '../../../../kernel/ids.ts'
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import { DatasetRefused, decodeDataset, encodeDataset, selectSamples } from '../../../../ml/data/dataset.ts';
 import { fewOf } from '../../../../ml/data/own-samples.ts';
-import { checkSpellings, makeSpellingFinder } from '../../../../ml/data/persons/spelling.ts';
+import { makeSpellingFinder } from '../../../../ml/data/persons/spelling.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { orRefuse } from '../../../../platform/refused.ts';
 import { adviseOnLargeDelta } from '../../../../protocols/learning/private-training/delta-advice.ts';
@@ -28,6 +28,7 @@ import {
   describeNearMatches,
   describeUnmatched,
   judgeConsents,
+  whyBudgetIsDoubled,
   whyTooManyPersons,
 } from '../../../../protocols/personal-data/screening.ts';
 import {
@@ -301,12 +302,17 @@ function enrolAll(vault: ActContext, before: Enrolled, enrolment: Enrolment, not
   if (tooMany !== undefined) refuse(`${tooMany}: enrol the others at another worker`);
   const given = [...consents.values()];
   const faults = findOutdated(vault, given);
+  const enrolled = enrolledPersons(vault)
+    .filter((one) => one.dataProduct === dataProduct)
+    .map(({ subject }) => subject);
   for (const [at, consent] of given.entries()) {
     const fault = faults[at];
     if (fault === 'signedBefore') refuse(`${consent.subject}: ${signedBeforeAdvice}`);
     if (fault === 'revoked') refuse(`${consent.subject} ${revokedWords}. --skip-unconsented enrols the others`);
-    enrolPerson(vault, node, consent, limit);
   }
+  const doubled = limit === null ? undefined : whyBudgetIsDoubled(consents.keys(), enrolled);
+  if (doubled !== undefined) refuse(doubled);
+  for (const consent of given) enrolPerson(vault, node, consent, limit);
   const all = inOneEncoding(
     vault,
     dataProduct,
@@ -338,10 +344,7 @@ function remarksOn(accounts: readonly Account[], { limit, use, consents }: Enrol
   };
   const faults = limit === null ? [] : (['missingBudget', 'damagedBudget', 'foreignBudget'] as const);
   const subjects = accounts.filter(({ dataProduct }) => dataProduct === use.dataProduct).map(({ subject }) => subject);
-  const warnings = [
-    ...checkSpellings(subjects),
-    ...adviseOnLargeDelta(limit?.delta ?? 0, subjects.length, 'person', key),
-  ];
+  const warnings = adviseOnLargeDelta(limit?.delta ?? 0, subjects.length, 'person', key);
   return [
     ...warnings.map((sentence) => `warning: ${sentence}`),
     ...remark(consentFaults.notYetValid, ({ consent }) => consent === 'notYetValid'),

@@ -97,7 +97,7 @@ async function reportSite(
   return erasure !== undefined;
 }
 
-/** Another spelling may be another person, whose key cannot be brought back. So it is only named. */
+/** Another spelling may be another person, whose key cannot be brought back. So its consent is only revoked. */
 function warnOfSpellings({ input: { subject }, folder, terminal }: Request): void {
   if (isVaultLost(folder)) return;
   const alike = peek(folder, (vault) => {
@@ -105,7 +105,7 @@ function warnOfSpellings({ input: { subject }, folder, terminal }: Request): voi
     return makeSpellingFinder(withKeys.map((person) => person.subject))(subject);
   });
   if (alike.length === 0) return;
-  const remedy = 'If that is the same person, repeat the command with that id';
+  const remedy = 'They are no longer used. To delete them too, repeat the command with that id';
   terminal.words(`warning: ${folder} has rows of ${fewOf(alike)}, which differs only in spelling. ${remedy}.`);
 }
 
@@ -138,7 +138,6 @@ export async function revoke(
   const revocations = (await revokeAtStopped(request)) ?? (await revokeAtRunning(folder, input, flags, terminal));
   const enrolled = revocations.filter((one) => !isOfSite(one));
   await reportSite(request, revocations, enrolled.length > 0);
-  warnOfSpellings(request);
   if (revocations.length === 0) {
     const advice = request.site === undefined ? listingWords : checkingWords;
     throw new CommandRefused(

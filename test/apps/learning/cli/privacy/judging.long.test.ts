@@ -58,7 +58,6 @@ test.each([
   ['subject,age,q7\nada,31,yes\nbo,62,', /warning: .*"q7" may say who does not consent/u],
   ['subject,marketing_opt_out\nada,no\nbo,yes', /warning: .*"marketing_opt_out" may say who has withdrawn/u],
   ['subject,consent_date\nada,2026-01-01\nbo,', /warning: .*--from-column/u],
-  ['subject\n7\n7.0', /warning: .*differ only in spelling.*"7" and "7.0"/u],
 ])('%j keeps both persons, with a warning', async (table, words) => {
   const { subjects, stderr } = await consentFrom(table);
   expect(subjects).toHaveLength(2);
@@ -211,19 +210,35 @@ test('both tell of manifests without rows, and of the other spelling', async () 
   }
 });
 
-test('ids in two spellings stay two persons, and each command says so', async () => {
+test('two spellings of an id get no two budgets, in a rehearsal, in one enrolment or in a later one', async () => {
   const project = makeClinic(['7', '7.0'], [manifest('7'), manifest('7.0')]);
-  const warning = /warning: .*count as different persons: "7(?:\.0)?" and "7(?:\.0)?"/u;
-  expect(await rehearse(project, {})).toMatch(warning);
-  expect((await project.orrery(enrol)).stderr).toMatch(warning);
-  expect((await project.orrery('privacy delete 7 nodes/worker-00')).stderr).toContain('has rows of "7.0"');
-  expect(await project.refusal('privacy delete 007 nodes/worker-00')).toContain('has rows of "7.0"');
-  expect(await project.accounts()).toMatchObject({ '7': { hasKey: false }, '7.0': { hasKey: true } });
+  const refusal = /two privacy budgets: "7(?:\.0)?" and "7(?:\.0)?"/u;
+  expect(await rehearse(project, {})).toMatch(refusal);
+  expect(await project.refusal(enrol)).toMatch(refusal);
+
+  const writeExport = (subject: string): void => {
+    const source = makeClinic([subject], [manifest(subject)]);
+    for (const name of ['visits.csv', 'given.jsonl']) project.write(name, source.read(name));
+  };
+  writeExport('7');
+  await project.output(enrol);
+  writeExport('7.0');
+  expect(await project.refusal(enrol)).toMatch(refusal);
+  expect(Object.keys(await project.accounts())).toEqual(['7']);
 });
 
-test('a rehearsal names the spelling under which a consenting person has further rows', async () => {
-  const told = await rehearse(makeClinic(['ada', 'Ada'], [manifest('ada')]), {});
-  expect(told).toContain('count as different persons: "ada" and "Ada"');
+test('a revocation holds for all spellings, and a deletion destroys only the key of the exact id', async () => {
+  const project = makeClinic(['7', '7.0', 'ada'], [manifest('7'), manifest('7.0'), manifest('ada')]);
+  project.write('clinic.yaml', clinic({ privacy: undefined }));
+  await project.output(enrol);
+  await project.output('privacy revoke ADA nodes/worker-00');
+  expect((await project.orrery('privacy delete 7 nodes/worker-00')).stderr).toContain('has rows of "7.0"');
+  expect(await project.refusal('privacy delete 007 nodes/worker-00')).toContain('has rows of "7.0"');
+  expect(await project.accounts()).toMatchObject({
+    '7': { hasKey: false },
+    '7.0': { hasKey: true, consent: 'revoked' },
+    ada: { hasKey: true, consent: 'revoked' },
+  });
 });
 
 test('another spelling does not undo a deletion, and a manifest does not outweigh a no among the rows', async () => {

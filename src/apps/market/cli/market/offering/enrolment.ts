@@ -4,12 +4,12 @@ import { encode } from '../../../../../kernel/codec.ts';
 import { limits } from '../../../../../kernel/limits.ts';
 import { decodeText } from '../../../../../kernel/text/text-encoding.ts';
 import { fewOf } from '../../../../../ml/data/own-samples.ts';
-import { checkSpellings } from '../../../../../ml/data/persons/spelling.ts';
 import { adviseOnLargeDelta } from '../../../../../protocols/learning/private-training/delta-advice.ts';
 import type { RowForm } from '../../../../../protocols/learning/private-training/personal-rows.ts';
 import { budgetDefaults, ownerAdvice, type InputOf } from '../../../../../protocols/market/home/operations.ts';
 import { ProductShape, readingOf } from '../../../../../protocols/market/home/shape.ts';
 import type { AnyConsent } from '../../../../../protocols/personal-data/consent.ts';
+import { whyBudgetIsDoubled } from '../../../../../protocols/personal-data/screening.ts';
 import { personsMax } from '../../../../../protocols/personal-data/store.ts';
 import { problemText, type KeyPath } from '../../../../../scenario/problems.ts';
 import { decodeStrictly } from '../../../../../scenario/text/schema-problems.ts';
@@ -138,8 +138,9 @@ export function readEnrolment(
   if (consents.size > personsMax) throw new CommandRefused(ownerAdvice.tooManyPersons);
   const table = readTable(flags, new Set(consents.keys()), say, screening);
   screening.dropLeftOut(consents);
-  const warnings = [...checkSpellings(consents.keys()), ...adviseOnLargeDelta(delta, consents.size, 'person')];
-  for (const sentence of warnings) say(`warning: ${sentence}`);
+  const doubled = whyBudgetIsDoubled(consents.keys());
+  if (doubled !== undefined) throw new CommandRefused(doubled);
+  for (const sentence of adviseOnLargeDelta(delta, consents.size, 'person')) say(`warning: ${sentence}`);
   const batches = groupsOf(consents.values(), table).map((group) => ({
     product,
     epsilon,
