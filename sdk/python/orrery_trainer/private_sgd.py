@@ -113,8 +113,10 @@ class _Round:
         if self.count is not None:
             raise ValueError(LOOP_RULE)
         rows = np.ones(count, np.int64) if self.rows_of_persons is None else self.rows_of_persons
+        if rows.sum() != count:
+            raise ValueError("dp-sgd needs one example for each row of job.x")
         self.count, self.mean = count, _NoisyMean(self.length, privacy, len(rows))
-        self.row_shares, ends = np.repeat(1 / rows, rows), np.cumsum(rows)
+        self.row_shares, ends = 1 / np.repeat(rows, rows), np.cumsum(rows)
 
         def draw() -> np.ndarray:
             persons = self._sampling.poisson_sample(len(rows), privacy["samplingRate"])
@@ -184,7 +186,8 @@ class _OwnLoop:
         self._steps, self._job, self._weights = steps, job, weights
         self._is_awaited, self._is_counted, self._is_last, self._settings = False, False, False, None
         self._row_shares = None
-        self._grouped = None if steps.rows_of_persons is None else [_copy_rows(array) for array in job._samples(())]
+        is_grouped = steps.rows_of_persons is not None and steps.rows_of_persons.max() > 1
+        self._grouped = [_copy_rows(array) for array in job._samples(())] if is_grouped else None
 
     def _refuse_other_rows(self, arrays: tuple) -> None:
         """Persons are known by the places of their rows, which the loop's own arrays may have changed."""

@@ -170,7 +170,7 @@ export const StatisticsModel = Schema.Union([
     scored: DataModel,
     weights: Schema.Struct({ blob: Schema.String, bytes: Schema.Int }),
     classNames: Schema.Array(Schema.String),
-    followsDpSgd: Schema.Boolean,
+    followsPrivacy: Schema.Boolean,
   }),
 ]);
 export type StatisticsModel = typeof StatisticsModel.Type;

@@ -62,8 +62,8 @@ export function loadClippedSum(
     `a clipping norm must be positive, and is ${clip}`,
   );
   assert(
-    rowsOfPersons.length > 0 && rowsOfPersons.every((rows) => Number.isInteger(rows) && rows >= 1),
-    'each person has rows',
+    rowsOfPersons.length > 0 && rowsOfPersons.every((rows) => Number.isInteger(rows) && rows >= 0),
+    'each person has a number of rows',
   );
   assert(model.name !== 'statistics', 'statistics have no gradients');
   if (model.name === 'bowl') return quadraticSum(weights, options, clip);

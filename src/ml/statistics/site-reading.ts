@@ -3,7 +3,7 @@ import { counted } from '../../kernel/text/plain-words.ts';
 import type { FolderEntry } from '../data/packed-folder.ts';
 import { dropRowsWithGaps, fillFeatures } from '../data/sites/column-filling.ts';
 import { scaledPart } from '../data/sites/scaled-part.ts';
-import { refusingUnreadable, unfitRows } from '../data/sites/site-data.ts';
+import { refuseMisfits, refusingUnreadable, unfitRows } from '../data/sites/site-data.ts';
 import { openSite, openSiteTable, type SiteReading } from '../data/sites/site-opening.ts';
 import { allows } from '../data/sites/site-policy.ts';
 import { SiteRefused } from '../data/sites/site-refused.ts';
@@ -16,13 +16,15 @@ import { packColumns, packHeldOut } from './site-sums.ts';
 /** What a site is asked for. */
 export type WantedStatistics = { readonly isNoised: boolean } & (
   | { readonly of: 'columns'; readonly columns: readonly StatisticsColumn[] }
-  /** A training by DP-SGD holds out other rows than one without. */
-  | { readonly of: 'auc'; readonly followsDpSgd: boolean }
+  /** A training with `privacy` holds out other rows than one without. */
+  | { readonly of: 'auc'; readonly followsPrivacy: boolean }
 );
 
 export interface SiteStatistics {
   /** The blob of `sumAtSite`. */
   readonly packed: Uint8Array;
+  /** Whether a column identifies the persons. Otherwise each row counts as one. */
+  readonly namesPersons: boolean;
   /** For the site's owner alone. It goes on from "has". */
   readonly description: string;
   readonly warnings: readonly string[];
@@ -34,7 +36,12 @@ function readColumns(
   wanted: WantedStatistics & { of: 'columns' },
 ): SiteStatistics {
   // With a decimal mark of its choice, the coordinator could change a single 1.234, and subtract two sums.
-  const opened = openSiteTable(site, { ...reading, options: {}, treatsRowsSingly: wanted.isNoised });
+  const opened = openSiteTable(site, {
+    ...reading,
+    options: {},
+    isPrivate: wanted.isNoised,
+    treatsRowsSingly: wanted.isNoised,
+  });
   const { table, warnings, notes } = opened;
   const { policy } = reading;
 
@@ -56,7 +63,12 @@ function readColumns(
     };
   });
   const description = [`${counted(table.rows, 'row')} of ${counted(count, 'person')}.`, ...notes].join(' ');
-  return { packed: packColumns(wanted, values, policy), description, warnings };
+  return {
+    packed: packColumns(wanted, values, policy),
+    namesPersons: opened.persons.ids !== undefined,
+    description,
+    warnings,
+  };
 }
 
 function readHeldOut(
@@ -67,8 +79,16 @@ function readHeldOut(
   const { policy, encoding, vocabulary } = reading;
   if (!allows(policy.metrics, 'auc')) throw new SiteRefused('its policy does not allow the metric auc');
 
-  const asTrained = { ...reading, splitsByContent: wanted.followsDpSgd, treatsRowsSingly: wanted.isNoised };
-  const { samples, columns, split, persons, isLearnable, notes, warnings } = openSite(site, asTrained);
+  const { isNoised, followsPrivacy } = wanted;
+  const asTrained = {
+    ...reading,
+    isPrivate: isNoised || followsPrivacy,
+    splitsSingly: followsPrivacy,
+    treatsRowsSingly: isNoised,
+  };
+  const opened = openSite(site, asTrained);
+  refuseMisfits(site, asTrained, opened);
+  const { samples, columns, split, persons, isLearnable, notes, warnings } = opened;
   const rules = { policy, persons, treatsRowsSingly: wanted.isNoised };
   const complete = dropRowsWithGaps(split.test, columns, rules);
   const rows = complete.filter(isLearnable);
@@ -85,7 +105,7 @@ function readHeldOut(
   const data = scored.length === 0 ? null : scaledPart(samples, scored, encoding, vocabulary);
   const packed = packHeldOut(data, Uint32Array.from(scored, persons.of), policy);
   const description = `${counted(split.test.length, 'held-out row')}, of which ${scored.length} are scored.`;
-  return { packed, description: [description, ...notes].join(' '), warnings };
+  return { packed, namesPersons: persons.ids !== undefined, description: [description, ...notes].join(' '), warnings };
 }
 
 /** `site` holds the site's files as a packed folder. Throws `SiteRefused`. */

@@ -10,12 +10,10 @@ import type { SiteDataShape } from '../../../src/protocols/learning/training/sit
 import { file, readEntries } from './site-files.ts';
 
 /** These sites have too few rows for the default policy. */
-function read(sites: SiteDataShape, entries: readonly FolderEntry[], label?: string, protectsRows = false): SiteParts {
+function read(sites: SiteDataShape, entries: readonly FolderEntry[], label?: string): SiteParts {
   const policy = { personsMin: 1, groupMin: 1, heldOut: sites.heldOut ?? 0 };
   return readEntries(sites, entries, {
     policy,
-    splitsByContent: protectsRows,
-    treatsRowsSingly: protectsRows,
     options: { label },
   });
 }
@@ -39,9 +37,9 @@ test.each([
 test.each([
   ['age,secret,y\n1,2,ill', 'its table lacks the columns "sex", "stage"'],
   ['age,sex,stage,secret\n1,f,1,ill', 'its table lacks the column "y"'],
-  ['age,sex,stage,y\n1,secret,1,ill', 'too few of its rows fit the scenario for its policy'],
-  ['age,sex,stage,y\nsecret,f,1,ill', 'too few of its rows fit the scenario for its policy'],
-  ['age,sex,stage,y\n1,f,1,secret', 'too few of its rows fit the scenario for its policy'],
+  [`age,sex,stage,y${'\n1,secret,1,ill'.repeat(5)}`, 'too few of its rows fit the scenario for its policy'],
+  [`age,sex,stage,y${'\nsecret,f,1,ill'.repeat(5)}`, 'too few of its rows fit the scenario for its policy'],
+  [`age,sex,stage,y${'\n1,f,1,secret'.repeat(5)}`, 'too few of its rows fit the scenario for its policy'],
   ['age,sex,stage,y\n1,f,1,ill\n1,secret', 'its data cannot be read in the format csv'],
 ])('%j is refused without a word of the file', (text, message) => {
   expect(() => read(table, [file(text)])).toThrow(expect.objectContaining({ message }));
@@ -95,7 +93,10 @@ test('arrays are checked against shape, classes and vocabulary', () => {
     values: Float32Array.of(0, 1, 2, 3),
   });
   expect(train({ vocabulary: 8 })).toMatchObject({ vocabulary: 8, values: Float32Array.of(1, 3, 5, 7) });
-  expect(() => train({ vocabulary: 3 })).toThrow('too few of its rows fit');
+  const fiveRows = [npy('x.npy', '5, 2', Array<number>(10).fill(3)), npy('y.npy', '5,', Array<number>(5).fill(2))];
+  expect(() => read({ format: 'numpy', shape: [2], classes: 3, vocabulary: 3 }, fiveRows, 'y.npy')).toThrow(
+    'too few of its rows fit',
+  );
   expect(() => train({ shape: [3] })).toThrow('do not have the shape 1 × 1 × 3');
   expect(() => train({ classes: 2 })).toThrow('too few of its rows fit');
 });
@@ -132,28 +133,4 @@ test('the sites that a run of commit 99024b2d stored are read whole, the one fro
   const shape: SiteDataShape = { columns: { age: 'number', smoker: [false, true] }, classes: 2 };
   const rowsOf = (site: FolderEntry): number => read(shape, unpackFolder(site)).train.labels.length;
   expect(unpackFolder({ name: 'sites', bytes }).map(rowsOf)).toEqual([30, 200, 90]);
-});
-
-test('under DP-SGD, a row that changes its class and place exchanges at most one row of the training set', () => {
-  const shape: SiteDataShape = { columns: { x: 'number' }, classes: 2, heldOut: 0.2 };
-  const rows = Array.from({ length: 100 }, (_, x) => `${x},${x % 2}`);
-  const trained = (lines: readonly string[], protectsRows: boolean): number[] => {
-    const { train } = read(shape, [file(['x,y', ...lines].join('\n'))], undefined, protectsRows);
-    return 'values' in train ? [...train.values] : [];
-  };
-  const exchanged = (x: number, protectsRows: boolean): number => {
-    const before = new Set(trained(rows, protectsRows));
-    const after = trained([...rows.toSpliced(x, 1), `100,${1 - (x % 2)}`], protectsRows);
-    return after.filter((value) => !before.has(value)).length;
-  };
-  expect(exchanged(0, false)).toBeGreaterThan(5);
-  fc.assert(
-    fc.property(fc.nat(99), (x) => exchanged(x, true) <= 1),
-    { numRuns: 20 },
-  );
-  const copies = trained(
-    rows.map((_, row) => `${row % 10},0`),
-    true,
-  );
-  expect([copies.length, new Set(copies).size]).toEqual([80, 10]);
 });

@@ -9,6 +9,8 @@ import { declaredEncoding, formatOf, type SiteDataShape } from '../../../src/pro
 
 export const file = (text: string, name: string = 'rows.csv'): FolderEntry => ({ name, bytes: Buffer.from(text) });
 
+export const underDpSgd = { isPrivate: true, splitsSingly: true, treatsRowsSingly: true, drawsPersons: true } as const;
+
 /** The classes are in the column `label`. */
 export function readEntries(
   sites: SiteDataShape,
@@ -17,7 +19,8 @@ export function readEntries(
 ): SiteParts {
   const { missing } = given.options ?? {};
   const encoding = declaredEncoding({ dataset: 'sites', model: 'mlp', label, sites, ...(missing && { missing }) })!;
-  const form = { format: formatOf(sites)!, encoding, vocabulary: sites.vocabulary, scaledColumns: ['age'] };
+  const scaledColumns = Object.hasOwn(Object(sites.columns?.['age']), 'mean') ? ['age'] : [];
+  const form = { format: formatOf(sites)!, encoding, vocabulary: sites.vocabulary, scaledColumns };
   const usual = { policy: defaultPolicy, options: {}, gunzip: gunzipSync, sha256: sha256Node };
   return readSite({ name: 'site', bytes: packFolder(entries) }, { ...form, ...usual, ...given });
 }

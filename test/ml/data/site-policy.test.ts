@@ -1,4 +1,4 @@
-/** No scenario makes a site's rows, counts or refusal depend on one person. */
+/** No scenario makes a site's rows, counts or refusal tell the value of one person. */
 import { hash } from 'node:crypto';
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import { allowsFile, defaultPolicy, type SitePolicy } from '../../../src/ml/data
 import { SiteRefused } from '../../../src/ml/data/sites/site-refused.ts';
 import { batchAtSite } from '../../../src/protocols/learning/training/site-options.ts';
 import type { SiteDataShape } from '../../../src/protocols/learning/training/site-shape.ts';
-import { file, readEntries } from './site-files.ts';
+import { file, readEntries, underDpSgd } from './site-files.ts';
 
 type Row = Record<'row' | 'patient' | 'age' | 'ward' | 'dose' | 'flag' | 'y', string | number>;
 type Given = Parameters<typeof readEntries>[2];
@@ -25,16 +25,20 @@ const visits: Row[] = Array.from({ length: 60 }, (_, row) => ({
 const csv = (rows: readonly Row[]) => [Object.keys(visits[0]!), ...rows.map((row) => Object.values(row))].join('\n');
 const changed = (at: number, change: Partial<Row>) => visits.with(at, { ...visits[at]!, ...change });
 const classes = ['well', 'ill'];
+const byRow = { ...defaultPolicy, person: 'off' };
 const byPatient = { ...defaultPolicy, person: 'patient' };
 
-/** The first feature is the row's number. */
+/** The first feature is the row's number. Each row is a person, unless another policy is given. */
 function read(
   columns: SiteDataShape['columns'],
   rows = visits,
   given: Given = {},
   learned: SiteDataShape = { classes },
 ): SiteParts {
-  return readEntries({ columns: { row: { mean: 0, deviation: 1 }, ...columns }, ...learned }, [file(csv(rows))], given);
+  return readEntries({ columns: { row: { mean: 0, deviation: 1 }, ...columns }, ...learned }, [file(csv(rows))], {
+    policy: byRow,
+    ...given,
+  });
 }
 
 const featuresOf = (part: SiteParts['train']) => ('values' in part ? [...part.values] : []);
@@ -58,7 +62,7 @@ test('the held-out persons are those whose ids have the lowest SHA-256, with all
   expect(rowsOf(read({}, visits.toReversed(), { policy: byPatient }).test)).toEqual(expected.toReversed());
 });
 
-test.each([{}, { policy: byPatient }, { splitsByContent: true }])(
+test.each([{}, { policy: byPatient }, { splitsSingly: true }])(
   'no label, class or column moves a row to the other part: %j',
   (way) => {
     const withGap = changed(7, { dose: '' });
@@ -66,28 +70,21 @@ test.each([{}, { policy: byPatient }, { splitsByContent: true }])(
       read({}, withGap, way),
       read({ dose: 'number' }, withGap, way),
       read({ dose: 'number' }, withGap, { ...way, options: { missing: 'skip' } }),
-      read({ age: [40, 50] }, withGap, way, { classes: classes.toReversed() }),
+      read({ age: [40, 50, 60] }, withGap, way, { classes: classes.toReversed() }),
       read({}, withGap, { ...way, label: 'ward' }, { classes: ['a', 'b'] }),
       read({}, withGap, way, { targets: { age: 'number' } }),
     ].map(({ train, test: tested }) => [rowsOf(train), rowsOf(tested)]);
     expect(new Set(splits.map(String)).size).toBe(1);
-    expect(splits[0]![1]).toHaveLength(12);
+    expect(splits[0]![1]!.length).toBeGreaterThan(4);
   },
 );
 
-const oddities = fc.constantFrom<Partial<Row>>(
-  { age: 89 },
-  { age: 1e300 },
-  { age: 'old' },
-  { ward: 'z' },
-  { y: 'dead' },
-  { flag: 1 },
-);
+const oddities = fc.constantFrom<Partial<Row>>({ age: 89 }, { age: 1e300 }, { age: 'old' }, { ward: 'z' }, { flag: 1 });
 const probes = fc.record({
   columns: fc.constantFrom<SiteDataShape['columns']>(
     { age: [40, 50, 60] },
     { age: [40, 50, 60, 89] },
-    { age: { mean: 89, deviation: 1e-300 } },
+    { age: { mean: 50, deviation: 8 } },
     { ward: ['a', 'b'], flag: [0, 1] },
   ),
   learned: fc.constantFrom<SiteDataShape>(
@@ -102,25 +99,42 @@ test('what the coordinator hears is the same with and without one odd value', ()
   fc.assert(
     fc.property(fc.nat(59), oddities, probes, fc.boolean(), (at, oddity, probe, protectsRows) => {
       const given = {
-        splitsByContent: protectsRows,
-        treatsRowsSingly: protectsRows,
+        ...(protectsRows && underDpSgd),
         options: probe.missing ? { missing: probe.missing } : {},
       };
       const heard = (rows: Row[]) => heardOf(() => read(probe.columns, rows, given, probe.learned));
-      // Under DP-SGD no test figures leave, so the test set may lack the row.
-      const anyCount = expect.any(Number);
-      const expected = [48, protectsRows ? anyCount : 12, true];
-      expect([heard(changed(at, oddity)), heard(visits)]).toEqual([expected, expected]);
+      // Under DP-SGD a changed row may change its own side.
+      const countsOf = (rows: Row[]) => {
+        const [trained, tested, isReleasable] = heard(rows);
+        return protectsRows ? [Number(trained) + Number(tested), isReleasable] : [trained, tested, isReleasable];
+      };
+      const expected = protectsRows ? [60, true] : [48, 12, true];
+      expect([countsOf(changed(at, oddity)), countsOf(visits)]).toEqual([expected, expected]);
     }),
   );
 });
 
-test.each([undefined, 'skip', 'refuse'] as const)('one gap changes no count under missing: %s', (missing) => {
-  for (const gap of [{ dose: '' }, { y: '' }]) {
-    const parts = read({ dose: 'number' }, changed(7, gap), { options: missing ? { missing } : {} });
+test.each([undefined, 'skip', 'refuse'] as const)(
+  'one gap in a feature changes no count under missing: %s',
+  (missing) => {
+    const parts = read({ dose: 'number' }, changed(7, { dose: '' }), { options: missing ? { missing } : {} });
     expect(heardOf(() => parts)).toEqual([48, 12, true]);
-    expect(parts.warnings.join()).toContain(`gaps in "${Object.keys(gap)[0]}"`);
-  }
+    expect(parts.warnings.join()).toContain('gaps in "dose"');
+  },
+);
+
+test.each(['', 'dead'])('no count tells how many persons have the label %j', (y) => {
+  const trained = rowsOf(read({}).train);
+  const countsWith = (persons: number): number[] =>
+    trained.slice(0, 30).map((_, first) => {
+      const odd = new Set(trained.slice(first, first + persons));
+      return read(
+        {},
+        visits.map((visit, row) => (odd.has(row) ? { ...visit, y } : visit)),
+      ).train.labels.length;
+    });
+  expect(new Set(countsWith(1))).toEqual(new Set([42, 43, 44]));
+  expect(new Set(countsWith(2))).toEqual(new Set([41, 42, 43]));
 });
 
 test('the gaps of many persons drop their rows, or are filled, or refuse the site', () => {
@@ -130,7 +144,10 @@ test('the gaps of many persons drop their rows, or are filled, or refuse the sit
     const { train, test: tested } = read(columns, rows, { options: { missing } });
     return train.labels.length + tested.labels.length;
   };
-  expect([count('skip'), count('fill')]).toEqual([24, 60]);
+  // Each part also gives up three to five other persons, as far as five remain.
+  expect(count('skip')).toBeGreaterThanOrEqual(24 - 10);
+  expect(count('skip')).toBeLessThanOrEqual(24 - 3);
+  expect(count('fill')).toBe(60);
   expect(() => read(columns, rows, { options: { missing: 'refuse' } })).toThrow(
     expect.objectContaining({ detail: expect.stringContaining('36 of 60 rows are left out for gaps in "dose"') }),
   );
@@ -141,8 +158,8 @@ test('no weight of an update belongs to one person, unless the owner lowers grou
   const rows = changed(at!, { ward: 'z', flag: 1 });
   const columns: SiteDataShape['columns'] = { ward: ['a', 'b', 'z'], flag: 'number' };
   const firstRow = (policy: SitePolicy) => featuresOf(read(columns, rows, { policy }).train).slice(1, 5);
-  expect(firstRow(defaultPolicy)).toEqual([1, 0, 0, 0]);
-  expect(firstRow({ ...defaultPolicy, groupMin: 1 })).toEqual([0, 0, 1, 1]);
+  expect(firstRow(byRow)).toEqual([1, 0, 0, 0]);
+  expect(firstRow({ ...byRow, groupMin: 1 })).toEqual([0, 0, 1, 1]);
 
   const withRareClass = read({}, changed(at!, { y: 'dead' }), {}, { classes: [...classes, 'dead'] });
   expect([withRareClass.train.labels.includes(2), rowsOf(withRareClass.train).includes(at!)]).toEqual([false, false]);
@@ -191,8 +208,8 @@ test.each(['train', 'test'] as const)('declaring the value of one person in the 
 });
 
 test.each([
-  [defaultPolicy, false],
-  [{ ...defaultPolicy, groupMin: 1 }, true],
+  [byRow, false],
+  [{ ...byRow, groupMin: 1 }, true],
 ])('under %j, columns whose gaps differ by one person give rows that do too: %s', (policy, leaks) => {
   const gaps = rowsOf(read({}).train).slice(0, 6);
   const rows = visits.map((visit, row) => ({
@@ -211,16 +228,16 @@ test('the minimum counts persons, and not their visits', () => {
     'too few of its rows fit the scenario for its policy',
   );
 
-  const tested = visits.slice(0, 8).map((visit) => ({ ...visit, patient: 'p0' }));
+  const tested = visits.slice(0, 8).map((visit) => ({ ...visit, patient: 'p99' }));
   const files = [file(csv(visits)), file(csv(tested), 'test.csv')];
   const parts = readEntries({ columns: { row: 'number' }, classes }, files, { policy: byPatient });
   expect(parts.isTestReleasable).toBe(false);
-  expect(parts.warnings.join()).toMatch(/share 1 person with its training data.*It holds out 1 person/u);
+  expect(parts.warnings.join()).toMatch(/It holds out 1 person/u);
 });
 
 test('a scenario can ask for all rows, unless the owner has set a share', () => {
   expect(heardOf(() => read({}, visits, { wantsAllRows: true }))).toEqual([60, 0, false]);
-  const policy = { ...defaultPolicy, heldOut: 0.01 };
+  const policy = { ...byRow, heldOut: 0.01 };
   expect(heardOf(() => read({}, visits, { wantsAllRows: true, policy }))).toEqual([55, 5, true]);
 });
 
@@ -233,9 +250,7 @@ test('a site reads only the columns and files of its policy, and never the ids',
 
   const entries = [file(csv(visits), 'export/a.csv'), file('name,salary\nAnn,1', 'staff.csv')];
   const readFiles = (files: string[]) =>
-    heardOf(() =>
-      readEntries({ columns: { row: 'number' }, classes }, entries, { policy: { ...defaultPolicy, files } }),
-    );
+    heardOf(() => readEntries({ columns: { row: 'number' }, classes }, entries, { policy: { ...byRow, files } }));
   expect(readFiles(['export'])).toEqual([48, 12, true]);
   expect(readFiles(['*.parquet'])).toBe('its policy allows no file of this format');
 });
@@ -256,14 +271,11 @@ test.each([
 test.each([
   [{ mean: 50, deviation: 8 }, 0],
   [{ mean: 62, deviation: 15 }, 0],
-  [{ mean: 50 / 2.2, deviation: 8 / 2.2 }, 1],
-  [{ mean: 50 * 18, deviation: 8 * 18 }, 1],
   // Pooled with three sites whose unit is 88 times as large.
   [{ mean: 13, deviation: 22 }, 1],
   // Pounds among three sites with kilograms, and the reverse.
   [{ mean: 29.5, deviation: 13 }, 1],
   [{ mean: 95, deviation: 31 }, 1],
-  [{ mean: 0, deviation: 1 }, 1],
   [{ mean: 500, deviation: 1_000 }, 1],
 ])('beside the declared scale %j, ages around 50 get %i warnings and no refusal', (age, count) => {
   const { warnings } = read({ age }, visits, { policy: byPatient });
@@ -272,9 +284,14 @@ test.each([
   );
 });
 
-test('a column of repeated ids is named, until the policy names it', () => {
-  expect(read({}).warnings).toEqual([expect.stringContaining('"patient" seems to name persons')]);
-  expect(read({}, visits, { policy: byPatient }).warnings).toEqual([]);
+test.each([
+  { mean: 50 / 2.2, deviation: 8 / 2.2 },
+  { mean: 50 * 18, deviation: 8 * 18 },
+  { mean: 0, deviation: 1 },
+])('beside the declared scale %j, ages around 50 stop the site', (age) => {
+  expect(() => read({ age })).toThrow(
+    expect.objectContaining({ detail: expect.stringContaining('sites.columns.age') }),
+  );
 });
 
 test('no step of a training has fewer rows than groupMin', () => {

@@ -65,12 +65,6 @@ describe("a site's table", () => {
   ])('finds the header of %j', (lines) => {
     expect([...read(lines, [category('y')]).columns[0]!.values]).toEqual([0, 1, 0, 1]);
   });
-
-  it('names the columns that may hold persons', () => {
-    const lines = ['PatientID,patient_age,mrn,x', '1,50,1,1', '1,50,2,2', '2,60,3,3'];
-    expect(read(lines, [number('x')]).likelyPersonColumns).toEqual(['PatientID']);
-    expect(read(lines, [category('PatientID')]).likelyPersonColumns).toEqual([]);
-  });
 });
 
 describe('the roles of files', () => {

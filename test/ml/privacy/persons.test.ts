@@ -12,24 +12,23 @@ import type { TrainResult } from '../../../src/ml/tasks/local-training.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import { trainPrivatelyTask } from '../../../src/protocols/learning/private-training/tasks.ts';
 import { batchAtSite } from '../../../src/protocols/learning/training/site-options.ts';
-import { file, readEntries } from '../data/site-files.ts';
+import { file, readEntries, underDpSgd } from '../data/site-files.ts';
 
 const clip = 0.1;
-const byRow: SitePolicy = { ...defaultPolicy, heldOut: 0 };
+const byRow: SitePolicy = { ...defaultPolicy, heldOut: 0, person: 'off' };
 const byPerson: SitePolicy = { ...byRow, person: 'patient' };
 const softmax: Model = { name: 'softmax', inputs: 1, classes: 2 };
 const mlp: Model = { name: 'mlp', inputs: 1, hidden: 4, classes: 2 };
 const shape = { columns: { dose: { mean: 0, deviation: 1 } }, classes: ['well', 'ill'] };
 
-/** Twelve patients, whose visits lie apart. Some have an undeclared class. */
+/** Twelve patients, whose visits lie apart. One visit has an undeclared class. */
 const others = Array.from(
   { length: 30 },
-  (_, row) => `p${row % 12},${row / 9},${['well', 'ill', 'ill', 'well', 'odd'][row % 5]}`,
+  (_, row) => `p${row % 12},${row / 9},${row === 4 ? 'odd' : ['well', 'ill', 'ill', 'well'][row % 4]}`,
 );
 const alike = Array<string>(50).fill('ada,3,ill');
 const csv = (rows: readonly string[], name?: string) => file(['patient,dose,y', ...rows].join('\n'), name);
-const read = (rows: readonly string[], policy = byPerson) =>
-  readEntries(shape, [csv(rows)], { policy, splitsByContent: true, treatsRowsSingly: true });
+const read = (rows: readonly string[], policy = byPerson) => readEntries(shape, [csv(rows)], { policy, ...underDpSgd });
 
 /** The sum of one step without noise, and the count that goes with the update. */
 function takeStep(rows: readonly string[], { policy = byPerson, model = softmax, samplingRate = 1, secret = 0 } = {}) {
@@ -75,6 +74,15 @@ test('a step takes all rows of a person, or none', () => {
   expect(new Set(influences)).toEqual(new Set(['0.00', '1.00']));
 });
 
+test.each([byPerson, byRow])(
+  'a person without a usable row adds nothing to the sum, and still counts: %j',
+  (policy) => {
+    const rows = ['ada,3,odd', ...others];
+    expect(measureInfluence(rows, { policy })).toBeCloseTo(0, 4);
+    expect(takeStep(rows, { policy }).samples).toBe(takeStep(others, { policy }).samples + 1);
+  },
+);
+
 test('an update counts persons, and the many misfits of one do not refuse the site', () => {
   const rows = [...others, ...Array<string>(500).fill('ada,much,ill')];
   expect(takeStep(rows).samples).toBe(13);
@@ -100,7 +108,11 @@ test('every batch has groupMin persons, even if those with the most rows follow 
 
 test('rows without a person are named to the owner, and not used', () => {
   const readWith = (unnamed: readonly string[]) =>
-    readEntries(shape, [csv([...unnamed, ...others]), csv([...others, ...unnamed], 'test.csv')], { policy: byPerson });
+    readEntries(
+      shape,
+      [csv([...unnamed, ...others]), csv([...others.map((row) => `other ${row}`), ...unnamed], 'test.csv')],
+      { policy: byPerson },
+    );
   const { train, test: tested, warnings } = readWith([',7,ill', 'NA,8,ill']);
   expect(readWith([])).toMatchObject({ train, test: tested });
   expect(warnings[0]).toMatch(/4 rows without a person: .*rows.csv:2, .*rows.csv:3, .*test.csv:32, .*test.csv:33\./u);

@@ -61,7 +61,7 @@ export function jobOfScores(sites: readonly (readonly ScoredRow[])[], isNoised =
     return packHeldOut(data, Uint32Array.from(rows.keys()), minimums);
   });
   return {
-    model: { name: 'statistics', of: 'auc', isNoised, followsDpSgd: false, scored, weights, classNames },
+    model: { name: 'statistics', of: 'auc', isNoised, followsPrivacy: false, scored, weights, classNames },
     sites: packed,
   };
 }

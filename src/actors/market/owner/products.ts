@@ -1,7 +1,7 @@
 /** Keeps an owner's products on the chain equal to its offers and to the persons that it may use. */
 import { encode } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
-import { forbidsLeases } from '../../../ml/data/sites/site-policy.ts';
+import { forbidsLeases, namedPersonColumn } from '../../../ml/data/sites/site-policy.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { installedModels } from '../../../protocols/learning/learner/installed-models.ts';
 import { productIdOf, type Product } from '../../../protocols/market/data-leases/entries.ts';
@@ -139,6 +139,6 @@ export function showOffers(step: ChainStep, { state }: Own<OwnerState>, call: st
   if (state.survey === null) return step.decline(call, 'starting');
   const { account, offers, bond } = state;
   const products = idsOf(offers).map((id) => viewOf(step, state, id));
-  const person = state.options.policy?.person;
+  const person = namedPersonColumn(state.options.policy);
   step.answer(call, { account, products, ...(person && { person }), ...(bond && { stake: bond.member?.stake ?? 0 }) });
 }

@@ -11,7 +11,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeWatcher } from '../../../live/node/host/watcher.ts';
 import { identityFileName } from '../../../live/node/storage/identity.ts';
 import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
-import { saltBytes, withSalt } from '../../../ml/data/dataset.ts';
+import { saltBytes } from '../../../ml/data/dataset.ts';
 import { readOptionalFile } from '../../../platform/optional-file.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
@@ -40,8 +40,11 @@ export function whyNotGuarded(
 
 const saltFileName = 'site-salt';
 
-/** The node's secret salt. It is kept, because the site's account recognises the rows by their name after a restart. */
-function openSalt(folder: string): Uint8Array {
+/**
+ * The node's secret salt. It is kept, because the site's account recognises the rows by their name after a restart.
+ * Throws `FolderRefused`.
+ */
+export function openSalt(folder: string): Uint8Array {
   const path = join(folder, saltFileName);
   const stored = readOptionalFile(FolderRefused, path);
   if (stored?.length === saltBytes) return stored;
@@ -49,15 +52,6 @@ function openSalt(folder: string): Uint8Array {
   // A folder without a key starts no node, and must stay empty for `orrery restore`.
   if (existsSync(join(folder, identityFileName))) replaceFile(path, salt, { mode: 0o600, flush: true });
   return salt;
-}
-
-/**
- * Makes the function that adds a secret salt to a site's encoded rows. A blob is named by its SHA-256, so a role that
- * guesses all rows could otherwise name them, and so test its guess. Throws `FolderRefused`.
- */
-export function makeSalter(folder: string): (rows: Uint8Array) => Uint8Array {
-  const salt = openSalt(folder);
-  return (rows) => withSalt(rows, salt);
 }
 
 /** The role with the owner's operation `privacy.revoke`, which the node answers in place of the actor (erasing-site.ts). */

@@ -6,9 +6,12 @@
  */
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
+import type { ValueMap } from '../../../kernel/codec.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import type { FolderEntry } from '../../../ml/data/packed-folder.ts';
 import { spellingKeyOf } from '../../../ml/data/persons/spelling.ts';
+import { findIdColumnOfSite } from '../../../ml/data/sites/site-opening.ts';
+import { defaultPolicy, namedPersonColumn, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
 import { readSiteTable, type WantedColumn } from '../../../ml/data/sites/site-table.ts';
 import { partitionKeysOf } from '../../../ml/data/table/partition-keys.ts';
@@ -116,12 +119,32 @@ const byHand = "remove the person's rows from the site's own files, and start th
 
 type PersonColumn = { readonly site: string; readonly column: string } | { readonly whyNone: string };
 
+/**
+ * The column of persons in a site's tables: the one that its policy names, or else the one that a training finds, with
+ * or without `privacy`. Undefined if there is none, or if only the policy can decide. Throws `FolderRefused`.
+ */
+export async function findColumnIn(site: string, written: ValueMap | undefined): Promise<string | undefined> {
+  const policy = (written as SitePolicy | undefined) ?? defaultPolicy;
+  if (policy.person !== undefined) return namedPersonColumn(policy);
+  try {
+    const { entries } = await readSiteTables(dirname(site), basename(site), {});
+    const find = (isPrivate: boolean): string | undefined =>
+      findIdColumnOfSite(entries, { policy, isPrivate, gunzip: gunzipData });
+    const column = find(false);
+    return column === find(true) ? column : undefined;
+  } catch (error) {
+    if (error instanceof SiteRefused || error instanceof DatasetRefused) return undefined;
+    if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
+    throw new FolderRefused(`${site} cannot be read (${(error as Error).message})`, site);
+  }
+}
+
 /** Where a site names its persons, or why it names none. Throws `FolderRefused`. */
 export async function findPersonColumn(location: SiteLocation): Promise<PersonColumn> {
   const { site } = location;
   if (site === undefined) return { whyNone: `only the site's trainer knows where its data are: ${byHand}` };
-  const column = (await readSitePolicy(location, RawSitePolicy))?.policy['person'];
-  if (typeof column === 'string') return { site, column };
+  const column = await findColumnIn(site, (await readSitePolicy(location, RawSitePolicy))?.policy);
+  if (column !== undefined) return { site, column };
   const remedy = `name the column of ids as person in its policy.yaml and repeat this, or ${byHand}`;
   return { whyNone: `the site cannot tell whose the rows in ${site} are: ${remedy}` };
 }

@@ -16,6 +16,8 @@ export interface SiteOwner {
   readonly written: ValueMap | undefined;
   /** The node key `trainer`. */
   readonly installed: readonly string[];
+  /** Where the section's program reads the site: the column that identifies persons in the site's tables, if any. */
+  readonly foundPersonColumn?: string | undefined;
 }
 
 interface SitePorts {
@@ -23,6 +25,8 @@ interface SitePorts {
   readonly erased?: readonly string[];
   /** The time of the node's clock, such as 2030-01-31T12:00:00Z. Consents that have ended by then do not count. */
   readonly at?: string;
+  /** Random bytes that only this node knows, and that it keeps. */
+  readonly secret?: Uint8Array;
   readonly gunzip: (bytes: Uint8Array) => Uint8Array;
   readonly write: (bytes: Uint8Array) => BlobRef;
 }

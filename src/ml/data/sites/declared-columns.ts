@@ -2,6 +2,7 @@
 import { fillOf, inputsOf, placedColumns, type Encoding } from '../encoding.ts';
 import { labelsOf } from '../labels.ts';
 import type { OwnSamples } from '../own-samples.ts';
+import type { DeclaredFeature } from '../persons/person-column.ts';
 import { alikeAmong, categoryFinder } from '../table/category-names.ts';
 import type { ColumnScale } from '../table/scale-check.ts';
 import { isMissing, quoted } from '../table/values.ts';
@@ -53,12 +54,18 @@ function literalCategories(categories: readonly string[]): ReadonlySet<string> {
   return new Set([...categories.filter(isLiteral), ...alikeAmong(categories)]);
 }
 
-export const wantedColumns = (encoding: Encoding): WantedColumn[] =>
-  declarationsOf(encoding).map(({ name, categories, isProse }) => ({
+/** `scaledColumns` are those for which the scenario declares a mean and a deviation. */
+export const wantedColumns = (encoding: Encoding, scaledColumns: readonly string[] = []): WantedColumn[] =>
+  declarationsOf(encoding).map(({ name, categories, isProse, scale }) => ({
     name,
     as: isProse === true ? 'text' : categories.length > 0 ? 'category' : 'number',
     known: literalCategories(categories),
+    ...(scaledColumns.includes(name) && { scale }),
   }));
+
+/** The columns that the scenario reads, for the search for persons. */
+export const askedColumns = (encoding: Encoding): DeclaredFeature[] =>
+  declarationsOf(encoding).map(({ name, categories }) => ({ name, ...(categories.length > 0 && { categories }) }));
 
 /** `table` begins with the `wantedColumns`. */
 export function declaredColumns(table: SiteTable, encoding: Encoding): DeclaredColumn[] {

@@ -1,34 +1,36 @@
 /**
  * Turns the files of one site into a training and a test set, in the encoding that all sites share.
  *
- * The coordinator chooses that encoding, and hears the counts and any refusal. So a few rows that do not fit it change
- * neither: else categories that leave out one age would show whether a patient has that age.
+ * The coordinator chooses that encoding, and hears the counts and any refusal. So a few rows that do not fit it cause no
+ * refusal, and no count tells how many they are: else categories that leave out one age would show whether a patient has
+ * that age.
  */
 import { childKey, drawUniform, numberedKey, seedKey, type DrawKey } from '../../../kernel/draws.ts';
 import { ShortHash } from '../../../kernel/hashing/short-hash.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { permutation, streamOf } from '../../streams.ts';
 import { DatasetRefused, type Dataset } from '../dataset.ts';
-import { labelsOf } from '../labels.ts';
 import { fewOf, type OwnSamples } from '../own-samples.ts';
 import type { FolderEntry } from '../packed-folder.ts';
 import type { Split } from '../splits.ts';
 import { dropRowsWithGaps, fillFeatures, rowsOfSmallGroups, type FillRules } from './column-filling.ts';
 import { scaledPart } from './scaled-part.ts';
-import { openSite, type Misfits, type OpenedSite, type SiteReading } from './site-opening.ts';
+import { openSite, type OpenedSite, type SiteReading } from './site-opening.ts';
 import { allows } from './site-policy.ts';
 import { SiteRefused } from './site-refused.ts';
-import { countPersons, countRowsByPerson, type Persons } from './site-split.ts';
+import { countPersons, countRowsByPerson, rowsOfPersonsIn, type Persons } from './site-split.ts';
 
 export interface SiteParts {
-  /** Under DP-SGD with named persons it has `owners`, and each person's rows follow each other. */
+  /** Under DP-SGD it may have `owners`, as `rowsOfPersonsIn` reads them, and each person's rows follow each other. */
   readonly train: Dataset;
   /** The test set, which may be empty. */
   readonly test: Dataset;
   /** With `wantsScoredRows`: the held-out rows behind a noised score, in the form of `train`. None if too few. */
   readonly scored?: Dataset;
-  /** The person of each row of `test`. A copy of a row belongs to the person of its original. */
+  /** The person of each row of `test`. */
   readonly testedPersons?: Uint32Array;
+  /** Whether a column identifies the persons. Otherwise each row counts as one. */
+  readonly namesPersons: boolean;
   /** Whether `test` has enough persons for its metrics to leave the site. */
   readonly isTestReleasable: boolean;
   /** Whether each class of `test` has at least `groupMin` persons. */
@@ -47,7 +49,7 @@ export const readSite = (site: FolderEntry, reading: SiteReading): SiteParts =>
   refusingUnreadable(site, reading, () => makeParts(site, reading));
 
 /** The count that a site states of its training set. Where DP-SGD protects persons, it would not hide that of rows. */
-export const countUnits = ({ owners, labels }: Dataset): number => (owners ? new Set(owners).size : labels.length);
+export const countUnits = (data: Dataset): number => rowsOfPersonsIn(data).length;
 
 /** Runs `read`, and keeps from other nodes why the site's files cannot be read. Throws `SiteRefused`. */
 export function refusingUnreadable<Result>(site: FolderEntry, { format }: SiteReading, read: () => Result): Result {
@@ -63,62 +65,66 @@ export function refusingUnreadable<Result>(site: FolderEntry, { format }: SiteRe
 /** The one reason that other nodes hear of all that can be wrong with the rows. */
 export const unfitRows = 'too few of its rows fit the scenario for its policy';
 
+/** Throws `SiteRefused` if too much of the data does not fit what the scenario declares. */
+export function refuseMisfits(site: FolderEntry, reading: SiteReading, { fitTests, warnings }: OpenedSite): void {
+  const secret = secretKeyOf(site, reading);
+  const reasons = fitTests.flatMap((test) => test(secret) ?? []);
+  if (reasons.length > 0) refuseRows([...reasons, ...warnings]);
+}
+
 function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   const { encoding, vocabulary, policy, treatsRowsSingly } = reading;
   const opened = openSite(site, reading);
   const { samples, columns, persons } = opened;
   const rules: FillRules = { policy, persons, treatsRowsSingly };
-  const secret = secretKeyOf(site);
   const tooFew = (count: number): string => `${counted(count, 'person')}, and personsMin is ${policy.personsMin}`;
   const everyone = persons.ids?.length ?? samples.labels.length;
   if (everyone < policy.personsMin) refuseRows([`It has ${tooFew(everyone)}.`, ...opened.warnings]);
-  if (opened.misfits.some((misfits) => areMost(misfits, everyone, secret))) refuseRows(opened.warnings);
+  refuseMisfits(site, reading, opened);
 
   const chosen = chooseSplit(opened, reading, rules);
-  const split = {
+  const complete = {
     train: dropRowsWithGaps(chosen.train, columns, rules),
     test: dropRowsWithGaps(chosen.test, columns, rules),
   };
-  const gaps = reportGaps(opened, split, reading);
+  const gaps = reportGaps(opened, { chosen, complete }, reading);
   if (gaps.isRefused) refuseRows(['The scenario has missing: refuse.', ...gaps.warnings]);
-  const withRareValues = fillFeatures(columns, split, rules);
+  const withRareValues = fillFeatures(columns, complete, rules);
 
-  const rareClassRows = rowsOfRareClasses(opened, split, rules);
-  const coverRows = (['train', 'test'] as const).flatMap((part) =>
-    split[part].length < chosen[part].length ? drawCoverForGaps(split[part], secret, rules) : [],
-  );
-  const unusable = new Set([...rareClassRows, ...coverRows]);
-  const isUsable = (row: number): boolean => opened.isLearnable(row) && !unusable.has(row);
-  const trained = countPersons(split.train.filter(isUsable), persons);
-  const tested = countPersons(split.test.filter(isUsable), persons);
+  const rareClassRows = new Set(rowsOfRareClasses(opened, complete, rules));
+  const keepUsable = (part: keyof Split): readonly number[] => {
+    const usable = complete[part].filter((row) => opened.isLearnable(row) && !rareClassRows.has(row));
+    return usable.length === chosen[part].length ? usable : withoutCover(usable, opened, rules);
+  };
+  const train = keepUsable('train');
+  const test = keepUsable('test');
+  const trained = countPersons(train, persons);
+  const tested = countPersons(test, persons);
 
-  const smallGroupReport = reportSmallGroups(withRareValues, rareClassRows, samples, reading);
+  const smallGroupReport = reportSmallGroups(withRareValues, [...rareClassRows], samples, reading);
   const warnings = [...opened.warnings, ...gaps.warnings, ...smallGroupReport];
   if (trained < policy.personsMin) refuseRows([`It can train on ${tooFew(trained)}.`, ...warnings]);
   const isTestReleasable = tested >= policy.personsMin;
   const wantsTest = policy.heldOut !== 0 && reading.wantsAllRows !== true;
   if (wantsTest && !isTestReleasable) warnings.push(`It holds out ${tooFew(tested)}: no test figures leave it.`);
 
-  const source = treatsRowsSingly === true ? withDrawnLabels(opened, reading) : samples;
-  const isByPerson = reading.splitsByContent === true && persons.ids !== undefined;
-  const arrange = (rows: readonly number[]): { readonly rows: readonly number[]; readonly data: Dataset } => {
-    const ordered = isByPerson ? rows.toSorted((a, b) => persons.of(a) - persons.of(b)) : rows;
-    const owners = isByPerson && { owners: Uint32Array.from(ordered, persons.of) };
-    const filled = treatsRowsSingly === true ? ordered : withCopies(ordered, isUsable);
-    return { rows: filled, data: { ...scaledPart(source, filled, encoding, vocabulary), ...owners } };
+  const scale = (rows: readonly number[]): Dataset => scaledPart(samples, rows, encoding, vocabulary);
+  const arrange = (rows: readonly number[], whole: readonly number[]): Dataset => {
+    if (reading.drawsPersons !== true) return scale(rows);
+    const { ordered, owners } = groupByPerson(rows, countPersons(whole, persons), persons);
+    return { ...scale(ordered), ...(owners && { owners }) };
   };
-  const train = arrange(split.train);
-  const scored = chooseScoredRows(chosen.train, split.test, isUsable, reading, persons);
-  const test = treatsRowsSingly === true ? split.test.filter(isUsable) : withCopies(split.test, isUsable);
-  const testedClasses = [...Map.groupBy(split.test.filter(isUsable), (row) => samples.labels[row]).values()];
+  const isScored = test.length > 0 && mayReleaseScore(treatsRowsSingly === true ? chosen.test : test, reading, persons);
+  const testedClasses = [...Map.groupBy(test, (row) => samples.labels[row]).values()];
   const personNotes =
     persons.ids === undefined ? [] : [`These are of ${counted(trained, 'person')} and ${tested} others.`];
   return {
-    train: train.data,
-    test: scaledPart(source, test, encoding, vocabulary),
+    train: arrange(train, chosen.train),
+    test: scale(test),
     testedPersons: Uint32Array.from(test, persons.of),
-    ...(scored && { scored: arrange(scored).data }),
-    ...(persons.ids && countRowsMin(train.rows, rules)),
+    ...(isScored && { scored: arrange(test, chosen.test) }),
+    ...(persons.ids && countRowsMin(train, rules)),
+    namesPersons: persons.ids !== undefined,
     isTestReleasable,
     areClassesReleasable: testedClasses.every((rows) => countPersons(rows, persons) >= policy.groupMin),
     notes: [...personNotes, ...opened.notes],
@@ -127,23 +133,28 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
 }
 
 /**
- * The held-out rows behind a noised score; undefined if none may leave. A site's own test file may have persons who are
- * also trained on. They are left out, because they would pay twice.
+ * Orders the usable rows of a part by person, and numbers the persons for `rowsOfPersonsIn`. `everyone` also counts the
+ * persons without such a row. There are no `owners` if each of them is one usable row.
  */
-function chooseScoredRows(
-  train: readonly number[],
-  test: readonly number[],
-  isUsable: (row: number) => boolean,
-  { wantsScoredRows, treatsRowsSingly, policy }: SiteReading,
+function groupByPerson(
+  rows: readonly number[],
+  everyone: number,
   persons: Persons,
-): readonly number[] | undefined {
-  if (wantsScoredRows !== true || !allows(policy.metrics, 'accuracy')) return undefined;
-  const trained = new Set(train.map(persons.of));
-  const rows = test.filter((row) => !trained.has(persons.of(row)));
-  // Where noise protects each row, no row's class may decide whether there is a score.
-  const counting = treatsRowsSingly === true ? rows : rows.filter(isUsable);
-  return countPersons(counting, persons) >= policy.personsMin ? rows : undefined;
+): { readonly ordered: readonly number[]; readonly owners?: Uint32Array } {
+  if (persons.ids === undefined && rows.length === everyone) return { ordered: rows };
+  const groups = [...Map.groupBy(rows, persons.of).values()];
+  const withoutRows = everyone - groups.length;
+  const owners = groups.flatMap((group, place) => group.map(() => withoutRows + place));
+  return { ordered: groups.flat(), owners: Uint32Array.from(owners) };
 }
+
+/** Whether a noised score of these held-out rows is wanted, and may leave. */
+const mayReleaseScore = (
+  rows: readonly number[],
+  { wantsScoredRows, policy }: SiteReading,
+  persons: Persons,
+): boolean =>
+  wantsScoredRows === true && allows(policy.metrics, 'accuracy') && countPersons(rows, persons) >= policy.personsMin;
 
 function countRowsMin(
   rows: readonly number[],
@@ -160,18 +171,15 @@ function refuseRows(details: readonly string[]): never {
   throw new SiteRefused(unfitRows, details.join(' '));
 }
 
-/** A key that the coordinator does not know, and that is the same in a simulation of these files. */
-function secretKeyOf({ bytes }: FolderEntry): DrawKey {
+/**
+ * A key that the coordinator does not know. It follows from the site's files, so that a simulation of them draws the
+ * same. Under `privacy` no row may change it, so it follows from the site's secret.
+ */
+function secretKeyOf(site: FolderEntry, { isPrivate, secret = new Uint8Array(), sha256 }: SiteReading): DrawKey {
+  const bytes = isPrivate === true ? sha256(secret) : site.bytes;
   const hash = new ShortHash().begin().bytes(new DataView(bytes.buffer, bytes.byteOffset), 0, bytes.length);
   return numberedKey(seedKey(0, 0), hash.end());
 }
-
-/**
- * The limit is from a half to nine tenths, and drawn for each declaration. The coordinator could move the share of
- * misfits to a known limit, where one row decides.
- */
-const areMost = ({ count, declared }: Misfits, persons: number, secret: DrawKey): boolean =>
-  count > persons * (0.5 + 0.4 * drawUniform(childKey(secret, JSON.stringify(declared)), 0));
 
 function rowsOfRareClasses({ samples, isLearnable }: OpenedSite, { train, test }: Split, rules: FillRules): number[] {
   if (rules.treatsRowsSingly === true) return [];
@@ -180,44 +188,52 @@ function rowsOfRareClasses({ samples, isLearnable }: OpenedSite, { train, test }
 }
 
 /**
- * Two columns may have the same gaps but for one person. So a part that has lost rows to gaps also gives up those of
- * `groupMin` other persons, who are drawn again for each set of remaining rows.
+ * The rows that two scenarios lose may be the same but for one person. So a part that has lost rows also gives up those
+ * of other persons, at least `groupMin` and fewer than twice as many, as far as `personsMin` remain. The draw
+ * follows from the remaining rows, which the coordinator does not know.
  */
-function drawCoverForGaps(remaining: readonly number[], secret: DrawKey, rules: FillRules): number[] {
+function withoutCover(remaining: readonly number[], { hashRows }: OpenedSite, rules: FillRules): readonly number[] {
   const { policy, persons, treatsRowsSingly } = rules;
-  if (treatsRowsSingly === true || policy.groupMin === 1) return [];
+  if (treatsRowsSingly === true || policy.groupMin === 1) return remaining;
 
-  const rowsHash = remaining.reduce((hash, row) => hash.word(row), new ShortHash().begin());
+  const hashes = hashRows();
+  const contentHash = remaining.reduce((hash, row) => hash.number(hashes[row]!), new ShortHash().begin());
+  const key = numberedKey(seedKey(0, 0), contentHash.end());
   const candidates = [...new Set(remaining.map(persons.of))];
-  const order = permutation(candidates.length, streamOf(numberedKey(secret, rowsHash.end())));
-  const drawn = new Set(Array.from(order.subarray(0, policy.groupMin), (place) => candidates[place]));
-  return remaining.filter((row) => drawn.has(persons.of(row)));
+  const wanted = Math.floor(policy.groupMin * (1 + drawUniform(childKey(key, 'count'), 0)));
+  const spare = Math.max(0, candidates.length - policy.personsMin);
+  const order = permutation(candidates.length, streamOf(key));
+  const drawn = new Set(Array.from(order.subarray(0, Math.min(wanted, spare)), (place) => candidates[place]));
+  return remaining.filter((row) => !drawn.has(persons.of(row)));
 }
 
 /** The site's split, or all rows for training if the scenario may ask for that. Rows with gaps are still in it. */
-function chooseSplit(opened: OpenedSite, { policy, wantsAllRows }: SiteReading, rules: FillRules): Split {
+function chooseSplit(opened: OpenedSite, reading: SiteReading, rules: FillRules): Split {
+  const { policy, wantsAllRows, treatsRowsSingly } = reading;
   const { samples, columns, split, isLearnable } = opened;
   if (wantsAllRows !== true || samples.firstTested !== undefined || policy.heldOut !== undefined) return split;
+  const all = { train: [...samples.labels.keys()], test: [] };
+  if (treatsRowsSingly === true) return all;
   // A training on all rows differs from any other by the held-out persons.
   const differing = countPersons(dropRowsWithGaps(split.test, columns, rules).filter(isLearnable), rules.persons);
-  return differing >= policy.personsMin ? { train: [...samples.labels.keys()], test: [] } : split;
+  return differing >= policy.personsMin ? all : split;
 }
 
 /** Warns of rows with missing values, and says whether they get the site refused, which only `missing: refuse` does. */
 function reportGaps(
   { samples, columns, persons }: OpenedSite,
-  { train, test }: Split,
+  { chosen, complete }: Readonly<Record<'chosen' | 'complete', Split>>,
   { options: { missing }, policy }: SiteReading,
 ): { readonly isRefused: boolean; readonly warnings: readonly string[] } {
   const rows = samples.labels.length;
-  const kept = new Set([...train, ...test]);
-  const lost = [...samples.labels.keys()].filter((row) => !kept.has(row));
+  const kept = new Set([...complete.train, ...complete.test]);
+  const lost = [...chosen.train, ...chosen.test].filter((row) => !kept.has(row));
   const unfilled = columns.filter(
     ({ fill, values }) => fill === undefined && values.some((value) => Number.isNaN(value)),
   );
   const where = `gaps in ${fewOf(unfilled.map(({ name }) => name))}`;
   if (lost.length === 0) {
-    const few = `Too few persons have ${where} to leave them out unnoticed, so usual values or other rows stand in.`;
+    const few = `Too few persons have ${where} to leave them out unnoticed, so usual values stand in for features. Rows without a label are left out.`;
     return { isRefused: false, warnings: unfilled.length === 0 ? [] : [few] };
   }
 
@@ -226,7 +242,7 @@ function reportGaps(
   return { isRefused, warnings: [`${lost.length} of ${rows} rows are left out for ${where}.${remedy}`] };
 }
 
-const heldOutNote = 'Such held-out rows are replaced too, so its figures can differ from those of its raw file.';
+const heldOutNote = 'Such held-out rows are treated alike, so its figures can differ from those of its raw file.';
 
 function reportSmallGroups(
   merged: readonly string[],
@@ -241,31 +257,4 @@ function reportSmallGroups(
     ...(classes.length === 0 ? [] : [`Nothing is learned from classes with ${few}: ${fewOf(classes)}.`]),
     ...(merged.length + classes.length === 0 ? [] : [heldOutNote]),
   ];
-}
-
-const substituteKey = childKey(seedKey(0, 0), 'substitute at a site');
-
-/** A copy of another row takes the place of each unusable one, so that their number stays. */
-function withCopies(rows: readonly number[], isUsable: (row: number) => boolean): readonly number[] {
-  const usable = rows.filter(isUsable);
-  if (usable.length === 0) return [];
-  return rows.map((row) =>
-    isUsable(row) ? row : usable[Math.floor(drawUniform(substituteKey, 0, row) * usable.length)]!,
-  );
-}
-
-/** Under DP-SGD no row may count twice. A row that cannot be learned gets a random class, or the declared means. */
-function withDrawnLabels({ samples, isLearnable, persons }: OpenedSite, { encoding }: SiteReading): OwnSamples {
-  const { classes, labels, readTargets } = samples;
-  if (readTargets === undefined) {
-    // A row's place depends on how many rows the persons before it have.
-    const drawForRow = (row: number): number =>
-      persons.ids === undefined
-        ? drawUniform(substituteKey, 0, row)
-        : drawUniform(childKey(substituteKey, persons.ids[persons.of(row)]!), 0);
-    const labelOf = (row: number): number => (isLearnable(row) ? labels[row]! : Math.floor(drawForRow(row) * classes));
-    return { ...samples, labels: labelsOf(classes, [...labels.keys()], labelOf) };
-  }
-  const means = encoding.targets?.means ?? Array<number>(classes).fill(0);
-  return { ...samples, readTargets: (row, into) => (isLearnable(row) ? readTargets(row, into) : into.set(means)) };
 }

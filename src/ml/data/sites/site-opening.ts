@@ -17,22 +17,30 @@ import { categoryFinder } from '../table/category-names.ts';
 import { namesJson } from '../table/table-file.ts';
 import { isTypedTable } from '../table/typed-table.ts';
 import { quoted } from '../table/values.ts';
-import { checkScale, checkValues } from './column-checks.ts';
-import { declaredColumns, samplesOfColumns, wantedColumns, type DeclaredColumn } from './declared-columns.ts';
+import {
+  askedColumns,
+  declaredColumns,
+  samplesOfColumns,
+  wantedColumns,
+  type DeclaredColumn,
+} from './declared-columns.ts';
 import { assignFileRoles } from './file-roles.ts';
+import {
+  describeMisfits,
+  describeOwnScale,
+  makeWeigher,
+  testClasses,
+  testScale,
+  testTokenIds,
+  testValues,
+  type FitTest,
+} from './misfits.ts';
 import { mergeRareSpellings } from './rare-spellings.ts';
 import { isTokenId } from './scaled-part.ts';
-import { assignPersons, type PersonRules } from './site-persons.ts';
-import { allowsColumn, allowsFile, type SitePolicy } from './site-policy.ts';
+import { assignPersons, findIdColumn, refuseUncheckedErasures, type PersonRules } from './site-persons.ts';
+import { allowsColumn, allowsFile, namedPersonColumn, type SitePolicy } from './site-policy.ts';
 import { SiteRefused } from './site-refused.ts';
-import {
-  countPersons,
-  countRowsByPerson,
-  onePersonEachRow,
-  splitSite,
-  type Persons,
-  type SplitRules,
-} from './site-split.ts';
+import { onePersonEachRow, splitSite, type Persons, type SplitRules } from './site-split.ts';
 import { readSiteTable, type SiteTable, type WantedColumn } from './site-table.ts';
 
 /** How a site reads its files. All but the policy and the rules for persons comes from the scenario. */
@@ -45,17 +53,15 @@ export interface SiteReading extends SplitRules, PersonRules {
   readonly scaledColumns?: readonly string[];
   /** The site's category in the `siteColumn` of the encoding. */
   readonly siteName?: string | undefined;
+  /** See `FillRules`. */
+  readonly treatsRowsSingly?: boolean;
+  /** Set under DP-SGD, which draws whole persons. */
+  readonly drawsPersons?: boolean;
   /** Whether the scenario asks to hold nothing out. */
   readonly wantsAllRows?: boolean;
   /** Whether the site is to release a noised score of the model. */
   readonly wantsScoredRows?: boolean;
   readonly gunzip: Gunzip;
-}
-
-/** The persons that do not fit one thing that the scenario declares, such as a column's name and categories. */
-export interface Misfits {
-  readonly count: number;
-  readonly declared: unknown;
 }
 
 export interface OpenedSite {
@@ -65,9 +71,11 @@ export interface OpenedSite {
   readonly columns: readonly DeclaredColumn[];
   /** Whether the row's class, or each number to predict, is there and fits the scenario. */
   readonly isLearnable: (row: number) => boolean;
-  readonly misfits: readonly Misfits[];
+  readonly fitTests: readonly FitTest[];
   readonly persons: Persons;
   readonly split: Split;
+  /** A hash of each row, which no scenario changes. It reads the rows again. */
+  readonly hashRows: () => readonly number[];
   /** Sentences for the site's owner alone. */
   readonly notes: readonly string[];
   readonly warnings: readonly string[];
@@ -77,8 +85,7 @@ export interface OpenedSite {
 export const openSite = (site: FolderEntry, reading: SiteReading): OpenedSite =>
   isTableFormat(reading.format) ? openSiteTable(site, reading) : openArraysOrImages(site, reading);
 
-function allowedEntries(site: FolderEntry, policy: SitePolicy): { entries: FolderEntry[]; notes: string[] } {
-  const all = unpackFolder(site);
+function allowedEntries(all: readonly FolderEntry[], policy: SitePolicy): { entries: FolderEntry[]; notes: string[] } {
   const entries = all.filter(({ name }) => allowsFile(policy, name));
   const others = all.filter(({ name }) => !allowsFile(policy, name)).map(({ name }) => name);
   const notes = others.length === 0 ? [] : [`Its policy leaves out ${fewOf(others)}.`];
@@ -88,14 +95,32 @@ function allowedEntries(site: FolderEntry, policy: SitePolicy): { entries: Folde
 
 // Tables.
 
+/**
+ * The column of persons in a site's tables, as a training with or without `privacy` finds it. Throws as `openSite` does.
+ */
+export function findIdColumnOfSite(
+  entries: readonly FolderEntry[],
+  rules: PersonRules & Pick<SiteReading, 'gunzip'>,
+): string | undefined {
+  const { policy, isPrivate, gunzip } = rules;
+  const { files } = assignFileRoles(allowedEntries(entries, policy).entries);
+  const table = readSiteTable(files, [], { personColumn: namedPersonColumn(policy), isPrivate }, gunzip);
+  return findIdColumn(table, [], rules)?.name;
+}
+
 /** Reads the wanted columns from the files, and fills in the one that names the site. Throws as `openSite` does. */
 function readWantedColumns(
   files: readonly DataFile[],
   wanted: readonly WantedColumn[],
-  { encoding, siteName, options: ofScenario, policy, gunzip }: SiteReading,
+  { encoding, siteName, options: ofScenario, policy, isPrivate, gunzip }: SiteReading,
 ): SiteTable {
   // Only the owner says who consents. The scenario is the coordinator's.
-  const options = { ...ofScenario, consentColumns: policy.consentColumns };
+  const options = {
+    ...ofScenario,
+    consentColumns: policy.consentColumns,
+    personColumn: namedPersonColumn(policy),
+    isPrivate,
+  };
   const place = wanted.findIndex(({ name }) => name === encoding.siteColumn);
   if (place < 0) return readSiteTable(files, wanted, options, gunzip);
 
@@ -117,16 +142,14 @@ function noteSiteColumn({ encoding: { siteColumn }, siteName = '' }: SiteReading
 
 /** `table` has the same columns as `columns`, with the site's own categories. Throws as `openSite` does. */
 export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSite & { readonly table: SiteTable } {
-  const { encoding, policy } = reading;
-  const wanted = wantedColumns(encoding);
+  const { encoding, policy, scaledColumns } = reading;
+  const wanted = wantedColumns(encoding, scaledColumns);
   const forbidden = wanted.map(({ name }) => name).filter((name) => !allowsColumn(policy, name));
   if (forbidden.length > 0) throw new SiteRefused(`its policy does not allow the columns ${fewOf(forbidden)}`);
 
-  const allowed = allowedEntries(site, policy);
+  const allowed = allowedEntries(unpackFolder(site), policy);
   const { files, notes } = assignFileRoles(allowed.entries);
-  const personColumns = policy.person === undefined ? [] : [{ name: policy.person, as: 'category' } as const];
-  const whole = readWantedColumns(files, [...wanted, ...personColumns], reading);
-  const assigned = assignPersons(whole, whole.columns[wanted.length], policy, reading);
+  const assigned = assignPersons(readWantedColumns(files, wanted, reading), askedColumns(encoding), reading);
   const { table, persons } = assigned;
   if (reading.treatsRowsSingly !== true) {
     const rules = {
@@ -142,58 +165,46 @@ export function openSiteTable(site: FolderEntry, reading: SiteReading): OpenedSi
 
   // No usual value can stand in for a text, so a row needs its texts as it needs its class.
   const learned = columns.filter(({ isLearned, prose }) => isLearned || prose !== undefined);
+  const scaled = columns.filter(({ name }) => scaledColumns?.includes(name));
+  const weigh = makeWeigher(table.rows, persons);
   return {
     table,
     samples,
     columns,
     isLearnable: (row) => learned.every(({ values }) => Number.isFinite(values[row])),
-    misfits: weighMisfits(columns, persons, table.rows),
+    fitTests: [
+      ...columns.map((column) => testValues(column, weigh)),
+      ...scaled.map((column) => testScale(column, persons, weigh)),
+    ],
     persons,
     split,
+    hashRows: table.hashRows,
     notes: [...assigned.notes, ...notes, ...allowed.notes, ...noteSiteColumn(reading)],
     warnings: [
       ...assigned.warnings,
-      ...columns.flatMap((column) => checkValues(column, table)),
-      ...columns.filter(({ name }) => reading.scaledColumns?.includes(name)).flatMap(checkScale),
-      ...checkPersons(table, persons, split),
+      ...columns.flatMap((column) => describeMisfits(column, table)),
+      ...scaled.flatMap(describeOwnScale),
+      ...describeSharedPersons(table, split),
     ],
   };
 }
 
-/** A person's rows weigh 1 together, so that one with many rows cannot decide whether the site is refused. */
-function weighMisfits(columns: readonly DeclaredColumn[], persons: Persons, rows: number): Misfits[] {
-  const rowsOf = persons.ids && countRowsByPerson(Array.from({ length: rows }, (_, row) => persons.of(row)));
-  const shareOf = (row: number): number => 1 / (rowsOf?.get(persons.of(row)) ?? 1);
-  return columns.map(({ name, categories, values }) => ({
-    count: values.reduce((count, value, row) => (value === Infinity ? count + shareOf(row) : count), 0),
-    declared: [name, categories],
-  }));
-}
-
-function checkPersons(
-  { likelyPersonColumns: [likely] }: SiteTable,
-  persons: Persons,
-  { train, test }: Split,
-): string[] {
-  if (persons.ids === undefined) {
-    if (likely === undefined) return [];
-    const harm = 'A person who is both trained on and held out makes the accuracy too high';
-    return [
-      `Its column ${quoted(likely)} seems to name persons with several rows. ${harm}: name it as person in the site's policy.yaml.`,
-    ];
-  }
-  const shared = countPersons(train, persons) + countPersons(test, persons) - persons.ids.length;
-  if (shared === 0) return [];
-  return [`Its test data share ${counted(shared, 'person')} with its training data, so the accuracy may be too high.`];
+function describeSharedPersons({ rows }: SiteTable, { train, test }: Split): string[] {
+  const unused = rows - train.length - test.length;
+  if (unused === 0) return [];
+  const remedy =
+    "If equal ids in its training and test files are different persons, write person: off in the site's policy.yaml";
+  return [`It leaves out ${counted(unused, 'test row')} of persons whom it trains on. ${remedy}.`];
 }
 
 // Arrays and images.
 
 function openArraysOrImages(site: FolderEntry, reading: SiteReading): OpenedSite {
   const { encoding, policy, vocabulary } = reading;
-  if ([policy.columns, policy.person, policy.consentColumns].some((given) => given !== undefined)) {
+  if ([policy.columns, namedPersonColumn(policy), policy.consentColumns].some((given) => given !== undefined)) {
     throw new SiteRefused('its policy names columns, so it allows only tables');
   }
+  refuseUncheckedErasures(reading);
   const { own, notes } = readArraysOrImages(site, reading);
   requireShape(own, encoding);
 
@@ -217,16 +228,19 @@ function openArraysOrImages(site: FolderEntry, reading: SiteReading): OpenedSite
     );
   }
 
+  const hashRows = (): number[] => hashSamples(own);
+  const classes = Float64Array.from(labels, (label, row) => (isLearnable(row) ? label : Infinity));
   return {
     samples,
     columns: [],
     isLearnable,
-    misfits: [
-      { count: undeclared.length, declared: outputs },
-      { count: beyondVocabulary, declared: [vocabulary] },
+    fitTests: [
+      testClasses(classes, outputs, makeWeigher(labels.length, onePersonEachRow)),
+      testTokenIds(beyondVocabulary, labels.length, vocabulary),
     ],
     persons: onePersonEachRow,
-    split: splitSite(samples, onePersonEachRow, () => hashSamples(own), reading),
+    split: splitSite(samples, onePersonEachRow, hashRows, reading),
+    hashRows,
     notes: [...notes, ...own.notes],
     warnings,
   };
@@ -236,7 +250,7 @@ function readArraysOrImages(
   site: FolderEntry,
   { format, encoding, options, policy, gunzip }: SiteReading,
 ): { own: OwnSamples; notes: readonly string[] } {
-  const { entries, notes: ofPolicy } = allowedEntries(site, policy);
+  const { entries, notes: ofPolicy } = allowedEntries(unpackFolder(site), policy);
   const declared = { ...options, predict: encoding.predicts, features: 'raw', mayLackClasses: true } as const;
   if (format !== 'numpy' && format !== 'safetensors') {
     const colour = encoding.shape[0] === 1 ? 'grey' : 'rgb';

@@ -1,12 +1,15 @@
 /** Decides to whom the rows of a site's table belong, and whose rows the site must not use. */
+import { compareText } from '../../../kernel/ids.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
+import { DatasetRefused } from '../dataset.ts';
 import { adviseOnKey } from '../persons/declarations.ts';
-import { screenRows, type DataColumn, type ScreeningRules } from '../persons/row-screening.ts';
-import { checkSpellings, spellingKeyOf } from '../persons/spelling.ts';
+import { findPersonColumns, personKeyOf, type DeclaredFeature } from '../persons/person-column.ts';
+import { screenRows, type DataColumn } from '../persons/row-screening.ts';
 import { quoted } from '../table/values.ts';
-import { allowsColumn, type SitePolicy } from './site-policy.ts';
+import type { SitePolicy } from './site-policy.ts';
+import { SiteRefused } from './site-refused.ts';
 import { onePersonEachRow, type Persons } from './site-split.ts';
-import { selectRows, type SiteColumn, type SiteTable } from './site-table.ts';
+import { selectRows, type IdColumn, type SiteTable } from './site-table.ts';
 
 /** The rows that a site may use. Only the site's owner may see the notes and warnings. */
 export interface AssignedRows {
@@ -16,126 +19,152 @@ export interface AssignedRows {
   readonly warnings: readonly string[];
 }
 
-/** The rules for a site's persons that come from neither its files nor its policy. */
+/** The rules for a site's persons that do not come from its files. */
 export interface PersonRules {
-  /** The ids of the persons whom the site's owner has erased. They apply only if the policy names a `person` column. */
+  readonly policy: SitePolicy;
+  /** The ids of the persons whom the site's owner has erased. */
   readonly erased?: readonly string[] | undefined;
   /** The time against which the expiry of consents is judged: a live site's clock, or a run's `consent.date`. */
   readonly at?: string | undefined;
-  /** See `FillRules`. */
-  readonly treatsRowsSingly?: boolean;
+  /** Set under `privacy`. How a person's rows are read, and whether they are kept, then depends on no other person. */
+  readonly isPrivate?: boolean;
 }
 
 /** A warning gives the location of at most this many rows without a person. */
 const namedRowsMax = 20;
 
-/**
- * The columns that may hold consents. The label counts as data whatever its name, and so does a column that the policy
- * lists under `columns`. Being a feature does not make a column data: the coordinator chooses the features, and could
- * otherwise make the site train on persons who said no. A column whose answers the policy declares is never data.
- */
-function consentColumnsOf({ consentColumns }: SiteTable, policy: SitePolicy): DataColumn[] {
-  return consentColumns
-    .filter(
-      ({ name, declared }) => declared !== undefined || policy.columns === undefined || !allowsColumn(policy, name),
-    )
-    .map(({ isLabel, categories, values, ...head }) => ({
-      ...head,
-      isUsedByModel: isLabel,
-      cells: Array.from(values, (place) => (place === Infinity ? undefined : (categories[place] ?? ''))),
-    }));
+const inPolicy = "in the site's policy.yaml";
+
+/** What other nodes hear of a site that cannot keep its erased persons out. It does not tell that there are any. */
+export const ownerMustAct = 'its owner must change its files first';
+
+/** Throws `SiteRefused` if the owner has erased persons. It is for data in which no column tells whose a row is. */
+export function refuseUncheckedErasures({ erased = [] }: PersonRules): void {
+  if (erased.length === 0) return;
+  const remedy = `Name that column as person ${inPolicy}. If their rows are gone, remove erased-persons.json from the node's folder`;
+  throw new SiteRefused(
+    ownerMustAct,
+    `It cannot keep its erased persons out: no column identifies persons. ${remedy}.`,
+  );
 }
 
 /**
- * Finds the `kept` rows whose person has refused in another row. That is possible only if the table has `likelyIds`.
+ * The column that tells whose each row is, if there is one. `asked` are all columns that the scenario reads. None of
+ * them counts as data for being the label, because the coordinator could then choose who a person is. Throws
+ * `SiteRefused`.
  */
-function findRowsOfRefusers(
-  { likelyIds }: SiteTable,
-  kept: readonly number[],
-  columns: readonly DataColumn[],
-  rules: ScreeningRules,
-): { readonly rows: ReadonlySet<number>; readonly persons: number } {
-  if (likelyIds === undefined) return { rows: new Set(), persons: 0 };
-  const { values, categories } = likelyIds;
-  const ids = Array.from(values, (place, row) => categories[place] || `unnamed person of row ${row}`);
-  const { unconsenting } = screenRows(columns, ids, rules);
-  const rows = kept.filter((row) => unconsenting.has(ids[row]!));
-  return { rows: new Set(rows), persons: new Set(rows.map((row) => ids[row])).size };
+export function findIdColumn(
+  { name, header, idColumns }: SiteTable,
+  asked: readonly DeclaredFeature[],
+  { policy, isPrivate }: PersonRules,
+): IdColumn | undefined {
+  const columnOf = (wanted: string | undefined): IdColumn | undefined => idColumns.find((one) => one.name === wanted);
+  const search = {
+    file: name,
+    columns: header,
+    person: policy.person,
+    personKey: `person ${inPolicy}`,
+    features: asked,
+  };
+  try {
+    const cells = isPrivate !== true && { cellsOf: (column: string) => cellsOf(columnOf(column)!) };
+    return columnOf(findPersonColumns({ ...search, ...cells }).unit);
+  } catch (error) {
+    if (!(error instanceof DatasetRefused)) throw error;
+    throw new SiteRefused(
+      'the scenario reads a column that identifies persons, or its policy must name one',
+      error.message,
+    );
+  }
 }
 
-/**
- * Removes the rows without consent at a site whose policy names no `person` column. A refusal also covers the other
- * rows with the same likely id, unless noise protects single rows. That noise assumes that no row affects whether
- * another row is used.
- */
-function screenSingleRows(
-  wholeTable: SiteTable,
-  columns: readonly DataColumn[],
-  rules: ScreeningRules,
-  treatsRowsSingly: boolean,
-): AssignedRows {
-  const common = { table: wholeTable, persons: onePersonEachRow, notes: [] };
-  if (columns.length === 0) return { ...common, warnings: [] };
+const cellsOf = ({ categories, values }: IdColumn): (string | undefined)[] =>
+  Array.from(values, (place) => categories[place]);
 
-  const ids = Array.from({ length: wholeTable.rows }, (_, row) => String(row));
-  const { unconsenting, warnings } = screenRows(columns, ids, { ...rules, unit: 'row' });
-  const kept = [...ids.keys()].filter((row) => !unconsenting.has(ids[row]!));
-  const refusersRows = findRowsOfRefusers(wholeTable, kept, columns, rules);
-  if (refusersRows.persons === 0) return { ...common, table: selectRows(wholeTable, kept), warnings };
-
-  const findingText =
-    `By its column ${quoted(wholeTable.likelyIds!.name)}, it has ${counted(refusersRows.rows.size, 'further row')} of ` +
-    `${counted(refusersRows.persons, 'person')} without a consent in another row`;
-  const effect = treatsRowsSingly
-    ? "It uses these rows, because privacy protects each row apart: to leave them out, name that column as person in the site's policy.yaml"
-    : 'These rows are left out too';
-  const used = treatsRowsSingly ? kept : kept.filter((row) => !refusersRows.rows.has(row));
-  return { ...common, table: selectRows(wholeTable, used), warnings: [...warnings, `${findingText}. ${effect}.`] };
+/** Being a feature does not make a column data: the coordinator could otherwise make a site train on who said no. */
+function consentColumnsOf({ consentColumns }: SiteTable): DataColumn[] {
+  return consentColumns.map(({ isLabel, categories, values, ...head }) => ({
+    ...head,
+    ...(isLabel && { labelChosenBy: 'requester' as const }),
+    cells: Array.from(values, (place) => (place === Infinity ? undefined : (categories[place] ?? ''))),
+  }));
 }
 
-function describeUnnamed({ placeOf }: SiteTable, rowsWithoutId: readonly number[]): string[] {
+/** The rows of the persons who consent. `keys` has the person of each row, or undefined where a row names nobody. */
+function screenTable(
+  table: SiteTable,
+  keys: readonly (string | undefined)[],
+  unit: 'person' | 'row',
+  { at, isPrivate = false }: PersonRules,
+): { readonly consenting: number[]; readonly warnings: readonly string[] } {
+  const persons = keys.map((key) => key ?? '');
+  const rules = { file: table.name, isPrivate, at, unit, advice: adviseOnKey(inPolicy) };
+  const { unconsenting, warnings } = screenRows(consentColumnsOf(table), persons, rules);
+  return { consenting: [...keys.keys()].filter((row) => !unconsenting.has(persons[row]!)), warnings };
+}
+
+function describeUnnamed({ placeOf }: SiteTable, { name }: IdColumn, rowsWithoutId: readonly number[]): string[] {
   if (rowsWithoutId.length === 0) return [];
   const places = rowsWithoutId.slice(0, namedRowsMax).map(placeOf).join(', ');
   const more = rowsWithoutId.length > namedRowsMax ? ', …' : '';
-  return [`It leaves out ${counted(rowsWithoutId.length, 'row')} without a person: ${places}${more}. Fill in the id.`];
+  const remedy = `Fill in the id in its column ${quoted(name)}.`;
+  return [`It leaves out ${counted(rowsWithoutId.length, 'row')} without a person: ${places}${more}. ${remedy}`];
+}
+
+/** Numbers the persons of these rows. A person's id is the first of their spellings in the order of texts. */
+function numberPersons(keys: readonly string[], spellings: readonly string[]): Persons {
+  const numberOfKey = new Map<string, number>();
+  const ids: string[] = [];
+  const numberOfRow = Uint32Array.from(keys, (key, row) => {
+    const person = numberOfKey.get(key) ?? ids.length;
+    const spelling = spellings[row]!;
+    numberOfKey.set(key, person);
+    if (person === ids.length || compareText(spelling, ids[person]!) < 0) ids[person] = spelling;
+    return person;
+  });
+  return { ids, of: (row) => numberOfRow[row]! };
+}
+
+/** Without a column of persons, a refusal covers only its own row. */
+function assignRows(table: SiteTable, rules: PersonRules): AssignedRows {
+  refuseUncheckedErasures(rules);
+  const keys = Array.from({ length: table.rows }, (_, row) => String(row));
+  const { consenting, warnings } = screenTable(table, keys, 'row', rules);
+  return { table: selectRows(table, consenting), persons: onePersonEachRow, notes: [], warnings };
 }
 
 /**
- * Leaves out the rows of persons who do not consent or are `erased`, as if the files did not have them. It also leaves
- * out the rows without an id, because such a row could belong to any person, who would then count twice. `column` has
- * the ids.
+ * Leaves out the rows of persons who do not consent or are erased, as if the files did not have them. It also leaves
+ * out the rows without an id, because such a row could belong to any person, who would then count twice. Throws
+ * `SiteRefused` or `DatasetRefused`.
  */
-export function assignPersons(
-  wholeTable: SiteTable,
-  column: SiteColumn | undefined,
-  policy: SitePolicy,
-  { erased = [], at, treatsRowsSingly = false }: PersonRules,
-): AssignedRows {
-  const consentColumns = consentColumnsOf(wholeTable, policy);
-  const rules = { at, advice: adviseOnKey("in the site's policy.yaml") };
-  if (column === undefined) return screenSingleRows(wholeTable, consentColumns, rules, treatsRowsSingly);
+export function assignPersons(table: SiteTable, asked: readonly DeclaredFeature[], rules: PersonRules): AssignedRows {
+  const column = findIdColumn(table, asked, rules);
+  if (column === undefined) return assignRows(table, rules);
+  if (column.lackingFile !== undefined) {
+    const remedy = `Add the column, or write person: off ${inPolicy} if it does not identify persons`;
+    const detail = `${column.lackingFile} lacks the column ${quoted(column.name)}, which the other files have. ${remedy}.`;
+    throw new SiteRefused('not all of its files say whose their rows are', detail);
+  }
 
-  const idOfRow = Array.from(column.values, (place) => column.categories[place] ?? '');
-  const { unconsenting, warnings } = screenRows(consentColumns, idOfRow, rules);
-  const erasedKeys = new Set(erased.map(spellingKeyOf));
-  const erasedIds = new Set(
-    erased.length === 0 ? [] : column.categories.filter((id) => erasedKeys.has(spellingKeyOf(id))),
-  );
+  const keyOfCategory = column.categories.map(personKeyOf);
+  const keys = Array.from(column.values, (place) => keyOfCategory[place]);
+  const { consenting, warnings } = screenTable(table, keys, 'person', rules);
+  const erasedKeys = new Set(rules.erased?.flatMap((id) => personKeyOf(id) ?? []));
+  const isErased = (key: string | undefined): boolean => key !== undefined && erasedKeys.has(key);
+  const kept = consenting.filter((row) => keys[row] !== undefined && !isErased(keys[row]));
 
-  const rows = [...idOfRow.keys()];
-  const isLeftOut = (id: string): boolean => id === '' || unconsenting.has(id) || erasedIds.has(id);
-  const kept = rows.filter((row) => !isLeftOut(idOfRow[row]!));
-  const ids = [...new Set(kept.map((row) => idOfRow[row]!))];
-  const numberOfId = new Map(ids.map((id, number) => [id, number]));
-  const numberOfRow = Uint32Array.from(kept, (row) => numberOfId.get(idOfRow[row]!)!);
-
-  const rowsWithoutId = rows.filter((row) => idOfRow[row] === '');
-  const erasedRows = rows.filter((row) => erasedIds.has(idOfRow[row]!)).length;
+  const rowsWithoutId = [...keys.keys()].filter((row) => keys[row] === undefined);
+  const erasedRows = keys.filter(isErased).length;
+  const foundNote = `Its column ${quoted(column.name)} identifies the persons.`;
   const erasedNote = `It leaves out ${counted(erasedRows, 'row')} of erased persons, which its files still hold.`;
   return {
-    table: kept.length === wholeTable.rows ? wholeTable : selectRows(wholeTable, kept),
-    persons: { ids, of: (row) => numberOfRow[row]! },
-    notes: erasedRows === 0 ? [] : [erasedNote],
-    warnings: [...describeUnnamed(wholeTable, rowsWithoutId), ...warnings, ...checkSpellings(ids)],
+    table: selectRows(table, kept),
+    persons: numberPersons(
+      kept.map((row) => keys[row]!),
+      kept.map((row) => column.categories[column.values[row]!]!),
+    ),
+    notes: [...(rules.policy.person === undefined ? [foundNote] : []), ...(erasedRows === 0 ? [] : [erasedNote])],
+    warnings: [...describeUnnamed(table, column, rowsWithoutId), ...warnings],
   };
 }

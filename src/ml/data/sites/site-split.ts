@@ -4,8 +4,10 @@
  * The coordinator has no say in them. If its seed, share, label or columns moved a single person from one part to the
  * other, the difference between the losses of two trainings would be that person's.
  */
-import { childKey, drawUniform, numberedKey, seedKey } from '../../../kernel/draws.ts';
+import { childKey, numberedKey, seedKey } from '../../../kernel/draws.ts';
+import { concatBytes } from '../../../kernel/encoding/bytes.ts';
 import { permutation, streamOf } from '../../streams.ts';
+import type { Dataset } from '../dataset.ts';
 import type { OwnSamples } from '../own-samples.ts';
 import type { Split } from '../splits.ts';
 import type { SitePolicy } from './site-policy.ts';
@@ -31,17 +33,31 @@ export function countRowsByPerson(personOfRow: Iterable<number>): Map<number, nu
   return counts;
 }
 
+/**
+ * How many rows each person has in a site's set for DP-SGD. The persons are numbered from 0, and those without a usable
+ * row come first. They count like the others, because a count without them would tell of their values.
+ */
+export function rowsOfPersonsIn({ owners, labels }: Dataset): number[] {
+  const withoutRows = Array<number>(owners?.[0] ?? 0).fill(0);
+  return [...withoutRows, ...countRowsByPerson(owners ?? labels.keys()).values()];
+}
+
 export interface SplitRules {
   readonly policy: SitePolicy;
-  /** Set under DP-SGD, and for the evaluation of a model that it has trained. See `ranksByContent`. */
-  readonly splitsByContent?: boolean;
+  /** Set under `privacy`, and for the evaluation of a private model. No person's side then depends on another person. */
+  readonly splitsSingly?: boolean;
+  /** Bytes that only a live site knows, and that do not depend on its rows. A simulated site has none. */
+  readonly secret?: Uint8Array | undefined;
   readonly sha256: (bytes: Uint8Array) => Uint8Array;
 }
 
 const usualShare = 0.2;
 const splitKey = childKey(seedKey(1, 0), 'held out at a site');
 
-/** The site's own test data, or else a share of its persons. `hashRows` must not depend on the scenario. */
+/**
+ * The site's own test data, or else a share of its persons. `hashRows` must not depend on the scenario. The test rows of
+ * a person who is also trained on are in neither part, because the model would score them too well.
+ */
 export function splitSite(
   { labels, firstTested }: OwnSamples,
   persons: Persons,
@@ -49,22 +65,32 @@ export function splitSite(
   rules: SplitRules,
 ): Split {
   const rows = [...labels.keys()];
-  if (firstTested !== undefined) return { train: rows.slice(0, firstTested), test: rows.slice(firstTested) };
-
-  const count = heldOutCount(persons.ids?.length ?? rows.length, rules.policy);
-  if (count === 0) return { train: rows, test: [] };
-  if (persons.ids === undefined && rules.splitsByContent === true) {
-    const ranked = orderedBy(ranksByContent(hashRows()));
-    return { train: ranked.slice(count), test: ranked.slice(0, count) };
+  if (firstTested !== undefined) {
+    const train = rows.slice(0, firstTested);
+    const trained = new Set(train.map(persons.of));
+    return { train, test: rows.slice(firstTested).filter((row) => !trained.has(persons.of(row))) };
   }
+  if (rules.policy.heldOut === 0) return { train: rows, test: [] };
 
-  const ranked =
-    persons.ids === undefined
-      ? permutation(rows.length, streamOf(numberedKey(splitKey, 0)))
-      : orderPersons(persons.ids, rules);
-  const heldOut = new Set(ranked.slice(0, count));
+  const heldOut = new Set(
+    rules.splitsSingly === true ? holdOutSingly(persons, hashRows, rules) : holdOutByCount(persons, rows.length, rules),
+  );
   const isHeldOut = (row: number): boolean => heldOut.has(persons.of(row));
   return { train: rows.filter((row) => !isHeldOut(row)), test: rows.filter(isHeldOut) };
+}
+
+/** Holds out a fixed number of persons. Ids decide if the policy names their column, or if one has several rows. */
+function holdOutByCount({ ids }: Persons, rows: number, rules: SplitRules): Iterable<number> {
+  const isById = ids !== undefined && (ids.length < rows || rules.policy.person !== undefined);
+  const ranked = isById ? orderPersons(ids, rules) : permutation(rows, streamOf(numberedKey(splitKey, 0)));
+  return ranked.slice(0, heldOutCount(ranked.length, rules.policy));
+}
+
+/** Holds out each person whose own rank is below the share. With a fixed number, one person could push another out. */
+function holdOutSingly({ ids }: Persons, hashRows: () => readonly number[], rules: SplitRules): number[] {
+  const { heldOut = usualShare } = rules.policy;
+  const ranks = ids === undefined ? ranksByContent(hashRows(), rules) : ranksById(ids, rules);
+  return [...ranks.keys()].filter((person) => ranks[person]! < heldOut);
 }
 
 /** Both parts have enough persons for a release. A site holds out nothing if that takes more than a third of them. */
@@ -73,33 +99,34 @@ export function heldOutCount(persons: number, { heldOut = usualShare, personsMin
   return Math.min(persons - personsMin, Math.max(personsMin, Math.round(heldOut * persons)));
 }
 
-const orderedBy = (ranks: Float64Array): number[] => [...ranks.keys()].sort((a, b) => ranks[a]! - ranks[b]!);
-
 /** The places of these persons, in the order in which they are held out. */
-export const orderPersons = (ids: readonly string[], rules: Pick<SplitRules, 'sha256'>): number[] =>
-  orderedBy(ranksById(ids, rules));
-
-/** The first six bytes of each id's SHA-256, so that an owner can compute the split in any language. */
-function ranksById(ids: readonly string[], { sha256 }: Pick<SplitRules, 'sha256'>): Float64Array {
-  const encoder = new TextEncoder();
-  return Float64Array.from(ids, (id) =>
-    sha256(encoder.encode(id))
-      .subarray(0, 6)
-      .reduce((rank, byte) => 256 * rank + byte, 0),
-  );
+export function orderPersons(ids: readonly string[], rules: Pick<SplitRules, 'sha256'>): number[] {
+  const ranks = ranksById(ids, rules);
+  return [...ranks.keys()].sort((a, b) => ranks[a]! - ranks[b]!);
 }
 
+/** The first six bytes of a digest, as a fraction from 0 to 1. */
+const rankOf = (digest: Uint8Array): number =>
+  digest.subarray(0, 6).reduceRight((rank, byte) => (rank + byte) / 256, 0);
+
+const encoder = new TextEncoder();
+
+/** A rank follows from the id's SHA-256, so that an owner can compute the split in any language. */
+const ranksById = (ids: readonly string[], { sha256 }: Pick<SplitRules, 'sha256'>): Float64Array =>
+  Float64Array.from(ids, (id) => rankOf(sha256(encoder.encode(id))));
+
 /**
- * The guarantee of DP-SGD compares training sets that differ in one row. A changed row may take another place in a
- * sorted file, and ranks by place would then exchange many others. These ranks depend on each row alone. The number of
- * held-out rows is fixed, so a changed row can still move one other row between the parts, as the artifact states.
+ * A rank follows from the row's content, because a row's place depends on the rows before it. It also follows from the
+ * site's secret. Otherwise the sizes of the two parts would tell which of two guesses at a row is right.
+ *
+ * Equal rows get different ranks, or they would all be held out together. One more of them adds one row to one part,
+ * and changes nothing else.
  */
-function ranksByContent(hashes: readonly number[]): Float64Array {
-  // Equal rows get different ranks, or they would all be held out together.
+function ranksByContent(hashes: readonly number[], { secret = new Uint8Array(), sha256 }: SplitRules): Float64Array {
   const copies = new Map<number, number>();
   return Float64Array.from(hashes, (hash) => {
     const copy = (copies.get(hash) ?? 0) + 1;
     copies.set(hash, copy);
-    return drawUniform(numberedKey(splitKey, hash, copy), 0);
+    return rankOf(sha256(concatBytes(secret, encoder.encode(`${hash} ${copy}`))));
   });
 }

@@ -5,12 +5,13 @@ import type { Gunzip } from '../datasets.ts';
 import { fewOf, type DataFile } from '../own-samples.ts';
 import { doubtfulGaps } from '../persons/answers.ts';
 import { findConsentColumns, toSearchedFile, type ColumnHead } from '../persons/column-search.ts';
-import { wordsOf } from '../split-names.ts';
+import { isNamedForPersons } from '../persons/person-column.ts';
 import { columnNamed } from '../table/layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from '../table/named-columns.ts';
 import type { TableOptions } from '../table/reading.ts';
-import { isText, namesJson, openTableFile } from '../table/table-file.ts';
+import { isText, namesJson, openTableFile, type TableFile, type TableSource } from '../table/table-file.ts';
 import { textOfCell } from '../table/typed-table.ts';
+import { visibleText } from '../table/values.ts';
 import { SiteRefused } from './site-refused.ts';
 
 export type { WantedColumn };
@@ -21,42 +22,42 @@ export type { WantedColumn };
  */
 export type SiteColumn = ColumnValues;
 
+/** A column that may identify persons. */
+export interface IdColumn extends SiteColumn {
+  readonly name: string;
+  /** The name of a file without this column, if there is one. */
+  readonly lackingFile: string | undefined;
+}
+
+export interface SiteTableOptions extends TableOptions {
+  /** The column of persons that the site's policy names. */
+  readonly personColumn?: string | undefined;
+  /** See `DataFile`. */
+  readonly isPrivate?: boolean | undefined;
+}
+
 /** All rows of a site's files, in an order that no scenario changes. Rows of test files come last. */
 export interface SiteTable {
+  /** The name of the first file. */
+  readonly name: string;
+  /** The names of the columns of all files, each in its first spelling. */
+  readonly header: readonly string[];
   readonly rows: number;
   /** The first row of the test files; undefined where there are none. */
   readonly firstTested: number | undefined;
   /** In the order of the request. A Parquet index or a partition key can be asked for by its name. */
   readonly columns: readonly SiteColumn[];
-  /** Columns that were not asked for, and whose name and repeated values suggest that they name persons. */
-  readonly likelyPersonColumns: readonly string[];
+  /** The columns that the policy or their names connect with persons, asked for or not. */
+  readonly idColumns: readonly IdColumn[];
   /**
    * The columns that may say who consents, asked for or not. A row whose file lacks one has Infinity there. The label
    * is the first column that was asked for.
    */
   readonly consentColumns: readonly (SiteColumn & ColumnHead & { readonly isLabel: boolean })[];
-  /** Beside such columns: the first one that is named for persons, asked for or not. A data set takes the same one. */
-  readonly likelyIds?: SiteColumn & { readonly name: string };
   /** File and line or row, for the site's owner. */
   readonly placeOf: (row: number) => string;
   /** A hash of each row's cells, also of those that were not asked for. It reads the files again. */
   readonly hashRows: () => readonly number[];
-}
-
-const personWord =
-  /^(?:patient|pat|person|subject|participant|individual|user|customer|member|student|employee)(?:en|s)?(?:id|nr)?$|^(?:mrn|pid|usubjid|subjid)$/u;
-const idWord = /^(?:id|uuid|identifier|no|nr|nbr|num|number|nummer|key|code|name|ref|hash|pseudonym)$/u;
-
-/** Whether a column is called like one of persons: `patient_id`, `MRN` or `id`, but not `patient_age`. */
-export function isNamedForPersons(column: string): boolean {
-  const words = wordsOf(column);
-  const others = words.filter((word) => !idWord.test(word));
-  return others.length === 0 ? /^(?:id|pseudonym)$/u.test(words.join()) : others.every((word) => personWord.test(word));
-}
-
-function hasRepeats({ categories, values }: SiteColumn): boolean {
-  const filled = values.reduce((count, value) => (Number.isNaN(value) ? count : count + 1), 0);
-  return categories.length > 1 && categories.length < filled;
 }
 
 /** Joins the values that differ only in how a program wrote them. */
@@ -74,11 +75,11 @@ function withOneSpelling({ categories, values }: ColumnValues, known: WantedColu
   return { categories: [...places.keys()], values: isMerged ? values.map((at) => merged[at] ?? Number.NaN) : values };
 }
 
-function hashRowsOf(source: DataFile, gunzip: Gunzip): number[] {
+function hashRowsOf(source: TableSource, gunzip: Gunzip): number[] {
   const file = openTableFile(source, null, gunzip);
   const hash = new ShortHash();
   const hashOf = (cells: readonly unknown[]): number => hash.begin().text(JSON.stringify(cells)).end();
-  if (isText(file)) return Array.from(file.records(), ({ fields }) => hashOf(fields));
+  if (isText(file)) return Array.from(file.records(), ({ fields }) => hashOf(fields.map(visibleText)));
   const rows = Array.from({ length: file.rows }, (_, row) => row);
   const isOfFixedColumns = !namesJson(source.name) && !source.textColumns?.length;
   if (isOfFixedColumns) return rows.map((row) => hashOf(file.columns.map(({ cellAt }) => cellAt(row))));
@@ -95,15 +96,20 @@ function hashRowsOf(source: DataFile, gunzip: Gunzip): number[] {
 
 /** The table with only these rows, which are in ascending order. */
 export function selectRows(table: SiteTable, rows: readonly number[]): SiteTable {
-  const { firstTested, columns, consentColumns, likelyIds } = table;
+  if (rows.length === table.rows) return table;
+  const { firstTested, columns, idColumns, consentColumns } = table;
   const select = (all: ArrayLike<number>): number[] => rows.map((row) => all[row]!);
+  const selectIn = <Column extends SiteColumn>(column: Column): Column => ({
+    ...column,
+    values: Float64Array.from(select(column.values)),
+  });
   return {
     ...table,
     rows: rows.length,
     firstTested: firstTested && rows.filter((row) => row < firstTested).length,
-    columns: columns.map((column) => ({ ...column, values: Float64Array.from(select(column.values)) })),
-    consentColumns: consentColumns.map((column) => ({ ...column, values: Float64Array.from(select(column.values)) })),
-    ...(likelyIds && { likelyIds: { ...likelyIds, values: Float64Array.from(select(likelyIds.values)) } }),
+    columns: columns.map(selectIn),
+    idColumns: idColumns.map(selectIn),
+    consentColumns: consentColumns.map(selectIn),
     placeOf: (row) => table.placeOf(rows[row]!),
     hashRows: () => select(table.hashRows()),
   };
@@ -123,6 +129,13 @@ function requireColumns(file: string, columns: readonly string[], names: readonl
   throw new SiteRefused(`its table lacks the ${lacking.length === 1 ? 'column' : 'columns'} ${fewOf(lacking)}`, detail);
 }
 
+function joinHeaders(tables: readonly TableFile[]): string[] {
+  const header = [...tables[0]!.layout.columns];
+  const allNames = new Set(tables.flatMap(({ layout }) => layout.columns));
+  for (const name of allNames) if (columnNamed(name, header, name) < 0) header.push(name);
+  return header;
+}
+
 /**
  * Reads the wanted columns of a site's files. A column may be asked for twice. Throws `SiteRefused` for a missing column
  * and `DatasetRefused` for a file that is no table. No value of a cell causes a refusal.
@@ -133,37 +146,40 @@ function requireColumns(file: string, columns: readonly string[], names: readonl
 export function readSiteTable(
   given: readonly DataFile[],
   wanted: readonly WantedColumn[],
-  options: TableOptions,
+  options: SiteTableOptions,
   gunzip: Gunzip,
 ): SiteTable {
   const textColumns = wanted.filter(({ as }) => as === 'text').map(({ name }) => name);
-  const files = given.map((file) => ({ ...file, textColumns }));
+  const { personColumn, isPrivate } = options;
   const names = wanted.map(({ name }) => name);
+  const files = given.map((file) => ({ ...file, textColumns, isPrivate, declaredColumns: names }));
   const first = openTableFile(files[0]!, null, gunzip);
   const places = requireColumns(first.name, first.layout.columns, names);
-  const taken = new Set(places);
-  const suspects = first.layout.columns.filter((column, at) => !taken.has(at) && isNamedForPersons(column));
+  const [personPlace] = requireColumns(
+    first.name,
+    first.layout.columns,
+    personColumn === undefined ? [] : [personColumn],
+  );
 
   const tables = files.map((file, at) => (at === 0 ? first : openTableFile(file, null, gunzip)));
+  const header = joinHeaders(tables);
+  const idNames = header.filter((name, place) => place === personPlace || isNamedForPersons(name));
   const foundConsentColumns = findConsentColumns(tables.map(toSearchedFile), options.consentColumns);
-  const idColumns = foundConsentColumns.length === 0 ? [] : first.layout.columns.filter(isNamedForPersons).slice(0, 1);
-  const personColumns = [...suspects, ...idColumns];
 
   // With a decimal mark of its choice, the coordinator could turn a single cell into a misfit.
   const unasked = [
-    ...personColumns.map((name) => ({ name, as: 'category' }) as const),
+    ...idNames.map((name) => ({ name, as: 'category' }) as const),
     ...foundConsentColumns.map(({ name }) => ({ name, as: 'category', known: doubtfulGaps }) as const),
   ];
   const read = new NamedColumns([...wanted, ...unasked], { trustsFiles: true });
-  const firstOfConsent = wanted.length + personColumns.length;
+  const firstOfConsent = wanted.length + idNames.length;
   const absences: { readonly column: number; readonly start: number; readonly end: number }[] = [];
   let firstTested: number | undefined;
   for (const [at, table] of tables.entries()) {
     const { columns } = table.layout;
     const order = [
       ...requireColumns(table.name, columns, names),
-      ...suspects.map((name) => columns.indexOf(name)),
-      ...idColumns.map((name) => columnNamed(table.name, columns, name)),
+      ...idNames.map((name) => columnNamed(table.name, columns, name)),
       ...foundConsentColumns.map(({ name }) => columnNamed(table.name, columns, name)),
     ];
     const start = read.rows;
@@ -179,16 +195,21 @@ export function readSiteTable(
   );
   for (const { column, start, end } of absences) columns[column]!.values.fill(Infinity, start, end);
   return {
+    name: first.name,
+    header,
     rows: read.rows,
     firstTested,
     columns: columns.slice(0, wanted.length),
-    likelyPersonColumns: suspects.filter((_, at) => hasRepeats(columns[wanted.length + at]!)),
+    idColumns: idNames.map((name, at) => ({
+      name,
+      lackingFile: tables.find((table) => columnNamed(table.name, table.layout.columns, name) < 0)?.name,
+      ...columns[wanted.length + at]!,
+    })),
     consentColumns: foundConsentColumns.map((head, at) => ({
       ...head,
       isLabel: wanted[0]?.as !== 'text' && columnNamed(first.name, first.layout.columns, head.name) === places[0],
       ...columns[firstOfConsent + at]!,
     })),
-    ...(idColumns[0] !== undefined && { likelyIds: { name: idColumns[0], ...columns[firstOfConsent - 1]! } }),
     placeOf: (row) => read.placeOf(row),
     hashRows: () => files.flatMap((file) => hashRowsOf(file, gunzip)),
   };

@@ -104,20 +104,28 @@ type Protection = {
   readonly charge: Charge;
   readonly policy: Pick<SitePolicy, 'groupMin' | 'metrics'>;
   readonly entropy: Entropy;
+  /** Set where persons may lack a usable row. It must not depend on whether any does. */
+  readonly countsUnscored?: boolean;
 };
 
-/** Scores the `outputs` of a model for the rows of some persons. */
+/** A smaller noised count of persons without a usable row is taken for noise. */
+const unscoredMinInDeviations = 3;
+
+/**
+ * Scores the `outputs` of a model for the rows of some persons. At a site, a person may have no usable row. Such a
+ * person adds only to a noised count of them, which uses the whole clipping norm and is subtracted from `persons`.
+ */
 export function scorePrivately(
   { data, rowsOfPersons }: ReturnType<typeof joinPersons>,
   outputs: Float32Array,
-  { charge, policy, entropy }: Protection,
+  { charge, policy, entropy, countsUnscored = false }: Protection,
 ): NoisedScores {
   const isRegression = data.targets !== undefined;
   const clip = isRegression ? clips.perTarget * data.classes : clips.classes;
   let row = 0;
   const vectors = rowsOfPersons.map((length) => {
     const rows = Array.from({ length }, () => measureRow(data, outputs, row++));
-    return clipPerson(rows, clip);
+    return length === 0 ? undefined : clipPerson(rows, clip);
   });
 
   const { samplingRate, noiseMultiplier } = charge;
@@ -126,20 +134,28 @@ export function scorePrivately(
   // Even under a large ε, the noise of each sum has a deviation of at least `groupMin` persons, to hide small groups.
   const multiplier = Math.max(noiseMultiplier, (policy.groupMin * draws) / (clip * Math.sqrt(steps)));
   // The further sums describe the labels. Without them, a regression has no score.
-  const sums = new Float64Array(allows(policy.metrics, 'trivial') ? vectors[0]!.length : 1);
+  const sums = new Float64Array(allows(policy.metrics, 'trivial') ? measureRow(data, outputs, 0).length : 1);
+  const unscoredSum = new Float64Array(1);
   for (let step = 0; step < steps; step += 1) {
     for (const person of poissonSample(vectors.length, samplingRate, entropy)) {
-      for (let at = 0; at < sums.length; at += 1) sums[at]! += vectors[person]![at]!;
+      const vector = vectors[person];
+      if (vector === undefined) unscoredSum[0]! += gridUnits;
+      else for (let at = 0; at < sums.length; at += 1) sums[at]! += vector[at]!;
     }
     addDiscreteGaussian(sums, Math.ceil(multiplier * gridUnits), entropy);
+    if (countsUnscored) addDiscreteGaussian(unscoredSum, Math.ceil(multiplier * gridUnits), entropy);
   }
 
   const stepDeviation = (multiplier * clip) / draws;
+  const variance = steps * stepDeviation * stepDeviation + (vectors.length * (1 - samplingRate)) / draws;
+  const unscored = unscoredSum[0]! / (gridUnits * draws);
+  const hasUnscored = countsUnscored && unscored > (unscoredMinInDeviations * Math.sqrt(variance)) / clip;
   return {
-    persons: vectors.length,
+    persons: hasUnscored ? Math.max(1, Math.round(vectors.length - unscored)) : vectors.length,
     isRegression,
     sums: Array.from(sums, (sum) => (sum * clip) / (gridUnits * draws)),
-    variance: steps * stepDeviation * stepDeviation + (vectors.length * (1 - samplingRate)) / draws,
+    // The error of the subtracted count adds to that of each share.
+    variance: hasUnscored ? variance * (1 + 1 / (clip * clip)) : variance,
   };
 }
 

@@ -34,7 +34,7 @@ export function spendingCalls(
 ): VaultCall[] {
   if (!costsBudget(options)) return [];
   const { mechanism, noiseMultiplier } = options.privacy!;
-  const isByPerson = mechanism === 'dp-sgd' && options.policy?.person !== undefined;
+  const isByPerson = mechanism === 'dp-sgd' && options.namesPersons === true;
   const budget = isAtSites(options) && { privacy: options.privacy! };
   return [countSpending.call({ ...count, ...budget, training: host.trainingNumber ?? 1, noiseMultiplier, isByPerson })];
 }

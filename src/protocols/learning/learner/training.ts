@@ -9,7 +9,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { TaskRefused, type TaskContext } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { countRowsByPerson } from '../../../ml/data/sites/site-split.ts';
+import { rowsOfPersonsIn } from '../../../ml/data/sites/site-split.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import type { Model } from '../../../ml/models/models.ts';
 import { untrainedTensorsOf } from '../../../ml/models/tensor-kinds.ts';
@@ -50,7 +50,7 @@ function trainInProcess(
 ): LocalTrainingResult {
   const { clip, noiseMultiplier, samplingRate, steps, rowsOfPersons = [] } = privacy;
   // A trainer that knows only rows will not confirm `persons`.
-  const grouping = rowsOfPersons.some((rows) => rows > 1) && { persons: rowsOfPersons.length, rowsOfPersons };
+  const grouping = rowsOfPersons.some((rows) => rows !== 1) && { persons: rowsOfPersons.length, rowsOfPersons };
   const wanted = { mechanism: 'dp-sgd', clip, noiseMultiplier, samplingRate, steps, secret: toHex(seed) } as const;
   const options = { ...begun.options, privacy: { ...wanted, ...grouping } };
   const trained = trainLocally(model, begun.weights, begun.data, options);
@@ -104,11 +104,11 @@ export function trainOnOrder(order: TrainingOrder, context: TaskContext): TrainR
   if (order.adaptivePenalty !== undefined) throw new TaskRefused('adaptivePenalty: the loss has no noise');
   const begun = beginTraining(order, context);
   const isAtSite = privacy.rowsOfPersons === undefined;
-  const owners = isAtSite ? begun.data?.owners : undefined;
-  const persons = owners && { rowsOfPersons: [...countRowsByPerson(owners).values()] };
+  const persons = isAtSite && begun.data?.owners ? { rowsOfPersons: rowsOfPersonsIn(begun.data) } : undefined;
   const samples = (privacy.countsPersons === true ? privacy : persons)?.rowsOfPersons?.length ?? begun.samples;
-  // A site skips gradients that are not finite: a refusal would reveal, without noise, that one of its rows has one.
-  const trained = trainByDpSgd({ model, privacy: { skipsUnfit: isAtSite, ...privacy, ...persons } }, begun, seed);
+  // Real rows skip gradients that are not finite: a refusal would reveal, without noise, that one of them has one.
+  const skipsUnfit = isAtSite || privacy.countsPersons === true;
+  const trained = trainByDpSgd({ model, privacy: { skipsUnfit, ...privacy, ...persons } }, begun, seed);
   if (order.givesWeights) return { update: context.write(bytesOfFloats(trained.weights)), samples, loss: 0 };
   return finishTraining(order, { ...begun, samples }, trained, context);
 }

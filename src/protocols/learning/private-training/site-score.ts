@@ -22,7 +22,7 @@ import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { TaskRefused, type TaskContext } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { VaultCommand, VaultEvent } from '../../../kernel/vault.ts';
-import { countRowsByPerson } from '../../../ml/data/sites/site-split.ts';
+import { rowsOfPersonsIn } from '../../../ml/data/sites/site-split.ts';
 import { forwardOperations, type DataModel } from '../../../ml/models/models.ts';
 import { readDataset, readVector } from '../../../ml/tasks/task-blobs.ts';
 import { asTaskRefusal, defineLearningTask } from '../../../ml/tasks/task-definition.ts';
@@ -64,10 +64,10 @@ export type ScoreResult = {
 function scoreRows({ model, weights, seed }: ScoreInput, scoring: Scoring, context: TaskContext): NoisedScores {
   const { rows, policy, charge } = scoring;
   const data = readDataset(model as DataModel, rows, 'scored rows', context);
-  const rowsOfPersons = [...countRowsByPerson(data.owners ?? data.labels.keys()).values()];
+  const rowsOfPersons = rowsOfPersonsIn(data);
   const outputs = outputsOf(model as DataModel, readVector(model, weights, 'weights', context), data, seed);
   const entropy = expandSeed(primitivesPure, context.read(scoring.entropy));
-  return scorePrivately({ data, rowsOfPersons }, outputs, { charge, policy, entropy });
+  return scorePrivately({ data, rowsOfPersons }, outputs, { charge, policy, entropy, countsUnscored: true });
 }
 
 /**

@@ -48,7 +48,7 @@ export type SiteData = {
   /** Null where the trainer reads the data; `test` also where nothing is held out. */
   readonly train: BlobRef | null;
   readonly test: BlobRef | null;
-  /** Rows, or under DP-SGD the persons that its policy names. */
+  /** Rows, or under DP-SGD the persons, also those without a usable row. */
   readonly samples: number;
   readonly testSamples: number;
   /** Under `siteMetrics: noised`: the held-out rows behind a score, if the policy lets one out. */
@@ -72,7 +72,7 @@ export type SiteOptions = {
   readonly site?: SiteData | SiteRefusal;
   /** Only at that site's worker. A deployed site always has a policy, and a simulated site if it has a policy.yaml. */
   readonly policy?: SitePolicy;
-  /** Only at a deployed site, for its account: whether its policy has `person`. */
+  /** Only at a site under `privacy`, for its account and the artifact: whether a column identifies its persons. */
   readonly namesPersons?: boolean;
 };
 

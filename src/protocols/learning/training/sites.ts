@@ -16,10 +16,12 @@ import { packedFolderName } from '../../../ml/data/folder-names.ts';
 import { isTableFormat } from '../../../ml/data/own-options.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { unpackFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
+import type { ConsentDeclarations } from '../../../ml/data/persons/declarations.ts';
 import { countUnits, readSite, type SiteParts } from '../../../ml/data/sites/site-data.ts';
 import type { SiteReading } from '../../../ml/data/sites/site-opening.ts';
 import {
   defaultPolicy,
+  namedPersonColumn,
   policiesFileOf,
   type PoliciesOfSites,
   type SitePolicy,
@@ -92,7 +94,12 @@ export function makeSiteSettings(raw: RawSiteOptions, workers: number, { key }: 
   };
 }
 
-type OtherRawOptions = { readonly trainer?: string; readonly aggregate?: unknown; readonly clientTest?: number };
+type OtherRawOptions = {
+  readonly trainer?: string;
+  readonly aggregate?: unknown;
+  readonly clientTest?: number;
+  readonly consentColumns?: ConsentDeclarations;
+};
 
 /** Throws `SectionRefused` for options that cannot work with sites. */
 export function refuseOptionsUnfitForSites(raw: RawSiteOptions & OtherRawOptions): void {
@@ -104,6 +111,10 @@ export function refuseOptionsUnfitForSites(raw: RawSiteOptions & OtherRawOptions
   if (raw.aggregate === 'fltrust') {
     const why = 'fltrust trains on data at the aggregators, and with dataset: sites they have none';
     throw new SectionRefused(`${why}: take another rule, such as median`, ['aggregate']);
+  }
+  if (Object.values(raw.consentColumns ?? {}).some((declared) => declared !== 'ignore')) {
+    const remedy = "move this key into each site's policy.yaml";
+    throw new SectionRefused(`only a site's owner says who consents: ${remedy}`, ['consentColumns']);
   }
   if (raw.clientTest !== undefined) {
     throw new SectionRefused('sites hold out their own test data: leave this key out', ['clientTest']);
@@ -180,10 +191,20 @@ function sitesIn(name: string, bytes: Uint8Array): readonly FolderEntry[] {
 }
 
 /** Why a site's policy declines a scenario. An AUC needs both the statistics and their model to be allowed. */
-function whyDeclined(policy: SitePolicy, raw: RawOptions): string | undefined {
-  if (policy.person !== undefined && raw.privacy?.mechanism === 'dp-sgd' && formatOf(raw.sites) === null) {
-    const why = 'its policy names persons, and dp-sgd cannot group the rows that a trainer reads itself';
-    return `${why}: declare the columns under sites, or use dp-fedavg`;
+function whyDeclined(
+  policy: SitePolicy,
+  raw: RawOptions,
+  personColumn = namedPersonColumn(policy),
+): string | undefined {
+  if (personColumn !== undefined && raw.privacy?.mechanism === 'dp-sgd' && formatOf(raw.sites) === null) {
+    const why = 'a column identifies its persons, and dp-sgd cannot group the rows that a trainer reads itself';
+    return `${why}: declare the columns under sites, or use dp-fedavg (if each row is another person, its owner can write person: off)`;
+  }
+  const limitsRows = [policy.files, policy.columns, policy.consentColumns].some((key) => key !== undefined);
+  if (limitsRows && formatOf(raw.sites) === null) {
+    const why =
+      'its policy has files, columns or consentColumns, which do not bind a trainer that reads the data itself';
+    return `${why}: declare the columns under sites`;
   }
   if (raw.statistics === 'columns') return whyPolicyDeclines(policy, { ...raw, model: 'statistics' });
   return whyPolicyDeclines(policy, raw) ?? (raw.statistics && whyModelIsDeclined(policy, 'statistics'));
@@ -211,7 +232,8 @@ function readOneSite(
     erased,
     at,
     siteName,
-  }: Pick<Files, 'gunzip' | 'way'> & Pick<SiteReading, 'erased' | 'at' | 'siteName'>,
+    secret,
+  }: Pick<Files, 'gunzip' | 'way'> & Pick<SiteReading, 'erased' | 'at' | 'siteName' | 'secret'>,
   wanted: WantedStatistics | undefined,
 ): ReadSite | SiteRefused {
   const { privacy } = raw;
@@ -221,21 +243,24 @@ function readOneSite(
     vocabulary: raw.sites?.vocabulary,
     options: ownOptionsOf(raw),
     scaledColumns: scaledColumnsOf(raw),
-    splitsByContent: privacy?.mechanism === 'dp-sgd',
-    treatsRowsSingly: privacy?.mechanism === 'dp-sgd' && Number(privacy.epsilon) <= protectingEpsilonMax,
+    isPrivate: privacy !== undefined,
+    splitsSingly: privacy !== undefined,
+    treatsRowsSingly: privacy !== undefined && Number(privacy.epsilon) <= protectingEpsilonMax,
+    drawsPersons: privacy?.mechanism === 'dp-sgd',
     wantsScoredRows: noisesMetrics(raw),
     wantsAllRows: raw.sites?.heldOut === 0,
     policy,
     erased,
     at,
     siteName,
+    secret,
     gunzip,
     sha256: sha256Pure,
   };
   try {
     if (wanted !== undefined) return readForStatistics(site, reading, wanted);
     const parts = readSite(site, reading);
-    const testRows = parts.train.owners === undefined ? parts.test.labels.length : 0;
+    const testRows = reading.drawsPersons ? 0 : parts.test.labels.length;
     const fault = faultOfCount(Math.max(countUnits(parts.train), testRows), makeSiteSettings(raw, 1, way));
     return fault === undefined ? parts : new SiteRefused(fault);
   } catch (error) {
@@ -327,6 +352,10 @@ function writeSiteData(
   return { train, test, samples, testSamples, ...testFiguresField, ...classesField, ...minimumFields, ...scoredField };
 }
 
+/** The option that tells whether the ε of a site that Orrery has read holds for whole persons. */
+const unitOption = ({ privacy }: RawOptions, parts: ReadSite | SiteRefused): ValueMap =>
+  privacy === undefined || parts instanceof SiteRefused ? {} : { namesPersons: parts.namesPersons };
+
 /** Gives each worker of a run its site. Throws `SectionRefused`. */
 export function dealSites(
   raw: RawOptions,
@@ -349,7 +378,7 @@ export function dealSites(
       throw new SectionRefused(`${found}, so ${worker} has none: add a folder, or take fewer ${role}s`, ['sites']);
     }
     const { policy, parts } = site;
-    const data = parts && { site: writeSiteData(raw, parts, input.write, plannedRows) };
+    const data = parts && { site: writeSiteData(raw, parts, input.write, plannedRows), ...unitOption(raw, parts) };
     return [worker, { ...data, ...(policy && { policy }) }] as const;
   });
   return { ofNodes: Object.fromEntries(entries) };
@@ -361,7 +390,7 @@ function describeParts(parts: ReadSite, raw: RawOptions, policy: SitePolicy): st
   const { train, test, notes } = parts;
   const rows = train.labels.length;
   const sizes = `${counted(rows, 'sample')} for training and ${test.labels.length} for testing.`;
-  const unit = train.owners === undefined ? 'single rows, since its policy names no person' : 'whole persons';
+  const unit = parts.namesPersons ? 'whole persons' : 'single rows, since no column identifies persons';
   const unitNotes = raw.privacy?.mechanism === 'dp-sgd' ? [`DP-SGD protects ${unit}.`] : [];
   return [sizes, ...notes, ...notesOnBatch(raw, parts, policy), ...unitNotes].join(' ');
 }
@@ -466,18 +495,18 @@ function siteOfNode(raw: RawOptions, node: string, way: TrainingWay): SiteDefini
   };
   if (formatOf(raw.sites) === null) return common;
 
-  const read: NonNullable<SiteDefinition['data']>['read'] = (prepared, bytes, { gunzip, write, erased, at }) => {
+  const read: NonNullable<SiteDefinition['data']>['read'] = (prepared, bytes, { write, ...ports }) => {
     const { model, modelProvenance } = asTrainedSection(prepared);
     const wanted = wantedStatistics(raw, { prepared: model });
     const encoding = (wanted?.of === 'columns' ? declaredEncoding(raw) : parseEncoding(modelProvenance?.encoding))!;
     const policy = policyOf(prepared);
     const site = sitesIn(folderOf(raw), bytes)[0]!;
     const siteName = nameOfSite(raw, parseNodeId(node)!.index);
-    const parts = readOneSite(raw, encoding, site, policy, { gunzip, way, erased, at, siteName }, wanted);
+    const parts = readOneSite(raw, encoding, site, policy, { ...ports, way, siteName }, wanted);
     if (parts instanceof SiteRefused) return { refused: parts.message, notes: [parts.detail] };
     const warnings = parts.warnings.map((warning) => `warning: ${site.name}: ${warning}`);
     const notes = [`This site has ${describeParts(parts, raw, policy)}`, ...warnings];
-    return { options: { site: writeSiteData(raw, parts, write) }, notes };
+    return { options: { site: writeSiteData(raw, parts, write), ...unitOption(raw, parts) }, notes };
   };
   return { ...common, data: { fileOf: (name) => packedName(raw, name, 'site')!, read } };
 }
@@ -487,16 +516,20 @@ function admitTraining(raw: RawOptions, prepared: ValueMap, owner: SiteOwner): S
   // The coordinator has prepared the model, which need not be the one that its scenario names.
   const { name } = learningModelOf(asTrainedSection(prepared).model);
   const isBuiltIn = name !== 'process' && name !== 'file';
-  const refused = whyDeclined(policy, raw) ?? (isBuiltIn ? whyModelIsDeclined(policy, name) : undefined);
+  const personColumn = namedPersonColumn(policy) ?? owner.foundPersonColumn;
+  // A very large model has no masks, although its scenario has them by default.
+  const asPrepared = { ...raw, secureAggregation: prepared['secureAggregation'] };
+  const refused =
+    whyDeclined(policy, asPrepared, personColumn) ?? (isBuiltIn ? whyModelIsDeclined(policy, name) : undefined);
   if (refused !== undefined) return { refused, notes: [] };
   // The scenario decides whether rows are grouped by person, and the prepared options decide what is charged. So both
   // must name the same mechanism.
   const chargedPrivacy = prepared['privacy'] as RawOptions['privacy'];
-  if (policy.person !== undefined && chargedPrivacy?.mechanism !== raw.privacy?.mechanism) {
+  if (chargedPrivacy?.mechanism !== raw.privacy?.mechanism) {
     return { refused: 'the training has another privacy mechanism than its scenario', notes: [] };
   }
   const warnings = formatOf(raw.sites) === null ? reportUnappliedKeys(policy) : [];
-  const unit = chargedPrivacy && { namesPersons: policy.person !== undefined };
+  const unit = chargedPrivacy && { namesPersons: personColumn !== undefined };
   return { options: { policy, ...unit }, notes: warnings.map((warning) => `warning: ${warning}`) };
 }
 

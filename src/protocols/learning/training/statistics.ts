@@ -218,9 +218,9 @@ function columnsOf(raw: RawSiteOptions): StatisticsColumn[] {
   return [...withFills, ...outputs.map((name, at) => makeNumberColumn(name, 'targets', targets, at))];
 }
 
-/** Whether the model's file says that DP-SGD has trained it. */
-function followsDpSgd(raw: RawStartOptions, files: PrepareInput['files']): boolean {
-  return readStartMetadata(raw, files)?.[provenanceMetadataKeys.privacy]?.includes('"mechanism":"dp-sgd"') === true;
+/** Whether the model's file says that it was trained with `privacy`. */
+function followsPrivacy(raw: RawStartOptions, files: PrepareInput['files']): boolean {
+  return readStartMetadata(raw, files)?.[provenanceMetadataKeys.privacy]?.includes('"mechanism":') === true;
 }
 
 /** What the sites are asked for; undefined in a training. A deployed site has the `prepared` model, and no files. */
@@ -230,8 +230,8 @@ export function wantedStatistics(
 ): WantedStatistics | undefined {
   const isNoised = raw.privacy !== undefined;
   if (raw.statistics !== 'auc') return raw.statistics && { isNoised, of: 'columns', columns: columnsOf(raw) };
-  if ('files' in source) return { isNoised, of: 'auc', followsDpSgd: followsDpSgd(raw, source.files) };
-  return { isNoised, of: 'auc', followsDpSgd: 'followsDpSgd' in source.prepared && source.prepared.followsDpSgd };
+  if ('files' in source) return { isNoised, of: 'auc', followsPrivacy: followsPrivacy(raw, source.files) };
+  return { isNoised, of: 'auc', followsPrivacy: 'followsPrivacy' in source.prepared && source.prepared.followsPrivacy };
 }
 
 function modelOf(wanted: WantedStatistics, { model, start, modelProvenance }: LearningOptions): StatisticsModel {

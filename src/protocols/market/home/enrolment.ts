@@ -10,7 +10,7 @@ import { limits } from '../../../kernel/limits.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { parseJson } from '../../../kernel/values/plain-values.ts';
 import { DatasetRefused, decodeDataset, encodeDataset, joinDatasets } from '../../../ml/data/dataset.ts';
-import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
+import { namedPersonColumn, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { readPersonalRows, type RowForm } from '../../learning/private-training/personal-rows.ts';
 import { faultOfConsent, grantConsent, isConsent, type AnyConsent } from '../../personal-data/consent.ts';
 import { timestampOf } from '../../personal-data/documents.ts';
@@ -60,7 +60,7 @@ function rowsOf({ rows, encodedRows, policy, at }: Enrolment, form: RowForm, vau
   if (rows !== undefined) {
     if (encodedRows !== undefined) refuse('badRows');
     const file = { name: 'rows', bytes: privateBytesOf(vault, rows) };
-    const subjectColumn = policy?.person ?? 'subject';
+    const subjectColumn = namedPersonColumn(policy) ?? 'subject';
     const reading = { declarations: policy?.consentColumns };
     const { persons } = readPersonalRows(file, form, subjectColumn, () => refuse('badRows'), undefined, at, reading);
     if (persons.has('')) refuse('noPersonColumn');
