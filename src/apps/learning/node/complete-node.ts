@@ -18,6 +18,8 @@ const limitsOf = ({ epsilonMax, masks }: NodeConfiguration): NodeSpecification['
   ...(masks !== undefined && { masks }),
 });
 
+type Rereading = (refusal?: Refusal) => Promise<SiteNode>;
+
 /** A loaded node, with what its site has decided. */
 export interface SiteNode extends LoadedNode {
   /**
@@ -30,8 +32,11 @@ export interface SiteNode extends LoadedNode {
    * approval.
    */
   readonly notesForApproval?: readonly string[] | undefined;
-  /** Set if the node is a site in its scenario. `repeat` reads the site's files again, and throws `NodeRefused`. */
-  readonly siteReading?: { readonly source: SiteSource; readonly repeat: () => Promise<SiteNode> } | undefined;
+  /**
+   * Set if the node is a site in its scenario. `repeat` reads the site's files again, and throws `NodeRefused`. With a
+   * refusal, the node that it gives has left its training for that reason.
+   */
+  readonly siteReading?: { readonly source: SiteSource; readonly repeat: Rereading } | undefined;
 }
 
 /** Reads the site of a loaded node and applies its owner's settings. Unless it is refused, the node is a `SiteNode`. */
@@ -53,7 +58,7 @@ export async function completeNode(
   const exposure = describeExposure(scenario, node.network.sections, node.specification.role.name);
   const withExposure = addOwnerNotes(completed.node, exposure);
   if (site.source === undefined) return { kind: 'loaded', node: withExposure };
-  const repeat = (): Promise<SiteNode> => readSiteAgain(node, configuration, scenario);
+  const repeat: Rereading = (reason) => readSiteAgain(node, configuration, scenario, reason);
   const withReading: SiteNode = { ...withExposure, siteReading: { source: site.source, repeat } };
   return { kind: 'loaded', node: withReading };
 }
@@ -76,10 +81,12 @@ async function readSiteAgain(
   node: LoadedNode,
   configuration: NodeConfiguration,
   scenario: LoadedScenario,
+  refusal: Refusal | undefined,
 ): Promise<SiteNode> {
-  const read = await withSite(scenario, configuration, node.network, node.program);
-  if ('message' in read) throw new NodeRefused(problemText(read));
-  const repeat = (): Promise<SiteNode> => readSiteAgain(node, configuration, scenario);
+  const found = await withSite(scenario, configuration, node.network, node.program);
+  if ('message' in found) throw new NodeRefused(problemText(found));
+  const read = (refusal && found.refusing?.(refusal)) ?? found;
+  const repeat: Rereading = (reason) => readSiteAgain(node, configuration, scenario, reason);
   const siteReading = { source: read.source!, repeat };
 
   const applied = applySite({ ...node, notes: [] }, configuration, read);

@@ -1,12 +1,15 @@
 /**
- * Handles the operation `privacy.revoke` at a running site, which erases a person from its training data.
+ * Keeps a running site from training on persons whom it may no longer use: those whom the operation `privacy.revoke`
+ * erases, those whose consent lapses, and those who have left its files.
  *
  * The actor has the site's rows as encoded blobs in its configuration, and knows no ids. So the node ends the actor's
- * incarnation and its tasks, reads the site again without the erased persons, and begins the next incarnation.
+ * incarnation and its tasks, reads the site again without those persons, and begins the next incarnation.
  */
 import type { OperationOutcome } from '../../../host/operations.ts';
-import type { ValueMap } from '../../../kernel/codec.ts';
+import { encode, type ValueMap } from '../../../kernel/codec.ts';
+import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { forEachBlobRef, type BlobRef } from '../../../kernel/storage/blobs.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import type { PlayExtension } from '../../../live/service/live-services.ts';
 import { logNotes } from '../../../live/service/monitoring/node-log.ts';
 import { NodeRefused } from '../../../live/service/node-refused.ts';
@@ -18,6 +21,7 @@ import type { SiteNode } from './complete-node.ts';
 import { readErased, rememberSite } from './erased-persons.ts';
 import { hasJobs } from './own-site.ts';
 import { eraseAtSite, findSiteOf } from './site-erasure.ts';
+import type { Refusal } from './site.ts';
 
 /** The node with the site's data of a new reading. The blobs of the earlier reading leave its store. */
 function withReading(node: SiteNode, fresh: SiteNode): SiteNode {
@@ -42,6 +46,17 @@ function withReading(node: SiteNode, fresh: SiteNode): SiteNode {
   };
 }
 
+const adviceOnRestart = 'Restart the node to have it train on its files as they are now.';
+
+/** The site's options name its rows by their digests. */
+function hasSameRows(earlier: SiteNode, fresh: SiteNode): boolean {
+  const { key } = earlier.siteReading!.source;
+  return equalBytes(
+    encode(earlier.network.sections[key]!['ofNodes']!),
+    encode(fresh.network.sections[key]!['ofNodes']!),
+  );
+}
+
 /**
  * Keeps erased persons out of a running node's site. During a training, it has the node read its site again. Between
  * two trainings no rows are loaded, so it only adds the person to `erased-persons.json`.
@@ -51,6 +66,8 @@ export class ErasingSite implements Pick<PlayExtension, 'loaded' | 'isStale' | '
   readonly #play: Play;
   /** Set if the owner has changed the site's files since they were read, and has asked for an erasure. */
   #areFilesNewer = false;
+  /** Set if the rows in use are outdated. With a refusal, the site leaves its training. */
+  #outdated: { readonly why: string; readonly refusal?: Refusal } | undefined;
 
   constructor(play: Play, loaded: SiteNode) {
     this.#play = play;
@@ -69,7 +86,7 @@ export class ErasingSite implements Pick<PlayExtension, 'loaded' | 'isStale' | '
     if (siteReading === undefined) return false;
     try {
       const isSameList = JSON.stringify(readErased(this.#play.folder)) === JSON.stringify(siteReading.source.erased);
-      return this.#areFilesNewer || !isSameList;
+      return this.#areFilesNewer || this.#outdated !== undefined || !isSameList;
     } catch (error) {
       throw error instanceof FolderRefused ? new NodeRefused(error.message, { cause: error }) : error;
     }
@@ -77,11 +94,38 @@ export class ErasingSite implements Pick<PlayExtension, 'loaded' | 'isStale' | '
 
   async reload(): Promise<void> {
     const { log } = this.#play;
-    log.say('info', 'reads its site again, because of an erasure');
+    const { why = 'of an erasure', refusal } = this.#outdated ?? {};
+    log.say('info', `reads its site again, because ${why}`);
     this.#areFilesNewer = false;
-    const fresh = await this.loaded.siteReading!.repeat();
+    this.#outdated = undefined;
+    const fresh = await this.loaded.siteReading!.repeat(refusal);
     logNotes(log, fresh.notes);
     this.loaded = withReading(this.loaded, fresh);
+  }
+
+  /**
+   * Reads the site again beside the running actor, and restarts the actor if the rows in use differ. After a lapse of
+   * consents the site goes on. After a change of a file it leaves the training: an export may be half written, and two
+   * updates that differ by one added person would reveal that person.
+   */
+  async compareWithFiles(changedFile: string | undefined): Promise<void> {
+    const { log, supervisor } = this.#play;
+    const earlier = this.loaded;
+    const change = changedFile && `${printable(changedFile)} has changed or is gone since this site read it.`;
+    if (earlier.siteReading!.source.location.isReadByTrainer) {
+      if (change) log.say('warn', `${change} Its trainer may still hold the earlier rows. ${adviceOnRestart}`);
+      return;
+    }
+
+    const fresh = await earlier.siteReading!.repeat().catch(() => undefined);
+    if (this.loaded !== earlier) return;
+    if (fresh !== undefined && hasSameRows(earlier, fresh)) {
+      this.loaded = { ...earlier, siteReading: fresh.siteReading };
+      return;
+    }
+    const refusal = { refused: 'its files have changed during the training', notes: [`${change} ${adviceOnRestart}`] };
+    this.#outdated = change ? { why: 'a file has changed', refusal } : { why: 'a consent has lapsed' };
+    supervisor.restart();
   }
 
   /** A node can have both enrolled persons and a site, so its actor gets the operation too. */

@@ -1,15 +1,10 @@
 /**
- * Tells a site's owner when its files change during a training.
- *
- * A site reads its files once for each training, so it goes on with rows that the owner has removed since. It does not
- * read them again by itself: an export may be half written, and two updates that differ by one person reveal that
- * person.
+ * Notices when the rows that a site has read may no longer be those that it may use: a file has changed, or a consent
+ * may have lapsed. erasing-site.ts then reads the site again.
  */
 import { readdirSync, statSync, type Stats } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { printable } from '../../../kernel/text/plain-words.ts';
 import type { JournalEntry } from '../../../live/node/host/journal-entry.ts';
-import type { NodeLog } from '../../../live/service/monitoring/node-log.ts';
 import { fileEndings } from '../../../ml/data/own-options.ts';
 
 /** By path, a text that changes when the file does. */
@@ -55,54 +50,49 @@ export function stampFiles(site: string, nodeFolder: string): FileStamps {
   return stamps;
 }
 
-/** What a site has read. */
+/** What a site has read, and when, in milliseconds since 1970. */
 export interface WatchedSite {
   readonly stamps: FileStamps;
-  readonly location: { readonly isReadByTrainer: boolean };
+  readonly readAtMs: number;
 }
 
 /** The observations of a training on the site's rows. */
-const trainingKinds: ReadonlySet<string> = new Set(['update-sent', 'update-released']);
+const trainingKinds: ReadonlySet<string> = new Set(['update-sent', 'update-released', 'site-released']);
+
+/** The ends of consents are judged again in each hour of the clock. */
+const hourOf = (timeMs: number): number => Math.floor(timeMs / 3_600_000);
 
 /** The pause after a check is this many times as long as the check took, so that checking a large site costs little. */
 const pauseFactor = 50;
 
-/** Checks the files after each training on them, and at the end. It warns once for each reading of the site. */
+/** Checks the site after each training on its rows, and reports at most once for each reading. */
 export class SiteChangeWatch {
   readonly #current: () => WatchedSite | undefined;
-  readonly #log: Pick<NodeLog, 'say'>;
-  #warnedOf: WatchedSite | undefined;
+  readonly #report: (changedFile: string | undefined) => void;
+  #reported: WatchedSite | undefined;
   #nextCheckMs = 0;
 
-  /** `current` gives the latest reading, which an erasure renews. */
-  constructor(current: () => WatchedSite | undefined, log: Pick<NodeLog, 'say'>) {
+  /** `current` gives the latest reading. `report` gets no file if only time has passed. */
+  constructor(current: () => WatchedSite | undefined, report: (changedFile: string | undefined) => void) {
     this.#current = current;
-    this.#log = log;
+    this.#report = report;
   }
 
   readonly settled = (): void => {};
 
   readonly wrote = (entry: JournalEntry): void => {
-    if (entry.entry !== 'observed') return;
-    const isDue = trainingKinds.has(entry.kind) && performance.now() >= this.#nextCheckMs;
-    if (isDue || entry.kind === 'model-received') this.#check();
+    if (entry.entry === 'observed' && trainingKinds.has(entry.kind)) this.#check();
   };
 
   #check(): void {
     const site = this.#current();
-    if (site === undefined || site === this.#warnedOf) return;
     const beganMs = performance.now();
+    if (site === undefined || site === this.#reported || beganMs < this.#nextCheckMs) return;
     const [changed] = [...site.stamps].find(([path, stamp]) => stampOf(examine(path)) !== stamp) ?? [];
     this.#nextCheckMs = beganMs + pauseFactor * (performance.now() - beganMs);
-    if (changed === undefined) return;
+    if (changed === undefined && hourOf(Date.now()) === hourOf(site.readAtMs)) return;
 
-    this.#warnedOf = site;
-    const uses = site.location.isReadByTrainer ? 'Its trainer may still use' : 'This training still uses';
-    const sentences = [
-      `${printable(changed)} has changed or is gone since this site read it.`,
-      `${uses} the earlier rows, also those of a person who has been removed.`,
-      'Restart the node to have it read its files again. What the model has learned from those rows stays in it.',
-    ];
-    this.#log.say('warn', sentences.join(' '));
+    this.#reported = site;
+    this.#report(changed);
   }
 }

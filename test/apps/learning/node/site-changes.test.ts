@@ -1,7 +1,7 @@
-/** A site's owner is told when a training goes on with rows that its files may no longer have. */
+/** A running site notices when its rows may no longer be those that it may use. */
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { expect, test } from 'vitest';
+import { basename, dirname, join } from 'node:path';
+import { afterEach, expect, test, vi } from 'vitest';
 import { SiteChangeWatch, stampFiles } from '../../../../src/apps/learning/node/site-changes.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
 
@@ -12,36 +12,44 @@ function watched(site: string) {
     writeFileSync(join(folder, name), text);
   };
   for (const name of ['rows.csv', 'scans/ill/1.png', 'notes.txt', 'node/model.safetensors']) write(name, 'first rows');
-  const read = () => ({ stamps: stampFiles(join(folder, site), join(folder, 'node')), location: {} });
+  vi.useFakeTimers({ now: new Date('2030-01-31T23:10:00Z'), toFake: ['Date', 'performance'] });
+  const read = () => ({ stamps: stampFiles(join(folder, site), join(folder, 'node')), readAtMs: Date.now() });
   const state = { reading: read() };
-  const lines: string[] = [];
-  const watch = new SiteChangeWatch(() => state.reading, { say: (level, line) => lines.push(`${level}: ${line}`) });
-  const observe = (kind: string): string[] => {
-    watch.wrote({ entry: 'observed', kind, data: {} });
-    return lines.splice(0);
+  const reports: string[] = [];
+  const watch = new SiteChangeWatch(
+    () => state.reading,
+    (file) => reports.push(file === undefined ? 'time' : basename(file)),
+  );
+  const train = (): string[] => {
+    watch.wrote({ entry: 'observed', kind: 'update-sent', data: {} });
+    return reports.splice(0);
   };
-  return { folder, write, observe, readAgain: () => (state.reading = read()) };
+  return { folder, write, train, readAgain: () => (state.reading = read()) };
 }
 
-test.each(['.', 'rows.csv'])('a shortened table of the site %s gets one warning for each reading', (path) => {
-  const { write, observe, readAgain } = watched(path);
+afterEach(() => vi.useRealTimers());
+
+test.each(['.', 'rows.csv'])('a shortened table of the site %s is reported once for each reading', (path) => {
+  const { write, train, readAgain } = watched(path);
   write('rows.csv', 'first');
-  expect(observe('update-sent')).toEqual([expect.stringMatching(/^warn: .*rows.csv has changed.*Restart the node/u)]);
-  expect(observe('model-received')).toEqual([]);
+  expect([train(), train()]).toEqual([['rows.csv'], []]);
   readAgain();
-  expect(observe('model-received')).toEqual([]);
+  expect(train()).toEqual([]);
   write('rows.csv', 'f');
-  expect(observe('model-received')).toHaveLength(1);
+  expect(train()).toEqual(['rows.csv']);
 });
 
-test('so does a removed image', () => {
-  const { folder, observe } = watched('.');
+test('so is a removed image, and the next hour of the clock', () => {
+  const { folder, train, readAgain } = watched('.');
   rmSync(join(folder, 'scans/ill/1.png'));
-  expect(observe('update-released')).toEqual([expect.stringContaining('1.png has changed or is gone')]);
+  expect(train()).toEqual(['1.png']);
+  readAgain();
+  vi.setSystemTime(new Date('2030-02-01T00:00:00Z'));
+  expect(train()).toEqual(['time']);
 });
 
-test("new files, files that are no data and the node's own folder get none", () => {
-  const { write, observe } = watched('.');
+test("new files, files that are no data and the node's own folder are not", () => {
+  const { write, train } = watched('.');
   for (const name of ['more.csv', 'notes.txt', 'node/model.safetensors']) write(name, 'other');
-  expect(observe('model-received')).toEqual([]);
+  expect(train()).toEqual([]);
 });

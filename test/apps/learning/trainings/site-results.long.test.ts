@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { wages, wageShape, wageTraining } from '../../../support/learning/wage-sites.ts';
 import { coordinator, federation } from './federation.ts';
 
-test('sites get their own results beside the model, and hear of rows that have left their files', async () => {
+test('sites get their own results beside the model', async () => {
   const sites = { ...wageShape, asFeature: true };
   const training = {
     ...wageTraining,
@@ -18,13 +18,13 @@ test('sites get their own results beside the model, and hear of rows that have l
   await others[0]!.says('listening');
   const first = await net.join(0, '--site', 'rows.csv');
   await first.says('is ready for training 1');
-  net.write('site-0/rows.csv', wages(100, -2).split('\n').slice(0, -1).join('\n'));
+  // A new export of the same rows changes nothing.
+  net.write('site-0/rows.csv', wages(100, -2));
   const second = await net.join(1, '--site', 'rows.csv');
   await net.training('wait');
 
-  await first.says('rows.csv has changed or is gone since this site read it');
   await second.says("on this site's 20 held-out rows, the loss is");
-  expect(second.log()).not.toContain('has changed');
+  expect(first.log() + second.log()).not.toContain('has changed');
   await net.modelAt(1, 'study');
   const folder = 'site-1/worker-01/models/study';
   const own = ['comparison.json', 'metrics.json', 'model.safetensors', 'personal-model.safetensors'];
@@ -50,4 +50,23 @@ test('sites get their own results beside the model, and hear of rows that have l
   expect(readdirSync(net.at(later))).toEqual(['artifact.json', 'comparison.json', 'metrics.json', 'model.safetensors']);
   const verified = await net.done(`privacy verify ${later}/artifact.json --model ${later}/model.safetensors`);
   expect(verified).toContain('the model is its own');
+});
+
+test('a site whose rows change during a training leaves it, and the others go on', async () => {
+  const tables = [-2, 0, 2].map((shift) => wages(100, shift));
+  const net = await federation({ ...wageTraining, sites: wageShape, rounds: 30 }, tables);
+  const [client] = ['client', 'bootstrap', 'aggregator'].map((role) => net.start(coordinator(role)));
+  await client.says('listening');
+  const first = await net.join(0, '--site', 'rows.csv');
+  await first.says('is ready for training 1');
+  net.write('site-0/rows.csv', wages(80, -2));
+  for (const site of [1, 2]) await net.join(site, '--site', 'rows.csv');
+  await net.training('wait');
+
+  await first.says('rows.csv has changed or is gone since this site read it');
+  await net.modelAt(1, 'study');
+  const updatesOf = (site: number): number =>
+    net.read(`site-${site}/worker-0${site}/releases.jsonl`).split('masked update').length - 1;
+  expect(updatesOf(0)).toBeLessThan(updatesOf(1));
+  expect(updatesOf(1)).toBeGreaterThanOrEqual(30);
 });
