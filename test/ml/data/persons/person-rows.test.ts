@@ -1,6 +1,6 @@
 /** A person of a data set is no feature, and is whole on one side of the split, at one worker and under one ε. */
 import { gunzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { makeNodeId } from '../../../../src/kernel/ids.ts';
 import { parseCsvFiles } from '../../../../src/ml/data/csv-file.ts';
