@@ -104,6 +104,7 @@ export async function concludeRun(
       }
     }
   }
+  const resultLines = describeResults(execution);
   const failure = collectFailure(scenario, execution, verdict, shown);
   return {
     verdict,
@@ -118,7 +119,7 @@ export async function concludeRun(
     measures: reportLines.length === 0 ? measures : withoutFinal(measures, registry.measures),
     ...(reportLines.length > 0 && { reportLines }),
     ...(jobs.length > 0 && { jobLines: jobs.map((job) => describeJob(job, folder !== undefined)) }),
-    ...((result !== undefined || jobs.length > 0) && { resultLines: describeResults(execution) }),
+    ...(resultLines.length > 0 && { resultLines }),
     ...(artifact && { artifactLines: artifact.lines }),
     ...(statistics && { statisticsLines: statistics.lines }),
   };
@@ -226,15 +227,15 @@ function writeJobs(folder: RunFolder, scenario: ResolvedScenario, jobs: readonly
 }
 
 /** The result of the run, or that of each of its jobs. */
-function describeResults({ outcome: { result, jobs }, complete, stopReason, findings }: FinishedRun): string[] {
+function describeResults({ outcome, complete, stopReason, findings }: FinishedRun): readonly string[] {
   // A run has such a finding if nodes that it waits for have not finished.
   const hasStalled = findings.some((finding) => finding.class === 'stalled');
   const isFinished = complete && !hasStalled && stopReason === undefined;
-  const titled = (title: string, stated: Outcome['result']): string[] =>
-    stated === undefined ? [] : [`${title}:`, ...stated.lines.map((line) => `  ${line}`)];
+  const titled = (title: string, { result, exposure = [] }: Partial<Outcome> = {}): readonly string[] =>
+    result === undefined ? exposure : [`${title}:`, ...[...result.lines, ...exposure].map((line) => `  ${line}`)];
   return (
-    jobs?.flatMap(({ name, outcome }) => titled(`The model of ${name}`, outcome?.result)) ??
-    titled(isFinished ? 'The delivered model' : 'The latest model of the unfinished training', result)
+    outcome.jobs?.flatMap((job) => titled(`The model of ${job.name}`, job.outcome)) ??
+    titled(isFinished ? 'The delivered model' : 'The latest model of the unfinished training', outcome)
   );
 }
 

@@ -25,6 +25,7 @@ import { factOf, type Fact, type Observation, type Scorer } from '../kernel/prop
 import type { BlobRef, BlobStore } from '../kernel/storage/blobs.ts';
 import { UserMistake, warnOnce } from '../kernel/user-code/user-calls.ts';
 import { toNearestNumber } from '../kernel/values/rich-values.ts';
+import { describeExposure } from '../scenario/exposure.ts';
 import type { JobWatch } from '../scenario/invitations/stewardship.ts';
 import { propertyOfPhrase } from '../scenario/properties/expectations.ts';
 import { findAdversary, measuresUnder, vocabularyOf, type Registry } from '../scenario/registry.ts';
@@ -46,6 +47,8 @@ export interface Outcome extends Pick<DeliveredResult, 'whyOmitted' | 'filesOfNo
   readonly namedModelFiles?: ReadonlyMap<string, Uint8Array>;
   /** What the protocol states about the final model. */
   readonly result?: DeliveredResult['stated'];
+  /** What other nodes have seen of the updates of nodes with data of their own. */
+  readonly exposure?: readonly string[];
   /** Why nothing was learned. It is absent if a user or the scenario wanted the work to stop. */
   readonly whyFruitless?: string | undefined;
   /** Present if the rounds have computed statistics in place of a model. */
@@ -114,6 +117,7 @@ export class OutcomeWatch {
   readonly #result: ResultWatch | undefined;
   readonly #orders: readonly OrderedWorkWatch[];
   readonly #expectsFailure: boolean;
+  readonly #exposure: readonly string[];
   /** The measure that an entry of `wrap` defines. */
   readonly #attack: (Pick<AttackedResult, 'options' | 'sections'> & { readonly measure: AdversaryMeasure }) | undefined;
   /** By node, the number of observations of the artifact's kind. */
@@ -138,6 +142,7 @@ export class OutcomeWatch {
     const key = this.#protocol?.section?.key;
     this.#section = key === undefined ? {} : (prepared[key] ?? {});
     this.#definitions = vocabulary.measures;
+    this.#exposure = describeExposure({ scenario, registry }, prepared);
     for (const measure of measuresUnder(vocabulary, scenario.faults)) {
       this.#measures.set(measure.kind, [...(this.#measures.get(measure.kind) ?? []), measure]);
       const { scorer } = measure;
@@ -311,6 +316,7 @@ export class OutcomeWatch {
     const isExcused = this.#isStopRequested || this.#expectsFailure;
     return {
       ...(stated && { result: stated }),
+      ...(this.#exposure.length > 0 && { exposure: this.#exposure }),
       ...(whyFruitless !== undefined && !isExcused && { whyFruitless }),
       ...(this.#wroteKind !== undefined && { files }),
       ...(artifact && { artifact: (run) => artifact.make(section, { ...run, ...counted }) }),

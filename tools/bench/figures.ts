@@ -65,6 +65,11 @@ export const figures: readonly FigureSource[] = [
     take: async (repeat) => (await import('./secure-sum.ts')).secureSumFigures(repeat),
   },
   {
+    name: 'site-masks',
+    byNameOnly: true,
+    take: async (repeat) => (await import('./site-masks.ts')).measureSiteMasks(repeat),
+  },
+  {
     name: 'large-models',
     byNameOnly: true,
     take: async (repeat) => (await import('./large-models.ts')).largeModelFigures(repeat),

@@ -49,6 +49,7 @@ import {
   prepareLearning,
   type LearningOptions,
 } from '../training/learning.ts';
+import { makeUnmaskedExposure } from '../training/masks.ts';
 import { modelModules } from '../training/model.ts';
 import { refuseUnfitRegularisers, regulariserOptionFields } from '../training/regularisers.ts';
 import { withSiteNames } from '../training/site-feature.ts';
@@ -199,6 +200,7 @@ export function learnerSection<Raw extends RawLearnerOptions>(definition: Learne
     simulatedKeys: simulatedTrainerKeys,
     ...siteHooks(way, (section) => learningFiles(asRawOptions(section))),
     ...privacyHooks(way),
+    exposure: makeUnmaskedExposure(role, `the section ${key} has no masks`),
     withDefaults(written, input) {
       const section = definition.choosesRule
         ? withRuleDefaults(withDefaultRule(written, input, key), input, key)

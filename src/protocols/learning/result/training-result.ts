@@ -399,7 +399,9 @@ function noteOnMasks(section: ValueMap): string | undefined {
     const why = "a training that fails on a site's rows counts as an update of zero, and noise alone moves the weights";
     return `${doubt}: ${why}. Each owner finds such rounds in the site's log, in the lines failure-hidden.`;
   }
-  if (section['secureAggregation'] === undefined) return undefined;
+  const masks = section['secureAggregation'] as ValueMap | undefined;
+  // A run's summary and each site's log describe the default masks (training/masks.ts).
+  if (masks === undefined || masks['followsPresent'] === true) return undefined;
   const sharesNote =
     "Masks hide each site's share. Where a site hides a failed training, that round counts for it too.";
   if (!noisesMetrics(section)) return sharesNote;

@@ -79,7 +79,7 @@ import {
   withPlaceholderEpochs,
   withoutEpochsIfStepsAreSet,
 } from './local-work.ts';
-import { maskOptionFields, withDefaultMasks } from './masks.ts';
+import { maskOptionFields, roundsExposure, withDefaultMasks } from './masks.ts';
 import { modelModules } from './model.ts';
 import {
   participationFiles,
@@ -393,6 +393,7 @@ export const trainingSection: SectionDefinition = {
     ),
   timeouts: carriedTrainingTimeouts,
   isBetweenSites: ({ dataset }) => dataset === 'sites',
+  exposure: roundsExposure,
   idleKeys: idleTrainingKeys,
   advise: (section, counts) => {
     const raw = section as unknown as RawOptions;
