@@ -193,9 +193,10 @@ export class RunFolder implements RunRecorder {
     writeCheckpointFiles(this.writtenPath, checkpoint, stays);
   }
 
+  /** A model or a list of rows may reveal personal data, so only the user may read it. */
   #writePieces(name: string, pieces: readonly Uint8Array[]): void {
     const path = this.#place.pathOf(name);
-    this.#write(name, '');
+    orRefuse('write', path, () => writeFileSync(path, '', { mode: 0o600 }));
     for (const piece of pieces) orRefuse('write', path, () => appendFileSync(path, piece));
   }
 

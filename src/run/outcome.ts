@@ -29,7 +29,7 @@ import { describeExposure } from '../scenario/exposure.ts';
 import type { JobWatch } from '../scenario/invitations/stewardship.ts';
 import { propertyOfPhrase } from '../scenario/properties/expectations.ts';
 import { findAdversary, measuresUnder, vocabularyOf, type Registry } from '../scenario/registry.ts';
-import type { Expectation, ResolvedScenario } from '../scenario/resolved.ts';
+import { isLiveWorld, type Expectation, type ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
 
 export interface Outcome extends Pick<DeliveredResult, 'whyOmitted' | 'filesOfNodes' | 'rowList' | 'unusedRule'> {
@@ -140,7 +140,9 @@ export class OutcomeWatch {
     const vocabulary = vocabularyOf(registry, Object.keys(scenario.nodes));
     this.#protocol = [...vocabulary.protocols.values()].find(({ outcome }) => outcome !== undefined);
     const key = this.#protocol?.section?.key;
-    this.#section = key === undefined ? {} : (prepared[key] ?? {});
+    const ownSection = key === undefined ? {} : (prepared[key] ?? {});
+    // The noise of a simulation follows from its seed, which its model files must say.
+    this.#section = isLiveWorld(scenario.world) ? ownSection : { ...ownSection, isSimulated: true };
     this.#definitions = vocabulary.measures;
     this.#exposure = describeExposure({ scenario, registry }, prepared);
     for (const measure of measuresUnder(vocabulary, scenario.faults)) {

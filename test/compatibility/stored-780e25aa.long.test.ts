@@ -62,7 +62,8 @@ test.each(['as it is', 'without its edition'])(
     if (form !== 'as it is') project.edit('scenarios/private.yaml', (text) => text.replace('edition: 5\n', ''));
     await expectRecordedEnd('private');
     expect(readJson('again/metrics.json')).toEqual(readJson('ends/private/metrics.json'));
-    const { rounds, epsilon, clip, noiseMultiplier, samplingRate } = readJson('ends/private/artifact.json');
+    // That commit counted only the resumed rounds, so the artifact of its whole run has the true ε.
+    const { rounds, epsilon, clip, noiseMultiplier, samplingRate } = readJson('runs/private/artifact.json');
     expect(readJson('again/artifact.json')).toMatchObject({ rounds, epsilon, clip, noiseMultiplier, samplingRate });
   },
 );

@@ -47,7 +47,15 @@ export function noiseFor(
 ): number | undefined {
   const suffices = (noiseMultiplier: number): boolean =>
     privacyLoss({ ...schedule, noiseMultiplier }, budget.delta, accountant).epsilon <= budget.epsilon;
-  let [low, high]: readonly [number, number] = [...accountingRanges.noiseMultiplier];
+  return leastSufficientNoise(suffices, accountingRanges.noiseMultiplier);
+}
+
+/** The least noise multiplier of four significant digits that suffices; undefined if none in the range does. */
+export function leastSufficientNoise(
+  suffices: (noiseMultiplier: number) => boolean,
+  range: readonly [number, number],
+): number | undefined {
+  let [low, high] = range;
   if (!suffices(high)) return undefined;
   for (;;) {
     const middle = Number(Math.sqrt(low * high).toPrecision(4));

@@ -127,9 +127,16 @@ export function whyOutdated(
 
 /**
  * Stores a consent, and makes a key. Only a person's first consent to a data product opens a budget, so enrolling again
- * refunds nothing and replaces no lost record. A restored worker opens none. Throws `ActRefused` if it is outdated.
+ * refunds nothing and replaces no lost record. A restored worker opens none. A new budget begins with
+ * `charges`. Throws `ActRefused` if it is outdated.
  */
-export function enrolPerson(vault: ActContext, node: NodeId, consent: AnyConsent, limit: Limit | null): void {
+export function enrolPerson(
+  vault: ActContext,
+  node: NodeId,
+  consent: AnyConsent,
+  limit: Limit | null,
+  charges: readonly Charge[] = [],
+): void {
   if (!hasPersonalData(vault)) vault.put(personalHandles.format, format, 'disk');
   const fault = whyOutdated(vault, consent);
   if (fault !== undefined) throw new ActRefused(fault);
@@ -149,7 +156,7 @@ export function enrolPerson(vault: ActContext, node: NodeId, consent: AnyConsent
   }
   vault.put(
     personalHandles.budget(consent),
-    budgetOf(vault.primitives, { owner: ownerOf(node, consent), limit, charges: [] }),
+    budgetOf(vault.primitives, { owner: ownerOf(node, consent), limit, charges }),
     'disk',
   );
 }

@@ -16,6 +16,9 @@ import { orRefuse } from '../../platform/refused.ts';
 import { replaceFile, replaceThrough } from '../../platform/whole-file.ts';
 import { runFiles } from './place.ts';
 
+/** A model may reveal the rows that it has learned from. */
+const ownerOnly = { mode: 0o600 };
+
 /**
  * Replaces the newest checkpoint. One that `stays` also gets a folder of its round, with the model. Throws
  * `FolderRefused`.
@@ -31,8 +34,8 @@ export function writeCheckpointFiles(run: string, checkpoint: CheckpointFile, st
     for (const folder of stays ? [run, roundFolder] : [run]) {
       replaceThrough(next, join(folder, checkpointFile), (draft) => writePieces(draft, pieces));
     }
-    if (bestModelFile !== undefined) replaceFile(join(run, runFiles.bestModel), addVersion(bestModelFile));
-    if (stays) replaceFile(join(roundFolder, runFiles.model), addVersion(modelFile));
+    if (bestModelFile !== undefined) replaceFile(join(run, runFiles.bestModel), addVersion(bestModelFile), ownerOnly);
+    if (stays) replaceFile(join(roundFolder, runFiles.model), addVersion(modelFile), ownerOnly);
     else if (readdirSync(all).length === 0) rmdirSync(all);
   });
 }

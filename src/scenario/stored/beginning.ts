@@ -7,7 +7,7 @@ import { withDefaults } from '../text/overrides.ts';
 import { nodeAt, plainValue, withoutKey, type SourceNode } from '../text/source.ts';
 import { findEditionKey, firstEdition, lastEdition, readEdition } from './edition.ts';
 import { digestSettings, type KeptDefaults } from './kept-defaults.ts';
-import { findOfResumed, findResumed, warnOfOtherSplit, type ResumeRequest } from './resumed.ts';
+import { findOfResumed, findResumed, type ResumeRequest } from './resumed.ts';
 import { rewriteStored } from './rewrite.ts';
 
 /** What the caller knows of a training that may be under way at a node. */
@@ -48,7 +48,6 @@ export function withBeginning(root: SourceNode, origin: Origin, registry: Regist
   const notes = [
     ...describeEdition(begun, registry, request),
     ...(continued.note === undefined ? [] : [continued.note]),
-    ...(resumed === undefined ? [] : warnOfOtherSplit(resumed.earlier, registry)),
   ];
   return { root: begun, notes };
 }

@@ -140,13 +140,3 @@ export function findOfResumed(resumed: Resumed, registry: Registry, options: Res
   const taken = omitKeys(pickKeys(before, keysWithDefaults), isFinished ? sizes : []);
   return { kept: { values: { [key]: listUnwritten(taken, written) } } };
 }
-
-/** Up to 0.5.0, simulated sites could follow no policy. Their policy now applies, and chooses other held-out rows. */
-export function warnOfOtherSplit(earlier: SourceNode, registry: Registry): string[] {
-  const rules = nodeAt(earlier, [youngerKey('siteRules', registry)]);
-  if (rules === undefined || plainValue(rules) === 'protected') return [];
-  return [
-    'warning: the sites of the earlier run followed no policy, and held out other rows than they do now. The scores of ' +
-      'this run may therefore count rows that the model has trained on. For scores to rely on, train without resuming.',
-  ];
-}

@@ -140,7 +140,7 @@ test.each([
     "earlier run's 2 rounds",
     optionsOf(sgd, { start, resumed: { round: 2 } }),
     false,
-    { rounds: 1, firstWeights: 'resumed' },
+    { epsilon: null, guarantees: [], firstWeights: 'resumed' },
   ],
 ])('it is not private, and says "%s"', (words, options, isSimulated, fields) => {
   const made = artifactOf(options, { ...finished, isSimulated });

@@ -1,5 +1,5 @@
 /** A resumed training keeps the values of the run that it continues. */
-import { appendFileSync, cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
@@ -89,12 +89,4 @@ describe('on the tables of sites, from a run of edition 1', () => {
     expect(training).toMatchObject({ rounds: 60, privacy: { clip: 4 } });
     expect(notes).toContainEqual(expect.stringMatching(/other values of training\.privacy, .* chosen anew/u));
   });
-});
-
-test('warns if the earlier sites followed no policy, and so held out other rows', async () => {
-  const { folder } = await startProject();
-  const resume = () => orreryHere('run parts.yaml --no-report --resume first'.split(' '), { folder });
-  expect((await resume()).stderr).not.toContain('followed no policy');
-  appendFileSync(join(folder, 'first/scenario.resolved.yaml'), 'siteRules: lenient\n');
-  expect((await resume()).stderr).toContain('warning: the sites of the earlier run followed no policy');
 });

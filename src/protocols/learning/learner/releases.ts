@@ -13,7 +13,7 @@ import type { ProbabilityScores } from '../../../ml/training/held-out-scores.ts'
 import type { HeldOutSums } from '../../../ml/training/held-out-sums.ts';
 import { figuresByName, type MeasuredFigures, type SiteReport } from '../training/site-figures.ts';
 import { noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
-import { faultOfCount, policyOf, siteDataOf } from '../training/site-options.ts';
+import { faultOfCount, federatedRounds, policyOf, siteDataOf } from '../training/site-options.ts';
 import { observation } from './observations.ts';
 import type { CommonTrainingOptions, TrainingNode } from './site.ts';
 
@@ -39,11 +39,28 @@ export function warnOfSmallCount(
   return [observation('site-too-small', { samples, warning })];
 }
 
+/**
+ * With a δ above 1 / n, publishing the rows of one of a site's n persons would satisfy the guarantee. `trained` is as
+ * `samples` in `whyNoUpdate`. The text omits the site's size, which masks hide.
+ */
+function faultOfDelta(options: CommonTrainingOptions, trained?: number): string | undefined {
+  const { privacy, sites } = options;
+  if (privacy === undefined || privacy.mock === true) return undefined;
+  const { samples, testSamples, batchMin } = siteDataOf(options);
+  // Where a person may have several rows, the held-out rows do not tell their number.
+  const persons = (trained ?? samples) + (batchMin === undefined ? testSamples : 0);
+  if (privacy.delta <= 1 / persons) return undefined;
+  const key = `${sites?.sectionKey ?? federatedRounds.key}.privacy.delta`;
+  return `it has too many persons for δ = ${privacy.delta}, which would allow publishing one of them: lower ${key} below 1 / persons`;
+}
+
 /** Why a site sends no update; undefined if it may. `samples` is the count of a training that it has made. */
 export function whyNoUpdate(options: CommonTrainingOptions, samples?: number): string | undefined {
   const { site, sites } = options;
   if (site !== undefined && 'refused' in site) return site.refused;
-  if (sites === undefined || samples === undefined) return undefined;
+  if (sites === undefined) return undefined;
+  const deltaFault = faultOfDelta(options, samples);
+  if (deltaFault !== undefined || samples === undefined) return deltaFault;
   const isTooFew = samples < samplesMinOf(options);
   return faultOfCount(samples, sites) ?? (isTooFew ? 'it has fewer samples than its policy requires' : undefined);
 }

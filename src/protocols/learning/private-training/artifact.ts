@@ -15,15 +15,18 @@ import { assert } from '../../../kernel/assert.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { capitalized, counted, printable } from '../../../kernel/text/plain-words.ts';
 import { fillForm, readForm } from '../../../kernel/text/stored-forms.ts';
-import { boundWords, Delta, Epsilon, type Charge } from '../../personal-data/budget.ts';
+import { addUp } from '../../../ml/training/held-out-sums.ts';
+import { boundWords, Delta, Epsilon } from '../../personal-data/budget.ts';
 import { hasOwnHash, Timestamp, timestampOf, withHash } from '../../personal-data/documents.ts';
 import type { TrainingConfig } from '../training/options.ts';
+import { whySimulatedIsNotPrivate } from '../training/provenance.ts';
 import type { SiteOptions } from '../training/site-options.ts';
-import { isStepsAssumption, stepsAssumption } from './artifact-steps.ts';
-import { chargeOf, type PrivacyOptions } from './options.ts';
+import { costOfCharges, isStepsAssumption, listCharges, stepsAssumption } from './artifact-steps.ts';
+import type { Period } from './earlier-account.ts';
+import type { PrivacyOptions } from './options.ts';
 import { epsilonOfRounds, payableRounds } from './round-costs.ts';
 import { joinSpending } from './spending.ts';
-import { isNoised, trainingTermsOf, type PrivateTerms } from './terms.ts';
+import { isAccounted, isNoised, trainingTermsOf, type PrivateTerms } from './terms.ts';
 
 export const artifactSchemaId = 'urn:orrery:schema:artifact:1';
 
@@ -94,8 +97,10 @@ export type Guarantee = Artifact['guarantees'][number];
 type UnitTerms = PrivateTerms & { readonly namesPersons?: boolean };
 
 /** DP-FedAvg clips a site's whole update, and so covers any of its rows together. */
-const protectsOnlyRows = ({ isAtSites, privacy, namesPersons }: UnitTerms): boolean =>
-  isAtSites === true && privacy.mechanism === 'dp-sgd' && namesPersons !== true;
+const protectsOnlyRows = ({ isAtSites, privacy, namesPersons, origin }: UnitTerms): boolean =>
+  isAtSites === true &&
+  privacy.mechanism === 'dp-sgd' &&
+  (namesPersons !== true || origin.earlier?.isByPerson === false);
 
 type PrivateTraining = TrainingConfig & { readonly privacy: PrivacyOptions };
 
@@ -120,28 +125,24 @@ const versionForm = 'Orrery {}, which wrote this artifact, accounts correctly';
 const versionAssumption = (orrery: string): string => fillForm(versionForm, orrery);
 
 /**
- * Finds the version of Orrery that an artifact names. Artifacts of 0.1.0, of data leases and without noise name none.
+ * Finds the version of Orrery that an artifact names. Artifacts of 0.1.0, of data leases and without an ε name none.
  */
 export function findVersion({ guarantees }: Artifact): string | undefined {
   const [version = ''] = readForm(versionForm, guarantees[0]?.assumes.at(-1) ?? '') ?? [];
   return /^[\w.+-]{1,64}$/u.test(version) ? version : undefined;
 }
 
-const namedPersonsCaveat = "where a site's policy names persons, Orrery from 0.3.0 on gives that ε to a whole person";
-
-/** A site holds out a fixed number of rows, and chooses them by their content (ml/data/sites/site-split.ts). */
-const heldOutRowsCaveat =
-  'it is public which rows a site holds out: at a site with neither a person column nor a test file they depend on ' +
-  "the rows' content, so changing one row can change both a trained and a scored row, and ε does not cover that";
+const namedPersonsCaveat = 'where a column identifies the persons of a site, that ε holds for a whole person';
 
 const siteAssumptions = (terms: UnitTerms): string[] => [
-  ...(protectsOnlyRows(terms) ? [caveats.row, namedPersonsCaveat, heldOutRowsCaveat] : []),
+  ...(protectsOnlyRows(terms) ? [caveats.row, namedPersonsCaveat] : []),
   'only this training counts: others on the same rows add to its ε, and after one without noise the total has no ' +
     'bound (`orrery privacy spent` shows it at each site)',
   protectsOnlyRows(terms)
-    ? 'it is public how many rows a site has: ε compares a true row with one that contributes nothing'
+    ? 'it is public how many rows a site trains on and holds out: ε compares a true row with one that contributes nothing'
     : "it is public which persons a site trains on: ε compares a person's rows with rows that contribute nothing",
-  "the scenario's columns, classes and scaling are public, and so is whether a site's data fit them",
+  "the scenario's columns, classes and scaling are public, and so are the names of a site's columns and whether its " +
+    'data fit the scenario',
   "it is public how long a site's training takes, and whether it fails",
 ];
 
@@ -153,6 +154,19 @@ const noRefusalProvokedBy = (whom: string): string =>
 
 export const noRefusalAssumption = noRefusalProvokedBy('an aggregator');
 
+function originAssumptions({ firstWeights, earlier }: PrivateTerms['origin']): string[] {
+  if (earlier === undefined) {
+    return firstWeights === 'drawn' ? [] : ['the first weights were given, and owe nothing to the protected rows'];
+  }
+  const uncounted =
+    'an earlier version of Orrery accounted correctly, and no worker repeated one of its rounds unnoticed';
+  return [
+    'the earlier run began with weights that owe nothing to the protected rows, and its rounds after the checkpoint ' +
+      'count as another training',
+    ...(earlier.isCounted ? [] : [uncounted]),
+  ];
+}
+
 function commonAssumptions(terms: UnitTerms): string[] {
   const { origin, hasDataset, isAtSites, trustsTrainer, countsSteps } = terms;
   const roundAssumptions = [...(isAtSites ? [reportedRounds] : []), noRefusalAssumption];
@@ -163,74 +177,66 @@ function commonAssumptions(terms: UnitTerms): string[] {
       : ['it is public who is enrolled: ε compares the true rows with rows that contribute nothing']),
     ...(countsSteps ? [caveats.counted, noRefusalProvokedBy('another node')] : roundAssumptions),
     ...(hasDataset ? ["the scenario's data set, which gives the scaling and the test set, is public"] : []),
-    ...(origin.firstWeights === 'drawn' ? [] : ['the first weights were given, and owe nothing to the protected rows']),
+    ...originAssumptions(origin),
   ];
 }
 
 /**
- * After so many rounds. The first is the largest, and holds against the aggregators. None is above the budget, where
- * workers stop.
+ * After so many further rounds, with those before a resume. The first is the largest, and holds against the
+ * aggregators. None is above the budget, where workers stop. There is none if the first weights are not accounted for.
  */
 export function guaranteesOf(options: PrivateTraining, rounds: number): readonly Guarantee[] {
-  return guaranteesUnder(privateTermsOf(options), rounds);
+  const terms = privateTermsOf(options);
+  return isAccounted(terms) ? guaranteesUnder(terms, rounds) : [];
 }
+
+/** The rounds before a resume. One that a worker paid for twice counts twice. */
+const listEarlierRounds = ({ origin }: PrivateTerms): Period[] =>
+  (origin.earlier?.periods ?? []).map((period) => ({ ...period, rounds: Math.max(period.rounds, period.paidRounds) }));
 
 function guaranteesUnder(terms: UnitTerms, rounds: number): readonly Guarantee[] {
-  const steps = rounds * terms.privacy.steps;
-  return guaranteesWithoutSteps(terms, rounds).map((guarantee) => ({
-    ...guarantee,
-    assumes: [...guarantee.assumes, stepsAssumption(terms.privacy, guarantee, steps)],
-  }));
+  const { mechanism, epsilon: budget, delta, mock } = terms.privacy;
+  if (mock) return [];
+  const stretches = [{ ...terms.privacy, rounds }, ...listEarlierRounds(terms)];
+  const isSampled = stretches.some(({ samplingRate }) => samplingRate < 1);
+  return listClaims(terms, isSampled).map(({ observer, unit, amplified, assumes }) => {
+    const charges = listCharges(mechanism, stretches, { unit, amplified });
+    const epsilon = Math.min(budget, costOfCharges(charges, delta));
+    return { observer, unit, epsilon, amplified, assumes: [...assumes, ...charges.map(stepsAssumption)] };
+  });
 }
 
-function guaranteesWithoutSteps(terms: UnitTerms, rounds: number): readonly Guarantee[] {
-  const { privacy, isEnrolled, sharesPersons } = terms;
-  const { mechanism, samplingRate, delta, colluders } = privacy;
-  if (privacy.mock === true) return [];
-  const cost = (charge: Charge): number => Math.min(privacy.epsilon, epsilonOfRounds(charge, rounds, delta));
-  const epsilon = cost(chargeOf(privacy));
-  if (mechanism === 'dp-sgd') {
+/** A guarantee without its figures. */
+type Claim = Omit<Guarantee, 'epsilon'>;
+
+function listClaims(terms: UnitTerms, isSampled: boolean): readonly Claim[] {
+  const { privacy, isEnrolled, sharesPersons, origin } = terms;
+  if (privacy.mechanism === 'dp-sgd') {
     const assumes = [
       "all of a person's rows are at one worker, which keeps its batches and noise secret",
       ...(terms.isAtSites ? [] : ['the numbers of persons and rows at a worker are public']),
       ...commonAssumptions(terms),
     ];
     const unit = protectsOnlyRows(terms) ? 'row' : 'person';
-    return [{ observer: 'everyone', unit, epsilon, amplified: samplingRate < 1, assumes }];
+    return [{ observer: 'everyone', unit, amplified: isSampled, assumes }];
   }
+  const colluders = Math.min(privacy.colluders, origin.earlier?.colluders ?? Infinity);
   const colluding = `the aggregators collude with ${colluders === 0 ? 'no worker' : `at most ${counted(colluders, 'worker')}`}`;
   const countAssumptions = terms.isAtSites ? ['it is public how many rows a site has'] : [];
   const assumes = [colluding, ...countAssumptions, ...commonAssumptions(terms)];
   // A person who joins later has a fresh budget, and keeps the worker in the training.
   const whole = isEnrolled ? [...assumes, "all of a worker's persons took part from its first round on"] : assumes;
-  const workerGuarantee: Guarantee = {
-    observer: 'aggregators',
-    unit: 'worker',
-    epsilon,
-    amplified: false,
-    assumes: whole,
-  };
-  const personGuarantee: Guarantee = {
-    ...workerGuarantee,
+  const ofWorker: Claim = { observer: 'aggregators', unit: 'worker', amplified: false, assumes: whole };
+  const ofPerson: Claim = {
+    ...ofWorker,
     unit: 'person',
-    epsilon: cost(chargeOf(privacy, 2)),
     assumes: [...assumes, "all of a person's rows are at one worker, which holds other persons too"],
   };
   const unseen =
     'the observer learns neither who takes part nor how many, although the variance of the noise and skipped rounds ' +
     'can betray the number';
-  const makeOutsiderGuarantee = (): Guarantee => ({
-    observer: 'outsider',
-    unit: 'worker',
-    epsilon: Math.min(epsilon, cost({ ...chargeOf(privacy), samplingRate })),
-    amplified: true,
-    assumes: [...whole, unseen],
-  });
-  return [
-    ...(sharesPersons ? [personGuarantee] : []),
-    workerGuarantee,
-    ...(samplingRate < 1 ? [makeOutsiderGuarantee()] : []),
-  ];
+  const againstOutsider: Claim = { observer: 'outsider', unit: 'worker', amplified: true, assumes: [...whole, unseen] };
+  return [...(sharesPersons ? [ofPerson] : []), ofWorker, ...(isSampled ? [againstOutsider] : [])];
 }
 
 export interface FinishedTraining extends Pick<
@@ -246,19 +252,32 @@ export interface FinishedTraining extends Pick<
   readonly charges?: number;
   readonly isSimulated: boolean;
   readonly atUs: number;
+  /** Set for a data lease, whose terms promise an ε for its own rounds, whatever its first weights are. */
+  readonly statesOwnRounds?: boolean;
+}
+
+/** Why the cost of the first weights is unknown; undefined if they cost nothing, or if it is known. */
+export function whyUnaccounted(terms: PrivateTerms): string | undefined {
+  const { isAtSites, isEnrolled, origin } = terms;
+  if (isAccounted(terms)) return undefined;
+  if (origin.earlierRounds > 0) {
+    return `the earlier run's ${counted(origin.earlierRounds, 'round')} cannot be accounted for`;
+  }
+  const rows = isEnrolled ? 'enrolled rows' : isAtSites ? 'private rows' : 'the same rows, or on private ones';
+  return `the first weights are of an earlier training on ${rows}, which is not accounted for`;
 }
 
 function whyNotPrivate(terms: PrivateTerms, isSimulated: boolean): string[] {
   const { privacy, isEnrolled, isAtSites, hasTables, origin } = terms;
   const source = hasTables ? 'tables that the scenario names' : 'a data set that every node holds';
-  const rows = isAtSites ? 'private rows' : 'enrolled rows';
+  const mayFollowSimulation = !isSimulated && isAtSites === true && origin.earlier?.isPrivate === false;
   return [
     privacy.mock === true && 'privacy.mock (MOCK_DP=1) adds no noise',
-    isSimulated && "a simulated run's noise follows from its seed",
+    isSimulated && whySimulatedIsNotPrivate,
     !isEnrolled && !isAtSites && `the rows were dealt from ${source}`,
-    origin.earlierRounds > 0 && `the earlier run's ${counted(origin.earlierRounds, 'round')} cannot be accounted for`,
-    origin.isPersonal && `the first weights are of an earlier training on ${rows}, which is not accounted for`,
-  ].filter((reason) => reason !== false);
+    mayFollowSimulation && `the earlier run is not known to have been live, and ${whySimulatedIsNotPrivate}`,
+    whyUnaccounted(terms),
+  ].filter((reason) => typeof reason === 'string');
 }
 
 /** Makes the privacy artifact of a finished training. It notes if nodes had different privacy settings. */
@@ -284,7 +303,7 @@ export function accountForPaid(terms: PayingTerms, roundsBegun: number, stepsCha
   const claimed = Math.ceil(stepsCharged / privacy.steps);
   // A count may come from a Byzantine node, and no honest one pays for more rounds than the budget allows.
   const payable = payableRounds(privacy, claimed);
-  const costOf = (rounds: number): number => epsilonOfRounds(chargeOf(privacy, 2), rounds, privacy.delta);
+  const costOf = (rounds: number): number => epsilonOfRounds(privacy, 2, rounds);
   const paid = Math.min(claimed, resetsMax * payable);
   if (isAtSites !== true || costOf(paid) <= privacy.epsilon) {
     const bounded = terms.countsSteps ? payableRounds(privacy, roundsBegun) : roundsBegun;
@@ -306,11 +325,13 @@ export function artifactUnder(
   const { privacy, origin } = terms;
   const { mechanism, delta, clip, noiseMultiplier, samplingRate, mock } = privacy;
   const begun = terms.countsSteps ? charges : Math.max(round - origin.earlierRounds, charges);
-  const { rounds, budget } = accountForPaid(terms, begun, spent?.stepsCharged);
+  const paying = { ...terms, privacy: { ...privacy, ...(origin.earlier && { earlier: origin.earlier }) } };
+  const { rounds, budget } = accountForPaid(paying, begun, spent?.stepsCharged);
   const accounted = { ...terms, privacy: { ...privacy, epsilon: budget }, namesPersons: spent?.isByPerson === true };
   const history = finished.followsUnprotected ? [caveats.unnoised] : [];
   const writer = finished.orrery === undefined ? [] : [versionAssumption(finished.orrery)];
-  const guarantees = guaranteesUnder(accounted, rounds).map((guarantee) => ({
+  const hasEpsilon = isAccounted(terms) || finished.statesOwnRounds === true;
+  const guarantees = (hasEpsilon ? guaranteesUnder(accounted, rounds) : []).map((guarantee) => ({
     ...guarantee,
     assumes: [...history, ...guarantee.assumes, ...writer],
   }));
@@ -322,7 +343,7 @@ export function artifactUnder(
     private: notPrivateBecause.length === 0,
     notPrivateBecause,
     mechanism,
-    rounds,
+    rounds: rounds + addUp(listEarlierRounds(terms).map((period) => period.rounds)),
     epsilon: guarantees[0]?.epsilon ?? null,
     delta,
     budget,
@@ -346,12 +367,8 @@ export function contradictionIn(artifact: Artifact): string | undefined {
   if (artifact.private !== (notPrivateBecause.length === 0)) return '"private" contradicts "notPrivateBecause"';
   if (epsilon !== (first?.epsilon ?? null)) return '"epsilon" is not that of the first guarantee';
   if (first?.observer === 'outsider') return 'its first guarantee does not hold against aggregators';
-  const hasEpsilon = epsilon !== null;
-  const hasNoise = artifact.noiseMultiplier !== 0;
-  if (hasEpsilon !== hasNoise) {
-    return '"epsilon" must be null exactly if there is no noise';
-  }
-  if (artifact.private && epsilon === null) return 'it claims to be private without noise';
+  if (epsilon !== null && artifact.noiseMultiplier === 0) return '"epsilon" must be null if there is no noise';
+  if (artifact.private && epsilon === null) return 'it claims to be private without an ε';
   return (epsilon ?? 0) > artifact.budget ? '"epsilon" is above "budget"' : undefined;
 }
 
@@ -392,18 +409,19 @@ export function assumptionLines(guarantees: readonly Guarantee[]): string[] {
 export const hasPrivacy = (section: ValueMap): section is ValueMap & PrivateTraining =>
   section['privacy'] !== undefined;
 
-/** A simulated run sees the policies of all sites. Refused ones release nothing. */
-function findSimulatedUnit({ ofNodes = {} }: ValueMap): PrivacySpending {
-  const sites = Object.values(ofNodes as Readonly<Record<string, SiteOptions>>);
+/** A run sees the policies of all sites. Refused ones release nothing. */
+export function findUnitOfSites(section: object): PrivacySpending {
+  const { ofNodes = {} }: { readonly ofNodes?: Readonly<Record<string, SiteOptions>> } = section;
+  const sites = Object.values(ofNodes);
   const training = sites.filter(({ site }) => site === undefined || !('refused' in site));
-  return joinSpending(training.map(({ policy }) => (policy?.person === undefined ? {} : { isByPerson: true })));
+  return joinSpending(training.map(({ namesPersons }) => (namesPersons === true ? { isByPerson: true } : {})));
 }
 
 export const trainingArtifact: ArtifactDefinition = {
   kind: 'budget-charged',
   isWanted: hasPrivacy,
   make(section, { mostOfOneNode, ...run }) {
-    const spent = run.isSimulated ? findSimulatedUnit(section) : run.spent;
+    const spent = run.isSimulated ? findUnitOfSites(section) : run.spent;
     const document = artifactOf(section as unknown as PrivateTraining, { ...run, spent, charges: mostOfOneNode });
     return { document, lines: artifactLines(document) };
   },

@@ -1,10 +1,12 @@
-/** Warns of a large δ. From δ = 1 / n on, publishing the data of one of n persons would satisfy the guarantee. */
+/**
+ * Warns of a large δ that a user has written. From δ = 1 / n on, publishing the data of one of n persons would satisfy
+ * the guarantee. Where even the default is too large, the scenario is refused, and a site declines any such δ.
+ */
 import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
-import { ownName } from '../../../ml/data/own-options.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { loadTrainAndTest } from '../training/data.ts';
-import { isAtSites, type ConsentOptions, type PrivacyOptions } from './options.ts';
+import { defaultDelta, isAtSites, type ConsentOptions, type PrivacyOptions } from './options.ts';
 
 type RawOptions = Parameters<typeof loadTrainAndTest>[0] & {
   readonly privacy?: Pick<PrivacyOptions, 'mechanism' | 'delta'>;
@@ -13,8 +15,6 @@ type RawOptions = Parameters<typeof loadTrainAndTest>[0] & {
 
 /** The largest δ that passes without a warning where the number of persons is unknown. */
 const enrolledDeltaMax = 1e-4;
-/** No built-in data set has more training rows, so none is loaded for a δ that suits so many. */
-const builtInRowsMax = 60_000;
 
 export function adviseOnLargeDelta(
   delta: number,
@@ -39,10 +39,7 @@ export function deltaAdvice(raw: RawOptions, workers: number): string[] {
   const { delta, mechanism } = raw.privacy;
   const workerAdvice = mechanism === 'dp-fedavg' ? adviseOnLargeDelta(delta, workers, 'worker') : [];
   if (workerAdvice.length > 0) return workerAdvice;
-  if (isAtSites(raw)) {
-    const found = `training.privacy.delta ${delta} is too large if the sites have ${Math.ceil(1 / delta)} or more rows`;
-    return delta > enrolledDeltaMax ? [`${found}. Choose it well below 1 / rows of all sites.`] : [];
-  }
+  if (isAtSites(raw)) return [];
   if (raw.consent?.rows === 'enrolled') {
     const found = `training.privacy.delta ${delta} is too large if ${Math.ceil(1 / delta)} or more persons are enrolled`;
     return delta > enrolledDeltaMax ? [`${found}. Choose it well below 1 / persons of all workers.`] : [];
@@ -55,12 +52,12 @@ export function deltaAdvice(raw: RawOptions, workers: number): string[] {
 /** What follows from the number of dealt rows. */
 export function notesOnDelta(raw: RawOptions, input: Pick<PrepareInput, 'files' | 'gunzip'>): string[] {
   if (isAtSites(raw)) return [];
-  const { privacy, consent, model, dataset } = raw;
+  const { privacy, consent, model } = raw;
   const rowsPerPerson = rowsPerPersonOf(raw);
   if (privacy === undefined || rowsPerPerson === undefined || consent?.rows === 'enrolled' || model === 'bowl') {
     return [];
   }
-  if (ownName(dataset) === undefined && privacy.delta < 1 / builtInRowsMax) return [];
+  if (privacy.delta <= defaultDelta) return [];
   try {
     const persons = Math.ceil(loadTrainAndTest(raw, input).train.labels.length / rowsPerPerson);
     return adviseOnLargeDelta(privacy.delta, persons, 'person').map((sentence) => `warning: ${sentence}`);

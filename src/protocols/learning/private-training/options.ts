@@ -15,16 +15,27 @@ import {
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
+import { counted } from '../../../kernel/text/plain-words.ts';
 import { parameterCount, type Model } from '../../../ml/models/models.ts';
-import { noiseFor } from '../../../ml/privacy/accountant.ts';
+import { leastSufficientNoise, noiseFor } from '../../../ml/privacy/accountant.ts';
 import { clipRange, countShareOf } from '../../../ml/privacy/adaptive-clipping.ts';
 import { contributionLength } from '../../../ml/privacy/contribution.ts';
 import { whyNotPrivate } from '../../../ml/privacy/dp-sgd.ts';
 import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { refusalOf, type AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import type { Schedule } from '../../../ml/strategies/schedules.ts';
+import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { consentColumnsAbout, RawConsentColumns } from '../../data-sets/words.ts';
-import { Delta, Epsilon, isWithin, type Charge, type Limit } from '../../personal-data/budget.ts';
+import {
+  boundWords,
+  Delta,
+  Epsilon,
+  epsilonOf,
+  isWithin,
+  withCharge,
+  type Charge,
+  type Limit,
+} from '../../personal-data/budget.ts';
 import { DayOrTimestamp, Name } from '../../personal-data/documents.ts';
 import { personsMax } from '../../personal-data/store.ts';
 import { isMaskable, prepareSecureSum, RawSecureSumOptions, type SecureSumOptions } from '../secure-sum/options.ts';
@@ -32,6 +43,7 @@ import { workersPerRound, type SelectionOptions } from '../training/participatio
 import { whyMetricsLeak } from '../training/site-metrics.ts';
 import type { TrainingWay } from '../training/site-options.ts';
 import { computeClipOfDrift, computeRatePerPerson } from './defaults.ts';
+import type { EarlierAccount } from './earlier-account.ts';
 import type { EnrolledWeights } from './enrolled-weights.ts';
 
 const optional = <Word extends Schema.Top>(word: Word, description: string): Schema.optionalKey<Word> =>
@@ -40,6 +52,9 @@ const Positive = Schema.Int.check(Schema.isGreaterThanOrEqualTo(1));
 
 /** A charge may halve it (`chargeOf`), and must stay within the accountant's range. */
 export const noiseRange = [2 * accountingRanges.noiseMultiplier[0], 1_000] as const;
+
+/** It suits up to 100,000 persons. */
+export const defaultDelta = 1e-5;
 
 const RawPrivacy = Schema.Struct({
   mechanism: described(
@@ -50,7 +65,7 @@ const RawPrivacy = Schema.Struct({
     Epsilon,
     'The budget of each person, or of a site in this training. A worker releases nothing that would exceed it.',
   ),
-  delta: described(withDefault(Delta, 1e-5), 'δ of the guarantee; keep it well below 1 / persons.'),
+  delta: described(withDefault(Delta, defaultDelta), 'δ of the guarantee. It must not exceed 1 / persons of a site.'),
   clip: described(
     withDefault(numberBetween(clipRange.minimum, clipRange.maximum), 1),
     "The largest norm of a row's gradient, or of an update. Tables at sites have 4 under dp-sgd.",
@@ -152,6 +167,8 @@ export type PrivacyOptions = typeof RawPrivacy.Type & {
   readonly expected?: number;
   /** With adaptive clipping: see ml/privacy/contribution. */
   readonly countShare?: number;
+  /** In a resumed training: what its earlier rounds have cost, where that is known. */
+  readonly earlier?: EarlierAccount;
 };
 
 export type PrivateOptions = {
@@ -209,6 +226,18 @@ export function chargeOf(
   return { samplingRate: 1, noiseMultiplier: persons > 1 ? noiseMultiplier / 2 : noiseMultiplier, steps };
 }
 
+/** These charges of a worker's persons, together with what they have paid before a resume. */
+export function withEarlierRounds(
+  { mechanism, earlier }: Pick<PrivacyOptions, 'mechanism' | 'earlier'>,
+  persons: number,
+  charges: readonly Charge[],
+): readonly Charge[] {
+  return (earlier?.periods ?? [])
+    .filter(({ paidRounds }) => paidRounds > 0)
+    .map((period) => chargeOf({ ...period, mechanism, steps: period.steps * period.paidRounds }, persons))
+    .reduce(withCharge, charges);
+}
+
 /**
  * Whether a worker may hold more than one person. Under dp-fedavg each of them then pays more than the worker as a
  * whole.
@@ -246,6 +275,8 @@ interface Training {
   readonly role?: string;
   /** Set where workers count steps and not epochs: the steps of one training, and how often a worker trains. */
   readonly plan?: { readonly steps: number; readonly trainings: number };
+  /** Set for a resumed training whose earlier rounds are accounted for. */
+  readonly earlier?: EarlierAccount | undefined;
 }
 
 function refuse(message: string, ...path: string[]): never {
@@ -347,7 +378,7 @@ export function planNoise(
 }
 
 /** The rounds that a budget is planned for. A worker that is sampled more often than mean + 2σ sits out the rest. */
-function roundsOfWorker({ rounds }: RawOptions, share: number): number {
+function roundsOfWorker(rounds: number, share: number): number {
   return Math.min(rounds, Math.ceil(rounds * share + 2 * Math.sqrt(rounds * share * (1 - share))));
 }
 
@@ -411,6 +442,46 @@ function prepareRateLimit(
   return { ratePerPerson: computeRatePerPerson(privacy.drift, privacy, stepping) };
 }
 
+/**
+ * With a δ above 1 / n, publishing the rows of one of n persons would satisfy the guarantee. A site checks its own
+ * size, and whoever has written a larger δ than the default gets a warning (delta-advice.ts).
+ */
+function refuseLargeDelta(raw: RawOptions, training: Training, consent: ConsentOptions | undefined): void {
+  const { delta } = raw.privacy!;
+  if (consent?.rowsPerPerson === undefined || delta > defaultDelta) return;
+  const persons = Math.ceil(Math.round(training.rowsPerWorker * training.workers) / consent.rowsPerPerson);
+  if (delta <= 1 / persons) return;
+  const danger = `δ = ${delta} would allow publishing the whole data of one of the ${persons} persons`;
+  refuse(`${danger}: set it below 1/${persons}, such as 1e-${String(persons).length}`, 'privacy', 'delta');
+}
+
+/**
+ * The settings of a resumed training, whose budget also covers its earlier rounds. A default noise rises until the rest
+ * of the budget lasts. With a written noise, workers stop at the budget, as in any training. `share` is that of the
+ * rounds in which a worker takes part.
+ */
+function fitToEarlierRounds(
+  raw: RawOptions,
+  planned: PrivacyOptions & { readonly earlier: EarlierAccount },
+  { persons, share }: { readonly persons: number; readonly share: number },
+): PrivacyOptions {
+  const isPayable = (noiseMultiplier: number, rounds: number): boolean => {
+    const charge = chargeOf({ ...planned, noiseMultiplier, steps: planned.steps * rounds }, persons);
+    return isWithin(withEarlierRounds(planned, persons, [charge]), planned);
+  };
+  const earlierRounds = addUp(planned.earlier.periods.map(({ rounds }) => rounds));
+  const roundsLeft = roundsOfWorker(Math.max(1, raw.rounds - earlierRounds), share);
+  const isWritten = raw.privacy!.noiseMultiplier !== undefined;
+  if (isPayable(planned.noiseMultiplier, isWritten ? 1 : roundsLeft)) return planned;
+
+  const raised = isWritten ? undefined : leastSufficientNoise((noise) => isPayable(noise, roundsLeft), noiseRange);
+  if (raised !== undefined) return { ...planned, noiseMultiplier: raised };
+  if (isPayable(planned.noiseMultiplier, 1)) return planned;
+  const spent = boundWords(epsilonOf(withEarlierRounds(planned, persons, []), planned.delta));
+  const finding = `the earlier run's ${counted(earlierRounds, 'round')} cost ${spent}, and the budget covers them too`;
+  return refuse(`${finding}, so ε = ${planned.epsilon} leaves too little for more: raise it`, 'privacy', 'epsilon');
+}
+
 function preparePrivacy(
   raw: RawOptions,
   training: Training,
@@ -419,12 +490,15 @@ function preparePrivacy(
 ): PrivacyOptions {
   refuseLeaks(raw, 'privacy');
   refuseUnfitDrift(raw);
+  refuseLargeDelta(raw, training, consent);
   const given = raw.privacy!;
   const { mechanism, epsilon, delta } = given;
   const sampling = samplingOf(raw, training, consent);
   const sharesPersons = maySharePersons({ ...raw, consent });
-  const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, sharesPersons ? 2 : 1);
-  const steps = unit.steps * (training.plan?.trainings ?? roundsOfWorker(raw, perRound / training.workers));
+  const persons = sharesPersons ? 2 : 1;
+  const share = perRound / training.workers;
+  const unit = chargeOf({ ...given, ...sampling, noiseMultiplier: 1 }, persons);
+  const steps = unit.steps * (training.plan?.trainings ?? roundsOfWorker(raw.rounds, share));
   if (steps > accountingRanges.steps[1]) {
     refuse(
       `${steps} steps are too many to account for: ${(training.plan ?? raw.localSteps) ? 'take fewer' : 'raise samplingRate'}`,
@@ -439,7 +513,10 @@ function preparePrivacy(
       'epsilon',
     );
   }
-  const privacy = { ...given, ...sampling, noiseMultiplier };
+  const planned = { ...given, ...sampling, noiseMultiplier };
+  const { earlier } = training;
+  const privacy =
+    earlier === undefined ? planned : fitToEarlierRounds(raw, { ...planned, earlier }, { persons, share });
   if (given.mock !== true && !isWithin([chargeOf(privacy)], { epsilon, delta })) {
     refuse(
       `one round costs more than ε = ${epsilon}, so nothing could be released: raise or remove noiseMultiplier`,
@@ -460,7 +537,7 @@ function preparePrivacy(
     );
   }
   const expected = perRound / (raw.secureAggregation?.groups ?? 1);
-  const clipOfDrift = given.drift && computeClipOfDrift(given.drift, noiseMultiplier, expected, raw.rounds);
+  const clipOfDrift = given.drift && computeClipOfDrift(given.drift, privacy.noiseMultiplier, expected, raw.rounds);
   return {
     ...privacy,
     ...(clipOfDrift && { clip: Math.max(clipRange.minimum, Math.min(given.clip, clipOfDrift)) }),

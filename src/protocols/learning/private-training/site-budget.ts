@@ -10,7 +10,8 @@ import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.t
 import { ActRefused, type ActContext } from '../../../crypto/acts.ts';
 import { Charge, isWithin, Limit, withCharge } from '../../personal-data/budget.ts';
 import { personalHandles } from '../../personal-data/store.ts';
-import { chargeOf, type PrivacyOptions } from './options.ts';
+import { EarlierAccount } from './earlier-account.ts';
+import { chargeOf, withEarlierRounds, type PrivacyOptions } from './options.ts';
 
 const SiteAccount = Schema.Struct({
   format: Schema.Literal(1),
@@ -116,12 +117,13 @@ export function chargedSiteAccount(vault: Entries, use: SiteUse): SiteAccount {
   // A site holds more than one person, and `chargeOf` gives the same charge for any count above 1.
   const charge = chargeOf(noise, 2);
   // The coordinator has prepared these numbers, and negative steps would be a refund.
-  if (!Schema.is(Charge)(charge) || !Schema.is(Limit)(noise)) throw new ActRefused('unfitNoise');
+  const isFit = Schema.is(Charge)(charge) && Schema.is(Limit)(noise);
+  if (!isFit || !Schema.is(Schema.UndefinedOr(EarlierAccount))(noise.earlier)) throw new ActRefused('unfitNoise');
   const charges = withCharge(account.charges, charge);
   const earlierOfTraining = use.training === account.training ? account.chargesOfTraining : [];
   const chargesOfTraining = withCharge(earlierOfTraining, charge);
-  if (!isWithin(chargesOfTraining, noise)) throw new ActRefused('spentBudget');
-  if (limit !== null && !isWithin(charges, limit)) throw new ActRefused('spentSiteBudget');
+  if (!isWithin(withEarlierRounds(noise, 2, chargesOfTraining), noise)) throw new ActRefused('spentBudget');
+  if (limit !== null && !isWithin(withEarlierRounds(noise, 2, charges), limit)) throw new ActRefused('spentSiteBudget');
   const { isByPerson = account.charges.length === 0, trainedRows: earlierRows, ...common } = account;
   const unit = isByPerson && use.namesPersons && { isByPerson };
   const { trainedRows } = use;

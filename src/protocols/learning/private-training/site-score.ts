@@ -5,9 +5,6 @@
  * spends those charges, with the same sampling and noise (../learner/noised-scores.ts). No person is both trained on
  * and scored, so the training's ε holds for everyone. The vault sees to it that no charged step is spent twice:
  * it grants each step once, and none if the site has trained on other rows than it has now.
- *
- * This argument takes the split as given. Without persons or a test file, the split depends on the rows' content, so
- * one changed row can move another between the two parts. The artifact states that gap.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema } from '../../../authoring/protocols/define.ts';
@@ -32,7 +29,7 @@ import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { outputsOf } from '../../../ml/training/local-training.ts';
 import type { Charge } from '../../personal-data/budget.ts';
 import { scorePrivately, type NoisedScores } from '../learner/noised-scores.ts';
-import { expandSeed } from './entropy.ts';
+import { drawNoiseSeed, expandSeed } from './entropy.ts';
 import { chargedSiteAccount, lastRestoreIn, siteAccountIn, siteScoresHandle, type SiteUse } from './site-budget.ts';
 
 // The task.
@@ -183,7 +180,7 @@ export const grantScore = defineAct(
     if (steps < 1) return null;
     if (siteAccountIn(vault).trainedRows !== asked.trainedRows) return ofChangedRows;
 
-    const grant = { request, steps, seed: vault.random(keyBytes) };
+    const grant = { request, steps, seed: drawNoiseSeed(vault, privacy) };
     vault.put(siteScoresHandle, { format: 1, training, grants: [...grants, grant] }, 'disk');
     return toGrant(grant);
   },

@@ -10,7 +10,8 @@ import { accountingRanges } from '../../../ml/privacy/mechanism.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
 import type { TrainingConfig } from '../training/options.ts';
 import { provenanceMetadataKeys, trainedModelFile } from '../training/provenance.ts';
-import { isAtSites, maySharePersons } from './options.ts';
+import { EarlierAccount } from './earlier-account.ts';
+import { hasRealPersons, isAtSites, maySharePersons } from './options.ts';
 
 const within = ([minimum, maximum]: readonly [number, number]): Schema.Finite => numberBetween(minimum, maximum);
 
@@ -30,8 +31,10 @@ const Origin = Schema.Struct({
   firstWeights: Schema.Literals(['drawn', 'given', 'resumed']),
   seedDigest: DigestSchema,
   earlierRounds: CountSchema,
-  /** Whether the first weights have learned from enrolled rows or the data of sites. */
+  /** Whether the first weights have learned from enrolled rows, the data of sites, or the rows that are dealt now. */
   isPersonal: Schema.Boolean,
+  /** What the earlier rounds have cost, where that is known. */
+  earlier: Schema.optionalKey(EarlierAccount),
 });
 
 const TrainingTerms = Schema.Struct({
@@ -73,7 +76,9 @@ const hasNoCommittee = (options: object): boolean =>
   'learners' in options && ('localSteps' in options || 'firstWeights' in options) && !('followEvery' in options);
 
 export function trainingTermsOf(options: TrainingConfig): TrainingTerms {
-  const { consent, train, start, resumed, seed, modelProvenance } = options;
+  const { consent, privacy, train, start, resumed, seed, modelProvenance = {} } = options;
+  // Under `consent.tables` and with enrolled rows, the data set is not what the workers train on.
+  const startsOnProtectedRows = modelProvenance.startsOnSameRows === true && !hasRealPersons(consent);
   const fresh = start === null ? 'drawn' : 'given';
   return {
     privacy: noiseOf(options),
@@ -84,7 +89,8 @@ export function trainingTermsOf(options: TrainingConfig): TrainingTerms {
       firstWeights: resumed === undefined ? fresh : 'resumed',
       seedDigest: start?.blob ?? toHex(sha256Pure(new TextEncoder().encode(String(seed)))),
       earlierRounds: resumed?.round ?? 0,
-      isPersonal: modelProvenance?.startsPersonal === true,
+      isPersonal: modelProvenance.startsPersonal === true || (privacy !== undefined && startsOnProtectedRows),
+      ...(privacy?.earlier && { earlier: privacy.earlier }),
     },
     ...(isAtSites(options) && { isAtSites: true }),
     ...(consent?.tables !== undefined && { hasTables: true }),
@@ -108,6 +114,10 @@ export const federatedModelFile = (options: TrainingConfig, weights: Uint8Array)
   trainedModelFile(options, weights, { [provenanceMetadataKeys.privacy]: termsText([trainingTermsOf(options)]) });
 
 export const isNoised = (terms: TrainingTerms): terms is PrivateTerms => terms.privacy !== null;
+
+/** Whether the first weights owe nothing to the protected rows but what an account of earlier rounds states. */
+export const isAccounted = ({ origin }: TrainingTerms): boolean =>
+  origin.earlier !== undefined || (origin.earlierRounds === 0 && !origin.isPersonal);
 
 /** Terms under which a round costs at least as much as under any of these, which have one mechanism. */
 export function weakestOf(all: readonly PrivateTerms[]): PrivateTerms {

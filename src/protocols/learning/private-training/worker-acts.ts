@@ -3,7 +3,6 @@
  * masks its update. An *act* is a function that runs inside a node's vault (kernel/vault.ts).
  */
 import { ActRefused, defineAct, type ActContext, type AnyAct } from '../../../crypto/acts.ts';
-import { keyBytes } from '../../../crypto/primitives.ts';
 import { decode, encode } from '../../../kernel/codec.ts';
 import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -38,8 +37,8 @@ import { answerSumRequest, requireMaskableSum, maskVector, sumRefusals } from '.
 import type { Sum } from '../secure-sum/rules.ts';
 import { wordsOfIntegers } from '../secure-sum/words.ts';
 import { countQuorum } from '../training/rules.ts';
-import { expandSeed } from './entropy.ts';
-import { chargeOf, type ConsentOptions, type PrivacyOptions } from './options.ts';
+import { drawNoiseSeed, expandSeed } from './entropy.ts';
+import { chargeOf, withEarlierRounds, type ConsentOptions, type PrivacyOptions } from './options.ts';
 import { chargedSiteAccount, siteAccountHandle, siteAccountIn, siteRefusals, type SiteUse } from './site-budget.ts';
 
 const refusals: Readonly<Record<string, string>> = {
@@ -105,11 +104,12 @@ export const sealShard = defineAct('privacy/seal-shard', (input: Sealing, vault)
   if (persons.length > personsMax) throw new ActRefused('noRows');
   const isNew = !hasPersonalData(vault);
   const limit = privacy && { epsilon: privacy.epsilon, delta: privacy.delta };
+  const paid = privacy === null ? [] : withEarlierRounds(privacy, persons.length, []);
   // A day earlier, because a simulated clock may jump back.
   const retention = { from: timestampOf(atUs - dayUs), until: timestampOf(atUs + retentionUs) };
   const sealed = persons.map(([subject, rows]): SealedRows => {
     const person = { subject, dataProduct };
-    if (isNew) enrolPerson(vault, node, grantConsent({ ...person, purpose, retention }), limit);
+    if (isNew) enrolPerson(vault, node, grantConsent({ ...person, purpose, retention }), limit, paid);
     return sealRows(vault, person, rows) ?? { ...person, nonce: none, sealed: none };
   });
   return vault.blobs.write(writeSealedRows(sealed));
@@ -209,7 +209,7 @@ export const openShard = defineAct('privacy/open-shard', (input: Opening, vault)
   storeCharges(vault, usable);
   const budgets = usable.flatMap(({ budget }) => budget ?? []);
   const epsilon = budgets.length === 0 ? null : mostSpent(budgets, input.privacy?.delta);
-  const entropy = vault.random(keyBytes);
+  const entropy = drawNoiseSeed(vault, input.privacy);
   const charge = { epsilon, ...(input.paid && ({ isRepeated: true } as const)) };
   const common = { persons: usable.map(({ place }) => place), entropy: vault.blobs.write(entropy), ...charge };
   // Persons of the quadratic model have no rows.
@@ -240,8 +240,9 @@ export const chargeSite = defineAct('privacy/charge-site', (use: SiteUse, vault)
   const account = chargedSiteAccount(vault, use);
   if (!equalBytes(encode(account), encode(siteAccountIn(vault)))) vault.put(siteAccountHandle, account, 'disk');
   if (privacy === null) return null;
-  const epsilon = privacy.mock === true ? null : epsilonOf(account.chargesOfTraining, privacy.delta);
-  return { entropy: vault.blobs.write(vault.random(keyBytes)), epsilon };
+  const charges = withEarlierRounds(privacy, 2, account.chargesOfTraining);
+  const epsilon = privacy.mock === true ? null : epsilonOf(charges, privacy.delta);
+  return { entropy: vault.blobs.write(drawNoiseSeed(vault, privacy)), epsilon };
 });
 
 // Masking.
@@ -286,7 +287,7 @@ function noisyContribution(
   addDiscreteGaussian(
     contribution,
     noiseDeviation(privacy.noiseMultiplier, honest),
-    expandSeed(vault.primitives, vault.random(keyBytes)),
+    expandSeed(vault.primitives, drawNoiseSeed(vault, privacy)),
   );
   return contribution;
 }

@@ -36,6 +36,7 @@ export class DealtWatch implements ResultWatch {
   #bestRound: number | undefined;
   #hasLearned = false;
   #firstFailure: string | undefined;
+  #firstSkip: string | undefined;
 
   constructor(section: ValueMap, way: ResultWay) {
     this.#section = section as ValueMap & DealtOptions;
@@ -54,6 +55,7 @@ export class DealtWatch implements ResultWatch {
 
     if (kind === 'shard-stored') this.#storedRows.set(node, Number(data['samples']));
     else if (kind === 'task-failed') this.#noteFailure(observation);
+    else if (kind === 'round-skipped') this.#firstSkip ??= `every round was skipped, because ${String(data['reason'])}`;
     else if (kind === 'round-finished') this.#noteFinishedRound(observation);
     else if (honest && (kind === 'round-closed' || kind === 'round-evaluated' || kind === 'model-received')) {
       this.#noteModel(observation);
@@ -92,8 +94,9 @@ export class DealtWatch implements ResultWatch {
 
   end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult {
     const described = model === null ? { measures: latest } : this.#describe(model, latest, read);
-    if (this.#hasLearned || this.#firstFailure === undefined) return described;
-    return { ...described, whyFruitless: `no worker contributed to the training (${this.#firstFailure})` };
+    const cause = this.#firstFailure ?? this.#firstSkip;
+    if (this.#hasLearned || cause === undefined) return described;
+    return { ...described, whyFruitless: `no worker contributed to the training (${cause})` };
   }
 
   #describe(model: string, latest: Measures, read: BlobReader): DeliveredResult {

@@ -16,6 +16,7 @@ import { noteNeededPersons, warnOfFewPersons, type PreparedPrivateTraining } fro
 import { defined } from '../round-commit/carried.ts';
 import { findContribution, LineageSchema, sumWeights } from '../training/contributions.ts';
 import { asTrainedSection } from '../training/provenance.ts';
+import { hasOtherSplit, otherSplitWarning } from '../training/resumed-split.ts';
 import { EarlierFigures, siteMeanNames } from '../training/site-figures.ts';
 import { hasAllFigures, noisesMetrics, sharesMetrics } from '../training/site-metrics.ts';
 import { warnOfConvergence } from './convergence.ts';
@@ -140,8 +141,6 @@ const Received = Schema.Struct({
   sums: optional(HeldOutSums),
   evaluators: optional(Schema.Array(Schema.String)),
   noised: optional(NoisedPool),
-  /** Whether all sites are known to name their persons. */
-  isByPerson: optional(Schema.Boolean),
   earlier: optional(EarlierFigures),
   lineage: optional(Schema.Struct({ ...LineageSchema.fields, hasMoved: optional(Schema.Boolean) })),
 });
@@ -176,10 +175,11 @@ export function makeResult(
 ): TrainingResult {
   const { round, bestRound, stopped, lineage } = received;
   const figures = makeFigures(received, section, way);
-  const evaluation = figures && addTextFigures(figures, section);
+  const isUnscored = figures !== undefined && hasOtherSplit(section);
+  const evaluation = figures === undefined || isUnscored ? undefined : addTextFigures(figures, section);
   const sites = listSites(received, section, evaluation);
   const resumedRounds = sites && (section['resumed'] as { readonly round: number } | undefined)?.round;
-  const note = writeNote(received, section, way, evaluation);
+  const note = isUnscored ? undefined : writeNote(received, section, way, evaluation);
   const details = defined({ resumedRounds, bestRound, stopped, evaluation, note, hasMoved: lineage?.hasMoved, sites });
   const result = { format: 1, round, ...details } as const;
 
@@ -195,7 +195,14 @@ export function makeResult(
   const history = { ...readHistory(received), ...observed };
   const overfittingWarnings = warnOfOverfitting(result, history, section, way.key);
   const convergenceWarnings = warnOfConvergence(result, received.earlier, section, way.key);
-  const warnings = [...noiseWarnings, ...generalWarnings, ...overfittingWarnings, ...convergenceWarnings];
+  const splitWarnings = isUnscored ? [otherSplitWarning] : [];
+  const warnings = [
+    ...splitWarnings,
+    ...noiseWarnings,
+    ...generalWarnings,
+    ...overfittingWarnings,
+    ...convergenceWarnings,
+  ];
   return warnings.length === 0 ? result : { ...result, warnings };
 }
 
@@ -360,10 +367,8 @@ function noteOnNoise(received: Received, section: ValueMap): string {
   const logNote = "Each site's exact figures are in its log, in the lines site-evaluated.";
   const estimate = estimateNoised(received, section);
   if (estimate !== undefined) {
-    const gap = ', but with a gap at a site that has neither a person column nor a test file, as the artifact says';
-    const epsilonNote = `The training's ε covers the score${received.isByPerson === true ? '' : gap}.`;
     const marginClause = `The model's score has noise of ±${estimate.margin.toFixed(3)}`;
-    const noiseNote = `${marginClause}, and each margin holds in 19 of 20 trainings. ${epsilonNote}`;
+    const noiseNote = `${marginClause}, and each margin holds in 19 of 20 trainings. The training's ε covers the score.`;
     const clippingNote = ' Persons with extreme targets or errors weigh less in the score than in an exact R².';
     return `${noiseNote}${estimate.scores.isRegression === true ? clippingNote : ''} ${logNote}`;
   }

@@ -9,8 +9,10 @@ import type {
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
+import { hasPrivacy, privateTermsOf, whyUnaccounted } from '../private-training/artifact.ts';
 import { defined } from '../round-commit/carried.ts';
 import { isBeforeLastQuarter, keepLowest } from '../training/earlier-figures.ts';
+import { hasOtherSplit, whyUnscored } from '../training/resumed-split.ts';
 import { EarlierFigures, siteMeanNames, type LowestLoss, type ShownEvaluation } from '../training/site-figures.ts';
 import { DealtWatch } from './dealt-watch.ts';
 import { describeResult, isTrainingResult, listResultLines } from './description.ts';
@@ -59,7 +61,8 @@ class SitesWatch implements ResultWatch {
   observe(observation: Observation): void {
     const { kind, node, data, honest } = observation;
     this.#rounds.observe(observation);
-    this.#ofSites.observe(observation);
+    // A comparison rests on the held-out rows too.
+    if (kind !== 'site-compared' || !hasOtherSplit(this.#section)) this.#ofSites.observe(observation);
     if (kind === 'task-failed' || kind === 'site-left') this.#firstFailure ??= `${node}: ${String(data['reason'])}`;
     if (isKind(observation, 'round-evaluated') && honest) this.#noteEvaluation(observation.data);
     if (kind !== 'model-received' || !honest) return;
@@ -111,12 +114,44 @@ class SitesWatch implements ResultWatch {
   }
 }
 
+/** The measures that the earlier training of the first weights makes wrong, each with the reason. */
+function explainWrongMeasures(section: ValueMap, measures: Measures): Record<string, string> {
+  const isScore = (name: string): boolean => /^metrics\.(?!train\.)/u.test(name);
+  const scores = hasOtherSplit(section) ? ['accuracy', 'loss', ...Object.keys(measures).filter(isScore)] : [];
+  const unaccounted = hasPrivacy(section) ? whyUnaccounted(privateTermsOf(section)) : undefined;
+  return {
+    ...Object.fromEntries(scores.map((name) => [name, `there is no final ${name}, because ${whyUnscored}`])),
+    ...(unaccounted !== undefined && { epsilon: `the model has no ε, because ${unaccounted}` }),
+  };
+}
+
+function withoutWrongMeasures(watch: ResultWatch, section: ValueMap): ResultWatch {
+  return {
+    observe: (observation) => watch.observe(observation),
+    get neededBlobs(): readonly string[] {
+      return watch.neededBlobs ?? [];
+    },
+    end(model, latest, read) {
+      const delivered = watch.end(model, latest, read);
+      const whyWrong = explainWrongMeasures(section, delivered.measures);
+      const measures = Object.entries(delivered.measures).filter(([name]) => !(name in whyWrong));
+      return {
+        ...delivered,
+        measures: Object.fromEntries(measures),
+        whyOmitted: { ...delivered.whyOmitted, ...whyWrong },
+      };
+    },
+  };
+}
+
 /** The `result` of a protocol's outcome. */
 export const defineResult = (way: ResultWay): ResultDefinition => ({
   watch(section) {
     if (section['statistics'] !== undefined) return undefined;
-    if (section['sites'] !== undefined) return new SitesWatch(section, way);
-    return new DealtWatch(section, way);
+    return withoutWrongMeasures(
+      section['sites'] === undefined ? new DealtWatch(section, way) : new SitesWatch(section, way),
+      section,
+    );
   },
   describe: (document) => (isTrainingResult(document) ? describeResult(document) : undefined),
 });

@@ -6,7 +6,7 @@
  * order of their names.
  */
 import * as Schema from 'effect/Schema';
-import { BlobRefSchema } from '../../../authoring/protocols/define.ts';
+import { BlobRefSchema, CountSchema } from '../../../authoring/protocols/define.ts';
 import type { BlobsByName } from '../../../authoring/protocols/results/checkpoints.ts';
 import { makeValidator } from '../../../authoring/protocols/schemas/acceptance.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
@@ -23,6 +23,28 @@ const magicLine = new TextEncoder().encode(`orrery checkpoint ${format}\n`);
 const digestStart = magicLine.length + 4;
 const headerStart = digestStart + 32;
 
+/** What the workers of a private training have paid in one run. */
+const PaidRounds = Schema.Struct({
+  /** The most rounds that one worker paid for. */
+  rounds: CountSchema,
+  /** Whether every site protected whole persons. */
+  isByPerson: Schema.Boolean,
+  rowsPerPerson: Schema.optionalKey(CountSchema),
+});
+
+/** Which rows the run and those before it have held out and trained on (resumed-split.ts). */
+const RecordedSplit = Schema.Struct({
+  /** By site, a digest of its held-out rows. */
+  heldOut: Schema.Record(Schema.String, Schema.String),
+  /** Of a dealt data set: the digests of some training rows. */
+  trainedRows: Schema.Array(Schema.String),
+  /** Set if a run may already have trained on rows that a later one held out. */
+  isMixed: Schema.optionalKey(Schema.Boolean),
+});
+
+export type PaidRounds = typeof PaidRounds.Type;
+export type RecordedSplit = typeof RecordedSplit.Type;
+
 export type TrainingCheckpoint = Resumed & {
   /** The name of the model's blob. */
   readonly weights: string;
@@ -31,6 +53,9 @@ export type TrainingCheckpoint = Resumed & {
   readonly strategy: string;
   /** With early stopping, the weights of the best round. */
   readonly bestModel?: BlobRef;
+  /** Checkpoints of 0.5.0 and earlier lack both of these, and only a training with `privacy` has `paid`. */
+  readonly paid?: PaidRounds;
+  readonly split?: RecordedSplit;
 };
 
 export interface ReadCheckpoint {
@@ -51,6 +76,8 @@ const Header = Schema.Struct({
     workers: Schema.Record(Schema.String, Fields),
     strategy: Schema.String,
     bestModel: Schema.optionalKey(BlobRefSchema),
+    paid: Schema.optionalKey(PaidRounds),
+    split: Schema.optionalKey(RecordedSplit),
   }),
   modelBytes: Count,
 });

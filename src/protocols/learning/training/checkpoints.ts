@@ -14,11 +14,13 @@ import type { NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { firstWeights } from '../../../ml/models/first-weights.ts';
+import { findUnitOfSites } from '../private-training/artifact.ts';
 import { federatedModelFile } from '../private-training/terms.ts';
-import type { CarriedState } from '../round-commit/carried.ts';
-import { blobsIn, encodeCheckpointFile } from './checkpoint-file.ts';
+import { defined, type CarriedState } from '../round-commit/carried.ts';
+import { blobsIn, encodeCheckpointFile, type RecordedSplit, type TrainingCheckpoint } from './checkpoint-file.ts';
 import type { TrainingConfig } from './options.ts';
 import { describeStrategy } from './resume.ts';
+import { recordSplit } from './resumed-split.ts';
 import { isKind } from './site-delivery.ts';
 
 /** A node's observation of a round, with the bytes of its blobs: the store frees those once the node has moved on. */
@@ -51,6 +53,9 @@ class TrainingCheckpoints implements CheckpointWatch {
   readonly #ahead = new Map<NodeId, Held>();
   /** The last round in which an aggregator took each worker's update. */
   readonly #taken = new Map<NodeId, number>();
+  /** How many rounds each worker has paid for. */
+  readonly #paidRounds = new Map<NodeId, number>();
+  #split: RecordedSplit | undefined;
   #closed: ClosedRound | undefined;
   #before: ClosedRound | undefined;
   #best: ClosedRound | undefined;
@@ -115,6 +120,7 @@ class TrainingCheckpoints implements CheckpointWatch {
   observe(observation: Observation): boolean {
     const { kind, node, data, honest } = observation;
     this.#noteEvaluation(observation);
+    if (kind === 'budget-charged' && honest) this.#paidRounds.set(node, (this.#paidRounds.get(node) ?? 0) + 1);
     if (kind === 'update-counted') this.#taken.set(String(data['worker']), Number(data['round']));
     if (kind !== 'worker-state-kept' && kind !== 'round-closed') return false;
     const { round, weights } = data;
@@ -131,6 +137,14 @@ class TrainingCheckpoints implements CheckpointWatch {
     }
     const { saveEvery } = this.#options;
     return saveEvery !== undefined && round % saveEvery === 0;
+  }
+
+  #describePaid(): Pick<TrainingCheckpoint, 'paid'> {
+    const { privacy, consent } = this.#options;
+    if (privacy === undefined) return {};
+    const rounds = [...this.#paidRounds.values()].reduce((most, count) => Math.max(most, count), 0);
+    const isByPerson = findUnitOfSites(this.#options).isByPerson === true;
+    return { paid: { rounds, isByPerson, ...defined({ rowsPerPerson: consent?.rowsPerPerson }) } };
   }
 
   latest(): CheckpointFile | undefined {
@@ -154,7 +168,9 @@ class TrainingCheckpoints implements CheckpointWatch {
     const checkpoint = { round, weights, modelBefore, carried, workers, strategy: describeStrategy(this.#options) };
     const best = this.#best && 'best' in carried ? named(this.#best.weights) : undefined;
     const bestModel = best && { bestModel: { blob: this.#best!.weights, bytes: best.length } };
-    const pieces = encodeCheckpointFile({ ...checkpoint, ...bestModel }, modelFile, named);
+    this.#split ??= recordSplit(this.#options, named);
+    const history = { ...this.#describePaid(), split: this.#split };
+    const pieces = encodeCheckpointFile({ ...checkpoint, ...bestModel, ...history }, modelFile, named);
     return (
       pieces && { round, pieces, modelFile, ...(best && { bestModelFile: federatedModelFile(this.#options, best) }) }
     );

@@ -7,7 +7,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type DatasetSplit } from '../../../ml/data/dataset.ts';
 import { findDataset } from '../../../ml/data/datasets.ts';
-import { encodingOf, fitTo, type Encoding } from '../../../ml/data/encoding.ts';
+import { encodingOf, fitTo, isSame, type Encoding } from '../../../ml/data/encoding.ts';
 import { ownName, type OwnOptions } from '../../../ml/data/own-options.ts';
 import type { Partition } from '../../../ml/data/partitions.ts';
 import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
@@ -87,15 +87,18 @@ function prepareSites(
 }
 
 function provenanceOf(
-  { encoding, misfit, askingConsent }: Pick<LoadedParts, 'encoding' | 'misfit' | 'askingConsent'>,
+  { encoding, misfit, askingConsent, hasSameScaling }: Omit<LoadedParts, keyof DatasetSplit>,
   raw: RawDataOptions,
   input: PrepareInput,
 ): Pick<DataOptions, 'modelProvenance'> {
+  const metadata = readStartMetadata(raw, input.files) ?? {};
+  const startsOnSameRows = hasSameScaling === true || metadata[provenanceMetadataKeys.dataset] === raw.dataset;
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
     ...(misfit !== undefined && { misfit }),
     ...(askingConsent && { askingConsent }),
-    ...(isPersonal(readStartMetadata(raw, input.files) ?? {}) && { startsPersonal: true }),
+    ...(isPersonal(metadata) && { startsPersonal: true }),
+    ...(startsOnSameRows && { startsOnSameRows }),
   };
   return Object.keys(modelProvenance).length > 0 ? { modelProvenance } : {};
 }
@@ -144,6 +147,8 @@ export interface LoadedParts extends DatasetSplit {
   readonly differences?: readonly string[];
   readonly misfit?: string;
   readonly askingConsent?: readonly string[];
+  /** Whether the earlier model's features have the means of these training rows, which shows that they are the same. */
+  readonly hasSameScaling?: boolean;
 }
 
 function fittedParts(parts: DatasetSplit, own: Encoding, earlier: Encoding | undefined): LoadedParts {
@@ -153,10 +158,12 @@ function fittedParts(parts: DatasetSplit, own: Encoding, earlier: Encoding | und
     return { ...parts, encoding: own, misfit: fit, differences };
   }
   const { encoding, notes: differences } = fit;
-  if (encoding === own) return { ...parts, encoding };
+  const [means, earlierMeans] = [own, earlier].map((one) => one?.features?.means.toSorted((a, b) => a - b));
+  const hasSameScaling = means !== undefined && isSame(means, earlierMeans);
+  if (encoding === own) return { ...parts, encoding, hasSameScaling };
   const train = recoded(parts.train, own, encoding);
   const test = recoded(parts.test, own, encoding);
-  return { train, test, scales: scalesOf(encoding), encoding, differences };
+  return { train, test, scales: scalesOf(encoding), encoding, differences, hasSameScaling };
 }
 
 /** The training and the test set, encoded as the model of `start` or `resume` needs them. Throws `SectionRefused`. */

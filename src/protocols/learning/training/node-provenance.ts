@@ -9,6 +9,7 @@ import { sha256Pure } from '../../../crypto/digest.ts';
 import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import { toHex } from '../../../kernel/encoding/bytes.ts';
 import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
 import type { Encoding } from '../../../ml/data/encoding.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
@@ -29,13 +30,32 @@ import {
 const DataDigests = Schema.NullOr(
   Schema.Struct({ names: Schema.String, order: Schema.String, scaling: Schema.String }),
 );
-const Statement = Schema.Struct({ terms: RecordedTerms, periods: Schema.Array(TermsPeriod), data: DataDigests });
+const Statement = Schema.Struct({
+  terms: RecordedTerms,
+  periods: Schema.Array(TermsPeriod),
+  data: DataDigests,
+  /** Nodes of 0.5.0 and earlier do not state it. */
+  compression: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(100))),
+});
 type Statement = typeof Statement.Type;
 
 function digestsOf({ columns, outputs, features, targets }: Encoding): Statement['data'] {
   const digest = (value: unknown): string => toHex(sha256Pure(new TextEncoder().encode(JSON.stringify(value))));
   const names = [columns?.map((column) => JSON.stringify(column)).sort(), outputs.toSorted()];
   return { names: digest(names), order: digest([columns, outputs]), scaling: digest([features, targets]) };
+}
+
+/** Updates on data with other columns or another scaling would spoil the model. */
+function describeOtherData(stated: NonNullable<Statement['data']>, own: typeof stated): string | undefined {
+  if (stated.names !== own.names) return "its columns or classes are not this node's";
+  if (stated.order !== own.order) return "its columns or classes are in another order than this node's";
+  return stated.scaling === own.scaling ? undefined : 'it has another scaling of its features than this node';
+}
+
+/** The bytes of an update do not name their method, so a node with other settings would misread them. */
+function describeCompression({ compression = null }: ValueMap): string {
+  const { name = 'off', keep, levels } = (compression ?? {}) as { name?: string; keep?: number; levels?: number };
+  return [name, keep ?? levels ?? []].flat().join(' ');
 }
 
 /** Outside of federated rounds, each node's artifact states its own terms for the work of all. */
@@ -66,6 +86,7 @@ export class TrainingProvenance implements NodeProvenance {
   hasOtherSettings = false;
   readonly #parts: ProvenanceParts;
   readonly #data: Statement['data'];
+  readonly #compression: string;
   readonly #periods: TermsPeriod[] = [];
   #latest: ProvenanceParts['latest'];
 
@@ -74,6 +95,7 @@ export class TrainingProvenance implements NodeProvenance {
     this.warnings = parts.warnings;
     this.#parts = parts;
     this.#data = parts.encoding === undefined ? null : digestsOf(parts.encoding);
+    this.#compression = describeCompression(parts.section);
     this.#latest = parts.latest;
     for (const period of parts.stored.periods) this.#add(period);
   }
@@ -83,7 +105,7 @@ export class TrainingProvenance implements NodeProvenance {
   }
 
   statement(): Statement {
-    return { terms: this.#parts.terms, periods: [...this.#periods], data: this.#data };
+    return { terms: this.#parts.terms, periods: [...this.#periods], data: this.#data, compression: this.#compression };
   }
 
   advance(round: number, model: string): void {
@@ -130,9 +152,11 @@ export class TrainingProvenance implements NodeProvenance {
   }
 
   /** Both nodes come to the same answer, so a worker spends no budget on an aggregator that ignores it. */
-  #whyRefused(peer: NodeId, { terms, data }: Statement): string | undefined {
-    if (data !== null && data.names === this.#data?.names && data.order !== this.#data.order) {
-      return `its columns or classes are in another order than this node's: ${this.#dataRemedy}`;
+  #whyRefused(peer: NodeId, { terms, data, compression }: Statement): string | undefined {
+    const dataDifference = data !== null && this.#data !== null ? describeOtherData(data, this.#data) : undefined;
+    if (dataDifference !== undefined) return `${dataDifference}: ${this.#dataRemedy}`;
+    if (compression !== undefined && compression !== this.#compression) {
+      return `it has the compression ${printable(compression)}, and this node ${this.#compression}: give all nodes the same`;
     }
     const own = this.#parts.terms;
     if (own?.countsSteps || terms?.countsSteps) return whyTermsDiffer(terms, own);
@@ -152,15 +176,9 @@ export class TrainingProvenance implements NodeProvenance {
     return `give all nodes the same data set${this.#parts.terms?.isEnrolled === true ? enrolled : ''}`;
   }
 
-  #differences(peer: NodeId, { terms, data }: Statement): string[] {
-    const warnings: string[] = [];
+  #differences(peer: NodeId, { terms }: Statement): string[] {
     const noise = terms && this.#parts.terms && noiseDifference(terms.privacy, this.#parts.terms.privacy);
-    if (noise) warnings.push(`${peer} has ${noise}: an artifact counts the weaker settings`);
-    if (data !== null && this.#data !== null && !areEqual(data, this.#data)) {
-      const what = data.order === this.#data.order ? 'another scaling of its features' : 'other columns or classes';
-      warnings.push(`${peer} has ${what} than this node, which can spoil the model: ${this.#dataRemedy}`);
-    }
-    return warnings;
+    return noise ? [`${peer} has ${noise}: an artifact counts the weaker settings`] : [];
   }
 
   modelFile(model: string, weights: Uint8Array): Uint8Array | undefined {

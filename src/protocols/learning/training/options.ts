@@ -91,6 +91,7 @@ import {
 } from './participation.ts';
 import { refuseUnfitRegularisers, regulariserOptionFields } from './regularisers.ts';
 import { notesOnResume, resumeFiles, resumeOptionFields, withResumed } from './resume.ts';
+import { findEarlierAccount } from './resumed-account.ts';
 import { withoutResumedWorkers, type ResumeOptions } from './resumed.ts';
 import { prepareRowClaims, type RowClaimOptions } from './row-claims.ts';
 import { countQuorum } from './rules.ts';
@@ -283,6 +284,7 @@ function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
       workers,
       vectors: vectorsOfUpdate(strategy),
       keepsState: keepsWorkerState(strategy),
+      earlier: findEarlierAccount(raw, input.files, learning.modelProvenance),
       rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : samplesIn(learning.train) / workers,
     });
   const ruleSettings = { ...raw, ...learning, rootSteps: raw.localSteps };
@@ -298,7 +300,7 @@ function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
   const indices = input.indices?.['worker'];
   const isWeightedByAssignedRows = !hasSites(raw) && learning.train !== null && Object.keys(weighing).length === 0;
   const { compression: _, sites: __, secureAggregation: ___, ...rest } = withoutSiteDate(section);
-  return {
+  const prepared = {
     ...rest,
     ...learning,
     aggregate,
@@ -315,6 +317,7 @@ function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
       learners: { role: 'worker', count: indices?.length ?? workers, ...(indices && { indices }) },
     }),
   };
+  return withResumed(withStretchedTimeouts(prepared, input.counts), input, (name) => writtenBlobs.get(name));
 }
 
 /** How many updates the rule gets in a round. With secure aggregation, it gets one mean for each group of workers. */
@@ -382,10 +385,7 @@ export const trainingSection: SectionDefinition = {
       notesOf(section as unknown as RawOptions, input),
     ),
   program: (section) => trainerProgram(section as unknown as RawOptions),
-  prepare(section, input) {
-    const prepared = prepareTraining(section, input);
-    return withResumed(withStretchedTimeouts(prepared, input.counts), input);
-  },
+  prepare: prepareTraining,
   simulationBytesMin: (prepared, { worker = 0 }) =>
     simulatedBlobBytes(
       prepared as unknown as TrainingConfig,

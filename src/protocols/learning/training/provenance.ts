@@ -12,7 +12,7 @@ import type { Model } from '../../../ml/models/models.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import type { Metadata } from '../../../ml/models/safetensors.ts';
 import type { PrivateOptions } from '../private-training/options.ts';
-import { parseCheckpointFile } from './checkpoint-file.ts';
+import { parseCheckpointFile, type RecordedSplit } from './checkpoint-file.ts';
 
 export const provenanceMetadataKeys = {
   model: 'orrery.model',
@@ -26,7 +26,16 @@ export const provenanceMetadataKeys = {
   personal: 'orrery.personal',
   /** The privacy settings of the model's trainings, as `termsText` (private-training/terms.ts) writes them. */
   privacy: 'orrery.privacy',
+  /** Present if those settings protect nothing, because the training was simulated. Its value is `simulatedMark`. */
+  notPrivate: 'orrery.notPrivate',
 } as const;
+
+export const whySimulatedIsNotPrivate = "a simulated run's noise follows from its seed";
+
+/** The metadata of a model that a simulation has trained under `privacy`. */
+export const simulatedMark: Metadata = {
+  [provenanceMetadataKeys.notPrivate]: `This model is not private: ${whySimulatedIsNotPrivate}.`,
+};
 
 /** The keys of the file's metadata from which `orrery privacy artifact` learns what it describes. */
 export const deployedMetadataKeys = {
@@ -45,22 +54,33 @@ export type SectionProvenance = {
   readonly askingConsent?: readonly string[];
   /** Whether the first weights have learned from enrolled rows. */
   readonly startsPersonal?: boolean;
+  /** Whether the first weights are known to have learned from the training rows of this very data set. */
+  readonly startsOnSameRows?: boolean;
   /** The frozen tensors that are drawn at random, and that the model file lacks. */
   readonly lostTensors?: readonly string[];
   /** The best model of the run that is resumed. */
   readonly bestModel?: BlobRef;
+  /** The split of the run that is resumed, and whether this run may hold out rows that it trained on. */
+  readonly earlierSplit?: RecordedSplit;
+  readonly hasOtherSplit?: boolean;
   /** For a user's own roles: the pieces of the run's file that lists who has which rows. */
   readonly rowList?: readonly BlobRef[];
 };
 
 /** What the prepared sections of all ways of training have in common. */
-export type TrainedSection = Pick<PrivateOptions, 'consent'> & {
+export type TrainedSection = Pick<PrivateOptions, 'consent' | 'privacy'> & {
   readonly model: Model;
   readonly dataset?: string;
   readonly modelProvenance?: SectionProvenance;
+  /** A run adds this before it makes its model files, if its world is simulated. */
+  readonly isSimulated?: boolean;
 };
 
 export const asTrainedSection = (section: ValueMap): ValueMap & TrainedSection => section as ValueMap & TrainedSection;
+
+/** Whether the data are a table whose training rows may not be those of the model that the training starts from. */
+export const hasOtherTable = ({ encoding, startsOnSameRows = false }: SectionProvenance = {}): boolean =>
+  Boolean(parseEncoding(encoding)?.columns) && !startsOnSameRows;
 
 /** Adds its probable cause to a message about tensors that do not fit. */
 export const withMisfit = (message: string, { misfit }: SectionProvenance = {}): string =>
@@ -74,7 +94,8 @@ export function describeModel(model: Model): string {
   return model.name === 'mlp' ? fillForm(modelForms.mlp, model.hidden) : model.name;
 }
 
-export function buildMetadata({ model, dataset, consent, modelProvenance = {} }: TrainedSection): Metadata {
+export function buildMetadata(section: TrainedSection): Metadata {
+  const { model, dataset, consent, privacy, isSimulated = false, modelProvenance = {} } = section;
   const { encoding, startsPersonal = false } = modelProvenance;
   const isNamed = dataset !== undefined && dataset !== 'sites';
   const isBuiltIn = isNamed && ownName(dataset) === undefined && model.name !== 'bowl';
@@ -86,6 +107,7 @@ export function buildMetadata({ model, dataset, consent, modelProvenance = {} }:
     ...((startsPersonal || consent?.rows === 'enrolled' || dataset === 'sites') && {
       [provenanceMetadataKeys.personal]: 'true',
     }),
+    ...(isSimulated && privacy !== undefined && simulatedMark),
   };
 }
 
@@ -121,10 +143,17 @@ export function encodingIn(metadata: Metadata): Encoding | undefined {
 }
 
 /** The files of a run's folder from which a training resumes. */
-export function resumePathsIn(folder: string): Readonly<Record<'checkpoint' | 'model' | 'measures', string>> {
+export function resumePathsIn(
+  folder: string,
+): Readonly<Record<'checkpoint' | 'model' | 'measures' | 'artifact', string>> {
   const parts = folder.split('/').filter((part) => part !== '' && part !== '.');
   const under = (name: string): string => [...parts, name].join('/');
-  return { checkpoint: under(checkpointFile), model: under('model.safetensors'), measures: under('measures.csv') };
+  return {
+    checkpoint: under(checkpointFile),
+    model: under('model.safetensors'),
+    measures: under('measures.csv'),
+    artifact: under('artifact.json'),
+  };
 }
 
 export type RawStartOptions = { readonly start?: string; readonly resume?: string };

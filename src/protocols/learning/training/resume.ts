@@ -6,6 +6,7 @@
  */
 import * as Schema from 'effect/Schema';
 import { between, SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
+import type { BlobsByName } from '../../../authoring/protocols/results/checkpoints.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
@@ -16,7 +17,8 @@ import { holdsMemory } from '../../../ml/tasks/stored-memory.ts';
 import type { CarriedState } from '../round-commit/carried.ts';
 import { parseCheckpointFile, type TrainingCheckpoint } from './checkpoint-file.ts';
 import type { TrainingConfig } from './options.ts';
-import { resumePathsIn, withMisfit } from './provenance.ts';
+import { resumePathsIn, withMisfit, type SectionProvenance } from './provenance.ts';
+import { mayScoreTrainedRows } from './resumed-split.ts';
 import type { Resumed } from './resumed.ts';
 
 const folderForm =
@@ -39,6 +41,7 @@ type Continuation = {
   readonly start: BlobRef;
   readonly resumed: Resumed;
   readonly resumedWorkers?: TrainingCheckpoint['workers'];
+  readonly modelProvenance?: SectionProvenance;
 };
 
 /** The files to resume from; each may be missing. */
@@ -66,8 +69,11 @@ function refuse(message: string): never {
   throw new SectionRefused(message, ['resume']);
 }
 
-/** Adds to the prepared section the state from which it continues, which replaces `start`. Throws `SectionRefused`. */
-export function withResumed(prepared: ValueMap, input: PrepareInput): ValueMap {
+/**
+ * Adds to the prepared section the state from which it continues, which replaces `start`. `read` gives the blobs of the
+ * section's data. Throws `SectionRefused`.
+ */
+export function withResumed(prepared: ValueMap, input: PrepareInput, read: BlobsByName): ValueMap {
   const options = prepared as unknown as TrainingConfig;
   const { resume, rounds } = options;
   if (resume === undefined) return prepared;
@@ -75,7 +81,11 @@ export function withResumed(prepared: ValueMap, input: PrepareInput): ValueMap {
     ? fromCheckpoint(resume, options, input)
     : fromModel(resume, options, input);
   const { round } = continuation.resumed;
-  if (round < rounds) return { ...prepared, ...continuation };
+  if (round < rounds) {
+    const provenance = { ...options.modelProvenance, ...continuation.modelProvenance };
+    const hasOtherSplit = mayScoreTrainedRows(options, provenance.earlierSplit, read);
+    return { ...prepared, ...continuation, modelProvenance: { ...provenance, hasOtherSplit } };
+  }
   const advice = `rounds counts those too, so set it to ${round + rounds} for ${rounds} more`;
   throw new SectionRefused(`the earlier run has reached round ${round} already: ${advice}`, ['rounds']);
 }
@@ -85,7 +95,7 @@ function fromCheckpoint(folder: string, options: TrainingConfig, input: PrepareI
   const alternative = 'training.start takes the model.safetensors of that run alone';
   const parsedFile = parseCheckpointFile(input.files.get(name)!);
   if (typeof parsedFile === 'string') refuse(`${name} ${parsedFile}; ${alternative}`);
-  const { round, weights, modelBefore, carried, strategy, bestModel } = parsedFile.checkpoint;
+  const { round, weights, modelBefore, carried, strategy, bestModel, split } = parsedFile.checkpoint;
   const workers = keepUsableState(parsedFile.checkpoint.workers, options);
   const start = writeWeightsOfFile(name, parsedFile.modelFile, options, input);
   // `write` stores a blob and returns its hash, which must match the name in the checkpoint. It gets a copy of the
@@ -114,15 +124,13 @@ function fromCheckpoint(folder: string, options: TrainingConfig, input: PrepareI
   const resumed = { round, modelBefore, carried: options.selection?.by === 'oort' ? carried : withoutHistory };
   // Early stopping's best model is kept if it has the size of this model, so that later checkpoints can include it.
   // With sites and early stopping, it also goes into `resumed`: the sites receive it unless a later round is better.
-  const bestModelFields = bestModel?.bytes === start.bytes && {
-    modelProvenance: { ...options.modelProvenance, bestModel },
-  };
+  const bestModelFields = bestModel?.bytes === start.bytes && { bestModel };
   const bestRound = options.sites && options.earlyStopping && (carried as CarriedState).best?.round;
   const bestForSites = bestModelFields && bestRound !== undefined && { best: { round: bestRound, weights: bestModel } };
   return {
     start,
     resumed: { ...resumed, ...bestForSites },
-    ...bestModelFields,
+    modelProvenance: { ...bestModelFields, ...(split && { earlierSplit: split }) },
     ...(hasWorkers ? { resumedWorkers: workers } : {}),
   };
 }

@@ -14,6 +14,7 @@ import { personUnit, scoredClasses, sumsIn, type Sums, type Tally } from '../../
 import { accountForPaid } from '../private-training/artifact.ts';
 import type { PrivacyOptions } from '../private-training/options.ts';
 import { trainingFinished } from './invariants.ts';
+import { whySimulatedIsNotPrivate } from './provenance.ts';
 
 const Figure = Schema.NullOr(Schema.Finite);
 
@@ -351,20 +352,23 @@ function linesOf({ title, table, notes, block }: StatisticsSection): string[] {
   return [`${title}:`, ...alignedLines(table).map((line) => `  ${line}`), ...notes, ...forScenario].map(printable);
 }
 
-type Section = { readonly model?: Model; readonly privacy?: PrivacyOptions };
+type Section = { readonly model?: Model; readonly privacy?: PrivacyOptions; readonly isSimulated?: boolean };
 
 export const pooledStatistics: StatisticsDefinition = {
   isWanted: (section) => section['statistics'] !== undefined,
   absentMeasures: ['accuracy', 'loss', 'metrics'],
   finished: trainingFinished.name,
-  make({ model, privacy }: Section, blob, stepsCharged) {
+  make({ model, privacy, isSimulated = false }: Section, blob, stepsCharged) {
     if (model?.name !== 'statistics') return undefined;
     const spent = privacy && {
       ...privacy,
       epsilon: accountForPaid({ privacy, isAtSites: true }, 0, stepsCharged).budget,
     };
-    const document = computeStatistics(model, sumsIn(model, floatsOfBytes(blob)), spent);
-    return document && { document, lines: linesOf(describeStatistics(document)) };
+    const computed = computeStatistics(model, sumsIn(model, floatsOfBytes(blob)), spent);
+    if (computed === undefined) return undefined;
+    const seedNotes = isSimulated && computed.noise !== null ? [`Not private: ${whySimulatedIsNotPrivate}.`] : [];
+    const document = { ...computed, notes: [...seedNotes, ...computed.notes] };
+    return { document, lines: linesOf(describeStatistics(document)) };
   },
   describe: (document) => (Schema.is(Statistics)(document) ? describeStatistics(document) : undefined),
 };

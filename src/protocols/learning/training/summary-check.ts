@@ -34,6 +34,8 @@ const isSame = (a: unknown, b: unknown): boolean =>
 const secureAggregationWithoutTimeout = ({ secureAggregation }: PrivateOptions) =>
   secureAggregation && { ...secureAggregation, stepTimeout: 0 };
 
+const withoutEarlierRounds = ({ privacy }: PrivateOptions) => privacy && { ...privacy, earlier: null };
+
 function expectedProtection(raw: RawOptions, prepared: TrainingConfig, workers: number): PrivateOptions {
   return preparePrivate(raw, {
     model: prepared.model,
@@ -87,7 +89,8 @@ export function contradictedProtection<Written extends RawPrivateOptions & Figur
   // Under early stopping, a site releases groups of scores in each of the rounds. Otherwise it does in only one.
   const groupsEachRound = hasAllFigures(prepared) && prepared.earlyStopping !== undefined;
   return firstUnkept({
-    privacy: isSame(prepared.privacy, expected.privacy),
+    // The rounds before a resume only add to what a site counts against its budget, and the site checks their figures.
+    privacy: isSame(withoutEarlierRounds(prepared), withoutEarlierRounds(expected)),
     secureAggregation: isSame(secureAggregationWithoutTimeout(prepared), secureAggregationWithoutTimeout(expected)),
     consent: prepared.consent === undefined,
     siteMetrics: sharesMetrics(prepared) === sharesMetrics(raw) && noisesMetrics(prepared) === noisesMetrics(raw),

@@ -18,7 +18,7 @@ import { keepInMemory, trainOnOrder, type TrainingOrder } from '../../learning/l
 import { artifactUnder, noRefusalAssumption, type Artifact } from '../../learning/private-training/artifact.ts';
 import { expandSeed } from '../../learning/private-training/entropy.ts';
 import { termsText } from '../../learning/private-training/terms.ts';
-import { provenanceMetadataKeys, trainedModelFile } from '../../learning/training/provenance.ts';
+import { provenanceMetadataKeys, simulatedMark, trainedModelFile } from '../../learning/training/provenance.ts';
 import { withHash } from '../../personal-data/documents.ts';
 import { artifactChunks } from '../data-leases/stated-artifact.ts';
 import { convertRows, readEncoding } from '../joint-leases/encodings.ts';
@@ -129,7 +129,7 @@ function trainRound(input: RoundInput, memory: TaskContext): Float32Array {
 }
 
 function artifactOf({ lease, round, plan, isSimulated, atUs }: RoundInput, model: BlobRef): Artifact {
-  const finished = { job: lease, modelDigest: model.blob, round, isSimulated, atUs };
+  const finished = { job: lease, modelDigest: model.blob, round, isSimulated, atUs, statesOwnRounds: true };
   const artifact = artifactUnder(plan.terms, plan.model.name, finished, []);
   // A trainer may still fail on a row, where the other models skip it.
   const isNeeded = (words: string): boolean => words !== noRefusalAssumption || plan.model.name === 'process';
@@ -155,6 +155,7 @@ export const trainRoundTask: TaskDefinition = {
       [provenanceMetadataKeys.encoding]: new TextDecoder().decode(context.read(plan.joint?.encoding ?? input.encoding)),
       [provenanceMetadataKeys.personal]: 'true',
       [provenanceMetadataKeys.privacy]: termsText([plan.terms]),
+      ...(input.isSimulated && simulatedMark),
       // The parts of a joint lease may differ only in this mark, so it also holds the scores.
       ...((lineage ?? scores) && { [lineageMark]: JSON.stringify({ ...lineage, scores }) }),
     };

@@ -103,16 +103,13 @@ test("the refusal at an owner's limit names both files that can set it", async (
   expect(reasons).toMatchObject([{ reason }, { reason }, { reason }]);
 });
 
-test.each([
-  ['{}', true],
-  ['person: patient', false],
-])('with the policy %s, the note on the noised score names a gap: %s', async (policy, hasGap) => {
+test.each(['{}', 'person: patient'])('with the policy %s, the ε covers the noised score', async (policy) => {
   const keep = (node, weights, { scores }) =>
     deliver(node, { round: 3, weights, scores: [{ from: node.self, scores }] });
   const steps = [trainIn(1), evaluateOn('heldOut'), keep];
   const { run } = await probeSite(steps, { training: { privacy }, policy, table: visits(1_000) });
   const { note } = run.execution.outcome.result!.document as { note: string };
-  expect(note).toContain(hasGap ? 'covers the score, but with a gap' : 'covers the score. ');
+  expect(note).toContain('covers the score. ');
 });
 
 test('a site releases one noised score, and none without noise', async () => {

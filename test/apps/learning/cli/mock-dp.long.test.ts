@@ -34,7 +34,7 @@ test('a run writes its artifact, and MOCK_DP=1 one of the same schema without an
   expect(project.read('mock/scenario.resolved.yaml')).toContain('mock: true');
   expect(JSON.parse(project.read('mock/verdict.json')).replay).toContain('--set training.privacy.mock=true');
   for (const out of ['real', 'mock']) {
-    await project.output(`privacy verify ${out}/artifact.json --model ${out}/model.safetensors`);
+    await project.output(`privacy verify ${out}/artifact.json --model ${out}/model.safetensors --allow-not-private`);
   }
   await project.output('run real/scenario.resolved.yaml --no-report --threads 1 --out again', mock);
   expect(project.read('again/artifact.json')).toBe(project.read('real/artifact.json'));
@@ -105,7 +105,7 @@ test('a deployed node refuses it', async () => {
   );
 });
 
-test('a live run and a resumed one say what their artifacts do not cover', async () => {
+test('a live run says what its artifact does not cover, and a resumed one counts all rounds', async () => {
   const project = dealtProject();
   await project.output('run dealt.yaml --no-report --world memory --out live');
   expect(JSON.parse(project.read('live/artifact.json'))).toMatchObject({
@@ -116,7 +116,7 @@ test('a live run and a resumed one say what their artifacts do not cover', async
   expect(await project.output('privacy spent live')).toMatch(/worker-01 +2 /u);
   await project.output('run dealt.yaml --no-report --resume live --set training.rounds=3 --out more');
   expect(JSON.parse(project.read('more/artifact.json'))).toMatchObject({
-    rounds: 1,
+    rounds: 3,
     firstWeights: 'resumed',
     private: false,
   });

@@ -280,7 +280,7 @@ test('the artifact of an earlier deployment claims no privacy, and is refused wi
   await project.output(`${line} --out artifact.json`);
   const { seedDigest: _, ...artifact } = JSON.parse(project.read('artifact.json'));
   expect(artifact).toMatchObject({ private: false, job: 'clinic', rounds: 2 });
-  expect(await project.output('privacy verify artifact.json --model model')).toContain(
+  expect(await project.output('privacy verify artifact.json --model model --allow-not-private')).toContain(
     'against everyone, aggregators included',
   );
   expect(await project.refusal('privacy verify artifact.json --model other')).toContain(

@@ -211,3 +211,20 @@ test('rows that were enrolled in another order of columns are not trained on unt
   await project.train({});
   expect(await project.artifact()).toMatchObject({ private: true });
 });
+
+test('a worker whose rows were enrolled with another scaling is ignored', async () => {
+  const project = await deployed();
+  project.write(
+    'public.csv',
+    publicTable.replaceAll(/^\d+/gmu, (age) => String(12 * Number(age))),
+  );
+  await project.train({}, {}, /aggregator-00 is ignored, because it has another scaling/u);
+  expect(project.log).not.toContain('round-closed');
+});
+
+test('a worker with other levels of compression is ignored', async () => {
+  const project = await deployed();
+  const compressing = (levels: number) => ({ compression: { name: 'qsgd', levels } });
+  await project.train(compressing(5), compressing(7), /is ignored, because it has the compression qsgd [57]/u);
+  expect(project.log).not.toContain('round-closed');
+});

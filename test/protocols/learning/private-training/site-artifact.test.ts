@@ -28,12 +28,6 @@ test.each([
   expect(verify(artifact)).toContain(words);
 });
 
-test('an artifact for a row states the gap of a split by content, which persons do not have', () => {
-  const gap = 'changing one row can change both a trained and a scored row, and ε does not cover that';
-  expect(verify(make({}))).toContain(gap);
-  expect(verify(make({ isByPerson: true }))).not.toContain(gap);
-});
-
 test.each([true, false])('own roles: verify names the steps of the budget, and explains a row (%s)', (isByPerson) => {
   const run = { ...finished, mostOfOneNode: 0, spent: isByPerson ? { isByPerson } : {} };
   const words = verify(ownRolesArtifact.make(options, run as Parameters<typeof ownRolesArtifact.make>[1]).document);

@@ -47,7 +47,9 @@ const checkpoint = concatBytes(...pieces);
 
 function resume(files: Readonly<Record<string, Uint8Array>>, words: ValueMap = {}): ValueMap {
   const input = { files: new Map(Object.entries(files)), write: (bytes: Uint8Array) => store.put(bytes) };
-  return withResumed({ ...section, resume: '.', ...words }, input as unknown as PrepareInput);
+  return withResumed({ ...section, resume: '.', ...words }, input as unknown as PrepareInput, (name) =>
+    store.named(name),
+  );
 }
 
 it('holds the last round that an honest member closed, and no later state of a worker', () => {
@@ -71,7 +73,12 @@ it('holds the last round that an honest member closed, and no later state of a w
 it('takes model and round of a folder without a checkpoint, and says so', () => {
   const files = { 'model.safetensors': modelFile, 'measures.csv': Buffer.from('round,at\n1,5\n3,8\n2,9\n') };
   expect(resume(files)).toMatchObject({ start: vector(2), resumed: { round: 3, modelBefore: null } });
-  expect(resumeFiles({ resume: './a/' })).toEqual(['a/checkpoint', 'a/model.safetensors', 'a/measures.csv']);
+  expect(resumeFiles({ resume: './a/' })).toEqual([
+    'a/checkpoint',
+    'a/model.safetensors',
+    'a/measures.csv',
+    'a/artifact.json',
+  ]);
   expect(notesOnResume({ resume: 'a' }, { files: new Map() })).toEqual([expect.stringContaining('has no checkpoint')]);
 });
 

@@ -56,10 +56,11 @@ export interface ArtifactFlags {
 export interface VerifyFlags {
   readonly model?: string;
   readonly signer?: string;
+  readonly allowNotPrivate?: boolean;
 }
 
 const modelMebibytesMax = 512;
-const unnamedWriter = 'It names no version, like every artifact of Orrery 0.1.0, of a data lease, or without noise.';
+const unnamedWriter = 'It names no version, like every artifact of Orrery 0.1.0, of a data lease, or without an ε.';
 const whyOnlyRows =
   "The unit is a row, because the artifact's writer has not learned that every site names `person`. A site tells that " +
   'with its scores. At a site that names `person`, the ε holds for a whole person.';
@@ -198,16 +199,31 @@ function verifyConsent(found: Found, { model, signer }: VerifyFlags): string[] {
   ];
 }
 
-/** Prints nothing unless every document passes. An intact artifact may still say that its model is not private. */
-export function verify(file: string, flags: VerifyFlags, { terminal }: Surroundings): number {
-  const lines = readDocuments(file).flatMap((found) => {
-    const id = schemaIdOf(found);
-    const kind = typeof id === 'string' ? /^urn:orrery:schema:(artifact|consent):/u.exec(id)?.[1] : undefined;
-    if (kind !== undefined) return (kind === 'artifact' ? verifyArtifact : verifyConsent)(found, flags);
-    throw new CommandRefused(
-      `${found.where} is neither an artifact nor a consent: it has no "schema" such as "${artifactSchemaId}"`,
-    );
-  });
-  for (const line of lines) terminal.result(line);
-  return exitCodes.pass;
+/** The exit code for intact artifacts. It is a failure if one says that its model is not private, unless a flag allows that. */
+export function judgePrivacy(artifacts: readonly Artifact[], flags: VerifyFlags, { terminal }: Surroundings): number {
+  if (flags.allowNotPrivate === true || artifacts.every((document) => document.private)) return exitCodes.pass;
+  terminal.words(
+    'The model is not private, so it does not pass. To check only the files and the sums, add --allow-not-private.',
+  );
+  return exitCodes.fail;
+}
+
+function kindOf(found: Found): 'artifact' | 'consent' {
+  const id = schemaIdOf(found);
+  const kind = typeof id === 'string' ? /^urn:orrery:schema:(artifact|consent):/u.exec(id)?.[1] : undefined;
+  if (kind === 'artifact' || kind === 'consent') return kind;
+  throw new CommandRefused(
+    `${found.where} is neither an artifact nor a consent: it has no "schema" such as "${artifactSchemaId}"`,
+  );
+}
+
+/** Prints nothing unless every document is intact. */
+export function verify(file: string, flags: VerifyFlags, surroundings: Surroundings): number {
+  const documents = readDocuments(file);
+  const lines = documents.flatMap((found) =>
+    (kindOf(found) === 'artifact' ? verifyArtifact : verifyConsent)(found, flags),
+  );
+  for (const line of lines) surroundings.terminal.result(line);
+  const artifacts = documents.filter((found) => kindOf(found) === 'artifact').map(({ value }) => value as Artifact);
+  return judgePrivacy(artifacts, flags, surroundings);
 }

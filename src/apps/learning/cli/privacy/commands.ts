@@ -379,14 +379,12 @@ function addArtifacts(privacy: Command, surroundings: Surroundings, end: End): v
     .argument('<file>', 'an artifact, or a file of manifests')
     .option('--model <file>', 'check too that the artifact is of this model')
     .option('--signer <key>', 'check too that this public key signed the consents')
+    .option('--allow-not-private', 'pass an intact artifact although its model is not private, as after a simulation')
     .addHelpText(
       'after',
       examples(
-        [
-          'an artifact and its model',
-          'orrery privacy verify runs/latest/artifact.json --model runs/latest/model.safetensors',
-        ],
-        ['a consent', 'orrery privacy verify ada.json'],
+        ['an artifact and its model', 'orrery privacy verify data/artifact.json --model data/model.safetensors'],
+        ['the sums of a simulated run', 'orrery privacy verify runs/latest/artifact.json --allow-not-private'],
       ),
     )
     .action(async (file: string, flags: VerifyFlags) =>

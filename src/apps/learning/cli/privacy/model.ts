@@ -94,7 +94,8 @@ export async function model(
     ...(stepsCharged !== undefined && { [deployedMetadataKeys.steps]: String(stepsCharged) }),
     ...(isByPerson && { [deployedMetadataKeys.unit]: 'person' }),
   };
-  createFile(flags.out, addVersion(storedModelFile(stored, newest.blob, found.blobs.get(chosen.model), marks)));
+  const bytes = addVersion(storedModelFile(stored, newest.blob, found.blobs.get(chosen.model), marks));
+  createFile(flags.out, bytes, { mode: 0o600 });
   surroundings.terminal.result(`${flags.out} has the model of round ${chosen.round}.`);
   return exitCodes.pass;
 }

@@ -5,9 +5,10 @@ import {
   guaranteesOf,
   describeGuarantee,
   hasPrivacy,
+  privateTermsOf,
+  whyUnaccounted,
 } from '../../../../protocols/learning/private-training/artifact.ts';
 import {
-  chargeOf,
   isAtSites,
   maySharePersons,
   type PrivacyOptions,
@@ -57,9 +58,10 @@ export async function planScenario(
   const budgets = holdersOf(options).map(({ of, persons }) => ({
     of,
     lastsRounds: roundsWithinBudget(privacy, persons, rounds),
-    allRoundsEpsilon: epsilonOfRounds(chargeOf(privacy, persons), rounds, delta),
+    allRoundsEpsilon: epsilonOfRounds(privacy, persons, rounds),
   }));
   const guarantees = guaranteesOf(options, rounds);
+  const unaccounted = whyUnaccounted(privateTermsOf(options));
   const plan = { mechanism, rounds, steps, samplingRate, noiseMultiplier, clip, delta, budget, budgets, guarantees };
   const lines =
     flags.json === true
@@ -77,13 +79,11 @@ export async function planScenario(
                 `A worker pays only for the rounds in which it is drawn, on average ${Number((samplingRate * rounds).toPrecision(3))}.`,
               ]
             : []),
-          ...(resumed === undefined
-            ? []
-            : [`The ${counted(resumed.round, 'round')} of the earlier run are not counted.`]),
+          ...(privacy.earlier === undefined ? [] : ['Each ε includes the rounds of the earlier run.']),
           ...(planned === undefined
             ? []
             : [`A round is one training of one ${way.role}. One that is repeated after a crash is charged again.`]),
-          'This assumes:',
+          unaccounted === undefined ? 'This assumes:' : `The model will have no ε, because ${unaccounted}.`,
           ...assumptionLines(guarantees),
         ];
   for (const line of lines) surroundings.terminal.result(line);

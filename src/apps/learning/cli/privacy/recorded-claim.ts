@@ -6,7 +6,7 @@ import * as Schema from 'effect/Schema';
 import { parseJson } from '../../../../kernel/values/plain-values.ts';
 import { readSafetensors, SafetensorsRefused } from '../../../../ml/models/safetensors-reader.ts';
 import type { Metadata } from '../../../../ml/models/safetensors.ts';
-import { findSteps } from '../../../../protocols/learning/private-training/artifact-steps.ts';
+import { findSteps, hasSeveralSettings } from '../../../../protocols/learning/private-training/artifact-steps.ts';
 import type { Artifact } from '../../../../protocols/learning/private-training/artifact.ts';
 import { roundsWithinBudget } from '../../../../protocols/learning/private-training/round-costs.ts';
 import {
@@ -17,7 +17,10 @@ import {
   withoutNoise,
   type PrivateTerms,
 } from '../../../../protocols/learning/private-training/terms.ts';
-import { provenanceMetadataKeys } from '../../../../protocols/learning/training/provenance.ts';
+import {
+  provenanceMetadataKeys,
+  whySimulatedIsNotPrivate,
+} from '../../../../protocols/learning/training/provenance.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 
 export interface Claim {
@@ -61,6 +64,7 @@ export function recordedClaim(
   const doubts = [
     known.length < recorded.length && unrecorded,
     alike.length < noised.length && 'its rounds had different mechanisms, which are not accounted for together',
+    provenanceMetadataKeys.notPrivate in metadata && whySimulatedIsNotPrivate,
     isOverdrawn && 'its rounds had different settings, and the weakest exceed the budget',
   ];
   const notes = [
@@ -81,7 +85,7 @@ export function compareWithRecord(artifact: Artifact, file: string, metadata: Me
   const { mechanism, delta, clip, noiseMultiplier, samplingRate } = artifact;
   const { privacy } = claim.terms;
   const statedSteps = findSteps(artifact);
-  const steps = statedSteps ? statedSteps / artifact.rounds : privacy.steps;
+  const steps = statedSteps && !hasSeveralSettings(artifact) ? statedSteps / artifact.rounds : privacy.steps;
   const stated = { ...privacy, mechanism, delta, clip, noiseMultiplier, samplingRate, steps };
   const difference = noiseDifference(privacy, stated);
   const why = difference ?? claim.doubts[0];
