@@ -3,6 +3,7 @@
  */
 import { existsSync } from 'node:fs';
 import { dirname, isAbsolute, resolve } from 'node:path';
+import { consentDateFileName } from '../kernel/consent-date.ts';
 import { limits } from '../kernel/limits.ts';
 import { programFileName } from '../kernel/user-code/programs.ts';
 import { IgnoreRules } from '../platform/ignored-files.ts';
@@ -75,7 +76,7 @@ export function keepInputs(
   // Published data files are not copied, since they can be downloaded again. Nor are language models, which the trace
   // names by digest.
   const own = [...files]
-    .filter(([name]) => name !== recordingName && name !== programFileName)
+    .filter(([name]) => name !== recordingName && name !== programFileName && name !== consentDateFileName)
     .filter(([name]) => !isPublishedFile(name) && !isModel(name));
   const isSmall = own.reduce((sum, [, bytes]) => sum + bytes.length, 0) <= limits.storedDataBytesMax;
   // The originals may be personal data that git ignores.

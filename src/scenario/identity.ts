@@ -79,7 +79,9 @@ export function scenarioId(scenario: ResolvedScenario, roleFiles: readonly strin
  * for a simulated one, which judges more.
  */
 function withoutPlaces(scenario: ResolvedScenario): Value {
-  const { world, recording: _, dataFolder: __, programFolder: ___, roles: ____, ...rest } = scenario;
+  const { world, recording: _, dataFolder: __, programFolder: ___, roles: ____, ...whole } = scenario;
+  // Where the date matters, it is among the data.
+  const { consentDate: _date, ...rest } = whole;
   return { ...rest, ...(world === 'direct' && { world }) } as unknown as Value;
 }
 

@@ -10,11 +10,13 @@ import type { RoleDefinition } from '../authoring/actors/define.ts';
 import type { SystemDefinition } from '../authoring/actors/system.ts';
 import { present } from '../kernel/assert.ts';
 import type { ValueMap } from '../kernel/codec.ts';
+import { consentDateFileName, consentDateIn } from '../kernel/consent-date.ts';
 import { limits } from '../kernel/limits.ts';
 import { decodeText } from '../kernel/text/text-encoding.ts';
 import { isModulePath, type OwnModule } from '../kernel/user-code/modules.ts';
 import { programFileName } from '../kernel/user-code/programs.ts';
 import { recordingName } from '../simulator/playback/recording.ts';
+import { takeConsentDate } from './consent-date.ts';
 import { isPublishedFile, isShipped } from './data/data-sources.ts';
 import type { KeyRemark } from './direct.ts';
 import { nearestWord } from './nearest-word.ts';
@@ -212,7 +214,10 @@ async function loadAmong(
   if (opened.kind === 'refused') return opened;
   // A stored run whose file has no stall limit was made before that limit existed, so it is replayed without the limit.
   const options = isStored ? { ...request, stalledAfterUs: null } : request;
-  const begun = withBeginning(opened.root, origin, available, options);
+  // A run that continues another one is made today, although the file that Orrery wrote has the day of that one.
+  const isContinued = request.resumedFolder !== undefined && origin !== 'user';
+  const current = isContinued ? takeConsentDate(opened.root, available).root : opened.root;
+  const begun = withBeginning(current, origin, available, options);
   const resolution = resolveScenario(begun.root, available, options);
   if (resolution.kind === 'refused') {
     const other = otherKind(opened.root, 'scenario');
@@ -535,7 +540,8 @@ function registryOf(
 
 /**
  * The same scenario with its paths made relative to `folder`, for the scenario.resolved.yaml in that folder. These are
- * the paths of role files, of a recording, of the program's folder, and of the folder that may hold the data `files`.
+ * the paths of role files, of a recording, of the program's folder, and of the folder that may hold the data `files`. It
+ * also states the day by which the consents in those files were judged.
  */
 export function withRolesSeenFrom(
   scenario: ResolvedScenario,
@@ -557,14 +563,16 @@ export function withRolesSeenFrom(
     return (stored === undefined ? undefined : unchangedOriginal(absolute, stored)) ?? absolute;
   };
   const { recording, dataFolder, programFolder } = scenario;
+  const consentDate = consentDateIn(files);
   const ownFiles = [...files.keys()]
-    .filter((name) => name !== recordingName && name !== programFileName)
+    .filter((name) => name !== recordingName && name !== programFileName && name !== consentDateFileName)
     .filter((name) => !isPublishedFile(name) && !isShipped(name));
   return {
     ...scenario,
     roles: Object.fromEntries(
       Object.entries(scenario.roles).map(([name, path]) => [name, relativeToFolder(originalOf(path))]),
     ),
+    ...(consentDate !== undefined && { consentDate }),
     ...(recording === undefined ? {} : { recording: relativeToFolder(recording) }),
     ...(dataFolder === undefined && ownFiles.length === 0 ? {} : { dataFolder: relativeToFolder(dataFolder ?? '.') }),
     ...(programFolder === undefined && !files.has(programFileName)

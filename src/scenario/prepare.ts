@@ -5,6 +5,7 @@ import { allNewcomersOf } from '../faults/members.ts';
 import type { NodeSpecification } from '../host/node.ts';
 import { present } from '../kernel/assert.ts';
 import type { Value, ValueMap } from '../kernel/codec.ts';
+import { ConsentDateMissing } from '../kernel/consent-date.ts';
 import { toHex } from '../kernel/encoding/bytes.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import { blobsAttachedTo } from '../kernel/storage/attached-blobs.ts';
@@ -241,6 +242,7 @@ function underKeys<T>(keys: readonly string[], preparePart: () => T): T {
     return preparePart();
   } catch (error) {
     if (error instanceof SectionRefused) throw new SectionRefused(error.message, [...keys, ...error.path]);
+    if (error instanceof ConsentDateMissing) throw new SectionRefused(error.message, keys);
     throw error;
   }
 }

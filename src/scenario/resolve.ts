@@ -20,6 +20,7 @@ import { hasCalls, resolveCalls, resolveInvite } from './calls/calls.ts';
 import { drawChaos, drawSingle } from './chaos/draw.ts';
 import { drawMidCall } from './chaos/mid-call.ts';
 import { readChaos, type ChaosPlan } from './chaos/read.ts';
+import { readDay, takeConsentDate, withoutKeptDate, type DatedSource } from './consent-date.ts';
 import { resolveEnvironment } from './environment.ts';
 import { checkStops } from './faults/stop-refusals.ts';
 import { resolveAttackMeasures, resolveWrap } from './faults/wrap.ts';
@@ -116,7 +117,7 @@ export function openScenario(
     : { kind: 'opened', root: withBuiltInServerRoles(withProgramTexts(root), givenRoles) };
 }
 
-interface DecodedScenario extends Omit<Rewritten, 'root'> {
+interface DecodedScenario extends Omit<Rewritten, 'root'>, Pick<DatedSource, 'stated'> {
   readonly kind: 'decoded';
   readonly words: ScenarioWords & Record<string, unknown>;
   readonly root: SourceNode;
@@ -129,7 +130,8 @@ function decodeScenario(
   registry: Registry,
 ): DecodedScenario | Extract<Opened, { kind: 'refused' }> {
   const schema = scenarioSchema(registry);
-  const rewritten = rewriteStored(opened, registry);
+  const { root: undated, stated } = takeConsentDate(opened, registry);
+  const rewritten = rewriteStored(undated, registry);
   const completed = withProjectDefaults(rewritten.root, registry);
   const expanded = expandShortForms(schema.ast, withOptionsOfVersions(completed, registry));
   const decoded = decodeSource(schema, expanded, (section, key) => isUsable(section, key, opened, registry));
@@ -140,6 +142,7 @@ function decodeScenario(
     words: decoded.value as DecodedScenario['words'],
     root: decoded.root,
     opened,
+    stated,
   };
 }
 
@@ -241,6 +244,7 @@ class Resolver {
       ...this.#buggify(words),
       ...this.#recording(words),
       ...this.#folders(words),
+      ...this.#consentDate(words),
       ...judged,
       ...(properties.length > 0 && { properties }),
       expect,
@@ -483,7 +487,10 @@ class Resolver {
         } else if (values[key] === undefined) {
           sections[key] = definition.withDefaults?.(section, input) ?? section;
         } else {
-          const applied = applyKeptValues({ definition, section, root: this.#root, input }, values[key]);
+          const applied = applyKeptValues(
+            { definition, section, root: this.#root, input },
+            withoutKeptDate(definition, values[key]),
+          );
           if (applied.ok) sections[key] = applied.section;
           else this.#report([youngerKey('resolved', this.#registry), 'values', key], applied.reason);
         }
@@ -546,6 +553,20 @@ class Resolver {
         this.#report([name], `is set both here and under ${key}: keep one of them`);
       } else sections[key] = { ...section, [name]: words[name] as ValueMap };
     }
+  }
+
+  /** Live nodes judge by their clocks, whatever day the scenario has. */
+  #consentDate({ world }: ScenarioWords): Pick<ResolvedScenario, 'consentDate'> {
+    const { isDeployed, isUnjudged, underWay, world: chosenWorld = world ?? 'sim' } = this.#options;
+    const days = this.#decoded.stated.map(({ path, node }) => {
+      const day = readDay(node);
+      const form = 'expected a day or a time in UTC, such as 2030-01-31 or 2030-01-31T12:00:00Z';
+      if (day === undefined) this.#problems.push({ at: node.at, path: path.join('.'), message: form });
+      return day;
+    });
+    const isLive = isDeployed === true || isUnjudged === true || underWay !== undefined || isLiveWorld(chosenWorld);
+    const [consentDate] = days;
+    return consentDate === undefined || isLive ? {} : { consentDate };
   }
 
   #folders(words: Readonly<Record<string, unknown>>): Pick<ResolvedScenario, 'dataFolder' | 'programFolder'> {

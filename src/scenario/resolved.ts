@@ -131,6 +131,8 @@ export interface ResolvedScenario {
    * A further folder in which data files are looked for, relative to the scenario's folder. It is left out by default.
    */
   readonly dataFolder?: string;
+  /** The day by which the dates of consents are judged, if the scenario states one. Today counts otherwise. */
+  readonly consentDate?: string;
   /** The working directory of the program's command, relative to the scenario file. */
   readonly programFolder?: string;
   /** The model that the calls of operations are judged by; left out where the file names none. */

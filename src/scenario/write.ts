@@ -14,6 +14,7 @@ import { faultKindOf } from '../faults/registry.ts';
 import { assert } from '../kernel/assert.ts';
 import { makeNodeId, type NodeId } from '../kernel/ids.ts';
 import { callWordsOf } from './calls/call-words.ts';
+import { findDatedSection } from './consent-date.ts';
 import { environmentWordsOf } from './environment.ts';
 import { shortFault } from './faults/short-words.ts';
 import { triggerWordsOf } from './faults/triggers.ts';
@@ -102,7 +103,14 @@ export function scenarioWordsOf(scenario: ResolvedScenario, registry: Registry):
   };
   const encoded = Parser.encodeUnknownResult(scenarioSchema(registry), { onExcessProperty: 'error' })(words);
   assert(Result.isSuccess(encoded), 'a resolved scenario has no words');
-  return encoded.success as PlainWords;
+  return withConsentDate(encoded.success as PlainWords, scenario, registry);
+}
+
+function withConsentDate(words: PlainWords, scenario: ResolvedScenario, registry: Registry): PlainWords {
+  const [date, key] = [scenario.consentDate, findDatedSection(scenario, registry)];
+  if (date === undefined || key === undefined) return words;
+  const section = words[key] as PlainWords;
+  return { ...words, [key]: { ...section, consent: { ...(section['consent'] as PlainWords | undefined), date } } };
 }
 
 function nodeWordsOf(indices: readonly number[]): number | readonly number[] {

@@ -16,6 +16,7 @@ import { sha256Node } from '../../platform/sha256.ts';
 import { findLearner, isDecided } from '../../run/baseline.ts';
 import { findLawLearner } from '../../run/law-learner.ts';
 import { chaosKindsDefault } from '../../scenario/chaos/words.ts';
+import { listDateOverrides } from '../../scenario/consent-date.ts';
 import { readDataFiles } from '../../scenario/data/data-files.ts';
 import { findAnyAttack } from '../../scenario/faults/attack-ladder.ts';
 import { faultKind } from '../../scenario/faults/fault-kinds.ts';
@@ -259,6 +260,8 @@ export async function planScenario(
   const givenData = files && { kind: 'read' as const, files, notes: [] };
   const data = givenData ?? (await readDataFiles(scenario, registry, place, dataFolder, { isHunt: true, isForeign }));
   if (data.kind === 'refused') return data;
+  // They may also begin on another day.
+  overrides.push(...listDateOverrides(scenario, registry, data.files));
   // Those processes do not read a project's files either, so what the project states is written into the text.
   const projectKeys = {
     name: scenario.name,

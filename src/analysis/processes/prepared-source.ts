@@ -113,7 +113,11 @@ export class PreparedSource {
 
   /** The data files of a scenario; the parent process has read them before, so they are there. */
   async filesOf(scenario: ResolvedScenario): Promise<ReadonlyMap<string, Uint8Array>> {
-    const wanted = dataFileNames(scenario, this.registry).join('\n') + programKey(scenario, this.registry);
+    const wanted = [
+      ...dataFileNames(scenario, this.registry),
+      scenario.consentDate,
+      programKey(scenario, this.registry),
+    ].join('\n');
     const known = this.#filesRead.get(wanted);
     if (known !== undefined) return known;
     const place = () => ({ at: { file: this.#file }, path: '' });

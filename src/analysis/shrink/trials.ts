@@ -10,6 +10,7 @@ import { failsTheSameWay, type FailureShape } from '../../judge/failure-shape.ts
 import type { Finding } from '../../judge/verdict.ts';
 import { present } from '../../kernel/assert.ts';
 import { encode, type Value } from '../../kernel/codec.ts';
+import { consentDateFileName } from '../../kernel/consent-date.ts';
 import { equalBytes, toHex } from '../../kernel/encoding/bytes.ts';
 import type { Micros } from '../../kernel/time.ts';
 import { programFileName } from '../../kernel/user-code/programs.ts';
@@ -129,7 +130,7 @@ export class Trials {
     this.#refuseCut();
     this.#runs += 1;
     // A smaller scenario may ask for fewer files, and its trace names those that it was given.
-    const names = new Set(dataFileNames(scenario, registry));
+    const names = new Set([...dataFileNames(scenario, registry), consentDateFileName]);
     if (namedProgram(scenario, registry) !== undefined) names.add(programFileName);
     const execution = await this.#runner.execute(scenario, {
       registry,

@@ -8,8 +8,10 @@
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import type { SystemDefinition } from '../../authoring/actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { consentDateIn } from '../../kernel/consent-date.ts';
 import { toHex } from '../../kernel/encoding/bytes.ts';
 import { sha256Node } from '../../platform/sha256.ts';
+import { listDateOverrides } from '../../scenario/consent-date.ts';
 import { dataFileNames, readDataFiles, type DataFiles } from '../../scenario/data/data-files.ts';
 import { codeId, runId, scenarioId } from '../../scenario/identity.ts';
 import { loadScenario, type Loaded, type LoadRequest } from '../../scenario/load.ts';
@@ -71,6 +73,8 @@ export interface StudyPlan {
   readonly roleFiles: readonly string[];
   /** Wall time after which a run counts as hung, and heap of a process, if the study sets them. */
   readonly limits: { readonly timeUs?: number; readonly memoryBytes?: number };
+  /** The values of `--set` with which the study judges consents by the same day again. */
+  readonly dateOverrides?: readonly string[];
   /** What every run sets, small grid included, as paths with values. */
   readonly changes: readonly Change[];
 }
@@ -112,6 +116,7 @@ class Planner {
   readonly #trainingSeeds = new Map<Cell, readonly TrainingSeed[]>();
   #registry: Registry | undefined;
   /** The keys that variables set in every run. */
+  readonly #dateOverrides = new Set<string>();
   #switched: readonly string[] | undefined;
 
   constructor(study: StudyFile, request: PlanRequest) {
@@ -160,6 +165,7 @@ class Planner {
       ...(words.sensitivity && { sensitivity: words.sensitivity }),
       ...(words.published && this.#request.grid === 'full' && { published: words.published }),
       runs: this.#runs,
+      dateOverrides: [...this.#dateOverrides],
       roleFiles: this.#roleFiles(this.#runs[0]!.scenario),
       limits: {
         ...(time === undefined ? {} : { timeUs: time }),
@@ -232,7 +238,12 @@ class Planner {
       );
     }
     const switches = loaded.switched.map((path) => plainChange(path, true, at));
-    this.#runs.push({ ...this.#named(cell, seed, loaded.scenario, digests), changes: [...changes, ...switches] });
+    // The processes that make the runs may begin on another day.
+    const consentDate = consentDateIn(data.files);
+    const scenario = { ...loaded.scenario, ...(consentDate !== undefined && { consentDate }) };
+    for (const override of listDateOverrides(loaded.scenario, loaded.registry, data.files))
+      this.#dateOverrides.add(override);
+    this.#runs.push({ ...this.#named(cell, seed, scenario, digests), changes: [...changes, ...switches] });
   }
 
   /** A problem that only some cells have names the first of them. */
@@ -250,7 +261,9 @@ class Planner {
     registry,
     place,
   }: LoadedScenario): Promise<{ readonly data: DataFiles; readonly digests: ValueMap }> {
-    const wanted = dataFileNames(scenario, registry).join('\n') + programKey(scenario, registry);
+    const wanted = [...dataFileNames(scenario, registry), scenario.consentDate, programKey(scenario, registry)].join(
+      '\n',
+    );
     const known = this.#data.get(wanted);
     if (known !== undefined) return known;
     const data = await readDataFiles(scenario, registry, place, this.#request.dataFolder, { isHunt: true });

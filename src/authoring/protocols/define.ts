@@ -306,6 +306,8 @@ export interface SectionDefinition {
   };
   /** Whether the section describes work between real sites, so that a run keeps to the time-outs of its deployment. */
   readonly isBetweenSites?: (section: ValueMap) => boolean;
+  /** @internal Set if the section reads tables that may have dates of consents, and so takes the key `consent.date`. */
+  readonly judgesConsents?: boolean;
   /** Names of the data files that the decoded section asks for; the caller reads them. */
   readonly files?: (section: ValueMap) => readonly string[];
   /**

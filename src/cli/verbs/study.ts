@@ -81,7 +81,10 @@ async function makeEach(
       const folder = folderOf(ended.summary.plan);
       writeFolder(
         folder,
-        await studyFiles({ summary: ended.summary, command: studyPasteLine([file], pastedFlags(flags)) }),
+        await studyFiles({
+          summary: ended.summary,
+          command: studyPasteLine([file], pastedFlags(flags, ended.summary.plan)),
+        }),
         studyResults,
         terminal.words,
       );
@@ -110,7 +113,7 @@ async function makeGallery(
     if (small.kind !== 'done') return endStudy(small, terminal);
     const full = await session.conduct(file, 'full', check);
     if (full.kind === 'done') {
-      const command = studyPasteLine([file], pastedFlags(flags));
+      const command = studyPasteLine([file], pastedFlags(flags, full.summary.plan));
       const results = await galleryFiles({ summary: full.summary, command }, small.summary);
       writeFolder(folderOf(full.summary.plan), results, studyResults, terminal.words);
       shown.push(full.summary);
@@ -131,8 +134,8 @@ async function makeGallery(
 }
 
 /** The flags that affect the results. */
-function pastedFlags({ grid, seeds, set, world }: StudyFlags): PastedStudy {
-  return { grid, set, world, ...(seeds === undefined ? {} : { seeds }) };
+function pastedFlags({ grid, seeds, set, world }: StudyFlags, plan?: StudyPlan): PastedStudy {
+  return { grid, set: [...set, ...(plan?.dateOverrides ?? [])], world, ...(seeds === undefined ? {} : { seeds }) };
 }
 
 /** Prints the results and the last line, and returns the exit code. */

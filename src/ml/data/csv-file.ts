@@ -70,7 +70,12 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   const learned = outputs.map((column) => layout.columns[column]!);
   const persons = findTablePersons(table, options);
   const unusable = findUnusableRows(table, persons);
-  const screened = screenDataSet(table.files, { learned, declarations: options.consentColumns, keys: persons.keys });
+  const screened = screenDataSet(table.files, {
+    learned,
+    declarations: options.consentColumns,
+    keys: persons.keys,
+    at: options.consentDate,
+  });
   const ofAllRows = chooseFeatures(table, { persons, screened }, options);
   requireColumns(table, ofAllRows, files[0]!.name);
   if (hasTargets) requireNumbers(cells, outputs, 'training.predict is numbers');
@@ -107,6 +112,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     classes: classes.names.map((one, index) => ({ name: one, rows: classes.counts[index]! })),
     features: columns.features.map(({ column, kind, texts }) => ({ column, kind, texts })),
     ...(screened.questions.length > 0 && { askingConsent: screened.questions }),
+    ...(screened.changesOn !== undefined && { consentsChangeOn: screened.changesOn }),
     columnsLeftOut: columns.leftOut,
     rowsLeftOut: { rows: kept.withGaps, columns: kept.gaps },
     ...(filled && { rowsFilled: filled }),

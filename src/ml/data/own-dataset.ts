@@ -1,4 +1,5 @@
 /** A user's data set: the files that it needs, and the reader that parses them. */
+import { consentDateIn } from '../../kernel/consent-date.ts';
 import { arraySamples } from './arrays/array-samples.ts';
 import { parseCsvFiles } from './csv-file.ts';
 import { DatasetRefused, fileOf } from './dataset.ts';
@@ -37,10 +38,11 @@ export function ownDataset(format: OwnFormat, path: string, options: OwnOptions)
   const files = [...new Set([...sources.map(({ file }) => file), ...beside])];
   const samples = (input: Input): OwnSamples => {
     const contents = files.map((file) => fileOf(input, file).bytes);
-    const key = JSON.stringify([format, path, options]);
+    const dated = { ...options, consentDate: options.consentDate ?? consentDateIn(input.files) };
+    const key = JSON.stringify([format, path, dated]);
     const last = known.get(contents[0]!);
     if (last?.key === key && last.contents.every((bytes, at) => bytes === contents[at])) return last.samples;
-    const read = readSamples(format, sources, options, input);
+    const read = readSamples(format, sources, dated, input);
     const noted = { ...read, notes: [...read.notes, ...notesOn(read, options)] };
     known.set(contents[0]!, { key, contents, samples: noted });
     return noted;

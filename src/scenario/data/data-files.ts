@@ -15,6 +15,7 @@ import { open, readFile, type FileHandle } from 'node:fs/promises';
 import { dirname, isAbsolute, join, resolve } from 'node:path';
 import { checkpointFile } from '../../authoring/protocols/results/checkpoints.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
+import { consentDateFileName, ConsentDateMissing } from '../../kernel/consent-date.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { gunzipData } from '../../platform/gunzip.ts';
 import { decodeRecording, recordingName } from '../../simulator/playback/recording.ts';
@@ -53,12 +54,15 @@ export function dataFileNames(scenario: ResolvedScenario, registry: Registry): s
   return scenario.recording === undefined ? names : [...names, recordingName];
 }
 
+type Files = ReadonlyMap<string, Uint8Array>;
+
 interface ReadOptions
   extends OpenOptions, Pick<DataPlaces, 'mounted'>, Pick<ModelPlaces, 'isForeign' | 'isOffline' | 'tell'> {}
 
 /**
  * Reads every file that a section of the scenario names. `place` locates a key in the scenario file. `folders` are the
- * data folders, separated as in PATH, or undefined if none is set.
+ * data folders, separated as in PATH, or undefined if none is set. If a table has dates of consents, the files include
+ * the day by which they are judged.
  */
 export async function readDataFiles(
   scenario: ResolvedScenario,
@@ -73,6 +77,7 @@ export async function readDataFiles(
   const scenarioFolder = dirname(place([]).at.file);
   const dataFolder = scenario.dataFolder === undefined ? undefined : resolve(scenarioFolder, scenario.dataFolder);
   const places = { named: dataFolder, folders, beside: scenarioFolder, mounted };
+  const date = new TextEncoder().encode(scenario.consentDate ?? new Date().toISOString().slice(0, 10));
   const sectionNotes: string[] = [];
   for (const [key, section] of sectionsWithFiles(scenario, registry)) {
     const definition = registry.sections.get(key);
@@ -101,10 +106,18 @@ export async function readDataFiles(
     sectionNotes.push(...read.notes);
     problems.push(...read.problems.map((message) => ({ ...place([key]), message: describeNeed(message, names) })));
     if (read.problems.length === 0) {
-      const { nodes: indices } = scenario;
-      const input = { files: read.files, gunzip: gunzipData, indices };
-      if (nodeFiles === undefined) sectionNotes.push(...(definition?.notesOnMissingFiles?.(section, input) ?? []));
-      sectionNotes.push(...(definition?.notesOnFiles?.(section, input) ?? []));
+      const describe = (given: Files): string[] => {
+        const input = { files: given, gunzip: gunzipData, indices: scenario.nodes };
+        const missingNotes = nodeFiles === undefined ? definition?.notesOnMissingFiles?.(section, input) : [];
+        return [...(missingNotes ?? []), ...(definition?.notesOnFiles?.(section, input) ?? [])];
+      };
+      try {
+        sectionNotes.push(...describe(read.files));
+      } catch (error) {
+        if (!(error instanceof ConsentDateMissing)) throw error;
+        files.set(consentDateFileName, date);
+        sectionNotes.push(...describe(new Map([...read.files, [consentDateFileName, date]])));
+      }
     }
   }
   const notes = [...notesOf(files), ...sectionNotes];

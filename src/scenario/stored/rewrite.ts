@@ -91,7 +91,8 @@ function rewriteSections(root: SourceNode, registry: Registry, tell: (sentence: 
   });
 }
 
-const withEdits = (root: SourceNode, edits: readonly Edit[]): SourceNode => edits.reduce(withEdit, root);
+/** Replaces the nodes at these paths, or removes them. */
+export const withEdits = (root: SourceNode, edits: readonly Edit[]): SourceNode => edits.reduce(withEdit, root);
 
 function withEdit(node: SourceNode, [[step, ...rest], value]: Edit): SourceNode {
   if (node.kind === 'scalar') return node;

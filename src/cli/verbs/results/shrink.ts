@@ -25,6 +25,7 @@ import { refuseFolder } from '../../../platform/own-files.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { installNodeTripwires } from '../../../platform/tripwires.ts';
 import { shellWord } from '../../../platform/user-shell.ts';
+import { listDateOverrides } from '../../../scenario/consent-date.ts';
 import { dataFoldersOf } from '../../../scenario/data/data-folders.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { Engine } from '../../../terminal/engine.ts';
@@ -97,7 +98,8 @@ export async function shrink(run: string, flags: ShrinkFlags, { terminal, engine
   }
 }
 
-function originOf(run: string, { scenario, folder }: OpenedRun, { set: overrides }: ShrinkFlags): Origin {
+function originOf(run: string, { scenario, registry, files, folder }: OpenedRun, { set }: ShrinkFlags): Origin {
+  const overrides = [...set, ...listDateOverrides(scenario, registry, files)];
   const { name, seed } = scenario;
   const line =
     folder === null

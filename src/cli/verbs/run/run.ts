@@ -8,6 +8,7 @@ import { showingProgramLogs } from '../../../platform/user-logs.ts';
 import { findLearner, isDecided, LearnerWatch, listOverrides } from '../../../run/baseline.ts';
 import { defaultPlace } from '../../../run/folder/place.ts';
 import type { RunResult } from '../../../run/result.ts';
+import { listDateOverrides } from '../../../scenario/consent-date.ts';
 import { readDataFiles, type DataFiles } from '../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../scenario/data/data-folders.ts';
 import { countLadderSeeds, describeAttack } from '../../../scenario/faults/attack-ladder.ts';
@@ -80,7 +81,11 @@ export async function runScenario(file: string, flags: RunFlags, surroundings: S
   if (data.kind === 'refused') return endInvalid(request, loaded.scenario, data.problems.map(problemText));
   try {
     const ready = live?.into(loaded, data) ?? { loaded, data };
-    const switched = { ...request, flags: { ...request.flags, set: [...flags.set, ...overridesOf(loaded.switched)] } };
+    const implied = [
+      ...overridesOf(loaded.switched),
+      ...listDateOverrides(loaded.scenario, loaded.registry, data.files),
+    ];
+    const switched = { ...request, flags: { ...request.flags, set: [...flags.set, ...implied] } };
     const { result, adjusted } = await showingProgramLogs(() => execute(ready.loaded, ready.data, switched, rest));
     if (adjusted.length > 0) return runScenario(file, { ...flags, set: [...flags.set, ...adjusted] }, surroundings);
     observer?.ended(result);

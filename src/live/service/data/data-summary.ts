@@ -7,6 +7,7 @@
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { decode, encode, type ValueMap } from '../../../kernel/codec.ts';
+import { consentDateFileName } from '../../../kernel/consent-date.ts';
 import { concatBytes, equalBytes, toHex } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import { BlobStore, forEachBlobRef } from '../../../kernel/storage/blobs.ts';
@@ -79,7 +80,7 @@ export function describeSources(
   file: string,
   files: ReadonlyMap<string, Uint8Array>,
 ): Omit<DataSummary, 'sections' | 'blobs'> {
-  const data = [...files].filter(([name]) => name !== programFileName);
+  const data = [...files].filter(([name]) => name !== programFileName && name !== consentDateFileName);
   return {
     madeFor: identityOf(loaded, file),
     madeBy: buildName(),

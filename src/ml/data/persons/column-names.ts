@@ -12,10 +12,10 @@ export interface ColumnMeaning {
   readonly holds: 'answers' | 'withdrawals' | 'decisions' | 'starts' | 'ends';
   /**
    * - `unambiguous` names, such as `research_consent`, `opt_out` and "Do you consent?", mean nothing else.
-   * - A `qualified` name, such as `parental_consent`, asks for a consent, but perhaps not for the one to a training.
-   * - A `mention`, such as `consent_form`, may ask for a consent or describe one. Only its cells tell.
+   * - A `qualified` name, such as `parental_consent`, `withdrawn` or `valid_until`, most likely concerns this consent.
+   * - Under a `mention`, such as `consent_form`, `amount_withdrawn` or `status`, only the cells tell.
    * - A `description`, such as `consent_witness`, says something about a consent, and hardly whether there is one.
-   * - `ambiguous` names, such as `agreed` and `withdrawn`, may be ordinary data.
+   * - `ambiguous` names, such as `agreed`, `declined` and `expires`, may be ordinary data.
    * - A name such as `marketing_consent` concerns an `otherUse`.
    */
   readonly match: 'unambiguous' | 'qualified' | 'mention' | 'description' | 'ambiguous' | 'otherUse';
@@ -58,7 +58,8 @@ function matchOfAnswers(words: readonly string[], match: ColumnMeaning['match'])
     return mayDescribe ? 'mention' : match;
   }
 
-  const namesRecord = words.some((word) => kindOfWord(word) === 'record');
+  // A no under `consent_signature` says that there is no consent.
+  const namesRecord = words.some((word) => kindOfWord(word) === 'record' && word !== 'signature');
   if (namesRecord || relation.test(words[place - 1] ?? '')) return 'description';
   // In `lugar_consentimiento`, unlike in English and German, the first word says what the column holds.
   const endsWithConsent = place === words.length - 1 && /^(?:consent(?:ed)?|optin|ein\w+|zustimmung)$/u.test(last);
@@ -68,17 +69,35 @@ function matchOfAnswers(words: readonly string[], match: ColumnMeaning['match'])
   return endsWithConsent || namesPurpose ? 'qualified' : 'mention';
 }
 
+/** Unlike "declined", these words are about a person's own decision wherever they stand alone. */
+const withdrawing = /^(?:withdr|revo[ck]|object|wider|retrait|ingetrokken)/u;
+/** Beside any other word, only these verbs may still be about a consent. `alcohol_withdrawal` is a diagnosis. */
+const withdrawingVerb = /^(?:withdrawn|withdrew|revoked|widerrufen)$/u;
+
+/** How surely a name says who has withdrawn. `match` is what the kinds of its words say alone. */
+function matchOfWithdrawals(words: readonly string[], match: ColumnMeaning['match']): ColumnMeaning['match'] {
+  const kinds = kindsOf(words.filter((word) => word !== 'reason'));
+  if (match !== 'ambiguous' || !words.some((word) => withdrawing.test(word))) return match;
+  if (kinds.some((kind) => kind === 'other' || kind === 'detail' || kind === 'record')) return match;
+  // Only a person who has withdrawn has a reason for it.
+  return words.includes('reason') ? 'unambiguous' : 'qualified';
+}
+
 /** The meaning of a name that is a few words, and no sentence. */
 function meaningOfWords(words: readonly string[]): ColumnMeaning | undefined {
   const kinds = kindsOf(words);
   const has = (kind: WordKind): boolean => kinds.includes(kind);
   const namesConsent = has('consent') || has('optOut');
-  if (!namesConsent && (has('other') || has('otherUse') || has('record'))) return undefined;
+  if (!namesConsent && (has('other') || has('otherUse') || has('record'))) {
+    const mayWithdraw = !has('otherUse') && !has('negation') && words.some((word) => withdrawingVerb.test(word));
+    return mayWithdraw ? { holds: 'withdrawals', match: 'mention' } : undefined;
+  }
   const match = matchOf(kinds, namesConsent);
 
   const asksConsent = namesConsent || has('agreement');
   if (has('optOut') || has('refusal') || (asksConsent && (has('negation') || has('loss')))) {
     const holds = polarityOf(kinds);
+    if (holds === 'withdrawals') return { holds, match: matchOfWithdrawals(words, match) };
     return { holds, match: holds === 'decisions' && match === 'unambiguous' ? 'ambiguous' : match };
   }
   if (has('detail')) return undefined;
@@ -86,11 +105,14 @@ function meaningOfWords(words: readonly string[]): ColumnMeaning | undefined {
   const namesPeriod = namesConsent || has('validity');
   // In `consent_to_research`, "to" is no end.
   const namesEnd = namesPeriod && kinds.findLast((kind) => kind !== 'day' && kind !== 'start') === 'end';
+  // A database keeps the history of its rows under `valid_to`, so only `valid_until` counts without a word for consent.
+  if (match === 'ambiguous' && !namesConsent && has('validity') && has('expiry'))
+    return { holds: 'ends', match: 'qualified' };
   if (has('expiry') || namesEnd) return { holds: 'ends', match };
   if (namesPeriod && has('day')) return { holds: 'starts', match };
   if (asksConsent) return { holds: 'answers', match: matchOfAnswers(words, match) };
   if (namesPeriod && has('start')) return { holds: 'starts', match };
-  return has('status') ? { holds: 'decisions', match } : undefined;
+  return has('status') ? { holds: 'decisions', match: 'mention' } : undefined;
 }
 
 function meaningOfHeader(header: string): ColumnMeaning | undefined {

@@ -1,23 +1,22 @@
 /** Finds the columns of a table's files that may say who consents, so that only those need to be read as texts. */
 import { columnNamed, type Layout } from '../table/layout.ts';
 import { isText, type TableFile } from '../table/table-file.ts';
+import type { TableText } from '../table/text.ts';
 import { textOfCell } from '../table/typed-table.ts';
 import type { TextColumn } from './column-answers.ts';
-import { meaningOf, statesAgreement } from './consent-columns.ts';
+import { meaningOf } from './consent-columns.ts';
 import { placeDeclarations, type ConsentDeclarations } from './declarations.ts';
+import { readRefusal, refusalClue, statesConsent } from './refusals.ts';
 
 /** A column without its cells. */
 export type ColumnHead = Omit<TextColumn, 'cells'>;
 
-/** One file of a table. `rows` are read only as far as the search needs them. */
+/** One file of a table. */
 export interface SearchedFile {
   readonly name: string;
   readonly layout: Layout;
   readonly rows: Iterable<readonly string[]>;
 }
-
-/** In this many rows of each file, a cell such as "I consent" or "I agree" is noticed under any name. */
-const searchedRowsMax = 100;
 
 /** The cells of each row as texts; only those at `places` if they are given. Throws `DatasetRefused`. */
 export function* textRowsOf(file: TableFile, places?: readonly number[]): Generator<readonly string[]> {
@@ -34,23 +33,41 @@ export function* textRowsOf(file: TableFile, places?: readonly number[]): Genera
   }
 }
 
-/** An open file, for `findConsentColumns`. */
-export const toSearchedFile = (file: TableFile): SearchedFile => ({ ...file, rows: textRowsOf(file) });
+/** A clue may begin in one piece of a text and end in the next. None is longer than this. */
+const clueCharactersMax = 20;
+
+/** Searching the whole text is many times faster than splitting it into cells, and most texts have no clue. */
+function hasClue({ pieces }: TableText): boolean {
+  let end = '';
+  for (const piece of pieces()) {
+    if (refusalClue.test(end + piece)) return true;
+    end = piece.slice(-clueCharactersMax);
+  }
+  return false;
+}
+
+/** An open file, for `findConsentColumns`. Cells that cannot hold a refusal are not read. */
+export function toSearchedFile(file: TableFile): SearchedFile {
+  if (isText(file)) return { ...file, rows: hasClue(file.text) ? textRowsOf(file) : [] };
+  const places = file.columns.map(({ type }, place) => (type === 'category' ? place : -1));
+  return { ...file, rows: places.some((place) => place >= 0) ? textRowsOf(file, places) : [] };
+}
 
 function searchFile({ layout: { columns, questions }, rows }: SearchedFile): ColumnHead[] {
   const stating = new Set<number>();
-  let searched = 0;
   for (const cells of rows) {
-    for (const [place, cell] of cells.entries()) if (statesAgreement(cell)) stating.add(place);
-    searched += 1;
-    if (searched === searchedRowsMax) break;
+    for (let place = 0; place < cells.length; place += 1) {
+      const cell = cells[place]!;
+      if (stating.has(place) || !refusalClue.test(cell)) continue;
+      if (readRefusal(cell) !== undefined || statesConsent(cell)) stating.add(place);
+    }
   }
   const heads = columns.map((name, place) => ({ name, question: questions?.[place] }));
   return heads.filter((head, place) => stating.has(place) || meaningOf(head) !== undefined);
 }
 
 /**
- * The columns that their names, their first cells or their owner connect with consent, each in its first spelling.
+ * The columns that their names, any of their cells or their owner connect with consent, each in its first spelling.
  * Those that the owner ignores are not among them. Throws `DatasetRefused`.
  */
 export function findConsentColumns(files: readonly SearchedFile[], declarations?: ConsentDeclarations): ColumnHead[] {

@@ -2,11 +2,12 @@
  * Judges who consents by the columns of a table. `privacy consent`, enrolments, `consent.tables`, sites and data sets
  * all call this, so that one table leaves out the same persons everywhere.
  *
- * Where a column asks for consent, an answer that cannot be read is no consent. The other cells do not change that.
+ * Each cell is read by itself, under the name of its column. Only `readTogether` and `isAskedByCells` look at a whole
+ * column, to settle what its name leaves open. Under `privacy` neither is used.
  */
 import { isNumber } from '../table/layout.ts';
-import { isDate } from '../table/values.ts';
-import { isStatement, readAnswer, readDecision, readExplicitAnswer, readWithdrawal, readYesOrNo } from './answers.ts';
+import { isDate, visibleText } from '../table/values.ts';
+import { foldCell, isStatement, readAnswer, readExplicitAnswer, readWithdrawal, readYesOrNo } from './answers.ts';
 import {
   countCells,
   countUnknown,
@@ -19,6 +20,7 @@ import {
 } from './column-answers.ts';
 import { meaningOfColumn, namesDenial, namesOtherUse, type ColumnMeaning } from './column-names.ts';
 import { isSerialDate } from './dates.ts';
+import { readRefusal, statesConsent } from './refusals.ts';
 import { spellingKeyOf } from './spelling.ts';
 
 /** A yes means consent among `answers`, and the opposite among `withdrawals`. */
@@ -28,20 +30,8 @@ export type Polarity = 'answers' | 'withdrawals';
 export const meaningOf = ({ name, question }: Omit<TextColumn, 'cells'>): ColumnMeaning | undefined =>
   (question === undefined ? undefined : meaningOfColumn(question)) ?? meaningOfColumn(name);
 
-const isDay = (cell: string): boolean => isDate(cell) || isSerialDate(cell);
-const isDescription = (cell: string): boolean => isDay(cell) || /^(?:v|ver|version)\.? ?\d[\d.]*$/iu.test(cell);
-const isFilled = (cell: string): boolean => readYesOrNo(cell) !== 'blank';
-
-/** Whether most of the cells that are not blank pass a test. */
-const hasMostly = (column: TextColumn, test: (cell: string) => boolean): boolean =>
-  2 * countCells(column, test) > countCells(column, isFilled);
-
-/** The meaning of a column's name, unless its cells show that it has the dates of consents and no answers. */
-export function recognizeColumn(column: TextColumn): ColumnMeaning | undefined {
-  const meaning = meaningOf(column);
-  const hasStarts = meaning?.holds === 'answers' && column.declared === undefined && hasMostly(column, isDay);
-  return hasStarts ? { ...meaning, holds: 'starts' } : meaning;
-}
+/** Whether a cell is a date, also as a serial number of Excel. */
+export const isDay = (cell: string): boolean => isDate(visibleText(cell)) || isSerialDate(cell);
 
 /** The persons of these rows, also under the other spellings of their ids. `persons` has the id of each row. */
 export function findPersons(persons: readonly string[], isChosen: (row: number) => boolean): Set<string> {
@@ -68,17 +58,23 @@ export interface Finding {
   /** Undefined if the name does not tell what a yes means. */
   readonly polarity: Polarity | undefined;
   /**
-   * A `certain` column leaves its `persons` out. Under a `likely` one they have probably said no, but only the table's
-   * owner can tell. A `possible` one is probably about something else.
+   * A `certain` column leaves its `persons` out. Under a `doubtful` one they may have said no, and only the table's
+   * owner can tell. A column such as `marketing_consent` concerns an `otherUse`.
    */
-  readonly weight: 'certain' | 'likely' | 'possible';
+  readonly weight: 'certain' | 'doubtful' | 'otherUse';
+  /** Set if only cells such as "opted out" count, and the column is otherwise data. */
+  readonly isOfSingleCells?: boolean;
   readonly answers: RowAnswers;
   /** The persons who do not consent if the column is about this consent. */
   readonly persons: ReadonlySet<string>;
   readonly unknown: UnknownAnswers;
 }
 
-const readerOf = (polarity: Polarity): typeof readAnswer => (polarity === 'answers' ? readAnswer : readWithdrawal);
+/** The day or the version of a consent shows that there is one. */
+const readConsent: AnswerReader = (cell) =>
+  isDay(cell) || /^(?:v|ver|version)\.? ?\d[\d.]*$/iu.test(cell) ? 'yes' : readAnswer(cell);
+
+const readerOf = (polarity: Polarity): AnswerReader => (polarity === 'answers' ? readConsent : readWithdrawal);
 
 /** Judges a column that is known to be about this consent. `persons` has the id of each row. */
 export function applyColumn(
@@ -99,132 +95,154 @@ export function applyColumn(
   };
 }
 
-/** Judges a column whose name leaves no doubt, or that its owner has declared. */
-function applyByName(column: TextColumn, meaning: ColumnMeaning | undefined, persons: readonly string[]): Finding {
-  if (meaning?.holds === 'withdrawals') return applyColumn(column, 'withdrawals', persons);
-  const isYesUnclear = meaning?.holds === 'decisions' && meaning.match === 'unambiguous';
-  return applyColumn(column, 'answers', persons, isYesUnclear ? readExplicitAnswer : readAnswer);
+/** What the judgement of a column needs to know of its table. */
+interface TableContext {
+  /** The id of each row's person. */
+  readonly persons: readonly string[];
+  /** Whether a person's fate must depend on no other person's cells. */
+  readonly isPrivate: boolean;
+  /** Whether the table has a column that unambiguously asks for consent. */
+  readonly hasPlainQuestion: boolean;
 }
 
-/** Among dates or versions, a blank cell says nothing. Any other text, such as "pending", is read as an answer. */
-const readBesideDescriptions: AnswerReader = (cell) =>
-  isFilled(cell) && !isDescription(cell) ? readAnswer(cell) : undefined;
+const doubt = (finding: Finding): Finding => ({ ...finding, weight: 'doubtful' });
 
-const readRefusal: AnswerReader = (cell) => (!isNumber(cell) && readAnswer(cell) === 'no' ? 'no' : undefined);
-
-const consentPhrase =
-  /consen[ts]|willige|to (?:participate|take part)(?! in (?!(?:this|the) (?:study|research|survey)))/iu;
-
-/** Whether a cell such as "I do not consent" shows what its column asks, whatever the column's name. */
-const statesConsent = (cell: string): boolean =>
-  consentPhrase.test(cell) && isStatement(cell) && readAnswer(cell) !== 'unknown';
-
-const agreementWord =
-  /agree|\bi (?:decline|refuse|withdraw|accept)|(?:not|n.t) (?:accept|give)|stimme|einverstanden|\bje refuse|['’]accepte|acepto|aceito|accetto/iu;
-
-/** Whether a cell such as "I do not agree" may answer a question for consent. It may also answer an opinion poll. */
-export const statesAgreement = (cell: string): boolean =>
-  statesConsent(cell) || (agreementWord.test(cell) && readAnswer(cell) !== 'unknown');
-
-/** Where the name does not settle whether a column asks for consent, this share of its rows must look like answers. */
-const answeringShareMin = 0.2;
-
-/** Whether a column asks for consent, where its name leaves that open. */
-function asksByCells(column: TextColumn, meaning: ColumnMeaning | undefined): boolean {
-  const hasEnough = (test: (cell: string) => boolean): boolean =>
-    countCells(column, test) >= Math.max(1, answeringShareMin * countCells(column, () => true));
-  if (meaning === undefined || meaning.holds === 'decisions') return hasEnough(statesConsent);
-  if (meaning.holds !== 'answers' || meaning.match === 'otherUse' || meaning.match === 'description') return false;
-  if (meaning.match === 'qualified') return true;
-  if (meaning.match === 'ambiguous') return hasEnough(isStatement);
-
-  // Without a 0 beside it, a 1 may be the number of a form.
-  const hasZero = countCells(column, (cell) => isNumber(cell) && readYesOrNo(cell) === 'no') > 0;
-  const isAnswer = (cell: string): boolean => /^(?:yes|no)$/u.test(readAnswer(cell)) && (hasZero || !isNumber(cell));
-  return hasEnough((cell) => isAnswer(cell) || isStatement(cell));
-}
-
-/** Whether most of the different texts of a column are answers. */
-function hasAnswers(column: TextColumn, read: typeof readAnswer): boolean {
-  const answers = distinctCellsOf(column).map(read);
-  return 2 * answers.filter((answer) => answer !== 'unknown').length > answers.length;
+/** Finds the persons who have a cell that passes a test. All other cells say nothing. */
+export function findRefusing(
+  column: TextColumn,
+  persons: readonly string[],
+  refuses: (cell: string) => boolean,
+): Finding {
+  const found = applyColumn(column, 'withdrawals', persons, (cell) => (refuses(cell) ? 'no' : undefined));
+  return { ...found, isOfSingleCells: true };
 }
 
 /** A column with more different texts has names or remarks, and not the options of a question. */
 const optionsMax = 8;
+/** Codes stand for a yes, a no and perhaps a missing answer. More different numbers are amounts or a scale. */
+const codesMax = 3;
+const scaleWord = /strongly|somewhat|neutral|neither|undecided|\beher\b|teils|plutôt/iu;
 
-function mayHoldOptions(column: TextColumn): boolean {
+/** What the different texts of a column are. With `scale`, they are amounts or degrees of agreement. */
+function readTogether(column: TextColumn): 'scale' | 'answers' | 'options' | 'remarks' {
   const texts = distinctCellsOf(column);
-  return texts.length > 0 && texts.length <= optionsMax && !texts.every(isNumber);
+  const numbers = texts.filter((text) => isNumber(text) && !isDay(text));
+  if (numbers.length > codesMax || texts.some((text) => scaleWord.test(text))) return 'scale';
+
+  // Without a 0 beside it, a 1 may be the number of a form.
+  const hasZero = numbers.some((text) => readYesOrNo(text) === 'no');
+  const answers = texts.filter((text) => readConsent(text) !== 'unknown' && (hasZero || !numbers.includes(text)));
+  if (2 * answers.length > texts.length) return 'answers';
+  return texts.length <= optionsMax ? 'options' : 'remarks';
 }
 
-function judgeAmbiguous(
-  column: TextColumn,
-  polarity: Polarity,
-  { match }: ColumnMeaning,
-  persons: readonly string[],
-): Finding[] {
-  const found = applyColumn(column, polarity, persons);
-  const isOfAnswers = hasAnswers(column, readerOf(polarity));
-  const hasOptions = match !== 'description' && match !== 'otherUse' && mayHoldOptions(column);
-  const mayAsk = polarity === 'withdrawals' || isOfAnswers || found.answers.includes('no') || hasOptions;
-  if (!mayAsk || found.persons.size === 0) return [];
-  return [{ ...found, weight: isOfAnswers && match !== 'otherUse' ? 'likely' : 'possible' }];
+/** A single "I consent" among remarks makes no question of them. This share of the rows does. */
+const statingShareMin = 0.2;
+
+/** Whether cells such as "I consent" show that a column asks for consent, whatever its name. */
+function isAskedByCells(column: TextColumn): boolean {
+  const stating = countCells(column, statesConsent);
+  return stating > 0 && stating >= statingShareMin * countCells(column, () => true);
 }
 
-/** Judges a column whose name does not tell what a yes means, by cells such as "declined". */
-function judgeDecisions(column: TextColumn, meaning: ColumnMeaning | undefined, persons: readonly string[]): Finding[] {
-  const decisions = distinctCellsOf(column).filter((text) => readDecision(text) !== 'unknown');
-  if (decisions.every((text) => readDecision(text) === 'yes')) {
-    const isOfConsent = meaning?.holds === 'decisions' && /consent|opt.*out/iu.test(column.name);
-    if (!isOfConsent || !hasAnswers(column, readYesOrNo)) return [];
-    return [{ column, polarity: undefined, weight: 'possible', answers: [], persons: new Set(persons), unknown: [] }];
+/** Under a name such as `status`, these words may be a person's answer, or the fate of a payment. */
+const refusingStatus = /^(?:declined|refused|objected|revoked|verweigert|refusé)$/u;
+
+/** Judges a column whose name does not ask for consent, such as `notes`, `status` or `Q7`. */
+function judgeCells(column: TextColumn, { persons, isPrivate }: TableContext): Finding[] {
+  const isOtherTopic = namesOtherUse(column.question ?? column.name);
+  if (!isPrivate && !isOtherTopic && isAskedByCells(column)) return [applyColumn(column, 'answers', persons)];
+
+  const isStatus = meaningOf(column) !== undefined;
+  const weigh = (cell: string): Finding['weight'] | undefined => {
+    const kind = readRefusal(cell);
+    // Under `newsletter`, "I do not consent" answers that question. Under `treatment`, "withdrew consent" does not.
+    if (isOtherTopic) return kind === 'ofConsent' && !isStatement(cell) ? 'certain' : undefined;
+    if (kind === 'ofConsent' || kind === 'ofUse' || (kind === 'withdrawn' && isStatus)) return 'certain';
+    return kind !== undefined || (isStatus && refusingStatus.test(foldCell(cell))) ? 'doubtful' : undefined;
+  };
+  const refusals = findRefusing(column, persons, (cell) => weigh(cell) === 'certain');
+  const doubts = doubt(findRefusing(column, persons, (cell) => weigh(cell) === 'doubtful'));
+  const isScale = !isPrivate && !isStatus && doubts.persons.size > 0 && readTogether(column) === 'scale';
+  const isOpinion = isScale || /\bagree (?:that|with)\b/iu.test(column.question ?? column.name);
+  return isOpinion ? [refusals] : [refusals, doubts];
+}
+
+const isClearNo = (cell: string): boolean => readAnswer(cell) === 'no' || readRefusal(cell) !== undefined;
+
+/** Judges a column such as `consent_form`, which may ask for a consent or describe one. */
+function judgeMention(column: TextColumn, { persons, isPrivate, hasPlainQuestion }: TableContext): Finding[] {
+  const refusals = findRefusing(column, persons, isClearNo);
+  if (hasPlainQuestion) return [doubt(refusals)];
+
+  const asked = applyColumn(column, 'answers', persons);
+  const content = isPrivate ? 'answers' : readTogether(column);
+  if (content === 'answers') return [asked];
+  if (content === 'scale') return [];
+  const tellsPersonsApart = new Set(column.cells).size > 1;
+  return content === 'options' && tellsPersonsApart ? [refusals, doubt(asked)] : [refusals];
+}
+
+/** Judges a column under whose name a yes would be a consent, although the name leaves a doubt. */
+function judgeAnswers(column: TextColumn, { match }: ColumnMeaning, table: TableContext): Finding[] {
+  const { persons, isPrivate, hasPlainQuestion } = table;
+  if (match === 'description') return judgeCells(column, table);
+  if (match === 'mention') return judgeMention(column, table);
+
+  const asked = applyColumn(column, 'answers', persons);
+  if (match === 'qualified') {
+    // Beside a plain question, a column such as `parental_consent` need not concern every person.
+    const isNoYes = (cell: string): boolean => !['yes', 'blank'].includes(readConsent(cell)!);
+    return [hasPlainQuestion ? doubt(findRefusing(column, persons, isNoYes)) : asked];
   }
-
-  const found = applyColumn(column, 'answers', persons);
-  const decided = readRows(column, readDecision);
-  const refusing = findPersons(persons, (row) => decided[row] === 'no');
-  const namesConsent = decisions.some((text) => /consent|opt/iu.test(text));
-  const isLikely = meaning?.match !== 'otherUse' && (meaning?.holds === 'decisions' || namesConsent);
-  return [{ ...found, weight: isLikely ? 'likely' : 'possible', persons: refusing }];
+  if (isPrivate) return [doubt(asked)];
+  if (isAskedByCells(column)) return [asked];
+  const mayAsk = ['answers', 'options'].includes(readTogether(column)) && distinctCellsOf(column).length > 0;
+  return mayAsk ? [doubt(asked)] : judgeCells(column, table);
 }
 
-const readStatedRefusal: AnswerReader = (cell) => (statesConsent(cell) ? readRefusal(cell) : undefined);
+/** A name such as `withdrawn` may also stand above amounts of money. Forms use the code 2 for a yes or a no. */
+const readWithdrawalOrAmount: AnswerReader = (cell) => {
+  if (isSerialDate(cell) || foldCell(cell) === 'x') return 'no';
+  const answer = readWithdrawal(cell);
+  return answer === 'unknown' && isNumber(cell) && !/^2(?:[.,]0+)?$/u.test(cell) ? undefined : answer;
+};
 
-/** Judges a column whose name, such as `Q7`, does not say what it asks. A plain question beside it changes nothing. */
-function judgeByCells(column: TextColumn, meaning: ColumnMeaning | undefined, persons: readonly string[]): Finding[] {
-  if (asksByCells(column, meaning)) return [applyColumn(column, 'answers', persons)];
-  // Even where few rows have it, "I do not consent" is a refusal of that person.
-  const refusals = applyColumn(column, 'answers', persons, readStatedRefusal);
-  const doubts = judgeDecisions(column, meaning, persons);
-  if (refusals.persons.size === 0) return doubts;
-  return [refusals, ...doubts.filter((doubt) => [...doubt.persons].some((person) => !refusals.persons.has(person)))];
+/** Judges a column under whose name a yes would be a withdrawal, although the name leaves a doubt. */
+function judgeWithdrawals(column: TextColumn, { match }: ColumnMeaning, table: TableContext): Finding[] {
+  const { persons, isPrivate } = table;
+  if (!isPrivate && readTogether(column) === 'scale') return judgeCells(column, table);
+
+  const clear = applyColumn(column, 'withdrawals', persons, (cell) => {
+    const answer = readWithdrawalOrAmount(cell);
+    return answer === 'unknown' ? undefined : answer;
+  });
+  if (match === 'mention') return [doubt(clear)];
+  const all = doubt(applyColumn(column, 'withdrawals', persons, readWithdrawalOrAmount));
+  return match === 'qualified' ? [clear, all] : [all];
 }
 
-/** `isBesideQuestion` says that another column of the table unambiguously asks for consent. */
-function judgeColumn(column: TextColumn, persons: readonly string[], isBesideQuestion: boolean): Finding[] {
+/** Judges a column whose name leaves no doubt, or that its owner has declared. */
+function applyByName(column: TextColumn, meaning: ColumnMeaning | undefined, persons: readonly string[]): Finding {
+  if (meaning?.holds === 'withdrawals') return applyColumn(column, 'withdrawals', persons);
+  const isYesUnclear = meaning?.holds === 'decisions' && meaning.match === 'unambiguous';
+  return applyColumn(column, 'answers', persons, isYesUnclear ? readExplicitAnswer : readConsent);
+}
+
+function judgeColumn(column: TextColumn, table: TableContext): Finding[] {
+  const { persons } = table;
   const meaning = meaningOf(column);
-  const { holds, match } = meaning ?? {};
-  if (holds === 'ends') return judgeDecisions(column, meaning, persons);
-  if (column.declared !== undefined) return [applyByName(column, meaning, persons)];
-  if (holds === 'starts') return judgeDecisions(column, meaning, persons);
-  if (holds === 'answers' && hasMostly(column, isDescription)) {
-    if (match !== 'unambiguous') return judgeDecisions(column, meaning, persons);
-    const found = applyColumn(column, 'answers', persons, readBesideDescriptions);
-    return found.persons.size === 0 ? [] : [found];
-  }
+  if (column.declared !== undefined && meaning?.holds !== 'ends') return [applyByName(column, meaning, persons)];
+  if (meaning === undefined || meaning.holds === 'starts' || meaning.holds === 'ends') return judgeCells(column, table);
 
-  if (match === 'unambiguous') return [applyByName(column, meaning, persons)];
-  const isNameOpen = (holds ?? 'decisions') === 'decisions' && !namesOtherUse(column.question ?? column.name);
-  if (isNameOpen) return judgeByCells(column, meaning, persons);
-  if (!isBesideQuestion && asksByCells(column, meaning)) return [applyColumn(column, 'answers', persons)];
-  if (holds !== 'answers' && holds !== 'withdrawals') return judgeDecisions(column, meaning, persons);
+  if (meaning.match === 'unambiguous') return [applyByName(column, meaning, persons)];
+  if (meaning.match === 'otherUse') return [{ ...applyByName(column, meaning, persons), weight: 'otherUse' }];
+  if (meaning.holds === 'answers') return judgeAnswers(column, meaning, table);
+  if (meaning.holds === 'withdrawals') return judgeWithdrawals(column, meaning, table);
+  if (meaning.match === 'mention') return judgeCells(column, table);
 
-  const doubts = judgeAmbiguous(column, holds, meaning!, persons);
-  if (isBesideQuestion || match !== 'mention') return doubts;
-  // The column may only describe the consent, but a clear no counts in either case.
-  const refusals = applyColumn(column, 'answers', persons, readRefusal);
-  return refusals.persons.size === 0 ? doubts : [refusals, ...doubts];
+  // Under a name such as `opt_out_revoked`, a yes and a no may both be a refusal.
+  return [{ ...doubt(applyColumn(column, 'answers', persons, readExplicitAnswer)), polarity: undefined }];
 }
 
 /** Whether a column asks for a consent of its own, as `research_consent` does and `not_opted_out` does not. */
@@ -234,18 +252,19 @@ export function asksConsent(column: TextColumn): boolean {
   return holds === 'answers' && !namesDenial(column.name);
 }
 
-/**
- * Judges the columns that no flag names and no model uses. Those that say nothing about who consents give no finding.
- * Beside a question that leaves no doubt, a column such as `biobank_consent` is taken to ask for another consent.
- */
-export function judgeColumns(columns: readonly TextColumn[], persons: readonly string[]): Finding[] {
-  const isPlainQuestion = (column: TextColumn): boolean =>
-    asksConsent(column) && meaningOf(column)?.match === 'unambiguous' && !hasMostly(column, isDescription);
-  const hasPlainQuestion = columns.some(isPlainQuestion);
-  return columns.flatMap((column) => judgeColumn(column, persons, hasPlainQuestion));
-}
+/** Whether a column's name asks for this consent, and for nothing else. */
+export const isPlainQuestion = (column: TextColumn): boolean =>
+  asksConsent(column) && meaningOf(column)?.match === 'unambiguous';
 
-/** Whether a column has plain answers, of which some would be a no under one polarity or the other. */
-export function mayHoldRefusals(column: TextColumn): boolean {
-  return hasAnswers(column, readYesOrNo) && readRows(column, readYesOrNo).some((answer) => answer !== 'yes');
+/**
+ * Judges the answers in these columns, but not their dates. A column that is plainly data gives no finding. `persons`
+ * has the id of each row.
+ */
+export function judgeColumns(columns: readonly TextColumn[], persons: readonly string[], isPrivate = false): Finding[] {
+  const table = { persons, isPrivate, hasPlainQuestion: columns.some(isPlainQuestion) };
+  const isQuestion = ({ weight, isOfSingleCells }: Finding): boolean =>
+    weight === 'certain' && isOfSingleCells !== true;
+  return columns
+    .flatMap((column) => judgeColumn(column, table))
+    .filter((finding) => finding.persons.size > 0 || isQuestion(finding));
 }

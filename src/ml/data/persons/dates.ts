@@ -92,20 +92,14 @@ export function readWrittenTime(cell: string, reading: DateReading): WrittenTime
 const calendarDay = /^[1-9]\d{3}-(?:0[1-9]|1[0-2])-(?:0[1-9]|[12]\d|3[01])T/u;
 
 /**
- * The local time of each of these texts that is a date. Where day and month could be confused, it is the earlier of
- * the two, so that no consent seems to last longer than it does.
+ * The local times that a text can mean, the earliest first. There are two if day and month could be confused and no
+ * `order` is known, and none if the text is no date.
  */
-export function readEarliestTimes(texts: readonly string[]): Map<string, string> {
-  const inferred = inferDateOrder(texts);
-  const orders = inferred === undefined ? (['dmy', 'mdy'] as const) : [inferred];
-  const times = new Map<string, string>();
-  for (const text of texts) {
-    const readings = orders.map((order) => readWrittenTime(text, { stated: undefined, inferred: order }));
-    const locals = readings.flatMap((time) => (typeof time === 'object' ? time.local : []));
-    const [earliest] = locals.filter((local) => calendarDay.test(local)).sort();
-    if (earliest !== undefined) times.set(text, earliest);
-  }
-  return times;
+export function readPossibleTimes(text: string, order?: DateOrder): string[] {
+  const orders = order === undefined ? (['dmy', 'mdy'] as const) : [order];
+  const readings = orders.map((inferred) => readWrittenTime(text, { stated: undefined, inferred }));
+  const locals = readings.flatMap((time) => (typeof time === 'object' ? time.local : []));
+  return [...new Set(locals)].filter((local) => calendarDay.test(local)).sort();
 }
 
 /** Whether a cell among the ends of consents says that there is none. */

@@ -11,28 +11,28 @@ const vocabulary = {
   agreement: `agree agrees agreed agreement permission permitted authorised authorized participate participates
     participating participation teilnahme ok okay`,
   optOut: 'optout nesouhlas nesouhlasim несогласие',
-  refusal: `withdraw withdrawn withdrawal withdrew revoke revoked revocation objected objection refuse refused refusal
+  refusal: `withdraw withdraws withdrawn withdrawal withdrew revoke revoked revocation objected objection refuse refused refusal
     decline declined denied withheld widerruf widerrufen widerspruch abgelehnt verweigert retrait refus revocado
     revocato ingetrokken`,
   /** These words deny a consent, but say nothing about one when they stand alone. */
   loss: 'expired lapsed ended cancelled canceled rejected missing lacking absent invalid retire retirado',
   negation: 'not never without ohne kein keine nicht sans pas sin nao niet geen inte ikke nie nem brak bez не без',
   start: 'from since start starts begin begins ab seit on at am',
-  expiry: 'until till expires expire expiry expiration ablauf bis',
-  end: 'end ends to',
+  expiry: 'until till through thru expires expire expiry expiration ablauf ablaufdatum bis',
+  end: 'end ends to exp lapse lapses deadline due ende fin',
   validity: 'valid retention gultig',
-  day: 'date day datum time timestamp',
+  day: 'date day datum time timestamp dt',
   status: 'status state decision answer response',
   /** What a consent to training may be called after. */
   thisUse: `research study trial gdpr dsgvo hipaa privacy processing use usage training ml ai model analysis general
-    broad forschung studie`,
+    broad data forschung studie`,
   otherUse: `marketing newsletter advertising ads promo promotions email mail mailing sms phone call calls contact
     contacted recontact recontacted cookie cookies photo photos audio video surgery treatment vaccination donation
-    werbung`,
+    pension werbung`,
   /** A column with such a word describes a consent, and does not say whether there is one. */
   detail: `reason version id no nr number type method language comment comments note notes required needed waived by
     age`,
-  /** Such a column mostly describes a consent too, but a no under `consent_signature` is worth a warning. */
+  /** Such a column mostly describes a consent too. */
   record: 'name signature witness witnessed staff site location place source copy complete',
   filler: `has have is was did does of for given gave granted provided received recorded confirmed accepted informed
     obtained signed written erteilt flag file patient person subject participant user informado informato eclaire
@@ -59,13 +59,15 @@ const rewritings: readonly (readonly [RegExp, string])[] = [
   [/撤回|철회/gu, ' withdrawn '],
   [/是否|しますか|します|하십니까|합니다|여부/gu, ' '],
   [/同意|동의/gu, ' consent '],
-  [/(einwilligung|einverstandnis|zustimmung|toestemming)s?(?:erklarung)?/gu, ' $1 '],
+  [/(einwilligung|einverstandnis|zustimmung|toestemming|widerruf(?!en))s?(?:erklarung)?/gu, ' $1 '],
   [/\bstimmen? ((?:\S+ )*?)zu\b/u, '$1 zustimmen'],
   [/\bwilligen? ((?:\S+ )*?)ein\b/u, '$1 einwilligen'],
   [/\b(?:yes no|yes or no|y n|yn|ja nein|or not)\b/u, ''],
   [/\b(do|did|does|has|have|is|would|wo|ca)n ?t\b/gu, '$1 not'],
   [/\bopt(?:ed|s)? ?(in|out)\b/gu, 'opt$1'],
   [/\bdo not (?:use|share|process|train)\b/u, 'optout'],
+  [/\b(?:erasure|deletion) request(?:ed)?\b|\bright to be forgotten\b/u, 'optout'],
+  [/\bconsent validity$/u, 'consent until'],
   [/\bdo not\b/gu, 'not'],
   [/\b(?:un|non?|not)(?=consent)/u, 'not '],
   [/\bform signed\b/u, 'signed'],

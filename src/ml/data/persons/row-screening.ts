@@ -1,31 +1,28 @@
-/** Finds the persons whom the consent columns of a data table exclude. It serves sites, enrolments and data sets. */
+/**
+ * Finds the persons whom the columns of a data table exclude. It is the one screen of sites, enrolments and data sets.
+ *
+ * A column that may or may not be about consent refuses the table, until its owner declares it. Under `privacy`, one
+ * person's cell must not refuse a table. There only a name can do so, and a doubtful cell leaves its person out.
+ */
+import { ConsentDateMissing } from '../../../kernel/consent-date.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
-import { fewOf } from '../own-samples.ts';
+import { DatasetRefused } from '../dataset.ts';
 import { quoted, visibleText } from '../table/values.ts';
-import { readYesOrNo, type Answer } from './answers.ts';
+import { readYesOrNo } from './answers.ts';
+import { distinctCellsOf, hasUnclearCodes, listUnknown, type TextColumn } from './column-answers.ts';
 import {
-  countUnknown,
-  distinctCellsOf,
-  hasUnclearCodes,
-  listUnknown,
-  readRows,
-  type TextColumn,
-} from './column-answers.ts';
-import type { ColumnMeaning } from './column-names.ts';
-import {
-  findPersons,
+  applyColumn,
+  findRefusing,
+  isPlainQuestion,
   judgeColumns,
   meaningOf,
-  recognizeColumn,
-  statesAgreement,
   type Finding,
 } from './consent-columns.ts';
-import { meansNoEnd, readEarliestTimes } from './dates.ts';
-import { readQuestion } from './questions.ts';
+import { hasDates, judgeDates, type DateFinding } from './consent-dates.ts';
+import { readRefusal } from './refusals.ts';
 
 /** A column of a data table. */
 export interface DataColumn extends TextColumn {
-  readonly isUsedByModel?: boolean;
   /** Set for a column that the model predicts. It says who chose it: the table's owner, or another node. */
   readonly labelChosenBy?: 'owner' | 'requester' | undefined;
 }
@@ -50,189 +47,147 @@ export interface ScreenedRows {
   readonly unconsenting: ReadonlySet<string>;
   /** Sentences that only the table's owner may see, because they quote cells. */
   readonly warnings: readonly string[];
-}
-
-/** What all columns of a table say together. */
-export interface ScreenedTable extends ScreenedRows {
   /** The columns that choose the rows, and so are no features. */
   readonly questions: readonly string[];
-  /** Whether the result depends on `at`. */
-  readonly isDated: boolean;
+  /** The first day after `at` on which a consent ends or begins, so that the result may change. */
+  readonly changesOn: string | undefined;
 }
 
-const nobody: ReadonlySet<string> = new Set();
-const warningOnly = (...warnings: readonly string[]): ScreenedRows => ({ unconsenting: nobody, warnings });
-
-const namesThatApply = {
-  answers: 'consent',
-  withdrawals: 'consent_withdrawn',
-  either: 'consent if a yes means consent, or to consent_withdrawn if a yes means the opposite',
-} as const;
-
-const describeUnknown = ({ unknown }: Finding, { unit }: ScreeningRules): string =>
-  `Orrery cannot read these answers: ${listUnknown(unknown, unit)}.`;
+type AnyFinding = Finding & Partial<Pick<DateFinding, 'dates' | 'comingDays'>>;
 
 /** As in "of 3 persons" or "in 3 rows". */
-export const describeWho = (count: number, { unit = 'person' }: Pick<ScreeningRules, 'unit'>): string =>
+const describeWho = (count: number, { unit = 'person' }: Pick<ScreeningRules, 'unit'>): string =>
   `${unit === 'row' ? 'in' : 'of'} ${counted(count, unit)}`;
 
-function describeApplied(finding: Finding, rules: ScreeningRules): string {
-  const { column, polarity, answers, persons, unknown } = finding;
-  const why = polarity === 'answers' ? 'has no clear yes' : 'has a withdrawal';
+/** What a column has, as in "a withdrawal". */
+function describeContent(
+  { column, polarity, answers, dates, isOfSingleCells }: AnyFinding,
+  { at }: ScreeningRules,
+): string {
+  const day = at?.slice(0, 10);
+  if (dates !== undefined)
+    return dates === 'ends' ? `a consent that has lapsed by ${day}` : `a consent that begins after ${day}`;
+  if (isOfSingleCells === true) return `a cell such as ${quoted(visibleText(column.cells[answers.indexOf('no')]!))}`;
+  return polarity === 'withdrawals' ? 'a withdrawal' : 'no clear yes';
+}
+
+function describeFinding(finding: AnyFinding, rules: ScreeningRules): string {
+  const { column, persons } = finding;
+  return `column ${quoted(column.name)} has ${describeContent(finding, rules)} ${describeWho(persons.size, rules)}`;
+}
+
+function describeUnknown({ column, unknown, dates }: AnyFinding, { unit }: ScreeningRules): string[] {
+  if (unknown.length === 0) return [];
+  const listed = listUnknown(unknown, unit);
+  if (dates !== undefined) return [`That includes cells that are no dates: ${listed}. Write a day such as 2030-01-31.`];
+  const codeNotes = hasUnclearCodes(column, unknown)
+    ? ['The code 1 counts as a yes, so check what it means in your form.']
+    : [];
+  return [`Orrery cannot read these answers: ${listed}.`, ...codeNotes];
+}
+
+function describeApplied(finding: AnyFinding, rules: ScreeningRules): string {
+  const { column, polarity, weight, answers, unknown } = finding;
   const effect = rules.unit === 'row' ? '. Such rows are left out' : ', whose rows are left out';
-  const sentences = [`The column ${quoted(column.name)} ${why} ${describeWho(persons.size, rules)}${effect}.`];
-  if (unknown.length > 0) sentences.push(describeUnknown(finding, rules));
-  if (hasUnclearCodes(column, unknown)) {
-    sentences.push('The code 1 counts as a yes, so check what it means in your form.');
-  }
   const hasNoYes = polarity === 'answers' && !answers.includes('yes');
-  if (unknown.length > 0 || hasNoYes) sentences.push(`${rules.advice}.`);
-  return sentences.join(' ');
-}
-
-function applyFinding(finding: Finding, rules: ScreeningRules): ScreenedRows {
-  const { column, polarity, weight, persons, unknown } = finding;
-  if (persons.size === 0) return warningOnly();
-  if (weight === 'certain') return { unconsenting: persons, warnings: [describeApplied(finding, rules)] };
-
-  const who = describeWho(persons.size, rules);
-  const doubt = polarity === undefined ? 'may say who consents' : `may mean that there is no consent ${who}`;
-  const renaming = `To apply it, rename it to ${namesThatApply[polarity ?? 'either']}.`;
-  const remedy = unknown.length === 0 ? renaming : `${describeUnknown(finding, rules)} ${rules.advice}.`;
-  return warningOnly(`The column ${quoted(column.name)} ${doubt}, but it is not applied. ${remedy}`);
-}
-
-function applyEnds(
-  column: TextColumn,
-  { match }: ColumnMeaning,
-  persons: readonly string[],
-  rules: ScreeningRules,
-): ScreenedRows {
-  const { at, advice, unit } = rules;
-  const subject = `The column ${quoted(column.name)}`;
-  const ends = readEarliestTimes(distinctCellsOf(column));
-  const isApplied = match === 'unambiguous' || column.declared !== undefined;
-  const answers = readRows(column, (cell): Answer => {
-    const end = ends.get(visibleText(cell));
-    if (end !== undefined) return at !== undefined && end <= at ? 'no' : 'blank';
-    return readYesOrNo(cell) === 'blank' || meansNoEnd(visibleText(cell)) ? 'blank' : 'unknown';
-  });
-  const unknown = isApplied ? countUnknown(column, answers, persons) : [];
-  const unread = `${subject} has cells that are no dates: ${listUnknown(unknown, unit)}.`;
-  const effect = at === undefined ? 'Wherever the ends of consents are judged, these' : 'These';
-  const unreadNotes =
-    unknown.length === 0
-      ? []
-      : [`${unread} ${effect} ${unit ?? 'person'}s are left out. Write a day such as 2030-01-31. ${advice}.`];
-
-  const renaming = 'To apply it, rename it to consent_until';
-  if (at === undefined) {
-    if (ends.size === 0) return warningOnly(...unreadNotes);
-    const first = `the first on ${[...ends.values()].sort()[0]!.slice(0, 10)}`;
-    if (!isApplied) return warningOnly(`${subject} may end consents, ${first}, but it is not applied. ${renaming}.`);
-    const unchecked = 'A run reads no clock, so it also trains on those that have lapsed';
-    const remedy = 'Write the day of the training as training.consent.date';
-    return warningOnly(`${subject} ends consents, ${first}. ${unchecked}. ${remedy}.`, ...unreadNotes);
-  }
-
-  const lapsed = findPersons(persons, (row) => answers[row] === 'no');
-  const what = `the consent ${describeWho(lapsed.size, rules)} has lapsed by ${at.slice(0, 10)}`;
-  if (!isApplied) {
-    return lapsed.size === 0
-      ? warningOnly()
-      : warningOnly(`${subject} may mean that ${what}, but it is not applied. ${renaming}.`);
-  }
-  const lapsedNotes =
-    lapsed.size === 0 ? [] : [`${subject} says that ${what}. ${unit === 'row' ? 'Such' : 'Their'} rows are left out.`];
-  const unconsenting = findPersons(persons, (row) => answers[row] === 'no' || answers[row] === 'unknown');
-  return { unconsenting, warnings: [...lapsedNotes, ...unreadNotes] };
-}
-
-/** Applies the `findings` of one column, and any expiry dates in that column. */
-function screenColumn(
-  column: TextColumn,
-  findings: readonly Finding[],
-  persons: readonly string[],
-  rules: ScreeningRules,
-): ScreenedRows[] {
-  const meaning = recognizeColumn(column);
-  const appliedFindings = findings.map((finding) => applyFinding(finding, rules));
-  if (meaning?.holds === 'ends') return [applyEnds(column, meaning, persons, rules), ...appliedFindings];
-  const hasStarts = meaning?.holds === 'starts' && (meaning.match === 'unambiguous' || meaning.match === 'mention');
-  if (!hasStarts || findings.length > 0) return appliedFindings;
-  return [warningOnly(`The column ${quoted(column.name)} seems to say when the consents began, which is not judged.`)];
-}
-
-const isData = ({ isUsedByModel, labelChosenBy, declared }: DataColumn): boolean =>
-  (isUsedByModel === true || labelChosenBy !== undefined) && declared === undefined;
-
-/**
- * A note for a column that would exclude persons, but does not because the model uses it. `findings` belong to that
- * column.
- */
-function describeData(
-  column: DataColumn,
-  findings: readonly Finding[],
-  persons: readonly string[],
-  rules: ScreeningRules,
-): string[] {
-  if (screenColumn(column, findings, persons, rules).every(({ unconsenting }) => unconsenting.size === 0)) return [];
-  const effect = `The model uses the column ${quoted(column.name)}, so it is data and leaves out nobody.`;
-  const unknownNotes = findings
-    .filter(({ unknown }) => unknown.length > 0)
-    .map((finding) => describeUnknown(finding, rules));
-  const remedy = "If it says who consents to this training, take it out of the model's columns.";
-  return [[effect, ...unknownNotes, remedy].join(' ')];
-}
-
-/** Whether some persons say no in a column that may ask for consent, or may be an item of a questionnaire. */
-function mayBeOpinion({ column, weight, persons }: Finding): boolean {
-  if (weight === 'certain' || persons.size === 0) return false;
-  if (meaningOf(column) === undefined) return distinctCellsOf(column).some(statesAgreement);
-  const question = readQuestion(column.question ?? column.name);
-  return typeof question === 'object' && question.match === 'ambiguous';
-}
-
-/** A questionnaire has many such columns, so they share one warning. */
-function describeOpinions(findings: readonly Finding[], rules: ScreeningRules): string[] {
-  if (findings.length === 0) return [];
-  const who = describeWho(new Set(findings.flatMap(({ persons }) => [...persons])).size, rules);
-  const names = fewOf(findings.map(({ column }) => column.name));
-  const [columns, pronoun] = findings.length === 1 ? ['column', 'it'] : ['columns', 'one of them'];
-  const effect = 'That may be an opinion, so their rows are used';
+  const isInferred =
+    weight === 'doubtful' || (column.declared === undefined && meaningOf(column)?.match !== 'unambiguous');
+  const needsAdvice = unknown.length > 0 || hasNoYes || isInferred;
   return [
-    `The ${columns} ${names} may mean that there is no consent ${who}. ${effect}. Check whether ${pronoun} asks for consent. ${rules.advice}.`,
+    `The ${describeFinding(finding, rules)}${effect}.`,
+    ...describeUnknown(finding, rules),
+    ...(needsAdvice ? [`${rules.advice}.`] : []),
+  ].join(' ');
+}
+
+function refuse({ file = 'the table', advice }: ScreeningRules, ...sentences: readonly string[]): never {
+  throw new DatasetRefused(file, [...sentences, advice].join(' '));
+}
+
+const isUndeclaredLabel = ({ labelChosenBy, declared }: DataColumn): boolean =>
+  labelChosenBy !== undefined && declared === undefined;
+
+/** A label is data, whatever its name. But another node could otherwise get at the refusers by predicting `consent`. */
+function judgeLabel(column: DataColumn, persons: readonly string[], rules: ScreeningRules): Finding[] {
+  const { holds, match } = meaningOf(column) ?? {};
+  const isAboutConsent =
+    match === 'unambiguous' || match === 'qualified' || (match === 'mention' && holds === 'answers');
+  if (isAboutConsent && column.labelChosenBy === 'requester') {
+    refuse(rules, `the column ${quoted(column.name)} is to be predicted, but it may say who consents to a training.`);
+  }
+  if (isAboutConsent) return [];
+  const refusals = findRefusing(column, persons, (cell) => readRefusal(cell) === 'ofConsent');
+  return refusals.persons.size === 0 ? [] : [refusals];
+}
+
+/** Under a name such as `agreed`, leaving out every no could halve the data, and no cell may decide. */
+function refuseAmbiguousName(column: TextColumn, rules: ScreeningRules): void {
+  const { holds, match } = meaningOf(column) ?? {};
+  if (match !== 'ambiguous' || holds === 'starts' || column.declared !== undefined) return;
+  refuse(
+    rules,
+    `the column ${quoted(column.name)} may say who consents, and under privacy its cells must not decide that.`,
+  );
+}
+
+/** Where nothing else says who consents, a person without a `consent_date` may never have consented. */
+function doubtMissingStart(column: TextColumn, persons: readonly string[], isPrivate: boolean): Finding[] {
+  const { holds, match } = meaningOf(column) ?? {};
+  if (holds !== 'starts' || match !== 'unambiguous' || column.declared !== undefined) return [];
+  if (!isPrivate && distinctCellsOf(column).length === 0) return [];
+  const found = applyColumn(column, 'answers', persons, (cell) => (readYesOrNo(cell) === 'blank' ? 'blank' : 'yes'));
+  return [{ ...found, weight: 'doubtful' }];
+}
+
+/** Throws `DatasetRefused`. */
+function judgeTable(all: readonly DataColumn[], persons: readonly string[], rules: ScreeningRules): AnyFinding[] {
+  const { isPrivate = false, at = '' } = rules;
+  const columns = all.filter((column) => !isUndeclaredLabel(column));
+  if (isPrivate) for (const column of columns) refuseAmbiguousName(column, rules);
+
+  const isAsked = columns.some(isPlainQuestion);
+  return [
+    ...all.filter(isUndeclaredLabel).flatMap((column) => judgeLabel(column, persons, rules)),
+    ...judgeColumns(columns, persons, isPrivate),
+    ...columns.flatMap((column) => judgeDates(column, { persons, isPrivate, at })),
+    ...(isAsked ? [] : columns.flatMap((column) => doubtMissingStart(column, persons, isPrivate))),
   ];
 }
 
+const personsOf = (findings: readonly Finding[]): Set<string> =>
+  new Set(findings.flatMap(({ persons }) => [...persons]));
+
 /**
- * Finds the persons to exclude. Only a column that clearly asks for consent excludes persons, since a column such as
- * `withdrawn` may be ordinary data. The owner is warned of the doubtful columns. `persons` has the person's id for each
- * row.
+ * Finds the persons to exclude. `persons` has the person's id for each row. Throws `DatasetRefused`, and
+ * `ConsentDateMissing` if the result depends on a day that is not given.
  */
 export function screenRows(
   columns: readonly DataColumn[],
   persons: readonly string[],
   rules: ScreeningRules,
-): ScreenedTable {
-  const judged = columns.filter((column) => !isData(column));
-  const allFindings = [
-    ...judgeColumns(judged, persons),
-    ...columns.filter(isData).flatMap((column) => judgeColumns([column], persons)),
-  ];
-  const opinions = allFindings.filter(mayBeOpinion);
-  const findingsByColumn = Map.groupBy(
-    allFindings.filter((finding) => !opinions.includes(finding)),
-    ({ column }) => column,
-  );
-  const screened = judged.flatMap((column) => screenColumn(column, findingsByColumn.get(column) ?? [], persons, rules));
-  const dataNotes = columns
-    .filter(isData)
-    .flatMap((column) => describeData(column, findingsByColumn.get(column) ?? [], persons, rules));
+): ScreenedRows {
+  const needsDate = rules.at === undefined && columns.some((column) => !isUndeclaredLabel(column) && hasDates(column));
+  if (needsDate) throw new ConsentDateMissing(rules.file ?? 'the table');
+
+  const findings = judgeTable(columns, persons, rules);
+  const certain = findings.filter(({ weight }) => weight === 'certain');
+  const surelyLeftOut = personsOf(certain);
+  // A doubt about persons who are left out anyway cannot make the result wrong.
+  const concernsOthers = (finding: Finding): boolean =>
+    [...finding.persons].some((person) => !surelyLeftOut.has(person));
+  const doubts = findings.filter((finding) => finding.weight === 'doubtful' && concernsOthers(finding));
+  const [doubt] = doubts;
+  if (doubt !== undefined && rules.isPrivate !== true) {
+    const question = 'Only its owner can tell whether that concerns the consent to a training.';
+    refuse(rules, `the ${describeFinding(doubt, rules)}.`, question, ...describeUnknown(doubt, rules));
+  }
+
+  const applied = [...certain, ...doubts];
+  const questions = certain.filter(({ isOfSingleCells }) => isOfSingleCells !== true);
   return {
-    questions: allFindings.filter(({ weight }) => weight === 'certain').map(({ column }) => column.name),
-    isDated: judged.some((column) => recognizeColumn(column)?.holds === 'ends'),
-    unconsenting: new Set(screened.flatMap(({ unconsenting }) => [...unconsenting])),
-    warnings: [...screened.flatMap(({ warnings }) => warnings), ...dataNotes, ...describeOpinions(opinions, rules)],
+    unconsenting: personsOf(applied),
+    warnings: applied.filter((finding) => finding.persons.size > 0).map((finding) => describeApplied(finding, rules)),
+    questions: [...new Set(questions.map(({ column }) => column.name))],
+    changesOn: findings.flatMap(({ comingDays = [] }) => comingDays).sort()[0],
   };
 }

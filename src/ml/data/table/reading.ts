@@ -28,8 +28,8 @@ export interface TableReading {
   readonly features: readonly FeatureReading[];
   /** The columns that ask for consent, if there are any. */
   readonly askingConsent?: readonly string[];
-  /** Set if the choice of rows depends on this date. */
-  readonly consentDate?: string;
+  /** The first later day on which a consent ends or begins, so that other rows are left out. */
+  readonly consentsChangeOn?: string;
   /** The dropped columns, with reasons. */
   readonly columnsLeftOut: readonly { readonly column: string; readonly why: string }[];
   /** Rows without a value that is needed; `columns` says where values are missing, and how many. */
@@ -57,7 +57,7 @@ export interface TableOptions {
   /** Columns of categories that are taken as they are written, so that only an empty cell is a gap. */
   readonly verbatim?: readonly string[] | undefined;
   readonly consentColumns?: ConsentDeclarations | undefined;
-  /** The day or time by which the dates of consents are judged. A table with such dates is refused without it. */
+  /** The day or time by which the dates of consents are judged. Such dates throw `ConsentDateMissing` without it. */
   readonly consentDate?: string | undefined;
   readonly decimal?: Decimal | undefined;
   /** Whether a text was once a Parquet file, so that its separator and header need no detection. */

@@ -109,6 +109,7 @@ export const chainTrainingSection: SectionDefinition = {
   summaryFor: (_, node) =>
     parseNodeId(node)?.role === 'light-client' ? { callsProgram: false, blobsUnder: ['model'] } : undefined,
   modules: (section) => modelModules(wordsOf(section)),
+  judgesConsents: true,
   notesOnFiles: (section, input) => notesOnData(wordsOf(section), input),
   prepare,
   // A contributor learns of a round by proofs from the chain, which take several round trips.

@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import { SectionRefused, type PrepareInput } from '../../../authoring/protocols/define.ts';
 import { primitivesPure } from '../../../crypto/primitives-pure.ts';
 import { encode, type ValueMap } from '../../../kernel/codec.ts';
+import { consentDateIn, ConsentDateMissing } from '../../../kernel/consent-date.ts';
 import { makeNodeId } from '../../../kernel/ids.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { decodeText } from '../../../kernel/text/text-encoding.ts';
@@ -43,16 +44,6 @@ type Files = Pick<PrepareInput, 'files' | 'gunzip'>;
 type RawTableOptions = Parameters<typeof rowFormOf>[0] & RawPrivateOptions;
 type Verdicts = ReadonlyMap<string, Verdict>;
 
-/** A run reads no clock, so without `consent.date` it can only say what the dates are. */
-function describeUndated(verdicts: Verdicts, key: string): string[] {
-  const retentions = [...verdicts.values()].flatMap(({ consent, fault }) => (fault ? [] : consent.retention));
-  const lastStart = retentions.reduce((latest, { from }) => (from > latest ? from : latest), '');
-  const firstEnd = retentions.reduce((first, { until }) => (until < first ? until : first), '9999');
-  const uncheckedNote = 'A run reads no clock, so it also trains on consents that have lapsed or not begun';
-  const range = `The last one begins ${lastStart.slice(0, 10)}, and the first one ends ${firstEnd.slice(0, 10)}`;
-  return [`${uncheckedNote}. ${range}. Write the day of the training as ${key}.consent.date.`];
-}
-
 function describeFaults(verdicts: Verdicts, date: string | undefined): string[] {
   const faultySubjects = [...verdicts.keys()].filter((subject) => verdicts.get(subject)!.fault !== undefined);
   const byFault = Map.groupBy(faultySubjects, (subject) => verdicts.get(subject)!.fault!);
@@ -63,7 +54,7 @@ function describeFaults(verdicts: Verdicts, date: string | undefined): string[] 
 }
 
 /** Describes the manifests that `orrery privacy enrol` would refuse, although a run can go on with them. */
-function describeRefusable(verdicts: Verdicts, table: PersonalRows, rows: string, isDated: boolean): string[] {
+function describeRefusable(verdicts: Verdicts, table: PersonalRows, rows: string): string[] {
   const { persons, excluded } = table;
   const consentingSubjects = [...verdicts.keys()].filter((subject) => verdicts.get(subject)!.fault === undefined);
   const unmatchedSubjects = consentingSubjects.filter((subject) => !persons.has(subject) && !excluded.has(subject));
@@ -76,8 +67,7 @@ function describeRefusable(verdicts: Verdicts, table: PersonalRows, rows: string
       `${describeUnmatched(unmatchedSubjects)} in ${rows}, ${refusalClause}.${nearMatches && ` ${nearMatches}.`}`,
     );
   }
-  // Without a day, the first of two consents may have ended.
-  if (subjectsWithTwoConsents.length > 0 && isDated) {
+  if (subjectsWithTwoConsents.length > 0) {
     sentences.push(`It has a second consent of ${fewOf(subjectsWithTwoConsents)}, ${refusalClause}.`);
   }
   return sentences;
@@ -101,8 +91,10 @@ interface WorkersTable {
 /** Reads one worker's table. Throws `DatasetRefused`. */
 function readTable(consent: ConsentOptions, index: number, form: RowForm, input: WithWay<Files>): WorkersTable {
   const { files, gunzip, way = federatedRounds } = input;
-  const { purpose, dataProduct, date } = consent;
+  const { purpose, dataProduct } = consent;
   const { rows, consents, subjectColumn, consentColumns } = consent.tables![index]!;
+  const date = consentDateIn(files);
+  if (consents !== undefined && date === undefined) throw new ConsentDateMissing(consents);
   const fileOf = (name: string): NamedFile => ({ name, bytes: files.get(name)! });
   const use = { purpose, dataProduct, at: date && expandDay(date) };
   const verdicts = consents === undefined ? undefined : judgeConsents(readManifests(fileOf(consents)), use);
@@ -114,7 +106,7 @@ function readTable(consent: ConsentOptions, index: number, form: RowForm, input:
 
   const { persons, excluded, warnings: rowWarnings } = table;
   const manifestWarnings = verdicts
-    ? [...describeFaults(verdicts, date), ...describeRefusable(verdicts, table, rows, date !== undefined)]
+    ? [...describeFaults(verdicts, date), ...describeRefusable(verdicts, table, rows)]
     : [];
   if (persons.size === 0) {
     const reasons = [...manifestWarnings, ...rowWarnings].map((sentence) => ` ${sentence}`).join('');
@@ -122,20 +114,15 @@ function readTable(consent: ConsentOptions, index: number, form: RowForm, input:
     throw new DatasetRefused(rows, `no person consents to ${purpose} on ${dataProduct}${where}.${reasons}`);
   }
 
-  const dateWarnings = verdicts && date === undefined ? describeUndated(verdicts, way.key) : [];
   const consentNote = `${persons.size} of ${persons.size + excluded.size} persons consent.`;
-  const dateNotes =
-    date !== undefined && !verdicts
-      ? [`It has no manifests, so consent.date judges only a column such as consent_until.`]
-      : [];
   const isAssumed = verdicts === undefined && excluded.size === 0;
   const assumptionWarnings = isAssumed
     ? ['All its persons count as consenting, because no manifests are named under consents.']
     : [];
   const notes = [
-    ...[consentNote, ...dateNotes, ...table.notes].map((note) => `${rows}: ${note}`),
+    ...[consentNote, ...table.notes].map((note) => `${rows}: ${note}`),
     ...[...assumptionWarnings, ...rowWarnings].map((warning) => `warning: ${rows}: ${warning}`),
-    ...[...manifestWarnings, ...dateWarnings].map((warning) => `warning: ${consents}: ${warning}`),
+    ...manifestWarnings.map((warning) => `warning: ${consents}: ${warning}`),
   ];
   return { persons, notes };
 }

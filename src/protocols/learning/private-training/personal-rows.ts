@@ -227,9 +227,9 @@ function* cellsOf(rows: Iterable<Row>): Generator<readonly string[]> {
 interface ScreenedFile {
   readonly name: string;
   readonly layout: Layout;
-  /** The place of the column of subjects, and those of all columns that are data. */
+  /** The place of the column of subjects, and those of the columns that the model predicts. */
   readonly subject: number;
-  readonly used: ReadonlySet<number>;
+  readonly labels: readonly number[];
   readonly readRows: () => Iterable<Row>;
   /** The person for whom the answers in a row hold. */
   readonly answererOf: (row: Row) => string;
@@ -237,14 +237,15 @@ interface ScreenedFile {
 
 /** Judges the columns about consent. */
 function screenFile(
-  { name, layout, subject, used, readRows, answererOf }: ScreenedFile,
+  { name, layout, subject, labels, readRows, answererOf }: ScreenedFile,
   declarations: ConsentDeclarations | undefined,
   rules: ScreeningRules,
 ): ScreenedRows {
   const heads = findConsentColumns([{ name, layout, rows: cellsOf(readRows()) }], declarations);
   const columns = heads.flatMap((head) => {
     const at = layout.columns.indexOf(head.name);
-    return at === subject ? [] : { ...head, at, isUsedByModel: used.has(at), cells: [] as string[] };
+    const labelChosenBy = labels.includes(at) ? ('owner' as const) : undefined;
+    return at === subject ? [] : { ...head, at, labelChosenBy, cells: [] as string[] };
   });
   const persons: string[] = [];
   if (columns.length > 0) {
@@ -293,8 +294,8 @@ export function readPersonalRows(
   const personOf = ({ fields }: Row): string => visibleText(fields[subject] ?? '');
   const answererOf = judgesRowsSingly ? ({ line }: Row): string => String(line) : personOf;
   const readRows = (): Iterable<Row> => filledRowsOf(name, text.pieces(), layout);
-  const screened = { name, layout, subject, used, readRows, answererOf };
-  const { unconsenting, warnings } = screenFile(screened, declarations, { at: time, advice });
+  const screened = { name, layout, subject, labels: outputs.map(({ at }) => at), readRows, answererOf };
+  const { unconsenting, warnings } = screenFile(screened, declarations, { file: name, at: time, advice });
   const bySubject = new Map<string, ReadRow[]>();
   const skipped: number[] = [];
   const filled: number[] = [];

@@ -8,12 +8,12 @@ import { SectionRefused, type PrepareInput, type SectionDefinition } from '../..
 import type { SiteDefinition, SiteOwner, SiteRead } from '../../../authoring/protocols/sections/sites.ts';
 import { sha256Pure } from '../../../crypto/digest.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { consentDateIn } from '../../../kernel/consent-date.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
 import { fitTo, parseEncoding, placedColumns, type Encoding, type Fit } from '../../../ml/data/encoding.ts';
 import { packedFolderName } from '../../../ml/data/folder-names.ts';
-import { isTableFormat } from '../../../ml/data/own-options.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { unpackFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
 import type { ConsentDeclarations } from '../../../ml/data/persons/declarations.ts';
@@ -34,7 +34,6 @@ import { readForStatistics, type SiteStatistics, type WantedStatistics } from '.
 import type { TrainerData } from '../../../ml/training/trainer-calls.ts';
 import { canProvideBase, unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { ownOptionsOf } from '../../data-sets/words.ts';
-import { expandDay } from '../../personal-data/documents.ts';
 import { tableFiles, type RawPrivateOptions } from '../private-training/options.ts';
 import { chooseSteps } from './local-work.ts';
 import { readStartMetadata, encodingIn, asTrainedSection, type RawStartOptions } from './provenance.ts';
@@ -298,7 +297,7 @@ function simulatedSites(
   if (bytes === undefined) return undefined;
   const refusals = policies?.map(({ policy }) => refusalOf(policy)?.message);
   const wanted = wantedStatistics(raw, input);
-  const date = raw.consent?.date;
+  const date = consentDateIn(input.files);
   const key = JSON.stringify([
     date,
     wanted,
@@ -316,7 +315,7 @@ function simulatedSites(
   if (cached?.key === key) return cached.sites;
 
   const sites = sitesIn(folderOf(raw), bytes).map((site, index): SimulatedSite => {
-    const ports = { ...input, at: date && expandDay(date), siteName: nameOfSite(raw, index) };
+    const ports = { ...input, at: date, siteName: nameOfSite(raw, index) };
     const policy = policies?.find(({ name }) => name === site.name)?.policy;
     const parts = refusalOf(policy) ?? readOneSite(raw, encoding, site, policy ?? defaultPolicy, ports, wanted);
     return { name: site.name, policy, parts };
@@ -433,15 +432,6 @@ function notesOnSite(
   return [...dataNotes, ...approvalNotes, ...warnings];
 }
 
-function notesOnDate({ consent, sites }: RawOptions): string[] {
-  if (consent?.date === undefined) return [];
-  const format = formatOf(sites);
-  if (!isTableFormat(format)) {
-    return ['warning: consent.date has no effect, because Orrery reads no table of a site.'];
-  }
-  return [`Simulated sites judge a column such as consent_until by ${consent.date}. A live site reads its clock.`];
-}
-
 function notesOnMissingPolicies(raw: RawOptions, input: Files): string[] {
   if (policyFiles(raw).every((name) => input.files.has(name))) return [];
   const places = `${folderOf(raw)}/policy.yaml or ${folderOf(raw)}/NAME/policy.yaml`;
@@ -460,8 +450,7 @@ export function notesOnSites(raw: RawOptions, input: Files): readonly string[] {
     siteNotes.push(`Sites without a worker are left out: ${fewOf(unusedSites)}. Raise nodes.${role}.`);
   }
   const modelNotes = notes.length === 0 ? [] : [`The earlier model was trained on other data. ${notes.join(' ')}`];
-  const scenarioNotes = [...notesOnDate(raw), ...notesOnSiteFeature(raw)];
-  return [...scenarioNotes, ...siteNotes, ...modelNotes].map((note) => printable(note));
+  return [...notesOnSiteFeature(raw), ...siteNotes, ...modelNotes].map((note) => printable(note));
 }
 
 /**
@@ -473,10 +462,14 @@ const refusing = (refused: string): ValueMap => ({ site: { refused }, policy: de
 export function siteHooks(
   way: TrainingWay,
   sharedFiles: (section: ValueMap) => readonly string[],
-): Pick<SectionDefinition, 'files' | 'filesOfNode' | 'optionalFiles' | 'notesOnMissingFiles' | 'siteOf'> {
+): Pick<
+  SectionDefinition,
+  'files' | 'filesOfNode' | 'optionalFiles' | 'notesOnMissingFiles' | 'siteOf' | 'judgesConsents'
+> {
   const rawOptionsOf = (section: ValueMap): RawOptions => section as ValueMap & RawOptions;
   return {
     files: (section) => [...sharedFiles(section), ...simulatedFiles(rawOptionsOf(section)), ...tableFiles(section)],
+    judgesConsents: true,
     filesOfNode: sharedFiles,
     optionalFiles: (section) => policyFiles(rawOptionsOf(section)),
     notesOnMissingFiles: (section, input) => notesOnMissingPolicies(rawOptionsOf(section), { ...input, way }),

@@ -4,7 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { parseCsv } from '../../../../src/ml/data/csv-file.ts';
 import { rowFormOf } from '../../../../src/protocols/learning/private-training/personal-rows.ts';
 import { loadTrainAndTest, notesOnData } from '../../../../src/protocols/learning/training/data.ts';
-import { file, readEntries } from '../site-files.ts';
+import { file, readEntries, underDpSgd } from '../site-files.ts';
 
 /** 30 persons have two rows each. The first 3 refuse in their second row, and the next 2 give an unknown answer. */
 function makeTable({ name = 'consent', yes = 'yes', no = 'no', id = 'patient_id', shift = 0 } = {}): string {
@@ -51,16 +51,15 @@ describe('in a data set', () => {
     expect([countRows({}), countRows({ text: ['remark'] })]).toEqual([55, 55]);
   });
 
-  test('a column that is declared as something else is a feature, and a note tells the two uses of ignore apart', () => {
-    const { rows, features, notes } = load(makeTable(), { consentColumns: { consent: 'ignore' } });
+  test('a column that is declared as something else is a feature', () => {
+    const { rows, features } = load(makeTable(), { consentColumns: { consent: 'ignore' } });
     expect([rows, features]).toEqual([60, ['age', 'consent']]);
-    expect(notes.join()).toMatch(/leaves out nobody.*5 persons \(3 with a clear no\).*\(--ignore\) instead of/u);
   });
 
-  test('declared answers act, and a label or a doubtful column does not', () => {
+  test('declared answers act, a label does not, and a doubtful column stops the training', () => {
     expect(load(makeTable(), { consentColumns: { consent: { yes: ['ask my son'] } } }).rows).toBe(54);
     expect(load(makeTable(), { label: 'consent' }).rows).toBe(60);
-    expect(load(makeTable({ name: 'agreed' }))).toMatchObject({ rows: 60, features: ['age', 'agreed'] });
+    expect(() => load(makeTable({ name: 'agreed' }))).toThrow(/"agreed".*consentColumns/u);
   });
 
   test('rows without ids are counted as rows', () => {
@@ -72,26 +71,9 @@ describe('in a data set', () => {
   });
 });
 
-describe('at a site without a policy', () => {
-  const read = (table: string, more = {}, columns = {}) =>
-    readEntries(
-      { classes: ['a', 'b'], columns: { age: { mean: 40, deviation: 12 }, ...columns } },
-      [file(table)],
-      more,
-    );
-
-  test.for([{}, { patient_id: { mean: 115, deviation: 9 } }])(
-    "a no covers the person's other rows, with the further features %j",
-    (columns) => {
-      const site = read(makeTable(), {}, columns);
-      expect(site.train.labels.length + (site.test?.labels.length ?? 0)).toBe(50);
-      expect(site.warnings.join()).toMatch(/no clear yes in 5 rows.*5 further rows of 5 persons.*left out too/u);
-    },
-  );
-
-  test('the owner is told that they are used, if noise protects single rows', () => {
-    const site = read(makeTable(), { treatsRowsSingly: true });
-    expect(site.train.labels.length + (site.test?.labels.length ?? 0)).toBe(55);
-    expect(site.warnings.join()).toMatch(/5 further rows of 5 persons.*It uses these rows.*as person in/u);
-  });
+test.for([{}, underDpSgd])("at a site without a policy, a no covers the person's other rows, given %j", (reading) => {
+  const shape = { classes: ['a', 'b'], columns: { age: { mean: 40, deviation: 12 } } };
+  const site = readEntries(shape, [file(makeTable())], reading);
+  expect(site.train.labels.length + (site.test?.labels.length ?? 0)).toBe(50);
+  expect(site.warnings.join()).toContain('no clear yes of 5 persons');
 });

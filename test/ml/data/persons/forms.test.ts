@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { readDeclarations } from '../../../../src/apps/learning/cli/consent-flags.ts';
 import { chooseColumns } from '../../../../src/apps/learning/cli/privacy/consent-column-choice.ts';
 import { parseCsv } from '../../../../src/ml/data/csv-file.ts';
-import { readEarliestTimes } from '../../../../src/ml/data/persons/dates.ts';
+import { readPossibleTimes } from '../../../../src/ml/data/persons/dates.ts';
 import { screenRows } from '../../../../src/ml/data/persons/row-screening.ts';
 import { defaultPolicy } from '../../../../src/ml/data/sites/site-policy.ts';
 import { readPersonalRows, rowFormOf } from '../../../../src/protocols/learning/private-training/personal-rows.ts';
@@ -14,7 +14,7 @@ import { file, readEntries } from '../site-files.ts';
 function screen(name: string, written: string, declared?) {
   const column = { name, cells: written.split('|'), declared };
   const persons = column.cells.map((_, row) => 'abcdefghijkl'[row]!);
-  const { unconsenting, warnings } = screenRows([column], persons, { advice: 'Declare it' });
+  const { unconsenting, warnings } = screenRows([column], persons, { at: '2030-01-01', advice: 'Declare it' });
   return { column, persons, leftOut: [...unconsenting].sort().join(''), told: warnings.join(' ') };
 }
 
@@ -154,29 +154,27 @@ test.each([
   ['Q1', 'Ich willige ein|Ich willige nicht ein', 'b'],
   ['consent_form', 'signed|refused|lost', 'bc'],
   ['consent_genetics', '1|0|9', 'bc'],
-  ['agreed', 'I agree|I do not agree|I am unsure', 'bc'],
+  ['agreed', 'I agree to take part|I do not agree|I am unsure', 'bc'],
   ['Q1', 'I consent|I do not consent|Later', 'bc'],
   ['consent', '2026-01-01|2026-01-02|2026-01-03|pending|no', 'de'],
-  ['consent_clerk', 'Ann|Bob|Cy|Di|Ed|refused', 'f'],
+  ['consent_clerk', 'Ann|Bob|Cy|Di|Ed|Flo|Gus|Hal|refused', 'i'],
+  ['consented_at', '2026-01-01 10:00||2026-01-02 11:00', 'b'],
+  ['consent_signed', '45658||45659', 'b'],
 ])('%s = %s leaves out %j', (name, cells, leftOut) => {
   expect(screen(name, cells).leftOut).toBe(leftOut);
 });
 
 test.each([
-  ['consent_date', '2026-01-01||unknown'],
-  ['consented_at', '2026-01-01 10:00||2026-01-02 11:00'],
+  ['consent_date', '2026-01-01|unknown'],
   ['consented_at', '||'],
-  ['consent_signed', '45658||45659'],
   ['consent_version', 'v1|2|'],
   ['consent_form_id', 'F-1|F-2|'],
-  ['consent_form', '1|1|2'],
-  ['consent_form', 'A|B|'],
+  ['consent_form', 'A|A'],
   ['consent_form_complete', '2|0|1'],
   ['consent_taken_by', 'Ann|Bob|'],
-  ['consent_user', 'ann|bob|'],
   ['nurse_taking_consent', 'Ann|Bob|'],
   ['smoker_at_consent', 'yes|no|'],
-  ['Einwilligungsdatum', '1.2.2026||'],
+  ['Einwilligungsdatum', '1.2.2026|2.2.2026'],
   ['Who took your consent?', 'Ann|Bob|'],
   ['Which version of the consent form did you sign?', 'old|new|'],
   ['Please enter the date on which you gave your consent', 'May||'],
@@ -201,10 +199,13 @@ test.each([
   expect(screen(name, cells).leftOut).toBe('');
 });
 
-test('beside a plain question, a consent to something else leaves out nobody', () => {
-  const columns = [screen('consent', 'yes|yes').column, screen('biobank_consent', 'yes|no').column];
-  const { unconsenting, warnings } = screenRows(columns, ['a', 'b'], { advice: '' });
-  expect([unconsenting.size, warnings]).toEqual([0, [expect.stringContaining('"biobank_consent" may mean')]]);
+test('beside a plain question, a no to another consent needs the owner, unless that person is left out anyway', () => {
+  const beside = (cells: string) => {
+    const columns = [screen('consent', 'yes|yes|no').column, screen('biobank_consent', cells).column];
+    return [...screenRows(columns, ['a', 'b', 'c'], { advice: 'Declare it' }).unconsenting];
+  };
+  expect(beside('yes||no')).toEqual(['c']);
+  expect(() => beside('yes|no|no')).toThrow(/"biobank_consent" has a cell such as "no".*Declare it/u);
 });
 
 test.each([
@@ -214,7 +215,10 @@ test.each([
 ])('beside a plain question, "I do not consent" under %j leaves out %j', (name, leftOut) => {
   const columns = [screen('consent', 'yes|yes').column, screen(name, 'I consent|I do not consent').column];
   const { unconsenting, warnings } = screenRows(columns, ['a', 'b'], { advice: '' });
-  expect([[...unconsenting].join(''), warnings]).toEqual([leftOut, [expect.stringContaining(`"${name}"`)]]);
+  expect([[...unconsenting].join(''), warnings]).toEqual([
+    leftOut,
+    leftOut === '' ? [] : [expect.stringContaining(`"${name}"`)],
+  ]);
   const { applied } = chooseColumns('t.csv', columns, ['a', 'b'], leftOut === '' ? { ignoreColumn: [name] } : {});
   expect(applied.flatMap(({ persons }) => [...persons]).join('')).toBe(leftOut);
 });
@@ -248,7 +252,8 @@ test('a flag ends its column at the first "=" outside parentheses', () => {
 });
 
 test("Excel's serial numbers are dates, and other numbers are not", () => {
-  expect(Object.fromEntries(readEarliestTimes(['45658', '47514.75', '45658,5', '2958465', '2030', '20089']))).toEqual({
+  const texts = ['45658', '47514.75', '45658,5', '2958465', '2030', '20089'];
+  expect(Object.fromEntries(texts.flatMap((text) => readPossibleTimes(text).map((time) => [text, time])))).toEqual({
     '45658': '2025-01-01T00:00:00Z',
     '47514.75': '2030-01-31T18:00:00Z',
     '45658,5': '2025-01-01T12:00:00Z',
@@ -295,8 +300,6 @@ test.each([
   ['Do you consent?', 'I agree'],
   ['consent', '2026-01-01'],
   ['consent', 'v2'],
-  ['consent_form', 'A'],
-  ['consent_clerk', ''],
   ['consent_version', '2'],
   ['opt_out', ''],
   ['consent_until', '2999-01-01'],
@@ -323,30 +326,23 @@ test.each([
 test.each([
   ['Q1', 'I agree', 'I do not agree'],
   ['Q1', 'Yes', 'I don’t agree'],
-  ['Q1', 'Agree', 'Disagree'],
   ['Q1', 'I accept', 'I decline'],
   ['Q1', 'Ich stimme zu', 'Ich stimme nicht zu'],
   ['Do you wish to continue?', 'Yes', 'No'],
   ['I have read the information sheet', 'Yes', 'No'],
-])('%s = %j or %j may be an opinion, so every reader keeps the rows and says so', (name, usual, no) => {
+])('%s = %j or %j may be an opinion, so every reader stops until the owner says what it is', (name, usual, no) => {
   const table = withColumn(name, usual, { 3: no });
-  const warning = `"${name}" may mean that there is no consent of 1 person`;
-  expect(readSite(table)).toEqual({ data: readSite(plain()).data, told: expect.stringContaining(warning) });
+  const reason = new RegExp(`"${name.replace('?', '.')}" has .* of 1 person.*consentColumns`, 'u');
+  expect(() => readSite(table)).toThrow(expect.objectContaining({ detail: expect.stringMatching(reason) }));
   expect(readSite(table, { [name]: { yes: [usual] } }).data).toEqual(readSite(withoutSecondPerson).data);
   expect(readSite(table, { [name]: 'ignore' })).toEqual(readSite(plain()));
   expect(readSite(withColumn(name, usual))).toEqual(readSite(plain()));
 
   for (const ignore of [['patient'], ['patient', name]]) {
     const read = (more = {}) => parseCsv(file(table), { label: 'y', ignore, ...more }, gunzipSync);
-    expect([read().labels.length, read().notes.join()]).toEqual([60, expect.stringContaining(warning)]);
+    expect(() => read()).toThrow(reason);
     expect(read({ consentColumns: { [name]: { yes: [usual] } } }).labels).toHaveLength(58);
   }
-});
-
-test('the items of a questionnaire leave out nobody, and share one warning', () => {
-  const columns = ['Q1', 'Q2', 'Q3'].map((name) => screen(name, 'Strongly agree|Agree|Neutral|Disagree').column);
-  const { unconsenting, warnings } = screenRows(columns, [...'abcd'], { advice: '' });
-  expect([unconsenting.size, warnings]).toEqual([0, [expect.stringContaining('The columns "Q1", "Q2", "Q3" may')]]);
 });
 
 test('a data set applies a question, whether or not it is named under ignore', () => {

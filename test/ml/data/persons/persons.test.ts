@@ -71,12 +71,15 @@ test.each([
   ['answers otherUse', ['marketing_consent']],
   ['withdrawals unambiguous', ['opt_out', 'Opted Out', 'consent_withdrawn_at', 'do_not_use', 'consent_expired']],
   ['withdrawals unambiguous', ['no_consent', 'non_consent', 'nonconsent', 'consent_not_given', "didn't consent"]],
-  ['withdrawals ambiguous', ['withdrawn', 'Withdrawal date', 'Widerruf', 'revoked_at', 'declined', 'refused']],
-  ['withdrawals ambiguous', ['Withdrawn?', 'Reason for not giving consent']],
+  ['withdrawals ambiguous', ['declined', 'refused', 'Reason for not giving consent']],
+  ['withdrawals qualified', ['withdrawn', 'Withdrawal date', 'Widerruf', 'revoked_at', 'Withdrawn?', 'objection']],
+  ['withdrawals mention', ['amount_withdrawn', 'withdrew_early']],
   ['withdrawals otherUse', ['marketing_opt_out']],
-  ['decisions ambiguous', ['status', 'opt_out_revoked', 'no_consent_or_withdrawn']],
+  ['decisions ambiguous', ['opt_out_revoked', 'no_consent_or_withdrawn']],
+  ['decisions mention', ['status']],
   ['ends unambiguous', ['consent_until', 'consent end date', 'consent_expires', 'consent_valid_to']],
-  ['ends ambiguous', ['until', 'expires', 'valid_to', 'valid_until']],
+  ['ends ambiguous', ['until', 'expires', 'valid_to']],
+  ['ends qualified', ['valid_until', 'gültig bis']],
   ['starts unambiguous', ['consent_date']],
   ['', ['age', 'alcohol_withdrawal', 'approved', 'date', 'end', 'patient_no', 'valid', 'loan_status']],
   ['', ['consent_reason', 'consent_version', 'consent_no', 'consent_required']],
@@ -86,13 +89,18 @@ test.each([
 
 // One judgement of a column.
 
+const at = '2030-01-31T00:00:00Z';
+
 /** The cells are those of the persons a, b and c, in this order. */
-function judge(name: string, written: string, { at, until }: { at?: string; until?: string } = {}) {
+function judge(name: string, written: string, { until }: { until?: string } = {}) {
   const column = { name, cells: written.split(',') };
   const persons = ['a', 'b', 'c'].slice(0, column.cells.length);
-  const { unconsenting, warnings } = screenRows([column], persons, { at, advice: 'Declare it' });
+  const screen = (declared?) => {
+    const { unconsenting, warnings } = screenRows([{ ...column, declared }], persons, { at, advice: 'Declare it' });
+    return { leftOut: [...unconsenting].join(''), told: warnings.join() };
+  };
   const choose = (flags = {}) => {
-    const chosen = chooseColumns('t.csv', [column], persons, { until, ...flags });
+    const chosen = chooseColumns('t.csv', [column], persons, { until, at, ...flags });
     const leftOut = chosen.applied.flatMap((finding) => [...finding.persons]);
     return {
       ...chosen,
@@ -100,7 +108,7 @@ function judge(name: string, written: string, { at, until }: { at?: string; unti
       told: chosen.notes.filter((note) => note.includes('warning')).join(),
     };
   };
-  return { leftOut: [...unconsenting].join(''), told: warnings.join(), choose };
+  return { screen, choose };
 }
 
 test.each([
@@ -130,41 +138,51 @@ test.each([
   ['consent_expires', 'never,never', ''],
   ['declined', 'no,no', ''],
   ['status', 'alive,dead', ''],
+  ['status', 'active,withdrawn', 'b'],
+  ['withdrawn', ',2026-03-01', 'b'],
+  ['withdrawal', '200,350,0', ''],
+  ['withdrawal_reason', ',moved', 'b'],
+  ['consent_signature', 'yes,no', 'b'],
 ])('%s = %s leaves out %j, among rows and in a table of consents', (name, cells, leftOut) => {
   const judged = judge(name, cells);
-  expect([judged.leftOut, judged.choose().leftOut]).toEqual([leftOut, leftOut]);
-  expect(judged.told === '').toBe(leftOut === '');
+  expect([judged.screen().leftOut, judged.choose().leftOut]).toEqual([leftOut, leftOut]);
+  expect(judged.screen().told === '').toBe(leftOut === '');
+});
+
+test.each([
+  ['marketing_opt_out', 'no,yes'],
+  ['marketing_consent', 'yes,no'],
+  ['consent_from', '2026-01-01,2026-02-01'],
+])('%s = %s leaves out nobody, and only a table of consents tells of it', (name, cells) => {
+  const judged = judge(name, cells);
+  expect(judged.screen()).toEqual({ leftOut: '', told: '' });
+  expect(judged.choose()).toMatchObject({ leftOut: '', told: expect.stringContaining(`"${name}"`) });
 });
 
 test.each([
   ['consent_clerk', 'Ann,Bob'],
+  ['consent_form', '1,1,2'],
   ['agreed', 'sure,nope'],
-  ['withdrawal', '200,350,0'],
-  ['withdrawal_reason', ',moved'],
-  ['marketing_opt_out', 'no,yes'],
-  ['marketing_consent', 'yes,no'],
   ['opt_out_revoked', 'yes,no'],
-  ['consent_from', '2026-01-01,2026-02-01'],
-])('%s = %s only causes a warning', (name, cells) => {
+  ['withdrawn', 'mild,severe'],
+  ['consent_renewal', '2001-01-01,2099-01-01'],
+])('%s = %s stops every reader', (name, cells) => {
   const judged = judge(name, cells);
-  for (const { leftOut, told } of [judged, judged.choose()]) {
-    expect([leftOut, told]).toEqual(['', expect.stringContaining(`"${name}"`)]);
-  }
+  expect(() => judged.screen()).toThrow(new RegExp(`"${name}".*Declare it`, 'u'));
+  expect(() => judged.choose()).toThrow(new RegExp(`"${name}".*--ignore-column`, 'u'));
 });
 
 test.each([
   ['declined', 'no,yes'],
   ['refused', '0,1'],
-  ['consent_signature', 'yes,no'],
-  ['withdrawn', ',2026-03-01'],
+  ['withdrew_early', ',2026-03-01'],
   ['not_withdrawn', 'yes,no'],
   ['agreed', 'yes,no'],
   ['status', 'consented,declined'],
-  ['status', 'active,withdrawn'],
 ])('%s = %s needs its owner, and each remedy leaves out the person who said no', (name, cells) => {
   const judged = judge(name, cells);
-  expect(judged.leftOut).toBe('');
-  expect(judge(/rename it to (\w+)/u.exec(judged.told)![1]!, cells).leftOut).toBe('b');
+  expect(() => judged.screen()).toThrow(`"${name}"`);
+  expect(judged.screen({}).leftOut).toBe('b');
 
   let flag = '';
   try {
@@ -179,7 +197,7 @@ test.each([
 test.each([
   ['label', '0,1', /^$/u],
   ['label', 'accepted,declined', /^$/u],
-  ['loan', 'accepted,declined', /--consent-column/u],
+  ['loan', 'accepted,declined', /^$/u],
   ['q7', 'yes,no', /--consent-column if a yes means consent, with --withdrawal-column if/u],
 ])('a table of consents keeps everybody beside %s = %s', (name, cells, words) => {
   expect(judge(name, cells).choose()).toMatchObject({ leftOut: '', told: expect.stringMatching(words) });
@@ -202,7 +220,7 @@ function chooseBesideNamed(name: string, cells: string) {
 }
 
 test.each([
-  ['withdrawn', 'no,yes', ['consent']],
+  ['declined', 'no,yes', ['consent']],
   ['research_consent', 'no,no', ['consent']],
   ['not_opted_out', 'no,yes', ['consent', 'not_opted_out']],
 ])('beside a named column in which b says no, %s = %s leaves the answers %j', (name, cells, used) => {
@@ -210,30 +228,29 @@ test.each([
 });
 
 test('a named column does not outweigh a likely withdrawal', () => {
-  expect(() => chooseBesideNamed('withdrawn', 'yes,no')).toThrow('name it with --withdrawal-column');
+  expect(() => chooseBesideNamed('declined', 'yes,no')).toThrow('name it with --withdrawal-column');
 });
-
-const at = '2030-01-31T00:00:00Z';
 
 test.each([
-  ['consent_until', '2030-02-01,2030-01-31,', at, 'b', 'has lapsed by 2030-01-31'],
-  ['consent_expires', 'never,31.12.2029,20010101', at, 'bc', 'of 2 persons'],
-  ['consent_until', '2/2/2030,1/2/2030', at, 'b', 'of 1 person'],
-  ['consent_until', '31/3/2030,1/2/2030', at, '', /^$/u],
-  ['consent_until', '2031-01-01,soon', at, 'b', '"soon" (1 person)'],
-  ['consent_until', '2001-01-01', undefined, '', 'as training.consent.date'],
-  ['valid_until', '2001-01-01', at, '', 'rename it to consent_until'],
-  ['valid_until', '2001-01-01', undefined, '', 'rename it to consent_until'],
-  ['valid_until', '2031-01-01', at, '', /^$/u],
-])('%s = %s at %s leaves out %j', (name, cells, time, leftOut, words) => {
-  const judged = judge(name, cells, { at: time });
-  expect(judged.leftOut).toBe(leftOut);
-  expect(judged.told).toMatch(words);
+  ['consent_until', '2030-02-01,2030-01-31,', 'b', 'has lapsed by 2030-01-31'],
+  ['consent_expires', 'never,31.12.2029,20010101', 'bc', 'of 2 persons'],
+  ['consent_until', '2/2/2030,1/2/2030', 'b', 'of 1 person'],
+  ['consent_until', '31/3/2030,1/2/2030', '', /^$/u],
+  ['consent_until', '2031-01-01,soon', 'b', /"soon" .1 person/u],
+  ['consent_exp', '2031-01-01,2001-01-01', 'b', 'has lapsed'],
+  ['valid_until', '2031-01-01,2001-01-01', 'b', 'has lapsed'],
+  ['expires', '2031-01-01,30', '', /^$/u],
+  ['consent_date', '2030-01-31 10:00,2030-02-01', 'b', 'begins after 2030-01-31'],
+  ['consent_start', '2001-01-01,2031-01-01', 'b', 'begins after'],
+])('%s = %s leaves out %j, and is refused without a date', (name, cells, leftOut, words) => {
+  expect(judge(name, cells).screen()).toEqual({ leftOut, told: expect.stringMatching(words) });
+  expect(() => screenRows([{ name, cells: cells.split(',') }], [...'abc'], { advice: '' })).toThrow('consent.date');
 });
 
-test('an ambiguous end needs a flag only if it would shorten a consent', () => {
-  expect(() => judge('valid_until', '2031-01-01', { until: '2032-01-01' }).choose()).toThrow('--until-column');
-  expect(judge('valid_until', '2031-01-01', { until: '2030-01-01' }).choose().ends).toBeUndefined();
+test('an ambiguous end needs its owner only if it would shorten a consent', () => {
+  expect(() => judge('expires', '2001-01-01').screen()).toThrow('has lapsed');
+  expect(() => judge('expires', '2031-01-01', { until: '2032-01-01' }).choose()).toThrow('--until-column');
+  expect(judge('expires', '2031-01-01', { until: '2030-01-01' }).choose().ends).toBeUndefined();
 });
 
 // Sites.
@@ -275,29 +292,21 @@ test('a no counts in any file of a site, and a file without the column asks nobo
   expect(dataOf(readEntries(shape, files, { policy: byPatient }))).toEqual(dataOf(readSite(rows.toSpliced(2, 2))));
 });
 
-test('a column that may be data leaves nobody out, and one that the policy lists is data', () => {
-  const doubtful = readSite(withCells('no', { 3: 'yes' }), 'withdrawn');
-  const listed = readSite(withCells('yes', { 3: 'no' }), 'consent', { ...byPatient, columns: ['age', 'y', 'consent'] });
-  expect([doubtful, listed].map(dataOf)).toEqual([dataOf(readSite(rows)), dataOf(readSite(rows))]);
-  expect([doubtful.warnings, listed.warnings]).toEqual([
-    [expect.stringContaining('rename it to consent_withdrawn')],
-    [],
-  ]);
+test('a withdrawal counts at a site whose policy allows its column', () => {
+  const policy = { ...byPatient, columns: ['age', 'y', 'withdrawn'] };
+  const parts = readSite(withCells('no', { 3: 'yes' }), 'withdrawn', policy);
+  expect(dataOf(parts)).toEqual(dataOf(readSite(rows.toSpliced(2, 2))));
 });
 
-test('a site tells its owner of ids that differ only in spelling', () => {
-  expect(readSite([...rows, 'P01,40,well']).warnings).toEqual([expect.stringContaining('"p1" and "P01"')]);
-});
-
-test.each(['opted_out', 'consent'])('a site keeps both classes of the label %s', (label) => {
+test.each(['opted_out', 'consent'])('a site predicts the label %s only if its owner declares it as data', (label) => {
   const lines = rows.map((line) => line.replace('well', 'no').replace('ill', 'yes'));
-  const read = (name: string) =>
+  const read = (name: string, consentColumns?) =>
     readEntries({ ...shape, classes: ['no', 'yes'] }, [file([`patient,age,${name}`, ...lines].join('\n'))], {
-      policy: byPatient,
+      policy: { ...byPatient, consentColumns },
       label: name,
     });
-  expect(dataOf(read(label))).toEqual(dataOf(read('y')));
-  expect(read(label).warnings).toEqual([expect.stringContaining('it is data and leaves out nobody')]);
+  expect(() => read(label)).toThrow(expect.objectContaining({ detail: expect.stringContaining('is to be predicted') }));
+  expect(dataOf(read(label, { [label]: 'ignore' }))).toEqual(dataOf(read('y')));
 });
 
 test('a coordinator that asks for the column consent as a feature still gets no row of a person who said no', () => {

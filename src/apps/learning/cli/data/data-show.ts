@@ -38,6 +38,7 @@ import type { FoundFile } from '../../../../scenario/services.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
+import { now } from '../privacy/document-files.ts';
 import { showShape } from './data-shape.ts';
 import { dataWordsOf } from './data-words.ts';
 import { datasetNamed } from './dataset-named.ts';
@@ -253,7 +254,11 @@ interface Loading {
 
 async function load(words: ReadingWords, { seed, places, site }: Loading): Promise<Shown> {
   const name = site === undefined ? words.dataset : words.dataset.replace(/^parquet:/u, 'csv:');
-  const dataset = datasetNamed(name, { ...ownOptionsOf(words), ...(site && { hasToldRoles: true }) });
+  const dataset = datasetNamed(name, {
+    ...ownOptionsOf(words),
+    consentDate: now(),
+    ...(site && { hasToldRoles: true }),
+  });
   const { files, problems, notes } =
     site === undefined
       ? await readNamedFiles(dataset.files, places)

@@ -9,19 +9,19 @@ import {
   distinctCellsOf,
   hasUnclearCodes,
   listUnknown,
+  readRows,
   type TextColumn,
 } from '../../../../ml/data/persons/column-answers.ts';
 import {
   applyColumn,
   asksConsent,
   judgeColumns,
-  mayHoldRefusals,
   meaningOf,
-  recognizeColumn,
   type Finding,
   type Polarity,
 } from '../../../../ml/data/persons/consent-columns.ts';
-import { meansNoEnd, readEarliestTimes } from '../../../../ml/data/persons/dates.ts';
+import { datesOf, hasDates, judgeDates } from '../../../../ml/data/persons/consent-dates.ts';
+import { inferDateOrder, meansNoEnd, readPossibleTimes } from '../../../../ml/data/persons/dates.ts';
 import { adviceOnFlags, placeDeclarations } from '../../../../ml/data/persons/declarations.ts';
 import { wordsOf } from '../../../../ml/data/split-names.ts';
 import { columnNamed } from '../../../../ml/data/table/layout.ts';
@@ -38,6 +38,8 @@ export interface ConsentColumns extends DeclarationFlags {
   readonly untilColumn?: string;
   readonly purpose?: string;
   readonly until?: string;
+  /** The present time. */
+  readonly at?: string;
 }
 
 /** The columns that decide who gets a manifest, and for which time. */
@@ -78,10 +80,10 @@ function refuseInversion(file: string, column: TextColumn | undefined, polarity:
   }
 }
 
-function isApplied({ column, weight }: Finding, flags: ConsentColumns): boolean {
+function isApplied({ column, weight, isOfSingleCells }: Finding, flags: ConsentColumns): boolean {
   // With `--consent-column`, the user has said which of several questions applies to these manifests.
   const isReplaced = flags.consentColumn !== undefined && column.declared === undefined && asksConsent(column);
-  return weight === 'certain' && !isReplaced;
+  return weight === 'certain' && (isOfSingleCells === true || !isReplaced);
 }
 
 /** Warnings on the answers that exclude persons because they cannot be read. Throws `DatasetRefused`. */
@@ -98,12 +100,18 @@ function describeUnknown(file: string, { column, polarity, answers, unknown }: F
   return needsYes ? [`nobody has a yes in ${subject}. ${adviceOnFlags}`] : [];
 }
 
-/** Whether a column that is not applied probably contains a refusal that concerns these manifests. */
-function isLikelyNo({ column, weight }: Finding, hasAnswers: boolean, { purpose = '' }: ConsentColumns): boolean {
-  if (hasAnswers && asksConsent(column)) return false;
-  if (meaningOf(column)?.match !== 'otherUse') return weight !== 'possible';
+/** Whether a column that is not applied may contain a refusal that concerns these manifests. */
+function isLikelyNo({ column, weight }: Finding, { consentColumn, purpose = '' }: ConsentColumns): boolean {
+  if (weight !== 'otherUse') return consentColumn === undefined || !asksConsent(column);
   // `marketing_opt_out` concerns these manifests if marketing is their purpose.
   return wordsOf(purpose).some((word) => wordsOf(column.name).includes(word));
+}
+
+/** Whether a column has plain answers, of which some would be a no under one polarity or the other. */
+function mayHoldRefusals(column: TextColumn): boolean {
+  const answers = distinctCellsOf(column).map(readYesOrNo);
+  const isOfAnswers = 2 * answers.filter((answer) => answer !== 'unknown').length > answers.length;
+  return isOfAnswers && readRows(column, readYesOrNo).some((answer) => answer !== 'yes');
 }
 
 /** Warns of columns with yes and no whose names do not say what a yes means. */
@@ -125,11 +133,13 @@ function chooseEnds(
   { until }: ConsentColumns,
 ): { readonly ends: TextColumn | undefined; readonly doubts: readonly string[] } {
   const dated = columns.flatMap((column) => {
-    const meaning = recognizeColumn(column);
+    const meaning = meaningOf(column);
     if (meaning?.holds !== 'ends') return [];
     const texts = distinctCellsOf({ ...column, cells: cellsOf(column) });
-    const match = column.declared === undefined ? meaning.match : 'unambiguous';
-    return { column, match, hasEnds: !texts.every(meansNoEnd), times: [...readEarliestTimes(texts).values()] };
+    const match = column.declared !== undefined || meaning.match === 'qualified' ? 'unambiguous' : meaning.match;
+    const order = inferDateOrder(texts);
+    const times = texts.flatMap((text) => readPossibleTimes(text, order)[0] ?? []);
+    return { column, match, hasEnds: !texts.every(meansNoEnd), times };
   });
   const unambiguous = dated.filter(({ match, hasEnds }) => match === 'unambiguous' && hasEnds);
   const ends = unambiguous.length === 1 ? unambiguous[0]!.column : undefined;
@@ -140,16 +150,28 @@ function chooseEnds(
     const doubt = `the column ${quoted(column.name)} may say when a consent ends, and is not used: ${remedy}`;
     const endsEarlier = times.some((time) => until === undefined || time < expandDay(until));
     const isUnread = match === 'unambiguous' && hasEnds && times.length === 0;
-    if (ends === undefined && match !== 'otherUse' && (endsEarlier || isUnread)) throw new DatasetRefused(file, doubt);
+    if (match !== 'otherUse' && (endsEarlier || isUnread)) throw new DatasetRefused(file, doubt);
     return doubt;
   });
   return { ends, doubts };
 }
 
-function describeUnusedStarts(columns: readonly TextColumn[]): string[] {
-  const names = columns.filter((column) => recognizeColumn(column)?.holds === 'starts').map(({ name }) => name);
+/** Warns of the columns of beginnings that no flag names. It refuses one in which a consent has not begun yet. */
+function checkUnusedStarts(
+  file: string,
+  columns: readonly TextColumn[],
+  persons: readonly string[],
+  { at }: ConsentColumns,
+): string[] {
+  const dated = columns.filter((column) => datesOf(column) === 'starts' && hasDates(column));
+  if (dated.length === 0) return [];
+
   const remedy = 'name the column with --from-column, or else with --ignore-column';
-  return names.length === 0 ? [] : [`${fewOf(names)} may say when a consent begins, and is not used: ${remedy}`];
+  const doubt = `${fewOf(dated.map(({ name }) => name))} may say when a consent begins, and is not used: ${remedy}`;
+  const findings =
+    at === undefined ? [] : dated.flatMap((column) => judgeDates(column, { persons, isPrivate: false, at }));
+  if (findings.some((finding) => finding.persons.size > 0)) throw new DatasetRefused(file, doubt);
+  return [doubt];
 }
 
 /** The column `label` is what a model predicts, and so holds data, not consents. */
@@ -210,9 +232,7 @@ export function chooseColumns(
   // A doubt about persons who get no manifest anyway cannot make the result wrong.
   const concernsManifest = ({ persons }: Finding): boolean => [...persons].some((person) => !leftOut.has(person));
   const unapplied = findings.filter((finding) => !applied.includes(finding));
-  const likelyRefusal = unapplied.find(
-    (finding) => concernsManifest(finding) && isLikelyNo(finding, hasAnswers, flags),
-  );
+  const likelyRefusal = unapplied.find((finding) => concernsManifest(finding) && isLikelyNo(finding, flags));
   if (likelyRefusal !== undefined) throw new DatasetRefused(file, describeDoubt(likelyRefusal));
 
   const listConsentingCells = ({ cells }: TextColumn): TextColumn['cells'] =>
@@ -221,16 +241,20 @@ export function chooseColumns(
   const unjudged = unflagged.filter((column) => findings.every((finding) => finding.column !== column));
   const doubts = [
     ...applied.flatMap((finding) => describeUnknown(file, finding)),
-    ...unapplied.filter((finding) => concernsManifest(finding) || finding.unknown.length > 0).map(describeDoubt),
+    ...unapplied.filter(concernsManifest).map(describeDoubt),
     ...(hasAnswers ? [] : describeUnexplained(unjudged)),
-    ...(starts === undefined ? describeUnusedStarts(unflagged) : []),
+    ...(starts === undefined ? checkUnusedStarts(file, unflagged, subjects, flags) : []),
     ...chosenEnds.doubts,
   ];
 
   const describeUse = ({ name }: TextColumn, flag: string): string =>
     `${file}: the column ${quoted(name)} counts as ${flag}, unless --ignore-column names it.`;
   const notes = [
-    ...appliedWithoutFlag.map(({ column, polarity }) => describeUse(column, flagOf[polarity!])),
+    ...appliedWithoutFlag.map(({ column, polarity, isOfSingleCells }) =>
+      isOfSingleCells === true
+        ? `${file}: the refusals in the column ${quoted(column.name)} count, unless --ignore-column names it.`
+        : describeUse(column, flagOf[polarity!]),
+    ),
     ...(chosenEnds.ends === undefined ? [] : [describeUse(chosenEnds.ends, '--until-column')]),
     ...doubts.map((doubt) => `warning: ${file}: ${doubt}.`),
   ];

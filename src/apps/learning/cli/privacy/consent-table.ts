@@ -12,7 +12,7 @@ import { openText } from '../../../../ml/data/table/text.ts';
 import { isMissing, quoted, visibleText } from '../../../../ml/data/table/values.ts';
 import { gunzipData } from '../../../../platform/gunzip.ts';
 import { chooseColumns, type ChosenColumns, type ConsentColumns } from './consent-column-choice.ts';
-import { readBytes } from './document-files.ts';
+import { now, readBytes } from './document-files.ts';
 import { nameOf } from './flag-values.ts';
 import { readTableTime } from './table-dates.ts';
 
@@ -133,7 +133,7 @@ function checkIds(consenting: Iterable<string>, leftOut: ReadonlySet<string>): s
 /** The persons who consent, by subject. `say` is told how that was decided. Throws `DatasetRefused` or `CommandRefused`. */
 export function readConsenting(file: string, flags: TableFlags, say: Say): Map<string, Period> {
   const table = readTable(file, flags.subjectColumn ?? 'subject', say);
-  const chosen = chooseColumns(file, table.columns, table.subjects, flags);
+  const chosen = chooseColumns(file, table.columns, table.subjects, { ...flags, at: now() });
   for (const note of chosen.notes) say(note);
 
   const answers = chosen.applied.filter(({ polarity }) => polarity === 'answers');

@@ -1,0 +1,160 @@
+/** A refusal counts in any column and wording, and under privacy no person's cells decide about another person. */
+import { gunzipSync } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { findConsentColumns, toSearchedFile } from '../../../../src/ml/data/persons/column-search.ts';
+import { screenRows } from '../../../../src/ml/data/persons/row-screening.ts';
+import { openTableFile } from '../../../../src/ml/data/table/table-file.ts';
+import { file } from '../site-files.ts';
+
+type Table = { readonly names: readonly string[]; readonly rows: readonly (readonly string[])[] };
+
+/** Searches and screens a table as its readers do. The first cell of a row is its person. */
+function findLeftOut({ names, rows }: Table, { isPrivate = false, labelChosenBy = undefined } = {}): string[] {
+  const text = [['id', ...names], ...rows].map((cells) => cells.map((cell) => `"${cell}"`).join()).join('\n');
+  const opened = openTableFile({ ...file(text), isTest: false }, 'id', gunzipSync);
+  const columns = findConsentColumns([toSearchedFile(opened)]).map((head) => ({
+    ...head,
+    labelChosenBy,
+    cells: rows.map((cells) => cells[1 + names.indexOf(head.name)]),
+  }));
+  const persons = rows.map(([person]) => person!);
+  return [...screenRows(columns, persons, { at: '2030-01-31', isPrivate, advice: 'Declare it' }).unconsenting].sort();
+}
+
+/** Only the last of 150 persons has the `odd` cell. */
+const withLastCell = (name: string, usual: string, odd: string): Table => ({
+  names: [name],
+  rows: Array.from({ length: 150 }, (_, row) => [`p${row}`, row < 149 ? usual : odd]),
+});
+
+const refusals = `withdrew consent | Consent withdrawn | CONSENT_WITHDRAWN | consent: no | Pt withdrew her consent by phone
+  | called on 3 May to withdraw consent | stopped treatment and revoked informed consent | consent was later withdrawn
+  | did not attend, withdrew consent | consent for research withdrawn | no consent | did not consent | consent not given
+  | refused to give consent | consent expired | opted out | Opt-out | opted out of the study | patient opted out (letter)
+  | withdrew | withdrawn from the study | Withdrawal by Subject | declined to participate | no longer wishes to take part
+  | asked us to delete her data | does not want his data used | objects to the use of her data | do not use
+  | Einwilligung widerrufen | hat die Einwilligung zurückgezogen | retrait du consentement | consentimiento retirado
+  | toestemming ingetrokken | consenso revocato | 同意撤回`;
+
+const remarks = `consent given | has not withdrawn consent | may withdraw consent at any time | did not opt out
+  | informed of the right to withdraw consent | no consent required | consent obtained, refused analgesia
+  | refused consent to surgery | marketing consent withdrawn | opted out of the pension plan | opted out of emails
+  | alcohol withdrawal | cash withdrawn | withdrew from the race | study drug withdrawn | Refused | Declined | Disagree
+  | no consensus | taking a car without consent | I do not agree with the ending | does not want surgery | expired`;
+
+const split = (texts: string): string[] => texts.split('|').map((text) => text.trim());
+
+test.for(split(refusals))('%j leaves its person out, in any row and column', (cell) => {
+  for (const name of ['notes', 'status', 'visit_outcome']) {
+    for (const isPrivate of [false, true]) {
+      expect(findLeftOut(withLastCell(name, 'seen', cell), { isPrivate })).toEqual(['p149']);
+    }
+  }
+});
+
+test.for(split(remarks))('%j is a remark, and leaves out nobody', (cell) => {
+  for (const isPrivate of [false, true]) {
+    expect(findLeftOut(withLastCell('notes', 'seen', cell), { isPrivate })).toEqual([]);
+  }
+});
+
+test.for([
+  ['withdrawn', 'no', 'yes'],
+  ['withdrew_consent', '0', '1'],
+  ['opted out', '', 'x'],
+  ['revoked_on', '', '2026-03-01'],
+  ['date_of_withdrawal', '', '45658'],
+  ['do_not_use', 'false', 'true'],
+  ['objection', 'N', 'Y'],
+  ['Widerruf', 'nein', 'ja'],
+  ['Widerrufsdatum', '', '1.3.2026'],
+  ['erasure_requested', '', 'yes'],
+  ['treatment', 'placebo', 'withdrew consent'],
+  ['consent_form', 'yes', ''],
+  ['consent_expiry', '2031-01-01', '2029-12-31'],
+])('%s = %j leaves out the person with %j', ([name, usual, odd]) => {
+  for (const isPrivate of [false, true]) {
+    expect(findLeftOut(withLastCell(name, usual, odd), { isPrivate })).toEqual(['p149']);
+  }
+});
+
+test.for([
+  ['Q1', 'I agree', 'I do not agree'],
+  ['status', 'enrolled', 'declined'],
+  ['final_result', 'Pass', 'Withdrawn'],
+  ['consent_date', '2026-01-01', ''],
+])('%s = %j with one %j stops a training, and under privacy leaves that person out', ([name, usual, odd]) => {
+  const table = withLastCell(name, usual, odd);
+  expect(() => findLeftOut(table)).toThrow(new RegExp(`"${name}".*Declare it`, 'u'));
+  expect(findLeftOut(table, { isPrivate: true })).toEqual(['p149']);
+});
+
+test('under privacy an ambiguous name stops a training whatever the cells are', () => {
+  const table = withLastCell('agreed', 'yes', 'yes');
+  expect(findLeftOut(table)).toEqual([]);
+  expect(() => findLeftOut(table, { isPrivate: true })).toThrow(/"agreed".*Declare it/u);
+});
+
+test.for([
+  ['Q1', 'Strongly agree|I agree|Neutral|I do not agree'],
+  ['agree', '1|2|3|4|5'],
+  ['withdrawn', '0|1|20|350|45658|12.5'],
+  ['informed consent version', '1|2|'],
+  ['loan_status', 'approved|declined'],
+  ['status', 'approved|rejected|expired'],
+])('%s = %s is plainly data', ([name, cells]) => {
+  expect(findLeftOut({ names: [name], rows: cells.split('|').map((cell, row) => [`p${row}`, cell]) })).toEqual([]);
+});
+
+test("a label is data, but another node cannot predict a consent without the owner's word", () => {
+  const predict = (table: Table, labelChosenBy) => findLeftOut(table, { labelChosenBy });
+  expect(predict(withLastCell('opted_out', 'no', 'yes'), 'owner')).toEqual([]);
+  expect(() => predict(withLastCell('opted_out', 'no', 'yes'), 'requester')).toThrow('is to be predicted');
+  expect(predict(withLastCell('outcome', 'Pass', 'Withdrawn'), 'requester')).toEqual([]);
+  expect(predict(withLastCell('outcome', 'cured', 'withdrew consent'), 'owner')).toEqual(['p149']);
+});
+
+const drawnNames =
+  split(`consent | consent_form | consent_clerk | biobank_consent | consent_date | consent_until | agreed
+  | valid_until | withdrawn | amount_withdrawn | opt_out | status | notes | Q1 | newsletter | Do you not consent?`);
+const drawnCells =
+  split(`yes | no | | | 1 | 0 | 2 | 350 | 12.5 | 7 | Ann | v2 | 45658 | 2001-01-01 | 2099-01-01 | 1/2/2030
+  | 31/3/2030 | 3/31/2030 | I consent | I do not consent | I do not agree | Neutral | declined | withdrawn | opted out`);
+
+/** Draws from a list by a linear congruential generator. */
+function makePicker(seed: number): <Item>(items: readonly Item[]) => Item {
+  let state = seed;
+  return (items) => {
+    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
+    return items[Math.floor((state / 2 ** 32) * items.length)]!;
+  };
+}
+
+/** Counts the drawn tables in which other cells of one person, or their absence, change the fate of the others. */
+function countDependentTables(isPrivate: boolean): number {
+  const pick = makePicker(1);
+  const fateOfOthers = (table: Table): string => {
+    try {
+      return findLeftOut(table, { isPrivate })
+        .filter((person) => person !== 'odd')
+        .join();
+    } catch (error) {
+      return (error as Error).name;
+    }
+  };
+  const isDependent = (): boolean => {
+    const names = [...new Set([pick(drawnNames), pick(drawnNames)])];
+    const options = names.map(() => [pick(drawnCells), pick(drawnCells)]);
+    const others = [...'abcda'].map((person) => [person, ...options.map(pick)]);
+    const drawOddRow = (): string[] => ['odd', ...names.map(() => pick(drawnCells))];
+    const variants = [others, [drawOddRow(), ...others], [drawOddRow(), ...others, drawOddRow(), drawOddRow()]];
+    return new Set(variants.map((rows) => fateOfOthers({ names, rows }))).size > 1;
+  };
+  return Array.from({ length: 400 }, isDependent).filter(Boolean).length;
+}
+
+test("under privacy, one person's cells change neither another person's fate nor whether the table is refused", () => {
+  expect(countDependentTables(true)).toBe(0);
+  // The same tables do show such a dependence where it is allowed.
+  expect(countDependentTables(false)).toBeGreaterThan(0);
+});
