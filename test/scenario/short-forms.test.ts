@@ -25,12 +25,12 @@ test.each<[string, unknown, unknown]>([
   ['training.earlyStopping', 5, { patience: 5 }],
   ['ledger.market', true, {}],
   ['sessions.limits', false, 'off'],
+  ['training.secureAggregation', false, 'off'],
 ])('%s: %j means %j', async (path, short, long) => {
   expect(await resolved({ [path]: short })).toEqual(await resolved({ [path]: long }));
 });
 
 test.each([
-  'training.secureAggregation',
   'training.privacy',
   'training.consent',
   'training.selection',

@@ -62,11 +62,17 @@ test.each([1, 2, 3, 4])('`at: round N` strikes in a round that a leader inherits
   expect((await projectWith(faults, {}, words).simulate({ seed })).faultHits['fault-1']).toBe(1);
 });
 
+const masking = { observe: 'sum-step-begun', where: { round: 2, step: 'mask' } };
+
 test.each([
   ['round 1 waits for worker-01 to join', { at: '5ms', kill: site }, {}],
-  ['round 2 waits for an update from worker-01 (silent)', { at: 'round 2', kill: site }, {}],
-  ['round 2 waits for an update from worker-01', { at: 'round 2', disk: { nodes: site, stall: true } }, {}],
-  ['round 2 waits for worker-01 (silent) in the step "keys" of its secure sum', { at: 'round 2', kill: site }, masks],
+  ['round 2 waits for an update from worker-01 (silent)', { at: masking, kill: site }, {}],
+  ['round 2 waits for an update from worker-01', { at: masking, disk: { nodes: site, stall: true } }, {}],
+  [
+    'round 2 waits for worker-01 (silent) in the step "keys" of its secure sum (training.secureAggregation)',
+    { at: 'round 2', kill: site },
+    masks,
+  ],
   [
     'the election of a leader waits for the disk of aggregator-00',
     { at: 'round 2', disk: { nodes: hub, stall: true } },
@@ -82,6 +88,13 @@ describe('a sole aggregator that has lost rounds', () => {
   test('says that its workers are ahead, and what to do', async () => {
     const run = await projectWith([restore], { rounds: 40 }).simulate();
     expect(messagesOf(run)).toMatch(/worker-00 \(already in round.*begin another training/u);
+  });
+
+  test('goes on if it has lost only the selection of the open round', async () => {
+    const backup = { at: { observe: 'sum-step-begun', where: { round: 2, step: 'deliver' } }, for: '850ms' };
+    const run = await projectWith([{ ...restore, ...backup }]).simulate();
+    expect(run.of('round-skipped')).toMatchObject([{ round: 2 }]);
+    expect(run.of('training-finished')).toHaveLength(1);
   });
 
   test('is reported by workers that have restarted too', async () => {

@@ -74,7 +74,7 @@ test.each([
   ['epsilonMax: 3', 'its policy has a privacy limit'],
   ['personsMin: 61', 'too few of its rows fit the scenario for its policy'],
 ])('a site with %s releases only its refusal, and the others go on', async (policy, reason) => {
-  const project = siteProject({}, policy);
+  const project = siteProject(policy.startsWith('masks') ? { secureAggregation: 'off' } : {}, policy);
   expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 1 });
   const { released, tasks } = await stepsOfSite(project);
   expect(new Set(released.map(({ what }) => what))).toEqual(new Set(['refusal']));
@@ -86,7 +86,7 @@ test("a policy's epsilonMax ends a site's rounds before the scenario's budget do
   const project = siteProject({ privacy, rounds: 6, localEpochs: 1, quorum: '50%' }, 'epsilonMax: 1.5');
   expect(await project.run()).toMatchObject({ rounds: 6 });
   const { released } = await stepsOfSite(project);
-  expect(released.filter(({ what }) => what === 'update').map(({ round }) => round)).toEqual([1, 2]);
+  expect(released.filter(({ what }) => what === 'masked update').map(({ round }) => round)).toEqual([1, 2]);
   expect(released.findLast(({ reason }) => reason !== undefined).reason).toContain('budget for all trainings is spent');
 });
 

@@ -6,7 +6,7 @@ import { encodingIn, readMetadata } from '../../../src/protocols/learning/traini
 import { patients, readingSites, SiteProject, tableSites } from '../../support/learning/site-project.ts';
 
 test('sites weigh as their rows, get no shard, and the run repeats without their folders', async () => {
-  const project = new SiteProject(tableSites, [patients(40), patients(80), patients(200)]);
+  const project = new SiteProject({ ...tableSites, secureAggregation: 'off' }, [40, 80, 200].map(patients));
   const run = await project.run();
   expect(run).toMatchObject({ verdict: 'pass', rounds: 2 });
   const weights = (await project.events('update-counted')).map((line) => /"samples":(\d+)/u.exec(line)![1]);
@@ -64,7 +64,7 @@ test.each(withAndWithoutMasks)('counts of millions weigh exactly, and an absurd 
 test('counts that are negative, fractions or no numbers are refused', async () => {
   const project = new SiteProject(
     readingSites,
-    [3, -1, 2.5, null].map((count) => ({ count, weight: count })),
+    [3, 3, -1, 2.5, null].map((count) => ({ count, weight: count })),
   );
   expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 2 });
   expect(project.lastWeight()).toBe(3);

@@ -23,7 +23,7 @@ import {
   inviteWorkers,
   type SumProgress,
 } from '../../../protocols/learning/private-training/leader-acts.ts';
-import { isRestartRefusal } from '../../../protocols/learning/private-training/worker-acts.ts';
+import { describeActRefusal, isRestartRefusal } from '../../../protocols/learning/private-training/worker-acts.ts';
 import { defined, serverStateOf } from '../../../protocols/learning/round-commit/carried.ts';
 import {
   countTakingPart,
@@ -113,6 +113,7 @@ function beginSecureSum(step: AggregatorStep): void {
   });
   if (transcript === undefined) return inviteToSum(step, drawWorkers(context, []));
   if (!partsHaveQuorum(context, parts)) {
+    if (countTakingPart(context.ledger) < secureSumWorkersMin(context)) return abandonSum(step);
     if (retryWithoutMember(step, findMemberWithoutUpdates(context))) return;
     const failed = parts.flatMap((part) => part.failed ?? []);
     // Stop as a training without masks would. Further rounds would only spend the other sites' privacy budgets.
@@ -428,7 +429,10 @@ function abandonSum(step: AggregatorStep): void {
   // Attempts that keep failing after the exchange of keys skip the round, because the next round has other groups.
   const isStuck = hadKeys && failedAttempts + 1 >= triesMax;
   const needsOtherSample = isSampled && optionsOf(context).followsPresent !== true;
-  if (needsOtherSample || isStuck || openSelection(ledger) !== undefined) {
+  // Workers have masked in this round already if the committee has lost its selection, as through a restore.
+  const hasMasked = failed.some(({ reason }) => reason === describeActRefusal('alreadyMasked'));
+  const isSpent = hasMasked && optionsOf(context).followsPresent === true;
+  if (needsOtherSample || isStuck || isSpent || openSelection(ledger) !== undefined) {
     return skipRound(step, describeTooFewWorkers(context, invited, failed));
   }
   const reason = serving?.step === 'keys' ? whyTooManyFailed(context, invited, failed) : undefined;

@@ -13,7 +13,7 @@ import { lostWithLink, paceAfter, sentNow } from '../../../protocols/learning/tr
 import { aggregatorOf, resetOnAnswer, type WorkerContext, type WorkerEvent } from './context.ts';
 import { reportFailure } from './joining.ts';
 import type { EventOf, WorkerStep } from './step.ts';
-import { trainingInput, trainTaskName } from './training.ts';
+import { noteIfAhead, trainingInput, trainTaskName } from './training.ts';
 
 /** Tells the other regions of the chart that the worker leaves. */
 export const raiseLeaving = raise<WorkerContext, WorkerEvent>(() => ({ type: 'Leaving' }));
@@ -132,11 +132,9 @@ function adoptAggregator(step: WorkerStep, { from, message }: EventOf<'RoundOpen
   step.set({ aggregator: from, witness: message.witness, ...resetOnAnswer });
 }
 
-/** Rejects an older round. If a restarted worker has a later round on disk, it keeps the number for `describeWait`. */
 function rejectStaleRound(step: WorkerStep, { type, from, message }: EventOf<'RoundOpened'>): void {
-  const { round, trained } = step.state;
   step.reject(`stale${type}`, from);
-  if (round === 0 && message.round < (trained?.round ?? 0)) step.set({ refusedRound: message.round });
+  noteIfAhead(step, message.round);
 }
 
 /** Says that a restarted worker is ahead of the committee, which sees only round 0 in the worker's heartbeats. */

@@ -48,7 +48,7 @@ import {
   type WorkerEvent,
 } from './context.ts';
 import type { EventOf, WorkerStep } from './step.ts';
-import { trainingInput, trainTaskName } from './training.ts';
+import { noteIfAhead, trainingInput, trainTaskName } from './training.ts';
 
 type VaultAnswer = EventOf<'vaultDone' | 'vaultRefused'>;
 
@@ -297,6 +297,7 @@ function askVaultForSumAnswer(step: WorkerStep, { from, message: request }: Even
   }
   // A site that is about to leave must not raise the threshold of the others.
   if (whyNoUpdate(options) !== undefined) return;
+  noteIfAhead(step, request.round);
   const checks = request.step === 'keys' ? checkingCalls(learnerSiteOf(step.state), step) : [];
   const answerCall = answerSumRequest.call({
     options: options.secureAggregation,

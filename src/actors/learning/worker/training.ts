@@ -217,6 +217,12 @@ function restoreTrainingResult(step: WorkerStep, { records }: EventOf<'restored'
   if (trained !== undefined) step.set({ trained, kept: trained.kept });
 }
 
+/** If a restarted worker has a later round on disk than it is asked for, it keeps the number for `describeWait`. */
+export function noteIfAhead(step: WorkerStep, askedRound: number): void {
+  const { round, trained } = step.state;
+  if (round === 0 && askedRound < (trained?.round ?? 0)) step.set({ refusedRound: askedRound });
+}
+
 /** Makes the update ready to be submitted. The next training builds on the state that goes with this update. */
 function releaseUpdate(step: WorkerStep): void {
   const { options } = step.state;

@@ -305,6 +305,9 @@ export const answerSumRequest = defineAct('secure-sum/answer', (input: SumClient
   if (input.training !== undefined) enterTraining(input.training, input.options, vault);
   const knownSession = loadSession(vault);
   const order = knownSession === undefined ? 1 : round - knownSession.sum.round || attempt - knownSession.sum.attempt;
+  // A server that was restored from a backup may ask anew for a round, and with a lower attempt.
+  const isAskedAnew = order !== 0 && step === 'keys' && round === lastMaskedRound(vault, input.options);
+  if (isAskedAnew && input.options.followsPresent === true) refuse('alreadyMasked');
   if (order < 0) refuse('staleSum');
   if (order > 0 && step !== 'keys') refuse('unknownSum');
   const earlierAnswer = order === 0 ? knownSession!.answered[step] : undefined;

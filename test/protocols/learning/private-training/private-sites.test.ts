@@ -49,7 +49,7 @@ describe('the pooled score', () => {
     const margin = Number(/±([\d.]+)/u.exec(result.note)[1]);
     expect(margin).toBeLessThan(0.04);
     expect(Math.abs(result.evaluation.accuracy - exact)).toBeLessThan(2 * margin);
-    const released = dataOf('site-released').filter(({ what }) => what !== 'update' && what !== 'refusal');
+    const released = dataOf('site-released').filter(({ what }) => !what.endsWith('update') && what !== 'refusal');
     expect(new Set(released.map(({ what }) => what))).toEqual(new Set(['noised scores']));
   });
 

@@ -81,6 +81,9 @@ async function train(...given: Parameters<typeof prepare>) {
   return { ...run, result: result?.document as TrainingResult, file: Buffer.from(modelFile ?? []) };
 }
 
+/** Masks hide each site's share. */
+const unmasked = { secureAggregation: 'off' };
+
 describe.each(ways)('$key', (way) => {
   const nameOf = (site: number): string => `${way.role}-0${site}`;
 
@@ -120,7 +123,11 @@ describe.each(ways)('$key', (way) => {
   });
 
   test.each(['', '2'])('states the shares that are in the weights, if the sites [%s] fail', async (failing) => {
-    const { result, file } = await train(way, { ...marking(failing), ...(way === swarm && { outerMomentum: 0 }) });
+    const { result, file } = await train(way, {
+      ...marking(failing),
+      ...unmasked,
+      ...(way === swarm && { outerMomentum: 0 }),
+    });
     const weights = readTensor(file, 'w');
     const shares = weights.map((weight) => expect.closeTo(weight / sum(weights), 4));
     expect(result.sites!.map(({ share }) => share)).toEqual(shares);
@@ -293,7 +300,11 @@ test.each([
 test('a committee keeps its count when all members restart', async () => {
   const faults = [{ id: 'crash', at: 'round 12', kill: { aggregator: 3 }, restart: '1s' }];
   const nodes = { ...rounds.servers, aggregator: 3, worker: 4 };
-  const { result, file } = await train(rounds, { ...classifier, rounds: 14, quorum: '100%' }, { nodes, faults });
+  const { result, file } = await train(
+    rounds,
+    { ...classifier, ...unmasked, rounds: 14, quorum: '100%' },
+    { nodes, faults },
+  );
   expect(result.sites).toMatchObject(trainedRows.map((rows) => ({ rounds: 14, share: near(rows / sum(trainedRows)) })));
   expect(result.evaluation).toMatchObject(rescore(file));
 });
