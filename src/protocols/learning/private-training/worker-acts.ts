@@ -8,7 +8,15 @@ import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Micros } from '../../../kernel/time.ts';
-import { DatasetRefused, decodeDataset, encodeDataset, selectSamples, withSalt } from '../../../ml/data/dataset.ts';
+import {
+  DatasetRefused,
+  decodeDataset,
+  encodeDataset,
+  selectSamples,
+  withSalt,
+  type Dataset,
+} from '../../../ml/data/dataset.ts';
+import { groupRowsByPerson } from '../../../ml/data/splits.ts';
 import { floatsOfBytes } from '../../../ml/floats.ts';
 import { UpdateRefused } from '../../../ml/merging/merge.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
@@ -84,16 +92,21 @@ const none = new Uint8Array(0);
 
 type Sealing = ConsentContext & { readonly shard: BlobRef | null };
 
+/** The rows of each person of a dealt shard. The persons that its table names take the place of made-up ones. */
+function divideShard(data: Dataset | null, { rowsPerPerson }: ConsentOptions): number[][] {
+  const count = data?.labels.length ?? quadraticSamplesPerWorker;
+  const madeUp = Uint32Array.from({ length: count }, (_, row) => Math.floor(row / (rowsPerPerson ?? count)));
+  return groupRowsByPerson(rowsPerPerson === undefined ? madeUp : (data?.persons ?? madeUp));
+}
+
 /** Pairs of a subject and their encoded rows. Under `consent.tables` the shard is that list; others are divided. */
 function personsIn({ node, shard, consent }: Sealing, vault: ActContext): (readonly [string, Uint8Array])[] {
   if (consent.tables !== undefined) return decode(vault.blobs.read(shard!)) as [string, Uint8Array][];
   const data = shard && refusing('unfitRows', () => decodeDataset(vault.blobs.read(shard), 'shard'));
-  const count = data?.labels.length ?? quadraticSamplesPerWorker;
-  const each = consent.rowsPerPerson ?? count;
-  return Array.from({ length: Math.ceil(count / each) }, (_, place) => {
-    const indices = Array.from({ length: Math.min(each, count - place * each) }, (_row, at) => place * each + at);
-    return [`${node}.person-${place}`, data ? encodeDataset(selectSamples(data, indices)) : none];
-  });
+  return divideShard(data, consent).map((indices, place) => [
+    `${node}.person-${place}`,
+    data ? encodeDataset(selectSamples(data, indices)) : none,
+  ]);
 }
 
 /** Gives the blob of a dealt shard's sealed rows. Only the first call enrols its persons, with made-up consents. */
