@@ -712,7 +712,7 @@ boundaries:
       - id: site-person-isolated
         category: detecting
         threat: A coordinator chooses a split, columns, categories or a batch that set one person of a site apart.
-        control: The site chooses its rows, and its policy sets the fewest persons behind any release. A few odd rows change no count and no refusal.
+        control: The site chooses its rows, and its policy sets the fewest persons behind any release. A few odd rows cause no refusal, and no count tells how many they are.
         remaining: Without noise, crafted weights or the comparison of many releases can still recover single rows.
         tests:
           test/actors/learning/coordinator-keys.long.test.ts: [every key is listed]

@@ -76,10 +76,9 @@ test('learning: untidy sites are told what is wrong, train, and predict from the
   coordinator.write('first.yaml', scenario(guessed, { model: 'softmax', rounds: 1 }));
   await submit('first.yaml');
   await east!.node.waitFor(/rows are left out for gaps in "crp".*missing: fill/u);
-  await south!.node.waitFor(/"patient_id" seems to name persons/u);
-  await west!.node.waitFor(/column "creatinine" has the mean 11\d .*another unit/u);
+  await south!.node.waitFor(/"patient_id" identifies the persons/u);
+  await west!.node.waitFor(/column "creatinine" has the mean 11\d .*unit/u);
 
-  south!.owner.write('policy.yaml', 'person: patient_id');
   west!.owner.write('visits.csv', west!.owner.read('mended.txt'));
   const columns = printedColumns(await submit('look.yaml'));
   const statistics = await fetchStatistics('looked');

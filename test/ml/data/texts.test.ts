@@ -273,10 +273,11 @@ describe('the texts of a site', () => {
     expect(textsOf(heldOut).filter((text) => textsOf(train).includes(text))).toEqual([]);
   });
 
-  test('another row stands in for a single blank one, with its own label', () => {
+  test('lose a single blank one, and no row stands in for it', () => {
     const { train, test: heldOut } = readEntries(sites, inJson(visits.with(0, { ...visits[0]!, note: ' ' })));
     const found = [train, heldOut].flatMap((part) => textsOf(part).map((note, row) => [note, 'ab'[part.labels[row]!]]));
-    expect(found).toHaveLength(58);
+    // Three to five further rows hide how many are blank.
+    expect([visits.length - 6, visits.length - 5, visits.length - 4]).toContain(found.length);
     expect(visits.map(({ note, y }) => [note, y])).toEqual(expect.arrayContaining(found));
   });
 

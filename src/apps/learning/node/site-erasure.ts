@@ -11,6 +11,7 @@ import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import type { FolderEntry } from '../../../ml/data/packed-folder.ts';
 import { spellingKeyOf } from '../../../ml/data/persons/spelling.ts';
 import { findIdColumnOfSite } from '../../../ml/data/sites/site-opening.ts';
+import type { PersonRules } from '../../../ml/data/sites/site-persons.ts';
 import { defaultPolicy, namedPersonColumn, type SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
 import { readSiteTable, type WantedColumn } from '../../../ml/data/sites/site-table.ts';
@@ -119,21 +120,31 @@ const byHand = "remove the person's rows from the site's own files, and start th
 
 type PersonColumn = { readonly site: string; readonly column: string } | { readonly whyNone: string };
 
+/** Undefined also where such a training would stop. */
+function tryFindingColumn(entries: readonly FolderEntry[], rules: PersonRules): string | undefined {
+  try {
+    return findIdColumnOfSite(entries, { ...rules, gunzip: gunzipData });
+  } catch (error) {
+    if (error instanceof SiteRefused || error instanceof DatasetRefused) return undefined;
+    throw error;
+  }
+}
+
 /**
- * The column of persons in a site's tables: the one that its policy names, or else the one that a training finds, with
- * or without `privacy`. Undefined if there is none, or if only the policy can decide. Throws `FolderRefused`.
+ * The column of persons in a site's tables: the one that its policy names, or else the one that a training finds.
+ * Undefined if there is none, or if a training with `privacy` finds another one. Throws `FolderRefused`.
  */
 export async function findColumnIn(site: string, written: ValueMap | undefined): Promise<string | undefined> {
   const policy = (written as SitePolicy | undefined) ?? defaultPolicy;
   if (policy.person !== undefined) return namedPersonColumn(policy);
   try {
     const { entries } = await readSiteTables(dirname(site), basename(site), {});
-    const find = (isPrivate: boolean): string | undefined =>
-      findIdColumnOfSite(entries, { policy, isPrivate, gunzip: gunzipData });
-    const column = find(false);
-    return column === find(true) ? column : undefined;
+    const [column, underPrivacy = column] = [false, true].map((isPrivate) =>
+      tryFindingColumn(entries, { policy, isPrivate }),
+    );
+    return column === underPrivacy ? column : undefined;
   } catch (error) {
-    if (error instanceof SiteRefused || error instanceof DatasetRefused) return undefined;
+    if (error instanceof DatasetRefused) return undefined;
     if ((error as NodeJS.ErrnoException).syscall === undefined) throw error;
     throw new FolderRefused(`${site} cannot be read (${(error as Error).message})`, site);
   }

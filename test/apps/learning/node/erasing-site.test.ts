@@ -19,8 +19,10 @@ async function eraseWith(files: Record<string, string>) {
 
 const byPatient = { 'site/policy.yaml': 'person: patient\n' };
 
-test('the person is erased in both places', async () => {
-  const { outcome, folder } = await eraseWith(byPatient);
+const unnamed = { 'site/ward.csv': 'patient_id,age\nADA,31\nbo,62\n' };
+
+test.each([byPatient, unnamed])('with %j the person is erased in both places', async (files) => {
+  const { outcome, folder } = await eraseWith(files);
   expect(outcome).toMatchObject({ result: [enrolled[0], { dataProduct: 'site' }] });
   expect(readErased(folder)).toEqual(['ada']);
 });
@@ -35,5 +37,5 @@ test.each([
 });
 
 test('a site that names no persons does not fail the erasure of an enrolled one', async () => {
-  expect((await eraseWith({})).outcome).toEqual({ result: enrolled });
+  expect((await eraseWith({ 'site/policy.yaml': 'person: off\n' })).outcome).toEqual({ result: enrolled });
 });

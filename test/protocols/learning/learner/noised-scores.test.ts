@@ -50,6 +50,17 @@ test.each([
   expect(coverageOf(all[0]!.accuracyMargin!)).toBeLessThan(0.7);
 });
 
+test('persons without a usable row do not bias the accuracy, and only a noised count tells of them', () => {
+  const withUnscored = [...Array.from({ length: 100 }, (): number[] => []), ...persons];
+  const charge = { samplingRate: 1, noiseMultiplier: 3, steps: 1 };
+  const all = Array.from({ length: 60 }, (_, seed) =>
+    estimateScores([scoreLabels(withUnscored, { ...protection(seed, charge), countsUnscored: true })], ['a', 'b'])!,
+  );
+  const covered = all.filter(({ scores, margin }) => Math.abs(scores.accuracy! - 0.3) <= margin);
+  expect(covered.length).toBeGreaterThanOrEqual(55);
+  expect(new Set(all.map(({ scores }) => scores.samples)).size).toBeGreaterThan(5);
+});
+
 test('one person with 50 rows moves the sums by at most the clip, which the noise is scaled to', () => {
   const charge = { samplingRate: 1, noiseMultiplier: 4, steps: 1 };
   const sumsOf = (seed: number, label: number) => scoreLabels([Array(50).fill(label)], protection(seed, charge)).sums;

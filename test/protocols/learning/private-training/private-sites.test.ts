@@ -1,4 +1,5 @@
 /** Private trainings on the tables of sites, in all four ways of training. */
+import { hash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { runScenario } from '../../../../src/testing/run-scenario.ts';
 import { patients, SiteProject, tableSites, visits } from '../../../support/learning/site-project.ts';
@@ -58,9 +59,12 @@ describe('the pooled score', () => {
       .split('\n')
       .filter((_, row) => row <= 250)
       .join('\n');
-    const files = { 'sites/policy.yaml': 'person: patient', 'sites/site-0/test.csv': ofTest };
+    const files = { 'sites/site-0/test.csv': ofTest };
     const { result } = await train({ tables: [visits(800), visits(400), visits(400)], section: quickly, files });
-    expect(result.evaluation).toMatchObject({ samples: 50 + 20 + 20, sites: 3 });
+    const heldOut = Array.from({ length: 100 }, (_, id) => hash('sha256', `p${id}`)).filter(
+      (digest) => digest < '3333',
+    );
+    expect(result.evaluation).toMatchObject({ samples: 50 + 2 * heldOut.length, sites: 3 });
   });
 
   test('survives a restart of a site after its score, with the same noise', async () => {

@@ -254,7 +254,7 @@ test('another spelling does not undo a deletion, and a manifest does not outweig
 
 test.each([
   ['person: mrn', 2, 'the deletion is not complete'],
-  ['groupMin: 3', 0, 'warning: the site cannot tell whose the rows'],
+  ['person: off', 0, 'warning: the site cannot tell whose the rows'],
 ])('deleting an enrolled person beside a site with %j exits with %i', async (policy, exitCode, words) => {
   const project = makeClinic(['ada'], [manifest('ada')]);
   await project.output(enrol);
