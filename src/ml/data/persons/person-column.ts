@@ -147,9 +147,11 @@ function chooseByCells(ranked: Choice, all: readonly Candidate[]): Choice {
   const clear = usable.filter(({ isUnclear }) => !isUnclear);
   // An `id` that is different in every row may number the visits.
   const others = clear.filter((candidate) => candidate.holding !== 'id' || repeats(candidate));
-  const choice = ofFirstKind(
-    [others, usable.filter(({ isUnclear }) => isUnclear), clear].find((some) => some.length > 0) ?? [],
-  );
+  const unclear = usable.filter(({ isUnclear }) => isUnclear);
+  const best = ofFirstKind([others, unclear, clear].find((some) => some.length > 0) ?? []);
+  // An `id` that repeats may number the visits of each person.
+  const names = others.filter((one) => (one.holding === 'full name' || one.holding === 'email') && repeats(one));
+  const choice = best[0]?.holding === 'id' ? [...best, ...names] : best;
   if (choice.length <= 1) return choice;
 
   const widest = choice.filter((outer) => choice.every((inner) => isNestedIn(outer, inner)));

@@ -35,12 +35,12 @@ const roleWords = wordSet(`subject user customer client member student pupil emp
   usuario alumno estudiante empleado socio`);
 const shortPersonWords = wordSet('pat pt pers resp vp sub');
 const childWords = wordSet('child kid infant baby');
-/** Alone, these words are mostly something else. */
-const shortRoleWords = wordSet('emp cust bene');
+/** These words count only beside a word for an id or a name, because alone they are mostly something else. */
+const rolesOfIds = wordSet('emp cust bene passenger guest visitor buyer learner driver author reviewer');
 /** Persons who appear in the rows of others. */
 const bystanderWords = wordSet(`doctor physician surgeon clinician nurse therapist teacher interviewer mother father
   parent spouse guardian arzt medecin medico`);
-const whoWords = [personWords, roleWords, shortPersonWords, childWords, shortRoleWords, bystanderWords];
+const whoWords = [personWords, roleWords, shortPersonWords, childWords, rolesOfIds, bystanderWords];
 
 const idWords = wordSet(`id uid uuid guid identifier identifiant identificador no nr nbr num number nummer numero key
   code codigo kennung ref hash pseudonym`);
@@ -61,8 +61,10 @@ const wholeNames: readonly (readonly [RegExp, Holding])[] = [
   [/^(?:(?:first|given|middle|maiden|nick|fore|f|vor)name|namefirst|prenom|voornaam)$/u, 'first name'],
   [/^(?:(?:home|street|postal|mailing|ip)?address|adresse|anschrift|iban|(?:credit)?cardnumber)$/u, 'detail'],
 ];
-const bareIdForm =
-  /^(?:uid|uuid|guid|identifier|identifiant|nr|(?:record|case|study)?id|id(?:no|nr|num|number|code))$/u;
+const bareIdForms = [
+  /^(?:id|uid|uuid|guid|identifier|identifiant|nr|idcode)$/u,
+  /^(?:id|record|case|chart|study|fall)(?:id|no|nr|num|number|nummer)$/u,
+];
 
 const anyOf = (sets: readonly ReadonlySet<string>[]): string => sets.flatMap((set) => [...set]).join('|');
 /** Compounds such as `patientid`, `Patientennummer` and `idpaciente`. */
@@ -125,7 +127,7 @@ export function holdingOf(column: string): Holding | undefined {
   const whole = wholeNames.find(([form]) => spellings.some((spelling) => form.test(spelling)))?.[1];
   if (whole !== undefined) return isNumbered || who.some((word) => bystanderWords.has(word)) ? 'detail' : whole;
 
-  if (who.length === 0 && bareIdForm.test(rest.join(''))) return 'id';
+  if (who.length === 0 && bareIdForms.some((form) => form.test(rest.join('')))) return 'id';
   if (rest.length === 0) return who.length === 1 && !isNumbered ? holdingOfWord(who[0]!) : undefined;
   const named = rest.filter((word) => who.length === 0 || word !== 'study');
   if (named.length === 0 || !named.every((word) => idWords.has(word) || nameWords.has(word))) return undefined;

@@ -71,6 +71,7 @@ describe('among several columns', () => {
   test.for<[string | undefined, Cells]>([
     ['patient_id', { id: visit, doctor_id: among(7, 8, 9), patient_id: ofForty }],
     ['patient_id', { patient_name: ofForty, user_id: among(7, 8, 9), patient_id: ofForty }],
+    ['id', { patient_name: ofForty, id: ofForty }],
     ['mrn', { patient_no: visit, mrn: ofForty }],
     ['name', { id: visit, name: (row) => `Ann Lee${ofForty(row)}` }],
     ['id', { name: among('aspirin', 'insulin', 'heparin'), id: ofForty }],
@@ -92,6 +93,7 @@ describe('the key person', () => {
     expect(() => fromCells({ customer_id: ofForty, employee_id: (row) => row % 7 })).toThrow(asking);
     expect(() => fromCells({ user: among('alice', 'carol', 'dave') })).toThrow(asking);
     expect(() => fromCells({ user: among('alice', 'carol', 'dave') })).not.toThrow(/alice/u);
+    expect(() => fromCells({ id: (row) => row % 3, patient_name: ofForty })).toThrow(asking);
     expect(() => fromHeader(['id', 'name'])).toThrow(asking);
   });
 
