@@ -57,7 +57,7 @@ async function measureTraining(folder: string, { sites, model }: Case, keys: obj
   const text = JSON.stringify({
     name: 'site-masks',
     nodes: { bootstrap: 1, aggregator: 1, worker: sites, client: 1 },
-    training: { ...shape, ...model, localSteps: 30, trainAlone: false, ...keys },
+    training: { ...shape, ...model, localSteps: 30, trainAlone: 'never', ...keys },
     cryptography: 'real',
     expect: [{ eventually: 'training finished' }],
   });
