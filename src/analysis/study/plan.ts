@@ -241,8 +241,8 @@ class Planner {
     // The processes that make the runs may begin on another day.
     const consentDate = consentDateIn(data.files);
     const scenario = { ...loaded.scenario, ...(consentDate !== undefined && { consentDate }) };
-    for (const override of listDateOverrides(loaded.scenario, loaded.registry, data.files))
-      this.#dateOverrides.add(override);
+    const dateOverrides = listDateOverrides(loaded.scenario, loaded.registry, data.files);
+    for (const override of dateOverrides) this.#dateOverrides.add(override);
     this.#runs.push({ ...this.#named(cell, seed, scenario, digests), changes: [...changes, ...switches] });
   }
 

@@ -106,8 +106,8 @@ function meaningOfWords(words: readonly string[]): ColumnMeaning | undefined {
   // In `consent_to_research`, "to" is no end.
   const namesEnd = namesPeriod && kinds.findLast((kind) => kind !== 'day' && kind !== 'start') === 'end';
   // A database keeps the history of its rows under `valid_to`, so only `valid_until` counts without a word for consent.
-  if (match === 'ambiguous' && !namesConsent && has('validity') && has('expiry'))
-    return { holds: 'ends', match: 'qualified' };
+  const isValidUntil = match === 'ambiguous' && !namesConsent && has('validity') && has('expiry');
+  if (isValidUntil) return { holds: 'ends', match: 'qualified' };
   if (has('expiry') || namesEnd) return { holds: 'ends', match };
   if (namesPeriod && has('day')) return { holds: 'starts', match };
   if (asksConsent) return { holds: 'answers', match: matchOfAnswers(words, match) };

@@ -65,8 +65,8 @@ function describeContent(
   { at }: ScreeningRules,
 ): string {
   const day = at?.slice(0, 10);
-  if (dates !== undefined)
-    return dates === 'ends' ? `a consent that has lapsed by ${day}` : `a consent that begins after ${day}`;
+  if (dates === 'ends') return `a consent that has lapsed by ${day}`;
+  if (dates === 'starts') return `a consent that begins after ${day}`;
   if (isOfSingleCells === true) return `a cell such as ${quoted(visibleText(column.cells[answers.indexOf('no')]!))}`;
   return polarity === 'withdrawals' ? 'a withdrawal' : 'no clear yes';
 }

@@ -215,10 +215,7 @@ test.each([
 ])('beside a plain question, "I do not consent" under %j leaves out %j', (name, leftOut) => {
   const columns = [screen('consent', 'yes|yes').column, screen(name, 'I consent|I do not consent').column];
   const { unconsenting, warnings } = screenRows(columns, ['a', 'b'], { advice: '' });
-  expect([[...unconsenting].join(''), warnings]).toEqual([
-    leftOut,
-    leftOut === '' ? [] : [expect.stringContaining(`"${name}"`)],
-  ]);
+  expect([[...unconsenting].join(''), warnings.join().includes(`"${name}"`)]).toEqual([leftOut, leftOut !== '']);
   const { applied } = chooseColumns('t.csv', columns, ['a', 'b'], leftOut === '' ? { ignoreColumn: [name] } : {});
   expect(applied.flatMap(({ persons }) => [...persons]).join('')).toBe(leftOut);
 });

@@ -1,6 +1,8 @@
 /** A refusal counts in any column and wording, and under privacy no person's cells decide about another person. */
 import { gunzipSync } from 'node:zlib';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { DatasetRefused } from '../../../../src/ml/data/dataset.ts';
 import { findConsentColumns, toSearchedFile } from '../../../../src/ml/data/persons/column-search.ts';
 import { screenRows } from '../../../../src/ml/data/persons/row-screening.ts';
 import { openTableFile } from '../../../../src/ml/data/table/table-file.ts';
@@ -121,40 +123,39 @@ const drawnCells =
   split(`yes | no | | | 1 | 0 | 2 | 350 | 12.5 | 7 | Ann | v2 | 45658 | 2001-01-01 | 2099-01-01 | 1/2/2030
   | 31/3/2030 | 3/31/2030 | I consent | I do not consent | I do not agree | Neutral | declined | withdrawn | opted out`);
 
-/** Draws from a list by a linear congruential generator. */
-function makePicker(seed: number): <Item>(items: readonly Item[]) => Item {
-  let state = seed;
-  return (items) => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return items[Math.floor((state / 2 ** 32) * items.length)]!;
-  };
+const anyCell = fc.constantFrom(...drawnCells);
+
+/** A table of five rows, in which each column has two different cells, and up to three rows of one more person. */
+const tableAndPerson = fc
+  .record({
+    names: fc.uniqueArray(fc.constantFrom(...drawnNames), { minLength: 2, maxLength: 2 }),
+    options: fc.tuple(fc.tuple(anyCell, anyCell), fc.tuple(anyCell, anyCell)),
+    choices: fc.array(fc.tuple(fc.nat(1), fc.nat(1)), { minLength: 5, maxLength: 5 }),
+    oddCells: fc.array(fc.tuple(anyCell, anyCell), { minLength: 1, maxLength: 3 }),
+  })
+  .map(({ names, options, choices, oddCells }) => ({
+    names,
+    rows: choices.map((chosen, row) => ['abcda'[row]!, ...chosen.map((choice, place) => options[place]![choice]!)]),
+    oddRows: oddCells.map((cells) => ['odd', ...cells]),
+  }));
+
+function findFateOfOthers(table: Table, isPrivate: boolean): string[] | 'refused' {
+  try {
+    return findLeftOut(table, { isPrivate }).filter((person) => person !== 'odd');
+  } catch (error) {
+    if (error instanceof DatasetRefused) return 'refused';
+    throw error;
+  }
 }
 
-/** Counts the drawn tables in which other cells of one person, or their absence, change the fate of the others. */
-function countDependentTables(isPrivate: boolean): number {
-  const pick = makePicker(1);
-  const fateOfOthers = (table: Table): string => {
-    try {
-      return findLeftOut(table, { isPrivate })
-        .filter((person) => person !== 'odd')
-        .join();
-    } catch (error) {
-      return (error as Error).name;
-    }
-  };
-  const isDependent = (): boolean => {
-    const names = [...new Set([pick(drawnNames), pick(drawnNames)])];
-    const options = names.map(() => [pick(drawnCells), pick(drawnCells)]);
-    const others = [...'abcda'].map((person) => [person, ...options.map(pick)]);
-    const drawOddRow = (): string[] => ['odd', ...names.map(() => pick(drawnCells))];
-    const variants = [others, [drawOddRow(), ...others], [drawOddRow(), ...others, drawOddRow(), drawOddRow()]];
-    return new Set(variants.map((rows) => fateOfOthers({ names, rows }))).size > 1;
-  };
-  return Array.from({ length: 400 }, isDependent).filter(Boolean).length;
-}
+const othersKeepTheirFate = (isPrivate: boolean) =>
+  fc.property(tableAndPerson, ({ names, rows, oddRows }) => {
+    const fate = findFateOfOthers({ names, rows }, isPrivate);
+    expect(findFateOfOthers({ names, rows: [...oddRows, ...rows] }, isPrivate)).toEqual(fate);
+  });
 
 test("under privacy, one person's cells change neither another person's fate nor whether the table is refused", () => {
-  expect(countDependentTables(true)).toBe(0);
+  fc.assert(othersKeepTheirFate(true), { numRuns: 600 });
   // The same tables do show such a dependence where it is allowed.
-  expect(countDependentTables(false)).toBeGreaterThan(0);
+  expect(fc.check(othersKeepTheirFate(false), { numRuns: 600, endOnFailure: true }).failed).toBe(true);
 });
