@@ -497,7 +497,7 @@ function withoutUnexploredKeys(scenario: ResolvedScenario, registry: Registry): 
 
 function headerOf(scenario: ResolvedScenario, { specifications, data }: Prepared): TraceHeader {
   // Paths differ between the scenario's own file and the resolved one; a role's name and a recording's digest are
-  // enough. The stall limit does not affect the events of a run.
+  // enough. The stall limit does not affect the events of a run. Where the date of consents does, it is among the data.
   const {
     world: _,
     recording: __,
@@ -506,6 +506,7 @@ function headerOf(scenario: ResolvedScenario, { specifications, data }: Prepared
     stallsWhenCertain: _certain,
     programFolder: _____,
     lines: _lines,
+    consentDate: _date,
     roles,
     ...rest
   } = scenario;

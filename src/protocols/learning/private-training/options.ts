@@ -127,9 +127,10 @@ const RawConsent = Schema.Struct({
     listOf(Table, 10_000),
     'Of dealt rows: your own persons in place of made-up ones, one table for each worker in order.',
   ),
+  // The resolver takes this key out before the section is decoded (scenario/consent-date.ts).
   date: optional(
     DayOrTimestamp,
-    'The day on which the consents of tables or sites must hold, such as 2030-01-31. Without it, a run does not judge their dates. A deployed site reads its clock.',
+    'The day by which a run judges the dates of consents, such as 2030-01-31; by default today. Alone, it switches on nothing else. Live nodes read their clocks.',
   ),
   rowsPerPerson: optional(Positive, "Of dealt rows: by default 1 under dp-sgd, and otherwise a worker's whole share."),
   retention: optional(DurationUs, 'Of dealt rows: how long the made-up consents last; by default a year.'),
@@ -294,12 +295,13 @@ function refuseLeaks({ selection, clientMetrics, clientTest }: RawOptions, promi
   );
 }
 
-function statesOnlyDate({ date, ...others }: ConsentOptions): boolean {
+/** Up to 0.5.0, a run at sites wrote these defaults beside `consent.date`. */
+function hasOnlyDefaults(consent: ConsentOptions): boolean {
   const defaults: Readonly<Record<string, unknown>> = Schema.decodeUnknownSync(RawConsent)({});
-  return date !== undefined && Object.entries(others).every(([key, value]) => value === defaults[key]);
+  return Object.entries(consent).every(([key, value]) => value === defaults[key]);
 }
 
-/** At sites, `consent` only dates the reading of their files. Nodes must not get it, or they would look for enrolled rows. */
+/** A stored run at sites may have an idle `consent`. Nodes must not get it, or they would look for enrolled rows. */
 export function withoutSiteDate<Section extends RawPrivateOptions & Source>(section: Section): Section {
   if (!isAtSites(section)) return section;
   const { consent: _, ...others } = section;
@@ -311,17 +313,13 @@ function prepareConsent(
   { model, workers, rowsPerWorker, role = 'worker' }: Training,
 ): ConsentOptions | undefined {
   if (isAtSites(raw)) {
-    if (raw.consent === undefined || statesOnlyDate(raw.consent)) return undefined;
+    if (raw.consent === undefined || hasOnlyDefaults(raw.consent)) return undefined;
     refuse(
       "a site's owner decides which rows are in its file, and enrols none: remove this key or keep only its date, or name a public dataset and consent.tables",
       'consent',
     );
   }
   const consent = raw.consent ?? Schema.decodeUnknownSync(RawConsent)({});
-  if (consent.date !== undefined && consent.tables === undefined) {
-    const why = 'only consent.tables and simulated sites are judged by this day, and a deployed worker reads its clock';
-    refuse(`${why}: remove this key`, 'consent', 'date');
-  }
   if (consent.rows === 'enrolled') {
     const idle = (['tables', 'rowsPerPerson', 'retention', 'withdrawals'] as const).find((key) => key in consent);
     if (idle !== undefined) {

@@ -33,7 +33,8 @@ function makeProject(source: object, column = 'consent_until') {
   project.write('visits.yaml', JSON.stringify(scenario));
 
   const run = async (words: string, folder: string) => {
-    const told = await project.output(`${words} --no-report --out ${folder}`);
+    const { exitCode, stderr: told } = await project.orrery(`${words} --no-report --out ${folder}`);
+    expect(exitCode, told).toBe(0);
     const { trace, replay } = JSON.parse(project.read(`${folder}/verdict.json`));
     return { told, trace, replay, resolved: project.read(`${folder}/scenario.resolved.yaml`) };
   };
@@ -66,15 +67,18 @@ test('a run whose table has no dates of consents is the same on any day', async 
   expect(first.resolved + first.replay).not.toContain('consent');
 });
 
-test.for(['visits.yaml', 'first/scenario.resolved.yaml'])('a run of %s that resumes judges by its own day', async (file) => {
-  const { run } = makeProject(sources['a data set']);
-  setToday('2031-06-01');
-  await run('run visits.yaml', 'first');
-  setToday('2032-06-01');
-  const resumed = await run(`run ${file} --resume first --set training.rounds=2`, 'resumed');
-  expect(resumed.told).toContain('lapsed by 2032-06-01 in 20 rows');
-  expect(resumed.resolved).toMatch(/date: "?2032-06-01/u);
-});
+test.for(['visits.yaml', 'first/scenario.resolved.yaml'])(
+  'a run of %s that resumes judges by its own day',
+  async (file) => {
+    const { run } = makeProject(sources['a data set']);
+    setToday('2031-06-01');
+    await run('run visits.yaml', 'first');
+    setToday('2032-06-01');
+    const resumed = await run(`run ${file} --resume first --set training.rounds=2`, 'resumed');
+    expect(resumed.told).toContain('lapsed by 2032-06-01 in 20 rows');
+    expect(resumed.resolved).toMatch(/date: "?2032-06-01/u);
+  },
+);
 
 test('a day that the calendar lacks is refused', async () => {
   const { project } = makeProject(sources.sites);
