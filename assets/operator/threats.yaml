@@ -705,7 +705,7 @@ boundaries:
         category: detecting
         threat: An aggregator infers from updates whether a person's rows were trained on.
         control: Secure aggregation shows only sums. With differential privacy, a budget bounds the inference, and nothing refunds it.
-        remaining: Both are off by default. A sum without noise still reveals membership better than chance.
+        remaining: Noise is off by default, and some keys rule out masks, which a site's log then says. A sum without noise still reveals membership better than chance.
         tests:
           test/actors/learning/adversaries/curious.long.test.ts: ['changes no model, and finds less in a sum']
           test/protocols/personal-data/store.test.ts: ['a budget pays until the next charge would exceed it, and nothing refunds it']

@@ -68,7 +68,9 @@ function whyNoMasks(raw: RawMaskOptions, workers: TrainingNodes): string | undef
   if ([raw.preAggregate ?? []].flat().length > 0) return 'training.preAggregate works on single updates';
   if (raw.trustedWorker !== undefined) return 'training.trustedWorker names a single update';
   if (compressionOf(raw) !== null) return 'masks do not cancel under training.compression';
-  if (flowerStrategyName(raw) !== undefined) return "Flower's training.strategy takes single updates";
+  // Under `privacy`, a strategy of Flower's gets only the aggregate anyway.
+  const hasFlowerStrategy = flowerStrategyName(raw) !== undefined && raw.privacy === undefined;
+  if (hasFlowerStrategy) return "Flower's training.strategy takes single updates";
   if (siteNamesOf(raw.sites).length > 0) return 'training.sites.asFeature gives each site weights of its own';
   const why = whySelectionRulesOutMasks(raw) ?? whyCountRulesOutMasks(raw, workers.count);
   return why ?? (workers.hasAttackers ? 'the attackers of wrap.worker work on single updates' : undefined);

@@ -1,0 +1,26 @@
+name: three-sites
+about: >-
+  Three sites with the default masks and quorum, of which one may never return, as in learning/secure-aggregation.md.
+nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
+training:
+  dataset: sites
+  label: outcome
+  sites:
+    folder: four-sites
+    classes: [well, ill]
+    columns: { age: { mean: 55, deviation: 15 }, pulse: { mean: 80, deviation: 12 } }
+  model: softmax
+  rounds: 4
+network: { profile: wan, latency: 150ms }
+disk: { save: 100ms }
+chaos:
+  until: 30s
+  strikes: 4..16
+  lasting: 100ms..6s
+  kinds: [kill, partition, disk]
+  atOnce: { bootstrap: all, aggregator: all, worker: all, client: all }
+  dead: { worker: 1 }
+  at: [round-opened, sum-step-begun, update-sent, round-closed]
+limits: { virtualTime: 10m }
+expect:
+  - eventually: training finished
