@@ -41,12 +41,3 @@ export function listSpellings(groups: readonly (readonly string[])[]): string {
   const unlistedCount = groups.length - listedGroups.length;
   return listedGroups.join('; ') + (unlistedCount > 0 ? `; ${counted(unlistedCount, 'more case')}` : '');
 }
-
-/** A warning if some of these ids differ only in spelling, and so count as several persons. */
-export function checkSpellings(ids: Iterable<string>): string[] {
-  const groups = groupSpellings(ids);
-  if (groups.length === 0) return [];
-  const harm =
-    'If they are the same person, write one id, or a privacy budget protects that person less than it states';
-  return [`Some ids differ only in spelling, and count as different persons: ${listSpellings(groups)}. ${harm}.`];
-}

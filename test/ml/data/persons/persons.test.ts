@@ -4,7 +4,7 @@ import { chooseColumns } from '../../../../src/apps/learning/cli/privacy/consent
 import { readAnswer, readWithdrawal } from '../../../../src/ml/data/persons/answers.ts';
 import { meaningOfColumn } from '../../../../src/ml/data/persons/column-names.ts';
 import { screenRows } from '../../../../src/ml/data/persons/row-screening.ts';
-import { checkSpellings } from '../../../../src/ml/data/persons/spelling.ts';
+import { groupSpellings } from '../../../../src/ml/data/persons/spelling.ts';
 import { defaultPolicy } from '../../../../src/ml/data/sites/site-policy.ts';
 import { file, readEntries } from '../site-files.ts';
 
@@ -23,11 +23,11 @@ test.each([
   ['a\u200bda', 'ada'],
   ['000', '0'],
 ])('%j and %j differ only in spelling', (one, other) => {
-  expect(checkSpellings([one, other, 'bo'])).toEqual([expect.stringContaining('differ only in spelling')]);
+  expect(groupSpellings([one, other, 'bo'])).toEqual([[one, other]]);
 });
 
 test('different ids are not taken for spellings', () => {
-  expect(checkSpellings(['7', '7', '70', '7.1', '7.10', '71', '1-23', '12-3', '123', 'p7', 'q7', '-', '--'])).toEqual(
+  expect(groupSpellings(['7', '7', '70', '7.1', '7.10', '71', '1-23', '12-3', '123', 'p7', 'q7', '-', '--'])).toEqual(
     [],
   );
 });

@@ -5,7 +5,7 @@ import { fewOf } from '../../../../ml/data/own-samples.ts';
 import { readDeclared, type TextColumn } from '../../../../ml/data/persons/column-answers.ts';
 import type { Finding } from '../../../../ml/data/persons/consent-columns.ts';
 import { inferDateOrder, meansNoEnd, type DateOrder } from '../../../../ml/data/persons/dates.ts';
-import { checkSpellings, groupSpellings, listSpellings } from '../../../../ml/data/persons/spelling.ts';
+import { groupSpellings, listSpellings } from '../../../../ml/data/persons/spelling.ts';
 import { columnNamed, layoutOf } from '../../../../ml/data/table/layout.ts';
 import { isBlank, rowsOf } from '../../../../ml/data/table/rows.ts';
 import { openText } from '../../../../ml/data/table/text.ts';
@@ -123,11 +123,11 @@ function readPeriods(
   return periods;
 }
 
-/** Tells of ids that differ only in spelling, among the persons who consent and among those who are left out. */
-function checkIds(consenting: Iterable<string>, leftOut: ReadonlySet<string>): string[] {
+/** Tells why a person who said yes under one spelling of an id is left out. */
+function describeSpellings(leftOut: ReadonlySet<string>): string[] {
   const groups = groupSpellings(leftOut);
-  const leftOutNote = `These ids differ only in spelling, and a no under one holds for all: ${listSpellings(groups)}.`;
-  return [...checkSpellings(consenting), ...(groups.length === 0 ? [] : [leftOutNote])];
+  if (groups.length === 0) return [];
+  return [`These ids differ only in spelling, and a no under one holds for all: ${listSpellings(groups)}.`];
 }
 
 /** The persons who consent, by subject. `say` is told how that was decided. Throws `DatasetRefused` or `CommandRefused`. */
@@ -152,7 +152,7 @@ export function readConsenting(file: string, flags: TableFlags, say: Say): Map<s
       `${file}: Withdrawn: ${fewOf([...withdrawn])}. An earlier enrolment stays in use until \`orrery privacy revoke\`.`,
     );
   }
-  for (const warning of checkIds(periods.keys(), leftOut)) say(`warning: ${file}: ${warning}`);
+  for (const note of describeSpellings(leftOut)) say(`${file}: ${note}`);
   if (flags.dateOrder !== undefined && chosen.starts === undefined && chosen.ends === undefined) {
     say('warning: --date-order has no effect, because no column of dates is read.');
   }
