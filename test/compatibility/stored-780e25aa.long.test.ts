@@ -45,23 +45,28 @@ test.each(['fedper', 'attacked', 'unmarked', 'private'])(
 const readJson = (path: string) => JSON.parse(project.read(path));
 
 /** Resumes a training after round 10. The folder `ends` has the results of the same under commit 780e25aa. */
-async function expectRecordedEnd(name: string): Promise<void> {
+async function resumeToEnd(name: string): Promise<void> {
   await project.run(`run scenarios/${name}.yaml --resume runs/${name}/checkpoints/10 --no-report --quiet --out again`);
   expect(project.readVerdict('again').rounds).toBe(20);
-  expect(project.readTensors('again/model.safetensors')).toEqual(project.readTensors(`ends/${name}/model.safetensors`));
 }
 
 test('a training without an edition resumes, and ends as it did then', async () => {
-  await expectRecordedEnd('unmarked');
-  expect(project.read('again/metrics.json')).not.toContain('auc');
+  await resumeToEnd('unmarked');
+  expect(project.readTensors('again/model.safetensors')).toEqual(
+    project.readTensors('ends/unmarked/model.safetensors'),
+  );
+  // Its sites followed no policy before the checkpoint, and held out other rows.
+  expect(readJson('again/metrics.json')).not.toHaveProperty('evaluation');
 });
 
 test.each(['as it is', 'without its edition'])(
-  'a private training resumes from its scenario %s, and ends with the same noise and no score',
+  'a private training resumes from its scenario %s, and ends with the same settings and no score',
   async (form) => {
     if (form !== 'as it is') project.edit('scenarios/private.yaml', (text) => text.replace('edition: 5\n', ''));
-    await expectRecordedEnd('private');
-    expect(readJson('again/metrics.json')).toEqual(readJson('ends/private/metrics.json'));
+    // Private sites now hold out other rows, so the weights are not those of that commit.
+    await resumeToEnd('private');
+    const { sites: _, ...result } = readJson('ends/private/metrics.json');
+    expect(readJson('again/metrics.json')).toEqual({ ...result, sites: expect.any(Array) });
     // That commit counted only the resumed rounds, so the artifact of its whole run has the true ε.
     const { rounds, epsilon, clip, noiseMultiplier, samplingRate } = readJson('runs/private/artifact.json');
     expect(readJson('again/artifact.json')).toMatchObject({ rounds, epsilon, clip, noiseMultiplier, samplingRate });

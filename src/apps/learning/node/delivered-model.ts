@@ -50,7 +50,7 @@ export function putFile(folder: string, name: string, content: Uint8Array | unde
   const path = join(folder, name);
   if (content !== undefined && holds(path, content)) return;
   if (existsSync(path)) setAside(folder, name);
-  if (content !== undefined) replaceThrough(`${path}.unfinished`, path, writing(content, { flush: true }));
+  if (content !== undefined) replaceThrough(`${path}.unfinished`, path, writing(content, { mode: 0o600, flush: true }));
 }
 
 /** Whether a finished training of the node's network has a model without an artifact, or statistics without noise. */

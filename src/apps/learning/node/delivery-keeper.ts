@@ -152,7 +152,7 @@ export class DeliveryKeeper {
         log.say('info', `the earlier ${path} is kept as ${setAside(folder, name)}`);
       }
       mkdirSync(dirname(path), { recursive: true });
-      replaceThrough(`${path}.unfinished`, path, writing(bytes, { flush: true }));
+      replaceThrough(`${path}.unfinished`, path, writing(bytes, { mode: 0o600, flush: true }));
       this.#writtenDigests.set(name, digest);
     } catch (error) {
       log.say('warn', `could not write ${what} to ${path}: ${(error as Error).message}`);

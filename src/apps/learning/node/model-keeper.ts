@@ -138,7 +138,7 @@ export class ModelKeeper {
     if (bytes === undefined) return warn("it is not the scenario's model");
     try {
       replaceThrough(`${file}.unfinished`, file, (draft) => {
-        writeFileSync(draft, bytes, { flush: true });
+        writeFileSync(draft, bytes, { mode: 0o600, flush: true });
         this.#setEarlierAside();
       });
     } catch (error) {
@@ -165,7 +165,7 @@ export class ModelKeeper {
       const bytes = existsSync(file) ? new Uint8Array(readFileSync(file)) : undefined;
       if (bytes === undefined || provenance.continues(bytes)) continue;
       const aside = join(folder, 'earlier-models', `${hash('sha256', bytes).slice(0, 12)}-${name}`);
-      if (!existsSync(aside)) createFile(aside, bytes, { flush: true });
+      if (!existsSync(aside)) createFile(aside, bytes, { mode: 0o600, flush: true });
       if (name === fileNames.best) rmSync(file);
       log.say('warn', `${file} is not of this training, and is kept as ${aside}`);
     }

@@ -44,7 +44,8 @@ export async function receiveFile(
 ): Promise<boolean> {
   const draft = `${path}.${sha256.slice(0, 12)}.part`;
   await mkdir(dirname(path), { recursive: true });
-  const file = await open(draft, 'a');
+  // A model may reveal the rows that it has learned from.
+  const file = await open(draft, 'a', 0o600);
   try {
     let offset = (await file.stat()).size;
     while (offset < bytes) {

@@ -175,7 +175,7 @@ export function makeResult(
 ): TrainingResult {
   const { round, bestRound, stopped, lineage } = received;
   const figures = makeFigures(received, section, way);
-  const isUnscored = figures !== undefined && hasOtherSplit(section);
+  const isUnscored = figures !== undefined && figures.samples > 0 && hasOtherSplit(section);
   const evaluation = figures === undefined || isUnscored ? undefined : addTextFigures(figures, section);
   const sites = listSites(received, section, evaluation);
   const resumedRounds = sites && (section['resumed'] as { readonly round: number } | undefined)?.round;

@@ -367,7 +367,7 @@ export const pooledStatistics: StatisticsDefinition = {
     const computed = computeStatistics(model, sumsIn(model, floatsOfBytes(blob)), spent);
     if (computed === undefined) return undefined;
     const seedNotes = isSimulated && computed.noise !== null ? [`Not private: ${whySimulatedIsNotPrivate}.`] : [];
-    const document = { ...computed, notes: [...seedNotes, ...computed.notes] };
+    const document = { ...computed, notes: [...computed.notes, ...seedNotes] };
     return { document, lines: linesOf(describeStatistics(document)) };
   },
   describe: (document) => (Schema.is(Statistics)(document) ? describeStatistics(document) : undefined),

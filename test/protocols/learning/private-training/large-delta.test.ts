@@ -26,7 +26,11 @@ test.each([
 );
 
 test('sites that a written δ does not suit spend nothing, and the run fails', async () => {
-  const project = new ResumedProject({ ...atSites, rounds: 1, privacy: { ...privacy, delta: 0.02 } });
+  const project = new ResumedProject({
+    ...atSites,
+    rounds: 1,
+    privacy: { ...privacy, samplingRate: '100%', delta: 0.02 },
+  });
   const { exitCode, stderr } = await project.attempt('run', {});
   expect(exitCode).not.toBe(0);
   expect(stderr).toMatch(/too many persons for δ = 0.02.*training\.privacy\.delta/u);
