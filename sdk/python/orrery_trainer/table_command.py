@@ -3,6 +3,7 @@ import csv
 import io
 import json
 import os
+import re
 import shutil
 import subprocess
 import tempfile
@@ -44,19 +45,21 @@ def _run(command, marks, paths):
         )
 
 
-def command_inputs(encoding, paths, decimal, missing, version=None, site=None):
+def command_inputs(encoding, paths, decimal, missing, version=None, site=None, same_unit=()):
     """The unscaled inputs, with NaN in the rows that are skipped. None where no Orrery has this command."""
     if (command := _command()) is None:
         return None
     options = ["--encode", "--missing", missing, *(["--decimal", decimal] if decimal else [])]
     options += [] if site is None else [f"--site={site}"]
+    options += [f"--same-unit={name}" for name in same_unit]
     marks = {"orrery.encoding": json.dumps(encoding), **({"orrery.version": version} if version else {})}
     ended = _run([*command, "data", "predict", *options], marks, paths)
     said = ended.stderr.strip()
     if ended.returncode == REFUSED and "unknown command" not in said:
         advice = ' (TrainedModel takes decimal="point" or "comma", and missing="skip")'
-        has_remedy = "decimal mark" in said or "fill gaps" in said
+        has_remedy = "decimal mark" in said or "fill gaps" in said or "cannot take it" in said
         said = said.replace("orrery: ", "", 1).replace("with --site", "as TrainedModel(path, site=NAME)")
+        said = re.sub(r'with --same-unit (".*") that', r"with TrainedModel(path, same_unit=[\1]) that", said)
         raise ValueError(said + (advice if has_remedy else ""))
     if ended.returncode != 0:
         if not encoding["columns"]:

@@ -11,6 +11,8 @@ import warnings
 
 import numpy as np
 
+from .units import require_same_unit
+
 PANDAS_DURATION = re.compile(r"(-?\d{1,6}) days(?: \+?(\d\d):(\d\d):(\d\d(?:\.\d{1,9})?))?")
 PLAIN_NUMBER = re.compile(r"[+-]?(\d+(\.\d*)?|\.\d+)([eE][+-]?\d+)?", re.ASCII)
 # Digits in groups, by the decimal mark. These rules and `_written_number` are those of src/ml/data/table/values.ts.
@@ -25,6 +27,12 @@ FLOAT32_MAX = float(np.finfo(np.float32).max)
 # The durations of a column are taken to lie between a millisecond and a century.
 USUAL_SECONDS_MIN, USUAL_SECONDS_MAX = 1e-3, 3.2e9
 TICKS_PER_SECOND = {"s": 1, "ms": 1e3, "us": 1e6, "ns": 1e9}
+GAP_MARKS = frozenset(
+    "? NA N/A n/a N.A. n.a. NaN nan NAN -nan -NaN null NULL Null <NA> #NA #N/A #DIV/0! #VALUE! #REF! #NAME? #NUM! "
+    "#NULL! -".split()
+)
+# Among categories, these may be real values.
+GAP_MARKS_OF_NUMBERS = frozenset("-- – — . .. * None none NONE".split())
 OTHER_FILES = "With Node and the npm package orrery, every file that a training takes is read."
 
 
@@ -70,10 +78,10 @@ def _written_number(cell, decimal):
 
 
 def _category(cell, decimal):
-    """Equal numbers, such as 1, 01 and 1.0, are one category, and so are true, True and TRUE."""
-    text = _text(cell)
-    if text.lower() in ("true", "false"):
-        return text.lower()
+    """Equal numbers, such as 1, 01 and 1.0, are one category, and so are yes, Yes and YES."""
+    text = _text(cell).lower()
+    if text in ("true", "false"):
+        return text
     numbers = [] if re.search(r"\d{16}", text) else [_number(cell, decimal), _number(cell, "point")]
     return next((number for number in numbers if number is not None), text)
 
@@ -192,7 +200,7 @@ def _column_inputs(records, column, decimal, missing, ticks_per_second):
     exact = {text: index for index, text in enumerate(texts)}
     alike = {_category(text, "point"): index for text, index in exact.items()}
     inputs = np.zeros((len(records), len(texts) if column["kind"] == "texts" else 1))
-    problems = []
+    filled, skipped = [], []
     for row, cell in enumerate(_cells(records, name)):
         if _is_null(cell):
             value = None
@@ -204,10 +212,14 @@ def _column_inputs(records, column, decimal, missing, ticks_per_second):
             value = _written_number(cell, decimal)
 
         if value is None:
-            problems.append(f"column {name!r} of row {row + 1} holds {cell!r}, {_problem(cell, texts, decimal)}")
-            if fill is None and missing == "refuse":
-                raise ValueError(problems[-1])
-            value = exact[fill] if isinstance(fill, str) else fill
+            problem = f"column {name!r} of row {row + 1} holds {cell!r}, {_problem(cell, texts, decimal)}"
+            if fill is not None and _is_gap(cell, texts):
+                filled.append(problem)
+                value = exact[fill] if isinstance(fill, str) else fill
+            elif missing == "refuse":
+                raise ValueError(problem)
+            else:
+                skipped.append(problem)
 
         if value is None:
             inputs[row] = math.nan
@@ -215,9 +227,9 @@ def _column_inputs(records, column, decimal, missing, ticks_per_second):
             inputs[row, value] = 1
         else:
             inputs[row] = value
-    if problems:
-        outcome = "get no prediction" if fill is None else f"count as {fill!r}"
-        warnings.warn(f"{problems[0]}. Such rows ({len(problems)}) {outcome}.")
+    for problems, outcome in ((filled, f"count as {fill!r}"), (skipped, "get no prediction")):
+        if problems:
+            warnings.warn(f"{problems[0]}. Such rows ({len(problems)}) {outcome}.")
     return inputs
 
 
@@ -226,8 +238,13 @@ def _is_null(cell):
     return not isinstance(cell, str) and str(cell) in ("None", "nan", "NaN", "NaT", "<NA>")
 
 
+def _is_gap(cell, texts):
+    text = _text(cell)
+    return _is_null(cell) or text == "" or text in GAP_MARKS or (not texts and text in GAP_MARKS_OF_NUMBERS)
+
+
 def _problem(cell, texts, decimal):
-    if _is_null(cell) or _text(cell) == "":
+    if _is_gap(cell, texts):
         return "a missing value"
     if texts:
         return f"and the model knows only {texts}"
@@ -257,7 +274,7 @@ def _ticks_per_second(records, encoding, name, slot, version):
     return usual[0]
 
 
-def table_inputs(rows, encoding, decimal, missing, version=None, site=None):
+def table_inputs(rows, encoding, decimal, missing, version=None, site=None, same_unit=()):
     """The unscaled inputs, one line for each row. A row that is skipped has NaN in all of them."""
     records, separator = _records(rows)
     of_site = {} if site is None else {encoding["siteColumn"]: site}
@@ -270,6 +287,10 @@ def table_inputs(rows, encoding, decimal, missing, version=None, site=None):
     for column in columns:
         ticks = 1 if column["texts"] else _ticks_per_second(records, encoding, column["column"], slot, version)
         parts.append(_column_inputs(records, column, decimal, missing, ticks))
+        if not column["texts"] and encoding["features"] and column["column"] not in same_unit:
+            scale = (encoding["features"][key][slot] for key in ("means", "deviations"))
+            own = parts[-1][:, 0]
+            require_same_unit(column["column"], own[own != column.get("fill")], *scale)
         slot += parts[-1].shape[1]
     inputs = np.hstack(parts)
     inputs[np.isnan(inputs).any(axis=1)] = math.nan

@@ -70,9 +70,10 @@ class TrainedModel:
     They may also be a PNG or JPEG file, a list of such files, or a folder, which is read in the order of its paths.
     Orrery's own reader reads the files where it is installed, and Python reads plain tables without it.
 
-    `decimal`, "point" or "comma", is for a CSV file whose numbers leave that open. A gap, an unknown category or a
-    text among numbers is filled by the model's rule. Without one it is an error, or with `missing="skip"` its row gets
-    None or NaN.
+    `decimal`, "point" or "comma", is for a CSV file whose numbers leave that open. A gap is filled by the model's
+    rule. A gap without one, an unknown category or a text among numbers is an error, or with `missing="skip"` its row
+    gets None or NaN. A column that evidently has another unit than in the training is an error, unless the list
+    `same_unit` names it.
 
     A model that was trained with `sites.asFeature` lists its `sites`. `site` names that of all rows; without it, the
     rows need a column that does.
@@ -80,12 +81,12 @@ class TrainedModel:
     If a predictor of your own has scored the model, `predictor` has its "name" and all that it was "given".
     """
 
-    def __init__(self, path, decimal=None, missing="refuse", site=None):
+    def __init__(self, path, decimal=None, missing="refuse", site=None, same_unit=()):
         if decimal not in (None, "point", "comma"):
             raise ValueError(f'decimal is "point" or "comma", not {decimal!r}')
         if missing not in ("refuse", "skip"):
             raise ValueError(f'missing is "refuse" or "skip", not {missing!r}')
-        self._decimal, self._missing = decimal, missing
+        self._decimal, self._missing, self._same_unit = decimal, missing, list(same_unit)
         tensors, self._encoding, metadata = _read(path)
         self.weights, self.predictor = split_predictor(tensors, metadata)
         self._has_base, self._version = "orrery.base" in metadata, metadata.get("orrery.version")
@@ -123,7 +124,7 @@ class TrainedModel:
         return values.reshape(len(values), *shape).astype(np.float32)
 
     def _table(self, rows):
-        options = (self._decimal, self._missing, self._version, self._site)
+        options = (self._decimal, self._missing, self._version, self._site, self._same_unit)
         is_path = isinstance(rows, (str, os.PathLike)) and os.path.exists(rows)
         values = command_inputs(self._encoding, [rows], *options) if is_path else None
         return table_inputs(rows, self._encoding, *options) if values is None else values

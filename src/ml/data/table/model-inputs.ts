@@ -5,23 +5,26 @@ import { DatasetRefused } from '../dataset.ts';
 import type { Gunzip } from '../datasets.ts';
 import { fillOf, placedColumns, type Encoding } from '../encoding.ts';
 import { fewOf, type DataFile } from '../own-samples.ts';
-import { categoryKey } from './category-names.ts';
+import { categoryFinder } from './category-names.ts';
 import { placeIn } from './cells.ts';
+import { columnsNamed } from './columns.ts';
 import { modelColumnsOf, notesOnUnit } from './earlier-model.ts';
 import { columnNamed } from './layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from './named-columns.ts';
 import type { FeatureReading } from './reading.ts';
 import { rowsOf, type Row } from './rows.ts';
-import { compareWithScale, describeScale } from './scale-check.ts';
+import { compareWithScale, describeScale, findOtherUnit, isFarFrom, type ColumnScale } from './scale-check.ts';
 import { isText, openTableFile, type TableFile } from './table-file.ts';
 import { durationUnitOf } from './typed-cells.ts';
 import { textOfCell } from './typed-table.ts';
-import { quoted, type Decimal } from './values.ts';
+import { isMissing, quoted, type Decimal } from './values.ts';
 
 export interface InputOptions {
   readonly decimal?: Decimal | undefined;
-  /** What becomes of a row with a gap that the model has no rule for. */
+  /** What becomes of a row with a value that the model cannot take, or with a gap that it has no rule for. */
   readonly missing: 'skip' | 'refuse';
+  /** The columns that have the model's unit, however far their numbers lie from its scaling. */
+  readonly sameUnit: readonly string[];
   /** Further columns, whose texts are kept. */
   readonly keep: readonly string[];
   /** The site of all rows, among the categories of the model's `siteColumn`. Without it, the files have that column. */
@@ -33,7 +36,7 @@ export interface InputOptions {
 /** Every row of the files, in their order. */
 export interface ModelInputs {
   readonly rows: number;
-  /** Writes the inputs of a row, not yet scaled. False if the row has a gap that is not filled. */
+  /** Writes the inputs of a row, not yet scaled. False if the row has a value that does not fit, or an unfilled gap. */
   readonly readRow: (row: number, into: Float64Array) => boolean;
   readonly placeOf: (row: number) => string;
   /** The texts of the columns of `keep`. */
@@ -68,8 +71,9 @@ function convertColumnValues(
 ): Float64Array {
   if (texts.length === 0) return factor === 1 ? values : values.map((value) => factor * value);
   const exact = new Map(texts.map((text, place) => [text, place]));
-  const alike = new Map(texts.map((text, place) => [categoryKey(text), place]));
-  const places = categories.map((category) => exact.get(category) ?? alike.get(categoryKey(category)) ?? Infinity);
+  const findAlike = categoryFinder(texts);
+  const markOf = (unknown: string): number => (isMissing(unknown) || unknown === '-' ? Number.NaN : Infinity);
+  const places = categories.map((category) => exact.get(category) ?? findAlike(category) ?? markOf(category));
   return values.map((value) => places[value] ?? Number.NaN);
 }
 
@@ -93,11 +97,13 @@ function notesOnGaps(input: Input, own: ColumnValues, read: NamedColumns, { miss
     const count = values.reduce((sum, value) => sum + Number(Object.is(value, mark)), 0);
     const found = `${quoted(column)} has ${Number.isNaN(mark) ? 'a missing value' : misfit} in ${counted(count, 'row')}`;
 
-    if (gap === undefined && missing === 'refuse') {
-      throw new DatasetRefused(read.placeOf(first), `column ${found}, and the model has no rule to fill gaps`);
+    const isFilled = gap !== undefined && Number.isNaN(mark);
+    if (!isFilled && missing === 'refuse') {
+      const why = Number.isNaN(mark) ? 'the model has no rule to fill gaps' : 'the model cannot take it';
+      throw new DatasetRefused(read.placeOf(first), `column ${found}, and ${why}`);
     }
     const filled = typeof fill === 'string' ? quoted(fill) : Number(gap?.toPrecision(6));
-    const outcome = gap === undefined ? 'Such a row gets no prediction' : `It counts as ${filled}`;
+    const outcome = isFilled ? `It counts as ${filled}` : 'Such a row gets no prediction';
     return [`Column ${found}, first at ${read.placeOf(first)}. ${outcome}.`];
   });
 }
@@ -105,23 +111,37 @@ function notesOnGaps(input: Input, own: ColumnValues, read: NamedColumns, { miss
 /** A few rows may all be unusual. */
 const comparedRowsMin = 10;
 
-/** A warning if a column of numbers lies far from the model's scaling. */
-function notesOnScale({ column, kind, slot, values }: Input, { features }: Encoding): string[] {
+/** The scale that a column had in the training; undefined if it is unknown, or the model ignores the column. */
+function scaleOfInput({ kind, slot }: Input, { features }: Encoding): ColumnScale | undefined {
   const scale = { mean: features?.means[slot] ?? 0, deviation: features?.deviations[slot] ?? 1 };
-  const isScaled = kind === 'number' && scale.deviation > 0 && (scale.mean !== 0 || scale.deviation !== 1);
-  const mismatch = isScaled && values.length >= comparedRowsMin ? compareWithScale(values, scale) : undefined;
+  return kind === 'number' && scale.deviation > 0 && (scale.mean !== 0 || scale.deviation !== 1) ? scale : undefined;
+}
+
+/** Throws `DatasetRefused` if a column of numbers evidently has another unit than in the training. */
+function requireSameUnit(file: string, { column, values }: Input, scale: ColumnScale): void {
+  const median = findOtherUnit(values, scale);
+  if (median === undefined) return;
+  const found = `its median is ${median}, and the model learned from ${describeScale(scale)}`;
+  const remedy = `Convert it, or say with --same-unit ${quoted(column)} that the unit is right`;
+  throw new DatasetRefused(file, `column ${quoted(column)} seems to have another unit or scale: ${found}. ${remedy}`);
+}
+
+/** A note on unusual numbers, which may as well be those of other patients. */
+function notesOnScale({ column, values }: Input, scale: ColumnScale, read: NamedColumns): string[] {
+  const learned = `the model learned from ${describeScale(scale)}, so its predictions are less certain than they seem`;
+  const far = values.findIndex((value) => Number.isFinite(value) && isFarFrom(scale, value));
+  if (far >= 0) return [`Column ${quoted(column)} has ${values[far]} at ${read.placeOf(far)}, but ${learned}.`];
+
+  const mismatch = values.length >= comparedRowsMin ? compareWithScale(values, scale) : undefined;
   if (mismatch === undefined || mismatch.isOnlyNarrower) return [];
-  const found = `Column ${quoted(column)} has ${describeScale(mismatch.own)}`;
-  return [
-    `${found}, but the model expects ${describeScale(scale)}. If it has another unit, the predictions are wrong.`,
-  ];
+  return [`Column ${quoted(column)} has ${describeScale(mismatch.own)}, but ${learned}.`];
 }
 
 function writeRow(inputs: readonly Input[], row: number, into: Float64Array): boolean {
   into.fill(0);
   for (const { kind, slot, values, gap } of inputs) {
-    const value = Number.isFinite(values[row]) ? values[row] : gap;
-    if (value === undefined) return false;
+    const value = Number.isNaN(values[row]) ? gap : values[row];
+    if (value === undefined || value === Infinity) return false;
     if (kind === 'texts') into[slot + value] = 1;
     else into[slot] = value;
   }
@@ -197,7 +217,11 @@ export function readModelInputs(
     .map((file) => ({ file, order: placesIn(file, names, encoding.siteColumn), kept: placesIn(file, options.keep) }));
 
   const read = new NamedColumns(wanted);
-  for (const { file, order } of opened) read.addFile(file, order, options.decimal);
+  const spans = opened.map(({ file, order }) => {
+    const start = read.rows;
+    read.addFile(file, order, options.decimal);
+    return { name: file.name, start, end: read.rows };
+  });
   if (read.unclear !== undefined) {
     const { place, cell } = read.unclear;
     const why = `${quoted(cell)} could be a fraction or thousands, and no other number tells`;
@@ -220,7 +244,18 @@ export function readModelInputs(
       gap: fillOf(encoding, feature.column),
     };
   });
-  notes.push(...inputs.flatMap((input) => notesOnScale(input, encoding)));
+  const largeParts = spans.length === 1 ? [] : spans.filter(({ start, end }) => end - start >= comparedRowsMin);
+  const trusted = columnsNamed('--same-unit', names, options.sameUnit);
+  for (const [at, input] of inputs.entries()) {
+    const scale = scaleOfInput(input, encoding);
+    if (scale === undefined || trusted.has(at)) continue;
+    // A file in another unit would pass for outliers among the rows of the others.
+    for (const { name, start, end } of largeParts) {
+      requireSameUnit(name, { ...input, values: input.values.subarray(start, end) }, scale);
+    }
+    requireSameUnit(files[0]!.name, input, scale);
+    notes.push(...notesOnScale(input, scale, read));
+  }
   const kept = readKept(opened);
   const sitePlace = siteFeature?.texts.indexOf(options.site!) ?? 0;
   const filledIn = siteFeature

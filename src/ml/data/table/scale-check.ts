@@ -81,10 +81,10 @@ export const isFarFrom = ({ mean, deviation }: ColumnScale, value: number): bool
   Math.abs(value - mean) > farInDeviations * deviation;
 
 /** Whether the values are those of the scale, multiplied by a factor. Other patients rather shift them. */
-function isMultiplied(own: ColumnScale, scale: ColumnScale, count: number): boolean {
+function isMultiplied(own: ColumnScale, scale: ColumnScale, { hasManyValues }: { hasManyValues: boolean }): boolean {
   const shift = Math.abs(own.mean - scale.mean) / scale.deviation;
   const meanFactor = Math.abs(own.mean / scale.mean);
-  const spreadFactor = own.deviation / keptDeviationShare / scale.deviation;
+  const spreadFactor = own.deviation / scale.deviation;
   if (spreadFactor > largeFactorMin) return true;
   // Most values of a skewed column lie far below its mean, but within one deviation of it.
   if (Math.max(meanFactor, spreadFactor) < 1 / largeFactorMin) return shift > 1 && own.deviation > 0;
@@ -92,7 +92,7 @@ function isMultiplied(own: ColumnScale, scale: ColumnScale, count: number): bool
   const isSmallFactor =
     meanFactor > smallFactorMin || (meanFactor < 1 / smallFactorMin && meanFactor > 1 / smallFactorMax);
   const mismatch = Math.max(meanFactor / spreadFactor, spreadFactor / meanFactor);
-  return isSmallFactor && count >= smallFactorValuesMin && shift > smallFactorShiftMin && mismatch < factorMismatchMax;
+  return isSmallFactor && hasManyValues && shift > smallFactorShiftMin && mismatch < factorMismatchMax;
 }
 
 /**
@@ -106,11 +106,22 @@ export function findOtherUnit(values: Float64Array, scale: ColumnScale): number 
   if (numbers.length < 2 || isCount) return undefined;
 
   const median = numbers[Math.floor(numbers.length / 2)]!;
-  const isOther =
-    numbers.length < valuesMin
-      ? numbers.every((value) => isFarFrom(scale, value))
-      : isFarFrom(scale, median) || isMultiplied(scaleOf(numbers), scale, numbers.length);
-  return isOther ? rounded(median) : undefined;
+  const areMostFar = 2 * numbers.filter((value) => isFarFrom(scale, value)).length > numbers.length;
+  if (areMostFar) return rounded(median);
+  if (numbers.length < valuesMin) return undefined;
+
+  const { mean, deviation } = scaleOf(numbers);
+  const own = { mean, deviation: deviation / keptDeviationShare };
+  const hasManyValues = numbers.length >= smallFactorValuesMin;
+  return isMultiplied(own, scale, { hasManyValues }) ? rounded(median) : undefined;
+}
+
+/** The same test for values of which only the scale is known. Outliers raise the deviation far more than the mean. */
+export function hasOtherUnit(own: ColumnScale, scale: ColumnScale): boolean {
+  const mayHaveOutliers = own.deviation / scale.deviation > 2 * Math.max(1, Math.abs(own.mean / scale.mean));
+  const mayBeFlags = [own, scale].every(({ mean }) => mean >= 0 && mean <= 1) && own.mean > scale.mean;
+  if (scale.deviation === 0 || mayHaveOutliers || mayBeFlags) return false;
+  return isFarFrom(scale, own.mean) || isMultiplied(own, scale, { hasManyValues: true });
 }
 
 /** As in "the mean 1.2 and the deviation 0.4". */

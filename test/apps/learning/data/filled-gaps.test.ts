@@ -83,7 +83,7 @@ describe('data show --sites', () => {
   });
 
   it('drafts the deviation of the values that are there', async () => {
-    const rows = range(400).map((row) => `${row % 4 < 2 ? '' : 90 + 20 * (row % 2)},${row % 3},${row % 2}`);
+    const rows = range(400).map((row) => `${row % 4 < 2 ? '' : 90 + 20 * (row % 2)},${row % 3},${row % 5}`);
     const path = join(folderWith({ 'a.csv': ['dose,x,label', ...rows].join('\n') }), 'a.csv');
     const { stdout } = await new TrainerProject({ trainer: undefined }).orrery(
       'data',
@@ -139,12 +139,32 @@ describe('data predict', () => {
     return { lines: stdout.split('\n').slice(0, -1), said: stderr };
   }
 
-  it.each([
-    [1, false],
-    [1_000, true],
-  ])('with values %i times as large as it expects, it names the column: %s', async (unit, isNamed) => {
-    const { said } = await predict('x', ['n,x', ...range(12).map((row) => `1,${unit * (row % 4)}`)].join('\n'));
-    expect(said.includes('Column "x" has the mean')).toBe(isNamed);
+  describe('of ages, with a model that learned 50 ± 2 years', () => {
+    const tableOf = (ages: readonly number[]): string => ['n,age', ...ages.map((age) => `1,${age}`)].join('\n');
+    const years = range(30).map((row) => 47 + (row % 7));
+    const months = years.map((age) => 12 * age);
+    const twoFiles = { 'a.csv': tableOf(range(9).flatMap(() => years)), 'b.csv': tableOf(months.slice(0, 12)) };
+
+    it.each([
+      ['months', tableOf(months), []],
+      ['three rows of months', tableOf(months.slice(0, 3)), []],
+      ['months, also for --encode', tableOf(months), ['--encode']],
+      ['one file of months among many rows', twoFiles, []],
+    ])('refuses %s before it writes a line', async (_, table, flags) => {
+      const { lines, said } = await predict('age', table, { mean: 50, flags });
+      expect(lines).toEqual([]);
+      expect(said).toMatch(/column "age" seems to have another unit.*--same-unit "age"/u);
+    });
+
+    it.each([
+      ['older patients', years.map((age) => age + 15), []],
+      ['two outliers', [...years, 999, 600], []],
+      ['a single row', [600], []],
+      ['months that are said to be years', months, ['--same-unit', 'age']],
+    ])('predicts for %s', async (_, ages, flags) => {
+      const { lines } = await predict('age', tableOf(ages), { mean: 50, flags });
+      expect(lines.slice(1)).toEqual(ages.map((age, row) => `a:${row + 2},${10 + (3 * (age - 50)) / 2}`));
+    });
   });
 
   it('keeps the texts of a column, and lets no spreadsheet compute one', async () => {
@@ -167,7 +187,7 @@ describe('data predict', () => {
     const { lines, said } = await predict('x', table, { flags: ['--keep', 'id'] });
     expect(lines).toEqual(['row,id,y', 'a:3,007,13', 'a:4,8,', 'a:5,9,', 'a:6,10,16']);
     expect(said).toMatch(/missing value in 1 row, first at a:4.*\n.*no number in 1 row, first at a:5/u);
-    expect((await predict('x', table, { fill: 7 })).lines).toEqual(['row,y', 'a:3,13', 'a:4,19', 'a:5,19', 'a:6,16']);
+    expect((await predict('x', table, { fill: 7 })).lines).toEqual(['row,y', 'a:3,13', 'a:4,19', 'a:5,', 'a:6,16']);
     expect((await predict('x', table, { flags: ['--missing', 'refuse'] })).said).toContain(
       'a:4: column "x" has a missing',
     );
@@ -192,7 +212,9 @@ describe('data predict', () => {
 
   it('gives a model the codes, the index and the unit that it learned', async () => {
     const inputOf = async (column: string, mean: number): Promise<string | undefined> =>
-      (await predict(column, fixture('parquet/frame.parquet'), { mean, flags: ['--encode'] })).lines[3]
+      (
+        await predict(column, fixture('parquet/frame.parquet'), { mean, flags: ['--encode', '--same-unit', column] })
+      ).lines[3]
         ?.split(',')
         .at(-1);
     expect([await inputOf('icd', 1), await inputOf('patient', 1)]).toEqual(['7', '1']);
@@ -208,7 +230,7 @@ describe('data predict', () => {
   ])('takes the unit of a duration from the model %j, and not from the rows', async (model, wanted) => {
     const { lines, said } = await predict('stay', fixture('parquet/units/ms.parquet'), {
       ...model,
-      flags: ['--encode'],
+      flags: ['--encode', '--same-unit', 'stay'],
     });
     expect(lines[3]?.split(',').at(-1) ?? said).toEqual(wanted);
   });

@@ -6,6 +6,7 @@ import { readSites } from '../../../../src/apps/learning/data/site-reading.ts';
 import { normalisedPixels } from '../../../../src/ml/data/dataset.ts';
 import { unpackFolder } from '../../../../src/ml/data/packed-folder.ts';
 import { readSite } from '../../../../src/ml/data/sites/site-data.ts';
+import { findOtherUnit } from '../../../../src/ml/data/table/scale-check.ts';
 import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
 import { sha256Node } from '../../../../src/platform/sha256.ts';
 import {
@@ -125,16 +126,19 @@ it.for([true, false])(
   "fills gaps by the model's rule, or keeps their rows; with Node: %s",
   async (hasNode, context) => {
     needs(context, 'numpy');
-    const files = { 'a.csv': `${head}\n;true;2;0\n3;NA;nord;1\n5;true;2;0` };
+    const files = { 'a.csv': `${head}\n;true;2;0\n3;NA;NA;1\n5;true;2;0` };
     const records = '[{"daily dose": float("nan"), "smokes": None, "ward": 2}]';
     const filling = { ...table, missing: 'fill' } as const;
-    // A site gives an unknown category its own usual one, and a prediction takes it for a gap.
-    const atSite = await inputsAtSite(filling, { 'a.csv': files['a.csv'].replace('nord', '') });
+    const atSite = await inputsAtSite(filling, files);
     expect(atSite).toEqual([0, 1, 0, 0, 1, 1, 0, 1, 0, 0, 2, 1, 0, 0, 1]);
     expect(inPython(filling, files, ['model.encode("a.csv")', `model.encode(${records})`], hasNode)).toEqual([
       atSite,
       [0, 0, 0, 0, 1],
     ]);
+
+    const unknown = ['model.encode("b.csv")', 'model.encode([{"daily dose": 1, "smokes": True, "ward": "nord"}])'];
+    const refusal = expect.stringContaining('nord');
+    expect(inPython(filling, { 'b.csv': `${head}\n1;true;nord;0` }, unknown, hasNode)).toEqual([refusal, refusal]);
 
     const skipping =
       '__import__("numpy").array(model.decode(TrainedModel("model", missing="skip").encode("a.csv")[:, :2]))';
@@ -150,7 +154,11 @@ it('reads a DataFrame as its Parquet file', (context) => {
   const scale = { mean: 1, deviation: 2 };
   const columns = { patient: scale, count: scale, stay: scale, seen: scale, fee: scale, smokes: [true, false] };
   const shape = { columns: { ...columns, stage: [1, 2, 10] }, classes: 2, missing: 'fill' } as const;
-  const expressions = ['model.encode("a.parquet")', 'model.encode(__import__("pandas").read_parquet("a.parquet"))'];
+  const model = `TrainedModel("model", same_unit=${JSON.stringify(Object.keys(columns))})`;
+  const expressions = [
+    `${model}.encode("a.parquet")`,
+    `${model}.encode(__import__("pandas").read_parquet("a.parquet"))`,
+  ];
   const [ofFile, ofFrame] = inPython(shape, { 'a.parquet': fixture('parquet/frame.parquet') }, expressions);
   expect(ofFile).toHaveLength(12 * 9);
   expect(ofFrame).toEqual(ofFile);
@@ -158,7 +166,8 @@ it('reads a DataFrame as its Parquet file', (context) => {
 
 it('reads texts among numbers alike from a path, without Node, and from a DataFrame', (context) => {
   needs(context, 'pandas');
-  const gaps = ['abc', 'a1', '', 'NA', 'N.A.', '#DIV/0!', '--', 'None', 'inf', '1e39', '1,2', '5 kg'];
+  const gaps = ['', 'NA', 'N.A.', '#DIV/0!', '--', 'None'];
+  const misfits = ['abc', 'a1', 'inf', '1e39', '1,2', '5 kg'];
   const numbers = {
     '2.5': 2.5,
     '1,200': 1_200,
@@ -171,7 +180,7 @@ it('reads texts among numbers alike from a path, without Node, and from a DataFr
     '-1 days +23:00:00': -3_600,
     '3 days': 259_200,
   };
-  const cells = [...Object.keys(numbers), ...gaps];
+  const cells = [...Object.keys(numbers), ...gaps, ...misfits];
   const files = { 'a.csv': `n,x\n${cells.map((cell) => `1,"${cell}"`).join('\n')}` };
   const sources = ['"a.csv"', `__import__("pandas").DataFrame({"x": ${JSON.stringify(cells)}})`];
   const shape = { columns: { x: { mean: 0, deviation: 1 } }, classes: 2 } as const;
@@ -179,13 +188,18 @@ it('reads texts among numbers alike from a path, without Node, and from a DataFr
 
   const encoded = sources.map((rows) => `model.encode(${rows})`);
   const skipped = sources.map(
-    (rows) => `__import__("numpy").nan_to_num(TrainedModel("model", missing="skip").encode(${rows}), nan=9)`,
+    (rows) => `__import__("numpy").nan_to_num(TrainedModel("model", missing="skip").encode(${rows}), nan=-9)`,
   );
-  const wanted = [...Object.values(numbers), ...gaps.map(() => 9)];
+  const withGapsAs = (gap: number): number[] => [
+    ...Object.values(numbers),
+    ...gaps.map(() => gap),
+    ...misfits.map(() => -9),
+  ];
+  const [filled, unfilled] = [withGapsAs(9), withGapsAs(-9)];
   const refusal = expect.stringMatching(/column .x. /u);
   for (const hasNode of [true, false]) {
-    expect(inPython(filling, files, encoded, hasNode)).toEqual([wanted, wanted]);
-    expect(inPython(shape, files, [...skipped, ...encoded], hasNode)).toEqual([wanted, wanted, refusal, refusal]);
+    expect(inPython(filling, files, [...skipped, ...encoded], hasNode)).toEqual([filled, filled, refusal, refusal]);
+    expect(inPython(shape, files, [...skipped, ...encoded], hasNode)).toEqual([unfilled, unfilled, refusal, refusal]);
   }
 });
 
@@ -194,13 +208,39 @@ it('gives a duration the same unit from a path and from a DataFrame', (context) 
   const files = { 'a.parquet': fixture('parquet/units/ms.parquet') };
   const sources = ['"a.parquet"', '__import__("pandas").read_parquet("a.parquet")'];
   const thirdRows = (deviation: number, marks?: Record<string, string>): (number[] | string)[] => {
-    const expressions = sources.map((rows) => `model.encode(${rows})[2] * ${deviation}`);
+    const expressions = sources.map(
+      (rows) => `TrainedModel("model", same_unit=["stay"]).encode(${rows})[2] * ${deviation}`,
+    );
     const shape = { columns: { stay: { mean: 0, deviation } }, classes: 2, missing: 'fill' } as const;
     return inPython(shape, files, expressions, true, marks);
   };
   expect(thirdRows(2 ** 26)).toEqual([[86_402], [86_402]]);
   expect(thirdRows(2 ** 33, {})).toEqual([[86_402_000], [86_402_000]]);
   expect(thirdRows(2 ** 26, {})).toEqual(sources.map(() => expect.stringContaining('in which unit')));
+});
+
+it('finds another unit in rows in memory as in a file', (context) => {
+  needs(context, 'numpy');
+  const years = range(40).map((row) => 35 + row);
+  const tables = [
+    [years, false],
+    [years.map((age) => age + 30), false],
+    [years.map((age) => age / 5), false],
+    [[...years, 999, 999], false],
+    [[600], false],
+    [[600, 720, 50], true],
+    [years.map((age) => 12 * age), true],
+    [years.map((age) => age / 12), true],
+    [years.map((age) => 2.2 * age), true],
+  ] as const;
+  const shape = { columns: { age: { mean: 55, deviation: 12 } }, classes: 2 } as const;
+  const inMemory = tables.map(([ages]) => `model.encode([{"age": age} for age in [${ages.join()}]])`);
+  const outcomes = inPython(shape, { 'a.csv': 'n,age\n1,600\n1,720' }, [...inMemory, 'model.encode("a.csv")']);
+  const areRefused = outcomes.map((outcome) => /another unit.*same_unit=\[.age.\]/su.test(String(outcome)));
+  expect(areRefused).toEqual([...tables.map(([, isRefused]) => isRefused), true]);
+  expect(tables.map(([ages]) => findOtherUnit(Float64Array.from(ages), shape.columns.age) !== undefined)).toEqual(
+    areRefused.slice(0, -1),
+  );
 });
 
 const forms: [string, string, number, number[]][] = JSON.parse(fixture('image-forms.json').toString());

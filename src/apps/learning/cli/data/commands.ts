@@ -134,10 +134,16 @@ function addPredict(data: Command, surroundings: Surroundings, end: (exitCode: n
     .addOption(
       new Option(
         '--missing <way>',
-        'for a gap that is not filled, or a damaged image: leave the prediction empty, or refuse',
+        'for an unknown value, an unfilled gap or a damaged image: leave the prediction empty, or refuse',
       )
         .choices(['skip', 'refuse'])
         .default('skip'),
+    )
+    .option(
+      '--same-unit <column>',
+      "a column that has the model's unit, although it seems not to; may be repeated",
+      collect,
+      [],
     )
     .option('--site <name>', 'the site of all rows, for a model that takes the site as a feature')
     .option('--encode', "print the model's inputs before their scaling, in place of predictions")

@@ -41,6 +41,7 @@ export interface DataPredictFlags {
   readonly keep: readonly string[];
   readonly decimal?: 'point' | 'comma';
   readonly missing: 'skip' | 'refuse';
+  readonly sameUnit: readonly string[];
   readonly site?: string;
   readonly encode?: boolean;
 }
