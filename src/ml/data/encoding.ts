@@ -8,6 +8,7 @@ import type { DatasetSplit, Scale } from './dataset.ts';
 import type { OwnOptions } from './own-options.ts';
 import { fewOf, type OwnSamples } from './own-samples.ts';
 import type { FeatureReading } from './table/reading.ts';
+import { hasOtherUnit, type ColumnScale } from './table/scale-check.ts';
 import { quoted } from './table/values.ts';
 
 const Names = Schema.Array(Schema.String);
@@ -174,37 +175,56 @@ function whyColumnsUnmatched(data: readonly FeatureReading[], model: readonly Fe
   return undefined;
 }
 
-/** The model's names, where the data's new names take the places of those that are gone. */
-function withNewNames(data: readonly string[], model: readonly string[], what: string, notes: string[]): string[] {
+/** The model's names and the data's new ones, which first take the places of those that are gone. */
+function withNewNames(data: readonly string[], model: readonly string[]): string[] {
   const added = lacking(data, model);
-  const gone = lacking(model, data);
-  if (added.length === 0 || added.length > gone.length) return [...model];
-  const successors = new Map(added.map((name, at) => [gone[at]!, name]));
-  const replaced = fewOf([...successors.keys()]);
-  notes.push(`The ${what} ${fewOf(added)} are new to it, and start from its weights for ${replaced}.`);
-  return model.map((name) => successors.get(name) ?? name);
+  const successors = new Map(lacking(model, data).map((name, at) => [name, added[at] ?? name]));
+  return [...model.map((name) => successors.get(name) ?? name), ...added.slice(successors.size)];
 }
 
+/** The same without the model's names that are gone. */
+function inModelOrder(data: readonly string[], model: readonly string[]): string[] {
+  const present = new Set(data);
+  return withNewNames(data, model).filter((name) => present.has(name));
+}
+
+function noteNewNames(what: string, names: readonly string[]): string[] {
+  return names.length === 0 ? [] : [`The ${what} ${fewOf(names)} are new to it, and start with weights of 0.`];
+}
+
+/** The columns of a model that continues on the data, and notes on what differs. */
 function fittedColumns(
   data: readonly FeatureReading[],
   model: readonly FeatureReading[],
-  notes: string[],
-): FeatureReading[] {
-  const names = withNewNames(namesOf(data), namesOf(model), 'columns', notes);
+  { takesNewNames }: FitOptions,
+): { readonly columns: FeatureReading[]; readonly notes: string[] } {
+  // A column of free text has no weights of its own, so it may be renamed.
+  const hasProse = model.some(({ kind }) => kind === 'text');
+  const [found, known] = [placedColumns(data), placedColumns(model)];
+  let names = namesOf(model);
+  if (takesNewNames) names = inModelOrder(namesOf(data), names);
+  else if (hasProse) names = withNewNames(namesOf(data), names).slice(0, model.length);
+
+  const notes = takesNewNames ? noteNewNames('columns', lacking(names, namesOf(model))) : [];
   const surplus = lacking(namesOf(data), names);
   if (surplus.length > 0) notes.push(`Columns that it has no weights for are left out: ${fewOf(surplus)}.`);
-  const found = placedColumns(data);
-  return model.map(({ kind, texts }, at) => {
-    const column = names[at]!;
-    const what = `categories of column ${quoted(column)} named`;
+  const gone = takesNewNames ? lacking(namesOf(model), names) : [];
+  if (gone.length > 0) notes.push(`The data lack its columns ${fewOf(gone)}, so their weights are dropped.`);
+
+  const columns = names.map((column): FeatureReading => {
     const own = found.get(column);
-    const fitted = { column, kind, texts: withNewNames(own?.texts ?? [], texts, what, notes) };
-    return own?.fill === undefined ? fitted : { ...fitted, fill: own.fill };
+    const earlier = known.get(column) ?? own!;
+    const takesCategories = takesNewNames && earlier.kind !== 'number';
+    const texts = takesCategories ? withNewNames(own!.texts, earlier.texts) : earlier.texts;
+    notes.push(...noteNewNames(`categories of column ${quoted(column)} named`, lacking(texts, earlier.texts)));
+    const kind = texts.length > 2 ? 'texts' : earlier.kind;
+    return { column, kind, texts, ...(own?.fill !== undefined && { fill: own.fill }) };
   });
+  return { columns, notes };
 }
 
-/** A name for each pair of a scaling. */
-function scaledNames(encoding: Encoding, part: 'features' | 'targets'): readonly string[] {
+/** A name for each pair of a scaling: the column and the category of each input, or each output. */
+export function scaledNames(encoding: Encoding, part: 'features' | 'targets'): readonly string[] {
   if (part === 'targets') return encoding.outputs;
   if (encoding.columns === null) return encoding.features?.means.map((_, at) => String(at)) ?? [];
   return encoding.columns.flatMap(({ column, kind, texts }) =>
@@ -212,20 +232,46 @@ function scaledNames(encoding: Encoding, part: 'features' | 'targets'): readonly
   );
 }
 
-/** The model's scaling, but the data's own for values that are new to the model, or were constant in its data. */
+function scalesByName(encoding: Encoding, part: 'features' | 'targets'): Map<string, ColumnScale> {
+  const { means, deviations } = encoding[part] ?? {};
+  if (means === undefined || deviations === undefined) return new Map();
+  return new Map(
+    scaledNames(encoding, part).map((name, at) => [name, { mean: means[at]!, deviation: deviations[at]! }]),
+  );
+}
+
+/** The numbers of a table that evidently have another unit than the model's: by scaled name, each with its column. */
+function findOtherUnits(data: Encoding, model: Encoding, part: 'features' | 'targets'): Map<string, string> {
+  const numbers = data.columns?.filter(({ kind }) => kind === 'number') ?? [];
+  const columns = part === 'targets' ? data.outputs : namesOf(numbers);
+  const names = scaledNames({ ...data, columns: numbers }, part);
+  const [own, earlier] = [scalesByName(data, part), scalesByName(model, part)];
+  const differs = (name: string): boolean =>
+    own.has(name) && earlier.has(name) && hasOtherUnit(own.get(name)!, earlier.get(name)!);
+  return new Map(names.flatMap((name, at) => (differs(name) ? [[name, columns[at]!] as const] : [])));
+}
+
+/** The model's scaling, but the data's own for values that are new to it, were constant, or have another unit now. */
 function fittedScaling(data: Encoding, model: Encoding, fitted: Encoding, part: 'features' | 'targets'): Scaling {
-  const own = data[part];
-  const earlier = model[part];
-  if (own === null) return null;
-  const places = new Map(scaledNames(data, part).map((name, at) => [name, at]));
-  const earlierNames = scaledNames(model, part);
-  const pairs = scaledNames(fitted, part).map((name, at): readonly [number, number] => {
-    const place = places.get(name);
-    const isKept = earlierNames[at] === name && earlier?.deviations[at] !== 0;
-    if (earlier !== null && (isKept || place === undefined)) return [earlier.means[at]!, earlier.deviations[at]!];
-    return place === undefined ? [0, 1] : [own.means[place]!, own.deviations[place]!];
+  if (data[part] === null) return null;
+  const [own, earlier] = [scalesByName(data, part), scalesByName(model, part)];
+  const otherUnits = findOtherUnits(data, model, part);
+  const scales = scaledNames(fitted, part).map((name): ColumnScale => {
+    const kept = earlier.get(name);
+    const isKept = kept !== undefined && kept.deviation !== 0 && !otherUnits.has(name);
+    return isKept ? kept : (own.get(name) ?? kept ?? { mean: 0, deviation: 1 });
   });
-  return { means: pairs.map(([mean]) => mean), deviations: pairs.map(([, deviation]) => deviation) };
+  return { means: scales.map(({ mean }) => mean), deviations: scales.map(({ deviation }) => deviation) };
+}
+
+const scaledParts = ['features', 'targets'] as const;
+
+/** Why the model's weights do not fit the numbers that the data would give it; undefined if they do. */
+function whyScaledOtherwise(data: Encoding, model: Encoding): string | undefined {
+  const part = scaledParts.find((one) => (data[one] === null) !== (model[one] === null));
+  if (part === undefined) return undefined;
+  const [before, now] = model[part] === null ? ['raw', 'standardised'] : ['standardised', 'raw'];
+  return `the model's ${part} were ${before}, and those of the data are ${now}`;
 }
 
 export interface Fit {
@@ -234,27 +280,47 @@ export interface Fit {
   readonly notes: readonly string[];
 }
 
+export interface FitOptions {
+  /**
+   * Whether the model may gain and lose columns, categories and outputs, and take a column in another unit. The caller
+   * must then carry its weights over by name (models/carried-weights.ts).
+   */
+  readonly takesNewNames: boolean;
+}
+
 /** The encoding in which data continue the training of a model, or why there is none. */
-export function fitTo(data: Encoding, model: Encoding): Fit | string {
+export function fitTo(data: Encoding, model: Encoding, options: FitOptions = { takesNewNames: false }): Fit | string {
   if (isSame(data, model)) return { encoding: data, notes: [] };
-  const notes: string[] = [];
-  const columns = model.columns && fittedColumns(data.columns ?? [], model.columns, notes);
-  const outputs = withNewNames(data.outputs, model.outputs, model.predicts, notes);
+  const takesNewNames = options.takesNewNames && data.predicts === model.predicts;
+  const ownNames = namesOf(data.columns ?? []);
+  const sharesColumns = lacking(ownNames, namesOf(model.columns ?? [])).length < ownNames.length;
+  const table =
+    model.columns &&
+    fittedColumns(data.columns ?? [], model.columns, { takesNewNames: takesNewNames && sharesColumns });
+  const columns = table?.columns ?? null;
+  const withNewOutputs = data.predicts === 'numbers' ? inModelOrder : withNewNames;
+  const outputs = takesNewNames ? withNewOutputs(data.outputs, model.outputs) : model.outputs;
+  const notes = [...(table?.notes ?? []), ...noteNewNames(model.predicts, lacking(outputs, model.outputs))];
+
   const { durations: _, siteColumn: __, ...kept } = model;
+  const slots = columns?.reduce((sum, column) => sum + slotsOf(column), 0) ?? inputsOf(model);
+  const shape: Encoding['shape'] = slots === inputsOf(model) ? model.shape : [1, 1, slots];
   const units = data.durations && { durations: data.durations };
-  const { siteColumn } = data;
+  const { siteColumn, label, features } = data;
   const siteFields = siteColumn !== undefined && namesOf(columns ?? []).includes(siteColumn) && { siteColumn };
-  const named = { ...kept, columns, label: data.label, outputs, features: data.features, ...units, ...siteFields };
-  const why = whyUnmatched(data, named);
+  const named = { ...kept, shape, columns, label, outputs, features, ...units, ...siteFields };
+  const why = whyUnmatched(data, named) ?? whyScaledOtherwise(data, model);
   if (why !== undefined) return why;
-  if (data.predicts === 'classes' && model.label !== null && data.label !== model.label) {
-    notes.push(`It learned the column ${quoted(model.label)}, and now learns ${quoted(data.label ?? '')}.`);
+
+  const otherUnits = scaledParts.flatMap((part) => [...findOtherUnits(data, model, part).values()]);
+  if (otherUnits.length > 0) {
+    if (!takesNewNames) return `the numbers of ${fewOf(otherUnits)} have another unit or scale than the model's`;
+    notes.push(`The numbers of ${fewOf(otherUnits)} have another unit or scale now, and get a scaling of their own.`);
   }
-  const scaled = (part: 'features' | 'targets'): Scaling => {
-    const [before, now] = [model, data].map((encoding) => (encoding[part] === null ? 'raw' : 'standardised'));
-    if (before !== now) notes.push(`Its ${part} were ${before}, and are now ${now}: its weights do not fit them.`);
-    return fittedScaling(data, model, named, part);
-  };
+  if (data.predicts === 'classes' && model.label !== null && label !== model.label) {
+    notes.push(`It learned the column ${quoted(model.label)}, and now learns ${quoted(label ?? '')}.`);
+  }
+  const scaled = (part: 'features' | 'targets'): Scaling => fittedScaling(data, model, named, part);
   const encoding = { ...named, features: scaled('features'), targets: scaled('targets') };
   if (!isSame(encoding, data)) {
     notes.unshift('The data are matched by name to its features and classes, and take its scaling.');

@@ -7,7 +7,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type DatasetSplit } from '../../../ml/data/dataset.ts';
 import { findDataset } from '../../../ml/data/datasets.ts';
-import { encodingOf, fitTo, isSame, type Encoding } from '../../../ml/data/encoding.ts';
+import { encodingOf, type Encoding } from '../../../ml/data/encoding.ts';
 import { ownName, type OwnOptions } from '../../../ml/data/own-options.ts';
 import type { Partition } from '../../../ml/data/partitions.ts';
 import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
@@ -16,6 +16,7 @@ import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
 import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-sets/words.ts';
 import { describeConsentFeature } from './consent-features.ts';
 import { describePersonFeature, refuseDividedPersons } from './data-persons.ts';
+import { fitToEarlier, type EarlierFit } from './earlier-fit.ts';
 import {
   readStartMetadata,
   encodingIn,
@@ -151,19 +152,11 @@ export interface LoadedParts extends DatasetSplit {
   readonly hasSameScaling?: boolean;
 }
 
-function fittedParts(parts: DatasetSplit, own: Encoding, earlier: Encoding | undefined): LoadedParts {
-  const fit = fitTo(own, earlier ?? own);
-  if (typeof fit === 'string') {
-    const differences = [`Its weights do not fit these features and classes: ${fit}.`];
-    return { ...parts, encoding: own, misfit: fit, differences };
-  }
-  const { encoding, notes: differences } = fit;
-  const [means, earlierMeans] = [own, earlier].map((one) => one?.features?.means.toSorted((a, b) => a - b));
-  const hasSameScaling = means !== undefined && isSame(means, earlierMeans);
-  if (encoding === own) return { ...parts, encoding, hasSameScaling };
-  const train = recoded(parts.train, own, encoding);
-  const test = recoded(parts.test, own, encoding);
-  return { train, test, scales: scalesOf(encoding), encoding, differences, hasSameScaling };
+function fittedParts(parts: DatasetSplit, { spelled, encoding, notes: differences, misfit }: EarlierFit): LoadedParts {
+  if (encoding === spelled) return { ...parts, encoding, differences, ...(misfit !== undefined && { misfit }) };
+  const train = recoded(parts.train, spelled, encoding);
+  const test = recoded(parts.test, spelled, encoding);
+  return { train, test, scales: scalesOf(encoding), encoding, differences };
 }
 
 /** The training and the test set, encoded as the model of `start` or `resume` needs them. Throws `SectionRefused`. */
@@ -183,7 +176,8 @@ export function loadTrainAndTest(
     const askingConsent = samples.reading?.askingConsent;
     refuseEarlierModel(raw, describeConsentFeature(earlier, askingConsent));
     refuseEarlierModel(raw, describePersonFeature(earlier, samples.identifying));
-    const fitted = fittedParts(parts, encodingOf(samples, parts, ownOptionsOf(raw)), earlier);
+    const own = encodingOf(samples, parts, ownOptionsOf(raw));
+    const fitted = fittedParts(parts, fitToEarlier(own, earlier ?? own, raw));
     return { ...fitted, ...(askingConsent && { askingConsent }) };
   } catch (error) {
     if (error instanceof DatasetRefused) throw new SectionRefused(error.message, ['dataset']);

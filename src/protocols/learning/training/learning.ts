@@ -10,8 +10,10 @@ import { withDefault } from '../../../authoring/protocols/schemas/quantities.ts'
 import { present } from '../../../kernel/assert.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import type { Dataset } from '../../../ml/data/dataset.ts';
+import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { bytesOfFloats } from '../../../ml/floats.ts';
 import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
+import { carryWeights } from '../../../ml/models/carried-weights.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import type { Model } from '../../../ml/models/models.ts';
 import { listLostTensors, ownFirstWeights } from '../../../ml/models/own-model.ts';
@@ -20,7 +22,7 @@ import { SafetensorsRefused } from '../../../ml/models/safetensors-reader.ts';
 import { dataWords, filePath } from '../../data-sets/words.ts';
 import { dataFiles, prepareData, type DataOptions } from './data.ts';
 import { modelFor, RawModel } from './model.ts';
-import { withMisfit } from './provenance.ts';
+import { encodingIn, readMetadata, withMisfit } from './provenance.ts';
 import type { SiteOptions, WithWay } from './site-options.ts';
 import { modelOfTrainer } from './trainer.ts';
 
@@ -145,7 +147,12 @@ function writeStartWeights(
 ): BlobRef | null {
   if (start === 'drawn') return null;
   try {
-    return write(bytesOfFloats(parametersOfFile(model, present(files.get(start), `the file ${start}`), firstWeights)));
+    const file = present(files.get(start), `the file ${start}`);
+    const earlier = encodingIn(readMetadata(file) ?? {});
+    const encoding = parseEncoding(data.modelProvenance?.encoding);
+    const isMatched = earlier !== undefined && encoding !== undefined && data.modelProvenance?.misfit === undefined;
+    const fitted = isMatched ? carryWeights(model, file, { from: earlier, to: encoding }) : file;
+    return write(bytesOfFloats(parametersOfFile(model, fitted, firstWeights)));
   } catch (error) {
     if (!(error instanceof SafetensorsRefused)) throw error;
     throw new SectionRefused(`${start}: ${withMisfit(error.message, data.modelProvenance)}`, ['start']);

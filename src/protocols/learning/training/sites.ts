@@ -12,7 +12,7 @@ import { consentDateIn } from '../../../kernel/consent-date.ts';
 import { makeNodeId, parseNodeId } from '../../../kernel/ids.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
-import { fitTo, parseEncoding, placedColumns, type Encoding, type Fit } from '../../../ml/data/encoding.ts';
+import { parseEncoding, type Encoding } from '../../../ml/data/encoding.ts';
 import { packedFolderName } from '../../../ml/data/folder-names.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { unpackFolder, type FolderEntry } from '../../../ml/data/packed-folder.ts';
@@ -27,7 +27,6 @@ import {
   type SitePolicy,
 } from '../../../ml/data/sites/site-policy.ts';
 import { SiteRefused } from '../../../ml/data/sites/site-refused.ts';
-import { alikeAmong, categoryKey } from '../../../ml/data/table/category-names.ts';
 import { samplesUnitFor } from '../../../ml/merging/merge.ts';
 import { baseWords } from '../../../ml/models/base.ts';
 import { readForStatistics, type SiteStatistics, type WantedStatistics } from '../../../ml/statistics/site-reading.ts';
@@ -35,6 +34,7 @@ import type { TrainerData } from '../../../ml/training/trainer-calls.ts';
 import { canProvideBase, unconfirmedSetting } from '../../../ml/training/trainer-statements.ts';
 import { ownOptionsOf } from '../../data-sets/words.ts';
 import { tableFiles, type RawPrivateOptions } from '../private-training/options.ts';
+import { fitToEarlier, type EarlierFit } from './earlier-fit.ts';
 import { chooseSteps } from './local-work.ts';
 import { readStartMetadata, encodingIn, asTrainedSection, type RawStartOptions } from './provenance.ts';
 import { nameOfSite, notesOnSiteFeature, refuseSiteFeature, refuseSwappedNames } from './site-feature.ts';
@@ -120,25 +120,8 @@ export function refuseOptionsUnfitForSites(raw: RawSiteOptions & OtherRawOptions
   }
 }
 
-interface FittedShape extends Fit {
+interface FittedShape extends EarlierFit {
   readonly probe: Dataset;
-  /** Why the shape could not be matched to the model that the training starts from. */
-  readonly misfit?: string;
-}
-
-/** Adopts the model's spelling of categories and classes, such as True for true, so that no category counts as new. */
-function spelledAs(declared: Encoding, model: Encoding): Encoding {
-  const respell = (names: readonly string[], modelNames: readonly string[] = []): string[] => {
-    const spellings = new Map(modelNames.map((name) => [categoryKey(name), name]));
-    const exactNames = new Set([...modelNames, ...alikeAmong(names)]);
-    return names.map((name) => (exactNames.has(name) ? name : (spellings.get(categoryKey(name)) ?? name)));
-  };
-  const modelColumns = placedColumns(model.columns ?? []);
-  const columns = declared.columns?.map((entry) => ({
-    ...entry,
-    texts: respell(entry.texts, modelColumns.get(entry.column)?.texts),
-  }));
-  return { ...declared, columns: columns ?? null, outputs: respell(declared.outputs, model.outputs) };
 }
 
 /** The shape of the data as the model of `start` or `resume` needs it; undefined if the trainer reads the data. */
@@ -146,11 +129,7 @@ export function fittedShape(raw: RawOptions, files: Files['files']): FittedShape
   const declared = declaredEncoding(raw);
   if (declared === undefined) return undefined;
   const earlierEncoding = encodingIn(readStartMetadata(raw, files) ?? {}) ?? declared;
-  const fit = fitTo(spelledAs(declared, earlierEncoding), earlierEncoding);
-  const fitted =
-    typeof fit === 'string'
-      ? { encoding: declared, misfit: fit, notes: [`Its weights do not fit these features and classes: ${fit}.`] }
-      : fit;
+  const fitted = fitToEarlier(declared, earlierEncoding, raw);
   return { ...fitted, probe: probeOf(fitted.encoding, raw.sites?.vocabulary) };
 }
 

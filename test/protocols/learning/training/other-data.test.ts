@@ -1,9 +1,15 @@
 /** A training that starts from a model gives it the new data in the form that it has learned. */
-import { expect, test } from 'vitest';
+import { join } from 'node:path';
+import { describe, expect, test } from 'vitest';
 import { fitTo, parseEncoding, type Encoding } from '../../../../src/ml/data/encoding.ts';
 import { recoded } from '../../../../src/ml/data/recoding.ts';
-import { writeSafetensors } from '../../../../src/ml/models/safetensors.ts';
+import { carryWeights } from '../../../../src/ml/models/carried-weights.ts';
+import { parametersOfFile } from '../../../../src/ml/models/model-file.ts';
+import { parameterCount, tensorsOf, type Model } from '../../../../src/ml/models/models.ts';
+import { readSafetensors } from '../../../../src/ml/models/safetensors-reader.ts';
+import { writeSafetensors, type NamedTensor } from '../../../../src/ml/models/safetensors.ts';
 import { loadTrainAndTest, notesOnData } from '../../../../src/protocols/learning/training/data.ts';
+import { TrainerProject } from '../../../support/learning/trainer-project.ts';
 
 const words = {
   dataset: 'csv:a.csv',
@@ -54,17 +60,125 @@ test('the same data give the same bits and no note', () => {
   expect(load(rows, first.marks)).toEqual(first);
 });
 
-test.each<[string, (row: Row) => Row]>([
-  ['matched by name', reversed],
-  ['left out: "rain"', (row) => ({ rain: Number(row['age']) % 7, ...row })],
-  ['"years" are new to it, and start from its weights for "age"', ({ age, ...row }) => ({ ...row, years: age! })],
-  ['classes "alder" are new', (row) => (row['tree'] === 'cedar' ? { ...row, tree: 'alder' } : row)],
-  ['"site" named "coast" are new', (row) => (row['site'] === 'west' ? { ...row, site: 'coast' } : row)],
-])('an edited table gives the same samples, and says: %s', (note, edit) => {
-  expect(load(rows.map(edit), first.marks)).toMatchObject({
+test('reordered columns give the same samples', () => {
+  expect(load(rows.map(reversed), first.marks)).toMatchObject({
     samples: first.samples,
-    notes: expect.stringContaining(note),
+    notes: expect.stringContaining('matched by name'),
   });
+});
+
+const withRain = (row: Row): Row => ({ rain: Number(row['age']) % 7, ...row });
+const withHeight = ({ age, ...row }: Row): Row => ({ ...row, height: Number(age) % 11 });
+const withAlder = (row: Row): Row => (row['tree'] === 'cedar' ? { ...row, tree: 'alder' } : row);
+const withCoast = (row: Row): Row => (row['site'] === 'west' ? { ...row, site: 'coast' } : row);
+const inMonths = (row: Row): Row => ({ ...row, age: 12 * Number(row['age']) });
+
+describe.each([
+  ['softmax', { name: 'softmax' }],
+  ['mlp', { name: 'mlp', hidden: 3 }],
+] as const)('the weights of a %s follow their names', (_, kind) => {
+  const modelOf = ({ shape, outputs }: Encoding): Model => ({ ...kind, inputs: shape[2], classes: outputs.length });
+  const earlier = parseEncoding(first.marks['orrery.encoding'])!;
+  const tensors = tensorsOf(modelOf(earlier)).map(({ name, shape, offset, length }) => ({
+    name,
+    shape,
+    values: Float32Array.from({ length }, (_zero, at) => Math.sin(1 + offset + at)),
+  }));
+
+  function computeLogits(weights: readonly NamedTensor[], inputs: readonly number[]): number[] {
+    const valuesOf = (name: string): Float32Array => weights.find((tensor) => tensor.name === name)!.values;
+    const dense = (layer: string, from: readonly number[]): number[] =>
+      Array.from(valuesOf(`${layer}.bias`), (bias, unit) =>
+        from.reduce((sum, value, at) => sum + value * valuesOf(`${layer}.weight`)[unit * from.length + at]!, bias),
+      );
+    const hidden = dense('layer1', inputs);
+    return kind.name === 'softmax'
+      ? hidden
+      : dense(
+          'layer2',
+          hidden.map((value) => Math.max(0, value)),
+        );
+  }
+
+  /** The earlier model's logit of each class, from the cells of a row. A column that the row lacks is at its mean. */
+  function earlierLogits({ age, site, girth, wet }: Row): Record<string, number> {
+    const raw = [age, ...['east', 'north', 'west'].map((name) => site === name), girth, wet && wet === 'yes'];
+    const { means, deviations } = earlier.features!;
+    const inputs = raw.map((value, at) => (value === undefined ? 0 : (Number(value) - means[at]!) / deviations[at]!));
+    const logits = computeLogits(tensors, inputs);
+    return Object.fromEntries(earlier.outputs.map((name, at) => [name, logits[at]!]));
+  }
+
+  test.each<[string, (row: Row, at: number) => Row]>([
+    ['reordered columns', reversed],
+    ['a further column', withRain],
+    ['a column in place of another', withHeight],
+    ['a column less', ({ wet: _wet, ...row }) => row],
+    ['a class in place of another', withAlder],
+    ['a further class', (row, at) => (at < 2 ? { ...row, tree: 'oak' } : row)],
+    ['a category in place of another', withCoast],
+    ['a third category', (row, at) => (at < 2 ? { ...row, wet: 'damp' } : row)],
+    ['another unit', inMonths],
+  ])('with %s, known classes keep their logits and new ones have 0', (_what, edit) => {
+    const table = rows.map(edit);
+    const { samples, marks } = load(table, first.marks);
+    const later = parseEncoding(marks['orrery.encoding'])!;
+    const file = carryWeights(modelOf(later), writeSafetensors(tensors, {}), { from: earlier, to: later });
+    expect(parametersOfFile(modelOf(later), file)).toHaveLength(parameterCount(modelOf(later)));
+
+    const wanted = (edit === inMonths ? rows : table).map(earlierLogits);
+    expect(samples.map(([, ...inputs]) => computeLogits(readSafetensors(file).tensors, inputs))).toEqual(
+      closeTo(wanted.map((logits) => later.outputs.map((name) => logits[name] ?? 0))),
+    );
+    expect(samples.map(([label]) => later.outputs[label!])).toEqual(table.map(({ tree }) => tree));
+  });
+});
+
+test.each([
+  ['your own model', { model: './net.ts' }],
+  ['your own model', { trainer: 'python train.py' }],
+  ['is scored only', { statistics: 'auc' }],
+])('new names are refused where the reason is: %s', (reason, more) => {
+  for (const edit of [withHeight, withAlder, withCoast, inMonths]) {
+    expect(() => load(rows.map(edit), first.marks, more)).toThrow(reason);
+  }
+  expect(load(rows.map(withRain).map(reversed), first.marks, more).samples).toEqual(first.samples);
+});
+
+test('a training that starts with height in place of pulse predicts as if the pulse were average', async () => {
+  const project = new TrainerProject({ trainer: undefined, model: 'softmax', rounds: 2 });
+  const at = (name: string): string => join(project.folder, name);
+  const writeTable = (name: string, second: string, valueAt: (row: number) => number): void => {
+    const lines = Array.from({ length: 60 }, (_, row) => [row % 5, valueAt(row), row % 4 < 2 ? 'a' : 'b'].join());
+    project.write(name, [`age,${second},label`, ...lines].join('\n'));
+  };
+  const train = (out: string, ...sets: string[]) =>
+    project.orrery('run', at('small.yaml'), '--no-report', '--out', at(out), ...sets.flatMap((set) => ['--set', set]));
+  const predict = async (run: string, table: string): Promise<number[]> => {
+    const { stdout } = await project.orrery('data', 'predict', at(`${run}/model.safetensors`), at(table));
+    return stdout
+      .trim()
+      .split('\n')
+      .slice(1)
+      .map((line) => Number(line.split(',')[2]));
+  };
+
+  writeTable('table.csv', 'pulse', (row) => 60 + 10 * (row % 4));
+  await train('first', 'training.testData=table.csv');
+  writeTable('average.csv', 'pulse', () => 75);
+  writeTable('table.csv', 'height', (row) => 160 + 10 * (row % 4));
+  await train('second', 'training.start=first/model.safetensors', 'training.rate=1e-12');
+
+  const wanted = await predict('first', 'average.csv');
+  expect(wanted).toHaveLength(60);
+  expect([await predict('second', 'table.csv')]).toEqual(closeTo([wanted]));
+});
+
+test('a training under way takes no new name', () => {
+  const [earlier, later] = [first, load(rows.map(withHeight))].map(({ marks }) =>
+    parseEncoding(marks['orrery.encoding'])!,
+  );
+  expect(fitTo(later!, earlier!)).toContain(`the model's columns "age"`);
 });
 
 test.each([
@@ -111,12 +225,12 @@ test('images keep the classes and the scale of the model', () => {
 });
 
 test('what cannot be matched is named', () => {
-  expect(load(rows, first.marks, { ignore: ['age'] }).notes).toContain(`the model's columns "age"`);
-  expect(load([...rows, { ...rows[0], tree: 'oak' }], first.marks).notes).toContain('those of the data "oak"');
-  expect(load([...rows, { ...rows[0], site: 'bay' }], first.marks).notes).toContain(
-    'no categories "bay" in column "site"',
+  expect(() => load(rows, first.marks, { features: 'raw' })).toThrow(
+    'were standardised, and those of the data are raw',
   );
-  expect(load(rows, first.marks, { features: 'raw' }).notes).toContain('were standardised, and are now raw');
+  expect(() => load(rows, first.marks, { categories: ['girth'] })).toThrow('takes numbers in column "girth"');
+  const unrelated = rows.map(({ age, tree }) => ({ height: age!, tree: tree! }));
+  expect(() => load(unrelated, first.marks)).toThrow(`the model's columns "age"`);
   expect(load(rows, { 'orrery.dataset': 'mnist' }).notes).toContain('was trained on mnist');
   for (const marks of [{}, { 'orrery.encoding': '{' }]) {
     expect(load(rows, marks).notes).toContain('matched by position');
