@@ -220,11 +220,18 @@ describe('classes', () => {
     expect([...parse('x,label\n0,b\n0,B\n0,10\n0,b').labels]).toEqual([2, 1, 0, 2]);
   });
 
+  test('are one in any usual spelling, unless they are short codes or taken verbatim', () => {
+    const classesOf = (labels: readonly string[], options = {}): readonly string[] =>
+      parse(['x,label', ...[...labels, ...labels].map((label) => `0,${label}`)].join('\n'), options).outputs;
+    expect(classesOf(['<=50K', '>50K', '<=50K.', '>50k'])).toEqual(['<=50K', '>50K']);
+    expect(classesOf(['Yes', 'no', 'YES', 'No', 'yes'])).toEqual(['Yes', 'no']);
+    expect(classesOf(['AA', 'Aa', 'aa', 'AaBb', 'aabb'])).toHaveLength(5);
+    expect(classesOf(['Yes', 'yes'], { verbatim: ['label'] })).toEqual(['Yes', 'yes']);
+  });
+
   test('that are nearly equal are pointed out', () => {
-    const { notes } = parse('x,label\n1,<=50K\n2,>50K\n4,<=50K.\n3,>50k\n1,<=50K\n2,>50K\n4,<=50K.\n3,>50k').reading;
-    expect(notes).toEqual([
-      '"<=50K" and "<=50K." are treated as different values: spell them alike if they are the same.',
-      '">50K" and ">50k" are treated as different values: spell them alike if they are the same.',
+    expect(parse('x,label\n1,a\n2,A\n4,a\n3,A').reading.notes).toEqual([
+      '"A" and "a" are treated as different values: spell them alike if they are the same.',
     ]);
   });
 

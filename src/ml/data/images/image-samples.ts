@@ -56,6 +56,13 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
   }
   refuseSplitsAsClasses(train.path, outputs, byClient);
   if (!byClient && trained.every((image) => image.folders.length > 1)) {
+    if (outputs.every(namesClient)) {
+      const remedy = 'say training.partition: files, or remove the inner folders if these are the classes';
+      throw new DatasetRefused(
+        train.path,
+        `${fewOf(outputs)} seem to be clients with a folder for each class: ${remedy}`,
+      );
+    }
     notes.push(
       `The classes are ${fewOf(outputs)}. If these are clients with a folder for each class, say training.partition: files.`,
     );
@@ -97,15 +104,37 @@ export function imageSamples(folders: readonly ImageFolder[], options: OwnOption
   };
 }
 
+/** A range of 16-bit levels below this leaves at most 16 shades in 8 bits, as that of a 12-bit scanner does. */
+const levelRangeMin = 4_096;
+
+function hasNarrowRange({ planes }: Image): boolean {
+  let [darkest, brightest] = [0xffff, 0];
+  for (const level of levelsOf(planes, 16, 16)) {
+    darkest = Math.min(darkest, level);
+    brightest = Math.max(brightest, level);
+    if (brightest - darkest >= levelRangeMin) return false;
+  }
+  return true;
+}
+
+const namesClient = (folder: string): boolean =>
+  /^(?:site|client|hospital|clinic|cent(?:er|re)|worker|node)[\s_-]*\w{1,3}$/iu.test(folder);
+
 /** The depth at which images are learned: 16 bits if some have them, and if the samples fit into a blob as floats. */
 function bitsOf(images: readonly Image[], floatBytes: number, notes: string[]): 8 | 16 {
   const deep = images.filter(({ bits }) => bits === 16).length;
   if (deep === 0) return 8;
   if (floatBytes + 2 * datasetHeaderBytes > limits.blobBytesMax) {
-    notes.push(
-      'The 16-bit images are reduced to 8 bits to fit into 256 MiB, which blanks those with a narrow range ' +
-        'of values: a smaller training.imageSize keeps their depth.',
-    );
+    const remedy = 'a smaller training.imageSize keeps their depth';
+    const blanked = images.filter((image) => image.bits === 16 && hasNarrowRange(image));
+    if (2 * blanked.length > deep) {
+      const harm = 'which would blank this one and most others';
+      throw new DatasetRefused(
+        blanked[0]!.path,
+        `the 16-bit images fit into 256 MiB only with 8 bits, ${harm}: ${remedy}`,
+      );
+    }
+    notes.push(`The 16-bit images are reduced to 8 bits to fit into 256 MiB: ${remedy}.`);
     return 8;
   }
   if (deep < images.length) {

@@ -24,6 +24,18 @@ const blockCells = 128 * 1024;
 export const missing = -1;
 export const otherText = -2;
 
+/**
+ * Equal for the spellings of one word, such as Yes, yes and YES, or "<=50K." and "<=50K". In a short or mixed code such as
+ * Aa or AaBb, the case of a letter may have a meaning, so that is its own key.
+ */
+function spellingKeyOf(text: string): string {
+  const words = text.replace(/(?<=\p{L})\.$/u, '');
+  const lower = words.toLowerCase();
+  const isShort = [...lower].length < 3 && lower !== 'no' && lower !== 'ja';
+  const hasUsualCase = words === words.toUpperCase() || !/\p{L}\p{Lu}/u.test(words);
+  return isShort || !hasUsualCase ? text : lower;
+}
+
 /** The texts of one column. */
 export class ColumnTexts {
   readonly texts: string[] = [];
@@ -35,11 +47,14 @@ export class ColumnTexts {
   others = 0;
   /** Whether the file's schema tells gaps from texts, so that no text stands for a gap. */
   isTyped = false;
+  /** Whether the column is taken as it is written, so that Yes and yes differ. */
+  isVerbatim = false;
   /** Whether "NA" was taken for a gap. */
   hasNa = false;
   /** The first cell, such as 250.10, that has lost the zeros at the end of its fraction. */
   shortened: string | undefined;
   readonly #codes = new Map<string, number>();
+  readonly #codesBySpelling = new Map<string, number>();
   #ofRows = new Int32Array(0);
   readonly #most: number;
 
@@ -76,7 +91,8 @@ export class ColumnTexts {
       return missing;
     }
     if (cell !== text && /^\d+\.0*[1-9]\d*0$/u.test(cell)) this.shortened ??= cell;
-    const same = this.#codes.get(text);
+    const key = this.isVerbatim ? text : spellingKeyOf(text);
+    const same = this.#codes.get(text) ?? this.#codesBySpelling.get(key);
     if (same !== undefined && same > 0) {
       if (this.#codes.size < 2 * this.#most) this.#codes.set(cell, same);
       return same;
@@ -85,6 +101,7 @@ export class ColumnTexts {
     this.texts.push(text);
     this.counts.push(0);
     this.lines.push(line);
+    this.#codesBySpelling.set(key, this.texts.length);
     this.#codes.set(text, this.texts.length);
     this.#codes.set(cell, this.texts.length);
     return this.texts.length;
@@ -240,6 +257,7 @@ export class TableCells {
     }
     const texts = (this.texts[column] ??= new ColumnTexts(this.#textsMaxOf(column)));
     texts.isTyped = true;
+    texts.isVerbatim = this.#files.at(-1)!.spellings?.[column] !== undefined;
     texts.set(this.rows, cell === null ? texts.addGap(line) : texts.codeOf(String(cell), visibleText, line));
     return Number.NaN;
   }

@@ -9,6 +9,7 @@ import { TableCells, type Spelling } from './cells.ts';
 import { columnsNamed } from './columns.ts';
 import { commonDecimal, isUnclear } from './decimal-marks.ts';
 import { hasVerbatimCategories, makeSpellingMatcher, type DurationUnit } from './earlier-model.ts';
+import { findLabelLeaks } from './label-leaks.ts';
 import { columnNamed, labelNames, listed, type Layout } from './layout.ts';
 import { isPartFile } from './partition-keys.ts';
 import type { TableOptions } from './reading.ts';
@@ -37,7 +38,7 @@ export interface ReadTable {
   readonly lacking: ReadonlyMap<number, string>;
   /** Columns that only later files have. */
   readonly surplus: readonly string[];
-  /** Columns that are no features regardless of their cells, each with the reason. */
+  /** Columns that are no features whatever their kind, each with the reason. */
   readonly unused: ReadonlyMap<number, string>;
   /** The keys of partitions, which are categories even where they look like numbers. */
   readonly keys: ReadonlySet<number>;
@@ -251,6 +252,12 @@ export function readTable(name: string, given: readonly DataFile[], options: Tab
   }
   if (cells.rows === 0) throw new DatasetRefused(name, 'there are no rows');
 
+  const unused = unusedColumns(first, typed);
+  const isCandidate = (at: number): boolean =>
+    options.features !== 'tokens' &&
+    ![outputs, prose, ignored, texts].some((columns) => columns.includes(at)) &&
+    !unused.has(at);
+  const leaks = findLabelLeaks(cells, [...layout.columns.keys()].filter(isCandidate), outputs);
   return {
     cells,
     files: matched.map(({ file }) => file),
@@ -261,7 +268,7 @@ export function readTable(name: string, given: readonly DataFile[], options: Tab
     client,
     prose,
     trainingRows,
-    unused: unusedColumns(first, typed),
+    unused: new Map([...unused, ...leaks]),
     keys: new Set([...layout.columns.keys()].filter(isKey)),
     units: typed.map(({ unit }) => unit),
     ...differencesOf(matched, client),

@@ -50,18 +50,30 @@ describe('images of 16 bits', () => {
     expect(Math.abs(65_535 * scaled! - weighted)).toBeLessThan(1.01);
   });
 
-  it('are reduced, with a note, if they are too many for floats', () => {
+  it('are reduced if they are too many for floats, unless that blanks them', () => {
     const image = {
       bytes: new Uint8Array(2 * 1_024 * 1_024),
       size: { height: 1_024, width: 1_024 },
       bits: 16,
     } as const;
     const entries = range(64).map((index) => ({ ...image, name: `${index % 2}/${index}.png` }));
+    expect(() => imageSamples([{ path: 'p', entries }], {})).toThrow(/would blank.*training\.imageSize/u);
+    image.bytes.fill(0xff, 0, 2);
     expect(imageSamples([{ path: 'p', entries }], {})).toMatchObject({
       kind: 'pixels',
       notes: [expect.stringContaining('reduced to 8 bits')],
     });
   });
+});
+
+it('takes no folders of clients for classes', () => {
+  const image = { bytes: new Uint8Array(4), size: { height: 2, width: 2 } };
+  const entries = range(8).map((index) => ({
+    ...image,
+    name: `site-${index % 2}/${index < 4 ? 'cat' : 'dog'}/${index}.png`,
+  }));
+  expect(() => imageSamples([{ path: 'p', entries }], {})).toThrow('training.partition: files');
+  expect(imageSamples([{ path: 'p', entries }], { given: 'files' }).outputs).toEqual(['cat', 'dog']);
 });
 
 describe('folders of images', () => {

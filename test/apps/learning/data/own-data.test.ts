@@ -184,12 +184,12 @@ describe('tables', () => {
 
   it('files may differ in columns that nothing is learned from, and clients that look alike are pointed out', async () => {
     const folder = folderWith({
-      'a.csv': 'size,note,site,price\n1,,Bonn,1\n3,,bonn,3\n',
+      'a.csv': 'size,note,site,price\n1,,Bad Ems,1\n3,,BadEms,3\n',
       'b.csv': 'age,size,price\n9,4,2\n',
     });
     const { test, notes } = await read(words, folder);
     expect(valuesOf(test)).toEqual([2]);
-    expect(notes).toMatch(/lacks are left out: "age".*"Bonn" and "bonn"/u);
+    expect(notes).toMatch(/lacks are left out: "age".*"Bad Ems" and "BadEms"/u);
   });
 
   it('several columns are predicted', async () => {
