@@ -10,6 +10,7 @@ import { version as orreryVersion } from '../../platform/version.ts';
 import { decodeStrictly } from '../../scenario/text/schema-problems.ts';
 import type { LooseSchema } from '../../scenario/words.ts';
 import type { ActorCalls } from './actor-calls.ts';
+import { now } from '../learning/cli/privacy/document-files.ts';
 import type { Changes } from './changes.ts';
 import type { SeedLinks } from './discovery/seed-links.ts';
 import { invitationText, parseInvitation } from './invitation.ts';
@@ -86,6 +87,9 @@ export class Operator {
         const model = await this.#ask<{ safetensors: Uint8Array }>(name, input, signal);
         return { ...model, safetensors: addVersion(model.safetensors) };
       }
+      case 'dataset.distribute':
+        // The role cannot use its own clock, which begins in 1970 in a simulation.
+        return this.#ask(name, 'csv' in input ? { consentDate: now(), ...input } : input, signal);
       case 'peers.list':
         return this.#list(signal);
       case 'keyExchange.start':

@@ -17,7 +17,7 @@ export const cases: SystemCases = {
       checkCost worth interestPpm slots workerStake auditorStake credits strategies tactics`,
     marketplace: 'sponsors workers auditors speed speedSpread outages outageBlocks deaths control dealerJobs',
     owner: 'models trainer foreignWeights policy score roundGflopMax',
-    requesters: `dataset label ignore categories verbatim consentColumns
+    requesters: `dataset label ignore categories verbatim person consentColumns
       decimal missing predict targets features testData testLabel
       inputs channels imageSize colour tables seed batch hidden rate inFlight purpose retention revokeAt
       leaseTestData tuning`,

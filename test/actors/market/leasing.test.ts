@@ -139,6 +139,20 @@ test.each([
   });
 });
 
+test.each([
+  ['consent', 'yes', 'no'],
+  ['consent_until', '2090-01-01', '2020-01-01'],
+])('a leased model is not scored on any row of a person whom %s leaves out', async (column, yes, no) => {
+  const folder = temporaryFolder();
+  const [header, ...lines] = rows.trim().split('\n');
+  const objector = lines[0]!.replace(/^\w+/u, 'zed');
+  const answered = [...lines, objector].map((line) => `${line},${yes}`);
+  writeFileSync(join(folder, 'mine.csv'), [`${header},${column}`, ...answered, `${objector},${no}`].join('\n'));
+  const calls = [...offering(), lease({ model: { layers: ['dense 2'] } })];
+  const run = await clinicRun(calls, { requesters: { leaseTestData: 'mine.csv' }, ...until('5s') }, { folder });
+  expect(run.execution.outcome.result?.document).toMatchObject({ evaluation: { samples: 4 } });
+});
+
 describe('a repeated lease', () => {
   const answersIn = ({ calls }: Awaited<ReturnType<typeof clinicRun>>) =>
     calls.filter(({ name, outcome }) => name === 'market.lease' && outcome === 'answered').map(({ result }) => result);

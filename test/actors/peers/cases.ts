@@ -8,7 +8,8 @@ export const cases: SystemCases = {
   appliedKeys: {
     chat: 'chatsMax unreadMax unsentMax retryAfter giveUpAfter linger groups members messages every close',
     peerWork: `rounds authorizing workers samples model models trainer builtInModels timeoutSeconds requestSeconds
-      waitsBySize control csv label ignore categories missing decimal seed hidden epochs batch rate bundle`,
+      waitsBySize control csv label ignore categories person consentColumns
+      missing decimal seed hidden epochs batch rate bundle`,
     proxy: 'clients fallback',
     sessions: `handshake pattern pinned mode strangers contacts advertise limits identity outsiders dials answers
       probeEvery discovery`,

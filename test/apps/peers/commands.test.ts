@@ -23,7 +23,8 @@ it('has a command for every operation, with every field of its input', () => {
         ...(usage.match(/(?<=[<[])\w+/gu) ?? []),
         ...flags.map(([flag]) => new Option(flag).attributeName()),
       ];
-      return [name, fields.filter((field) => field !== 'out').sort()];
+      const inputs = fields.map((field) => (/^(?:meansYes|meansNo|ignoreColumn)$/u.test(field) ? 'consentColumns' : field));
+      return [name, [...new Set(inputs)].filter((field) => field !== 'out').sort()];
     });
   const defined = operations.map(({ name, input }) => [name, Object.keys(input.fields).sort()]);
   expect(Object.fromEntries(declared)).toEqual(Object.fromEntries(defined));

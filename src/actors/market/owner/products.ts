@@ -4,6 +4,7 @@ import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import { forbidsLeases, namedPersonColumn } from '../../../ml/data/sites/site-policy.ts';
 import type { Digest } from '../../../protocols/chain/simplex/votes.ts';
 import { installedModels } from '../../../protocols/learning/learner/installed-models.ts';
+import { defined } from '../../../protocols/learning/round-commit/carried.ts';
 import { productIdOf, type Product } from '../../../protocols/market/data-leases/entries.ts';
 import type { Listing } from '../../../protocols/market/data-leases/fields.ts';
 import {
@@ -139,6 +140,7 @@ export function showOffers(step: ChainStep, { state }: Own<OwnerState>, call: st
   if (state.survey === null) return step.decline(call, 'starting');
   const { account, offers, bond } = state;
   const products = idsOf(offers).map((id) => viewOf(step, state, id));
-  const person = namedPersonColumn(state.options.policy);
-  step.answer(call, { account, products, ...(person && { person }), ...(bond && { stake: bond.member?.stake ?? 0 }) });
+  const { policy } = state.options;
+  const columns = defined({ person: namedPersonColumn(policy), consentColumns: policy?.consentColumns });
+  step.answer(call, { account, products, ...columns, ...(bond && { stake: bond.member?.stake ?? 0 }) });
 }

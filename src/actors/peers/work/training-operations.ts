@@ -6,6 +6,7 @@ import { equalBytes } from '../../../kernel/encoding/bytes.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { LayersModel } from '../../../ml/models/models.ts';
+import { consentColumnsAbout, RawConsentColumns } from '../../../protocols/data-sets/words.ts';
 import type { OrderedModel } from '../../../protocols/learning/learner/installed-models.ts';
 import { TrainingResult } from '../../../protocols/learning/result/training-result.ts';
 import { defined } from '../../../protocols/learning/round-commit/carried.ts';
@@ -27,6 +28,7 @@ import {
   type Built,
   type Evaluated,
 } from '../../../protocols/peers/training/tasks.ts';
+import { DayOrTimestamp } from '../../../protocols/personal-data/documents.ts';
 import { answered, computeThen, continuation, isError, saveThen, type Fallible } from './continuations.ts';
 import { distribute, remoteShards } from './distribution.ts';
 import { allowedCodeOf, computeWithModel, findInstallation, whyModelCannotRun } from './installations.ts';
@@ -85,6 +87,9 @@ const datasetDistribute = operation({
     label: optional(Name, 'The column of the table that holds the classes.'),
     ignore: optional(Columns, 'Columns to leave out.'),
     categories: optional(Columns, 'Columns whose numbers are names of categories.'),
+    person: optional(Name, 'The column that names the person of each row, or off. Default: found by its name.'),
+    consentColumns: optional(RawConsentColumns, consentColumnsAbout),
+    consentDate: optional(DayOrTimestamp, 'The day by which the dates of consents are judged. Default: today.'),
     missing: optional(Schema.Literals(['skip', 'refuse']), 'What happens to rows with a missing value.'),
     decimal: optional(Schema.Literals(['point', 'comma']), 'The decimal mark. Default: detected.'),
     samples: optional(between(40, 8_000), 'Training images of the built-in digits. Default: 1000.'),
@@ -103,7 +108,9 @@ const datasetDistribute = operation({
   run(node, { peers, workers = 8, ...source }, id) {
     const obstacle = occupationOf(node) ?? oversizeOf(source.csv);
     if (obstacle !== undefined) return node.decline(id, obstacle);
-    const unused = (source.csv === undefined ? tableOptions : ['samples']).find((option) => option in source);
+    const unused = (source.csv === undefined ? [...tableOptions, 'consentDate'] : ['samples']).find(
+      (option) => option in source,
+    );
     if (unused !== undefined) {
       return node.decline(id, `\`${unused}\` applies only ${source.csv ? 'without' : 'with'} \`csv\``);
     }

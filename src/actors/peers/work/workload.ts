@@ -134,12 +134,12 @@ function listReceivers(node: WorkNode, { peers }: NamedWorkload): string[] {
 }
 
 function distributeData(node: WorkNode, workload: NamedWorkload): void {
-  const { workers, samples, table, seed } = workload;
+  const { workers, samples, table, consentDate, seed } = workload;
   const source =
     table === undefined
       ? { samples }
       : { csv: table, ...pickTableOptions(workload), peers: listReceivers(node, workload) };
-  node.operate('dataset.distribute', { workers, ...source, ...defined({ seed }) }, tickets.train);
+  node.operate('dataset.distribute', { workers, ...source, ...defined({ consentDate, seed }) }, tickets.train);
 }
 
 function startTraining(node: WorkNode, workload: PreparedWorkload): void {

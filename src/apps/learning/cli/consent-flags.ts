@@ -7,6 +7,8 @@ export interface DeclarationFlags {
   readonly meansYes?: readonly string[] | undefined;
   readonly meansNo?: readonly string[] | undefined;
   readonly ignoreColumn?: readonly string[] | undefined;
+  /** What a node's policy declares. It overrides the flags. */
+  readonly policyDeclarations?: ConsentDeclarations | undefined;
 }
 
 /** The column ends at the first "=" outside parentheses, because a header may have a legend such as (1=yes). */
@@ -18,7 +20,7 @@ function splitAnswer(flag: string, text: string): { readonly column: string; rea
 
 /** What the flags declare; undefined if none of them is given. Throws `CommandRefused`. */
 export function readDeclarations(flags: DeclarationFlags): ConsentDeclarations | undefined {
-  const { meansYes = [], meansNo = [], ignoreColumn = [] } = flags;
+  const { meansYes = [], meansNo = [], ignoreColumn = [], policyDeclarations } = flags;
   const answers = new Map<string, { yes: string[]; no: string[] }>();
   for (const [sense, texts] of [
     ['yes', meansYes],
@@ -33,5 +35,5 @@ export function readDeclarations(flags: DeclarationFlags): ConsentDeclarations |
     }
   }
   const entries = [...answers, ...ignoreColumn.map((column) => [column, 'ignore'] as const)];
-  return entries.length === 0 ? undefined : Object.fromEntries(entries);
+  return entries.length === 0 ? policyDeclarations : { ...Object.fromEntries(entries), ...policyDeclarations };
 }

@@ -8,8 +8,10 @@ import { FolderRefused, orRefuse } from '../../../platform/refused.ts';
 import { shellWord } from '../../../platform/user-shell.ts';
 import { replaceFile } from '../../../platform/whole-file.ts';
 import { readCommandNeeds } from '../../../protocols/peers/bundles/trainer-command.ts';
+import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../terminal/terminal.ts';
+import { readDeclarations, type DeclarationFlags } from '../../learning/cli/consent-flags.ts';
 import { writeResultBeside } from '../../learning/cli/result-file.ts';
 import { clientOf, type PeerClient } from '../client.ts';
 import { peerFolder } from '../folder.ts';
@@ -49,7 +51,9 @@ export async function reporting({ json }: PeerFlags, terminal: Terminal, verb: (
     await verb();
     return exitCodes.pass;
   } catch (error) {
-    if (!(error instanceof OperationRefused || error instanceof FolderRefused)) throw error;
+    if (!(error instanceof OperationRefused || error instanceof FolderRefused || error instanceof CommandRefused)) {
+      throw error;
+    }
     const kind = error instanceof OperationRefused ? error.kind : 'invalid';
     terminal.words(`orrery: ${printable(withCommands(error.message))}`);
     if (json === true) terminal.result(printableJson({ error: kind, message: error.message }));
@@ -113,7 +117,10 @@ async function reportModel({ result, ...model }: Json, out: string | undefined, 
 }
 
 async function inputOf(command: Command, { input: stdin }: Terminal): Promise<Json> {
-  const { data: _data, json: _json, out: _out, ...input } = command.opts<Record<string, unknown>>();
+  const { data: _data, json: _json, out: _out, ...flags } = command.opts<Record<string, unknown> & DeclarationFlags>();
+  const { meansYes, meansNo, ignoreColumn, ...input } = flags;
+  const consentColumns = readDeclarations({ meansYes, meansNo, ignoreColumn });
+  if (consentColumns !== undefined) input['consentColumns'] = consentColumns;
   for (const [index, argument] of command.registeredArguments.entries()) {
     if (index < command.args.length) input[argument.name()] = command.processedArgs[index];
   }

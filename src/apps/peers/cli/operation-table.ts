@@ -1,5 +1,6 @@
 /**
- * The operations of a peer as commands. Arguments and flags have the names of the input fields, and a test compares
+ * The operations of a peer as commands. Arguments and flags have the names of the input fields, apart from
+ * the three that make `consentColumns`. A test compares
  * them with the schemas. The schemas themselves are not imported, because they would slow down every command.
  */
 
@@ -147,6 +148,11 @@ export const areas: readonly (readonly [area: string, about: string, verbs: read
           ['--label <column>', 'the column to predict'],
           ['--ignore <columns...>', 'columns to leave out'],
           ['--categories <columns...>', 'columns whose numbers are names of categories'],
+          ['--person <column>', 'the column that names the person of each row, or off'],
+          ['--means-yes <column=answer...>', 'answers with which a person consents'],
+          ['--means-no <column=answer...>', 'answers with which a person does not consent'],
+          ['--ignore-column <names...>', 'columns that say nothing about consent, so that they leave out nobody'],
+          ['--consent-date <day>', 'the day by which the dates of consents are judged (default: today)'],
           ['--missing <action>', 'what happens to rows with a missing value', ['skip', 'refuse']],
           ['--decimal <mark>', 'the decimal mark', ['point', 'comma']],
           ['--samples <n>', 'number of built-in digits'],

@@ -19,6 +19,7 @@ import { labelsOf } from '../../../ml/data/labels.ts';
 import { fewOf } from '../../../ml/data/own-samples.ts';
 import { findConsentColumns } from '../../../ml/data/persons/column-search.ts';
 import { adviceOnFlags, type ConsentDeclarations } from '../../../ml/data/persons/declarations.ts';
+import { findPersonColumns, personKeyOf } from '../../../ml/data/persons/person-column.ts';
 import { screenRows, type ScreenedRows, type ScreeningRules } from '../../../ml/data/persons/row-screening.ts';
 import { scaledRows } from '../../../ml/data/standardised-features.ts';
 import { columnNamed, layoutOf, type Layout } from '../../../ml/data/table/layout.ts';
@@ -262,8 +263,18 @@ export interface ConsentReading {
   readonly declarations?: ConsentDeclarations | undefined;
   /** How the file's owner declares a column. By default it names the flags of the commands. */
   readonly advice?: string;
-  /** Set for a file of many persons that names none, so that a no holds only for its own row. */
-  readonly judgesRowsSingly?: boolean;
+  /** Set for a file of many persons that has no subjects. A no then holds for the person that its row names, if any. */
+  readonly findsPersons?: boolean;
+  /** With `findsPersons`: the value of the flag `--person`. */
+  readonly person?: string | undefined;
+}
+
+/** The place of the column that tells whose each row is, or -1. Throws `DatasetRefused`. */
+function findUnitPlace(file: string, { columns }: Layout, rows: readonly Row[], person: string | undefined): number {
+  const readColumn = (column: string): (string | undefined)[] =>
+    rows.map(({ fields }) => fields[columns.indexOf(column)]);
+  const { unit } = findPersonColumns({ file, columns, person, personKey: '--person', cellsOf: readColumn });
+  return unit === undefined ? -1 : columns.indexOf(unit);
 }
 
 /**
@@ -278,7 +289,7 @@ export function readPersonalRows(
   gunzip: Gunzip,
   isExcluded?: (subject: string) => boolean,
   time?: string,
-  { declarations, advice = adviceOnFlags, judgesRowsSingly = false }: ConsentReading = {},
+  { declarations, advice = adviceOnFlags, findsPersons = false, person: personColumn }: ConsentReading = {},
 ): PersonalRows {
   const { name } = file;
   const { source = scenarioSource } = form;
@@ -292,15 +303,18 @@ export function readPersonalRows(
     form.decimal ?? decimalOf(name, text, layout, new Set([...layout.columns.keys()].filter((at) => !numeric.has(at))));
   const used = new Set([subject, ...layout.index, ...read.map(({ at }) => at)]);
   const personOf = ({ fields }: Row): string => visibleText(fields[subject] ?? '');
-  const answererOf = judgesRowsSingly ? ({ line }: Row): string => String(line) : personOf;
   const readRows = (): Iterable<Row> => filledRowsOf(name, text.pieces(), layout);
+  const unit = findsPersons ? findUnitPlace(name, layout, [...readRows()], personColumn) : subject;
+  const answererOf = (row: Row): string =>
+    personKeyOf(row.fields[unit]) ?? (findsPersons ? `unnamed person of line ${row.line}` : personOf(row));
   const screened = { name, layout, subject, labels: outputs.map(({ at }) => at), readRows, answererOf };
-  const { unconsenting, warnings } = screenFile(screened, declarations, { file: name, at: time, advice });
+  const { unconsenting: objectors, warnings } = screenFile(screened, declarations, { file: name, at: time, advice });
   const bySubject = new Map<string, ReadRow[]>();
   const skipped: number[] = [];
   const filled: number[] = [];
   const unnamed: number[] = [];
   const excluded = new Set<string>();
+  const unconsenting = new Set<string>();
   for (const row of readRows()) {
     const { line, fields } = row;
     const where = `${name}:${line}`;
@@ -311,13 +325,15 @@ export function readPersonalRows(
       );
     }
     const person = personOf(row);
+    const objects = objectors.has(answererOf(row));
+    if (objects) unconsenting.add(person);
     if (subject >= 0 && isExcluded?.(person) === true) {
       if (person === '') unnamed.push(line);
       else excluded.add(person);
       continue;
     }
     if (subject >= 0 && person === '') refuseUnnamed(where, subjectColumn, isExcluded !== undefined);
-    if (unconsenting.has(answererOf(row))) {
+    if (objects) {
       excluded.add(person);
       continue;
     }

@@ -12,8 +12,12 @@ import {
 import { described, DurationUs, withDefault } from '../../../authoring/protocols/schemas/quantities.ts';
 import { idleIf, valueAtPath } from '../../../authoring/protocols/sections/idle-keys.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { consentDateIn } from '../../../kernel/consent-date.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
+import { printable } from '../../../kernel/text/plain-words.ts';
+import { DatasetRefused, encodeDataset, type Dataset } from '../../../ml/data/dataset.ts';
+import { screenDataSet } from '../../../ml/data/persons/data-set-rows.ts';
+import { openTableFile } from '../../../ml/data/table/table-file.ts';
 import { ledgerOptionsOf } from '../../chain/ledger/options.ts';
 import { simplexOptionsOf, simplexSection } from '../../chain/simplex/options.ts';
 import { dataWords } from '../../data-sets/words.ts';
@@ -87,6 +91,8 @@ export type RequesterOptions = Pick<
   readonly train: BlobRef | null;
   readonly test: BlobRef | null;
   readonly leaseTest?: BlobRef;
+  /** The day by which the consents in `leaseTest` are judged, if a table has their dates. */
+  readonly consentDate?: string;
   readonly tables?: { readonly [name: string]: BlobRef };
 };
 
@@ -120,6 +126,29 @@ function keepLeaseTest({ leaseTestData }: Words, input: PrepareInput): BlobRef |
   const isCompressed = bytes[0] === 0x1f && bytes[1] === 0x8b;
   if (isCompressed) throw new SectionRefused('the file is compressed: unpack it', ['leaseTestData']);
   return input.write(bytes);
+}
+
+/** Who is left out of the rows that score a lease. Asking that here gives the run its day, if the rows have dates. */
+function notesOnLeaseTest(
+  { leaseTestData: name = '' }: Words,
+  { files, gunzip }: Pick<PrepareInput, 'files' | 'gunzip'>,
+): readonly string[] {
+  const bytes = files.get(name);
+  if (bytes === undefined) return [];
+  try {
+    const table = openTableFile({ name, bytes, isTest: false }, null, gunzip);
+    const { notes } = screenDataSet([table], {
+      learned: [],
+      declarations: undefined,
+      keys: [],
+      at: consentDateIn(files),
+    });
+    return notes.map((note) => printable(`${name}: ${note}`));
+  } catch (error) {
+    // The result of the lease says why the rows cannot be read.
+    if (error instanceof DatasetRefused) return [];
+    throw error;
+  }
 }
 
 function refuse(message: string): never {
@@ -206,7 +235,7 @@ function prepare(section: ValueMap, input: PrepareInput): RequesterOptions {
     train: blobOf(parts?.train),
     test: blobOf(parts?.test),
     ...packedTables(section, input),
-    ...defined({ leaseTest: keepLeaseTest(words, input) }),
+    ...defined({ leaseTest: keepLeaseTest(words, input), consentDate: consentDateIn(input.files) }),
   };
 }
 
@@ -243,10 +272,14 @@ export const requestersSection: SectionDefinition = {
   schema: Words as unknown as SectionDefinition['schema'],
   trainingSeedKey: () => 'seed',
   migration: requestersMigration,
+  judgesConsents: true,
   files: (section) => [
     ...new Set([...allWordsOf(section).map(dataFiles), wordsOf(section).leaseTestData ?? []].flat()),
   ],
-  notesOnFiles: (section, input) => allWordsOf(section).flatMap((words) => notesOnData(words, input)),
+  notesOnFiles: (section, input) => [
+    ...allWordsOf(section).flatMap((words) => notesOnData(words, input)),
+    ...notesOnLeaseTest(wordsOf(section), input),
+  ],
   prepare,
   advise,
   deploymentWarning: ({ leaseTestData }) =>

@@ -3,6 +3,7 @@ import * as Schema from 'effect/Schema';
 import { between, CountSchema, DigestSchema } from '../../../authoring/protocols/define.ts';
 import { described } from '../../../authoring/protocols/schemas/quantities.ts';
 import { AmountSchema } from '../../chain/ledger/amounts.ts';
+import { RawConsentColumns } from '../../data-sets/words.ts';
 import { Delta, Epsilon } from '../../personal-data/budget.ts';
 import { Name, Timestamp } from '../../personal-data/documents.ts';
 import { revocationOperations } from '../../personal-data/revocation.ts';
@@ -95,6 +96,7 @@ export const ownerOperations = {
       account: DigestSchema,
       products: Schema.Array(ProductView),
       person: optional(Schema.String, "The column of persons that the owner's policy names."),
+      consentColumns: optional(RawConsentColumns, "The columns of consent that the owner's policy declares."),
       stake: optional(AmountSchema, 'Only under rules 4.'),
     }),
   },

@@ -44,11 +44,8 @@ export type OwnerOptions = typeof Words.Type;
 function listPolicyWarnings(policy: Partial<SitePolicy> = {}): string[] {
   const filesNote = "An owner reads only the rows that it enrols, so its policy's files have no effect.";
   const masksNote = `This owner offers nothing, because ${ownerAdvice.masksRequired}.`;
-  const consentsNote =
-    "The policy's consentColumns apply only to the rows of the operation market.enrol: give `orrery market offer` its own --means-yes, --means-no and --ignore-column.";
   return [
     ...(policy.files === undefined ? [] : [filesNote]),
-    ...(policy.consentColumns === undefined ? [] : [consentsNote]),
     ...(forbidsLeases(policy) ? [masksNote] : []),
   ];
 }

@@ -6,8 +6,9 @@ import * as Schema from 'effect/Schema';
 import { SectionRefused } from '../../../authoring/protocols/define.ts';
 import { present } from '../../../kernel/assert.ts';
 import { truncated } from '../../../kernel/text/plain-words.ts';
-import { selectSamples } from '../../../ml/data/dataset.ts';
+import { DatasetRefused, selectSamples } from '../../../ml/data/dataset.ts';
 import type { Encoding } from '../../../ml/data/encoding.ts';
+import { findPersonColumns, noPersonColumn } from '../../../ml/data/persons/person-column.ts';
 import { scalesOf } from '../../../ml/data/recoding.ts';
 import { dataWords } from '../../data-sets/words.ts';
 import type { RowForm } from '../../learning/private-training/personal-rows.ts';
@@ -24,21 +25,40 @@ export const ProductShape = Schema.Struct({
   shape,
   scaling,
   vocabulary,
+  /** Says that a column which is named like an id of persons is something else. */
+  person: Schema.optionalKey(Schema.Literal(noPersonColumn)),
   decimal: dataWords.decimal,
   missing: dataWords.missing,
 });
 
 export type ProductShape = typeof ProductShape.Type;
 
+/** Requesters read the shape, so it must neither learn from a column of persons nor list them as categories. */
+function refusePersonColumns({ columns: declared }: Encoding, label: string): void {
+  const features = (declared ?? []).map(({ column, texts }) => ({
+    name: column,
+    categories: texts.length === 0 ? undefined : texts,
+  }));
+  // The subjects are in a column of the rows that the shape does not name.
+  const person = '(subject)';
+  const names = [person, label, ...features.map(({ name }) => name)];
+  try {
+    findPersonColumns({ file: 'the shape', columns: names, person, personKey: 'person', learned: [label], features });
+  } catch (error) {
+    throw error instanceof DatasetRefused ? new SectionRefused(error.message, []) : error;
+  }
+}
+
 /** The encoding and the form of rows that a data product declares. Throws `SectionRefused` for an invalid shape. */
 export function readingOf(declared: ProductShape): { readonly encoding: Encoding; readonly form: RowForm } {
-  const { label = 'label', decimal, missing, ...rest } = declared;
+  const { label = 'label', decimal, missing, person, ...rest } = declared;
   const sites = { ...rest, format: rest.shape === undefined ? 'csv' : 'numpy' } as const;
   if (declaresText(sites)) throw new SectionRefused('a data product cannot hold free text', ['columns']);
   const encoding = present(
     declaredEncoding({ dataset: 'sites', model: null, label, sites, ...(missing && { missing }) }),
     'a declared encoding',
   );
+  if (person === undefined) refusePersonColumns(encoding, label);
   return { encoding, form: makeRowForm(encoding, { label, decimal, missing, vocabulary: rest.vocabulary }) };
 }
 

@@ -16,12 +16,15 @@ const ContractSchema = Schema.Struct({
   batches: Schema.Array(Bytes).check(Schema.isMinLength(1)),
 });
 
-export const packTable = ({ train, test, encoding }: LoadedParts): Uint8Array =>
-  encode({
-    train: encodeDataset(train),
+/** The rows are split already, so a job need not know which of them belong to one person. */
+export function packTable({ train, test, encoding }: LoadedParts): Uint8Array {
+  const { persons: _, ...rows } = train;
+  return encode({
+    train: encodeDataset(rows),
     test: encodeDataset(test),
     encoding: encoding === undefined ? null : JSON.stringify(encoding),
   });
+}
 
 export const packContract = (contract: ContractMaterial): Uint8Array => encode(contract);
 

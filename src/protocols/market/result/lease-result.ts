@@ -4,6 +4,7 @@ import { parseJson } from '../../../kernel/values/plain-values.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type NamedFile } from '../../../ml/data/dataset.ts';
 import type { Gunzip } from '../../../ml/data/datasets.ts';
 import type { Encoding } from '../../../ml/data/encoding.ts';
+import type { OwnOptions } from '../../../ml/data/own-options.ts';
 import { firstWeights } from '../../../ml/models/first-weights.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
 import { ModelRefused } from '../../../ml/models/model-refused.ts';
@@ -46,7 +47,9 @@ export interface LeaseFacts {
 }
 
 /** A CSV file with the columns of the product, or a sentence that says why there is none. */
-export type TestTable = (NamedFile & { readonly gunzip: Gunzip }) | string;
+export type TestTable =
+  | (NamedFile & Pick<OwnOptions, 'person' | 'consentColumns' | 'consentDate'> & { readonly gunzip: Gunzip })
+  | string;
 
 type Leased = {
   readonly model: BuiltInModel;
@@ -77,8 +80,8 @@ function readTestRows(table: Exclude<TestTable, string>, { encoding, vocabulary 
   const form = makeRowForm(encoding, { label: encoding.label ?? 'label', missing: 'skip', vocabulary });
   // Scoring needs no subjects. Their column must be known only where all others are read as features.
   const subjectColumn = form.features === undefined ? 'subject' : '(no column)';
-  const reading = { judgesRowsSingly: true };
-  const { persons } = readPersonalRows(table, form, subjectColumn, table.gunzip, undefined, undefined, reading);
+  const reading = { findsPersons: true, person: table.person, declarations: table.consentColumns };
+  const { persons } = readPersonalRows(table, form, subjectColumn, table.gunzip, undefined, table.consentDate, reading);
   return joinPersons([...persons.values()].map((rows) => encodeDataset(rows))).data;
 }
 

@@ -1,5 +1,6 @@
 /** Finds the result of a run's last data lease, single or joint, in its observations. */
 import type { BlobReader } from '../../../authoring/protocols/results/result.ts';
+import { ConsentDateMissing } from '../../../kernel/consent-date.ts';
 import { observing, type Observation } from '../../../kernel/properties.ts';
 import { DatasetRefused } from '../../../ml/data/dataset.ts';
 import type { DataEvents } from '../data-leases/events.ts';
@@ -114,13 +115,14 @@ export class ObservedLeases {
 
     const bytes = read(options.leaseTest?.blob ?? '');
     // The section has refused a compressed file.
-    const table = bytes && { name: 'requesters.leaseTestData', bytes, gunzip: (unpacked: Uint8Array) => unpacked };
+    const gunzip = (unpacked: Uint8Array): Uint8Array => unpacked;
+    const table = bytes && { name: 'requesters.leaseTestData', bytes, gunzip, consentDate: options.consentDate };
     const privacy = describePrivacy(facts);
     const stated = privacy !== undefined && { privacy };
     try {
       return { file, result: { ...makeLeaseResult(facts, table ?? noLeaseRows), ...stated } };
     } catch (error) {
-      if (!(error instanceof DatasetRefused)) throw error;
+      if (!(error instanceof DatasetRefused || error instanceof ConsentDateMissing)) throw error;
       // The owners' noised figures must not meet a bound that was written for these rows.
       const { evaluation: _, ...result } = makeLeaseResult(facts, '');
       return { file, result: { ...result, ...stated, note: `There are no figures: ${error.message}.` } };

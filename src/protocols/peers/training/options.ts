@@ -11,6 +11,7 @@ import { described, withDefault } from '../../../authoring/protocols/schemas/qua
 import type { TimedTransfer, TransferInput } from '../../../authoring/protocols/sections/carried-timeouts.ts';
 import { idleIf, notWith, onlyBeside, onlyWith } from '../../../authoring/protocols/sections/idle-keys.ts';
 import { counted, groupDigits } from '../../../kernel/text/plain-words.ts';
+import { consentColumnsAbout, RawConsentColumns } from '../../data-sets/words.ts';
 import { installingHooks, ModelSourceFiles, OrderedModel } from '../../learning/learner/installed-models.ts';
 import { trainerOptionFields } from '../../learning/training/trainer.ts';
 import { modelNameOf, readEntry } from '../bundles/code.ts';
@@ -58,6 +59,8 @@ const Workload = Schema.Struct({
   label: optional(Column, 'The column of the table that holds the classes.'),
   ignore: optional(Columns, 'Columns to leave out.'),
   categories: optional(Columns, 'Columns whose numbers are names of categories.'),
+  person: optional(Column, 'The column that names the person of each row, or off. Default: found by its name.'),
+  consentColumns: optional(RawConsentColumns, consentColumnsAbout),
   missing: optional(Schema.Literals(['skip', 'refuse']), 'What happens to rows with a missing value.'),
   decimal: optional(Schema.Literals(['point', 'comma']), 'The decimal mark. Default: detected.'),
   seed: optional(CountSchema, 'The seed of the split and of the training. Default: 1, whatever the seed of the run.'),
@@ -131,6 +134,7 @@ export const peerWorkSection: SectionDefinition = {
   key: 'peerWork',
   about: 'Training that one peer gives to others.',
   schema: Workload,
+  judgesConsents: true,
   trainingSeedKey: ({ rounds }) => (rounds === 0 ? undefined : 'seed'),
   ...installingHooks,
   files: (section) => listOwnFiles(section as Workload),

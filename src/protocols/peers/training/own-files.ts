@@ -2,11 +2,13 @@
 
 import { SectionRefused, type PrepareInput, type ProgramDefinition } from '../../../authoring/protocols/define.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
+import { consentDateIn } from '../../../kernel/consent-date.ts';
 import { makeNodeId, type NodeId } from '../../../kernel/ids.ts';
 import { TaskRefused } from '../../../kernel/node/tasks.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { installingHooks } from '../../learning/learner/installed-models.ts';
 import { keepInMemory } from '../../learning/learner/training.ts';
+import { defined } from '../../learning/round-commit/carried.ts';
 import { inspectBundle, modelNameOf, readEntry, type BundleEntry } from '../bundles/code.ts';
 import type { Workload } from './options.ts';
 import { trainingLimits } from './rules.ts';
@@ -20,10 +22,11 @@ export type PreparedBundle = {
   readonly installedBy: readonly NodeId[];
 };
 
-/** `peerWork` as the peers get it. Only the first peer has the `table`, and the `archive` of the bundle. */
+/** `peerWork` as the peers get it. Only the first peer has the `table`, its `consentDate`, and the `archive` of the bundle. */
 export type PreparedWorkload = Omit<Workload, 'bundle'> & {
   readonly bundle?: PreparedBundle;
   readonly table?: BlobRef;
+  readonly consentDate?: string;
   readonly archive?: BlobRef;
 };
 
@@ -51,19 +54,22 @@ export const pickTableOptions = (workload: Pick<Workload, (typeof tableOptions)[
 const inScenarioWords = (text: string, csv: string): string =>
   text
     .replace(', training.missing: fill fills the gaps', '')
+    .replaceAll(' (--person)', '')
     .replaceAll(new RegExp(`\\btraining\\.(?=(?:${tableOptions.join('|')})\\b)`, 'gu'), 'peerWork.')
     .replace(/^csv(?=[:,])/u, () => csv);
 
 /** Divides the table as the first peer will, and gives the notes on how it was read. Throws `SectionRefused`. */
-function tryTable(workload: Workload, bytes: Uint8Array, peers: number): readonly string[] {
+function tryTable(workload: Workload, files: PrepareInput['files'], peers: number): readonly string[] {
   const { csv: name = '', workers, authorizing, seed = 1 } = workload;
+  const bytes = files.get(name)!;
   const { fileBytesMax } = trainingLimits;
   if (bytes.length > fileBytesMax) {
     throw new SectionRefused(`${name} has ${bytes.length} bytes, and the limit is ${fileBytesMax}`, ['csv']);
   }
   const context = keepInMemory({ read: () => bytes, write: () => ({ blob: '', bytes: 0 }) });
   const keys = Array.from({ length: 1 + Math.min(peers - 1, workers, authorizing) }, () => '');
-  const source = { ...pickTableOptions(workload), csv: context.write(bytes), samples: 0, seed, keys };
+  const date = defined({ consentDate: consentDateIn(files) });
+  const source = { ...pickTableOptions(workload), ...date, csv: context.write(bytes), samples: 0, seed, keys };
   try {
     return splitTask.apply(source, context).notes.map((note) => inScenarioWords(note, name));
   } catch (error) {
@@ -75,7 +81,7 @@ function tryTable(workload: Workload, bytes: Uint8Array, peers: number): readonl
 export function listTableNotes(workload: Workload, input: Peers & Pick<PrepareInput, 'files'>): readonly string[] {
   const bytes = workload.csv === undefined ? undefined : input.files.get(workload.csv);
   try {
-    return bytes === undefined ? [] : tryTable(workload, bytes, Math.max(1, listPeers(input).length));
+    return bytes === undefined ? [] : tryTable(workload, input.files, Math.max(1, listPeers(input).length));
   } catch (error) {
     if (error instanceof SectionRefused) return [];
     throw error;
@@ -130,8 +136,9 @@ export function prepareOwnFiles(workload: Workload, input: PrepareInput): ValueM
   const { bundle, archive } = workload.bundle === undefined ? {} : prepareBundle(workload, input);
   // A deployed worker does not read the table.
   const rows = workload.csv === undefined ? undefined : input.files.get(workload.csv);
-  if (rows !== undefined) tryTable(workload, rows, peers.length);
+  if (rows !== undefined) tryTable(workload, input.files, peers.length);
 
-  const firstPeerOptions = { ...(rows && { table: input.write(rows) }), ...(archive && { archive }) };
+  const table = rows && { table: input.write(rows), ...defined({ consentDate: consentDateIn(input.files) }) };
+  const firstPeerOptions = { ...table, ...(archive && { archive }) };
   return { ...(bundle && { bundle }), ...((rows ?? archive) && { ofNodes: { [peers[0]!]: firstPeerOptions } }) };
 }

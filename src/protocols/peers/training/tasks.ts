@@ -17,9 +17,9 @@ import {
 } from '../../../ml/data/dataset.ts';
 import { drawDigits } from '../../../ml/data/digits.ts';
 import { byteClassesMax } from '../../../ml/data/labels.ts';
+import type { OwnOptions } from '../../../ml/data/own-options.ts';
 import { splitOwnSamples } from '../../../ml/data/own-samples.ts';
 import { ownersByHash } from '../../../ml/data/sharding.ts';
-import type { TableOptions } from '../../../ml/data/table/reading.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
 import { coordinateMax, faultOfDelta } from '../../../ml/merging/merge.ts';
 import { parametersOfFile } from '../../../ml/models/model-file.ts';
@@ -107,10 +107,23 @@ function allowBundles<Input extends ValueMap, Result extends Value>(
   return { ...task, run: apply, apply, asksProgram, bringsPrograms: true };
 }
 
-export const tableOptions = ['label', 'ignore', 'categories', 'missing', 'decimal'] as const;
+export const tableOptions = [
+  'label',
+  'ignore',
+  'categories',
+  'person',
+  'consentColumns',
+  'missing',
+  'decimal',
+] as const;
 
-export type DataSource = { readonly csv?: BlobRef; readonly samples: number; readonly seed: number } & {
-  readonly [Option in (typeof tableOptions)[number]]?: NonNullable<TableOptions[Option]>;
+export type DataSource = {
+  readonly csv?: BlobRef;
+  readonly consentDate?: string;
+  readonly samples: number;
+  readonly seed: number;
+} & {
+  readonly [Option in (typeof tableOptions)[number]]?: NonNullable<OwnOptions[Option]>;
 };
 export type Shard = { readonly key: string; readonly data: BlobRef; readonly samples: number };
 export type SplitData = {

@@ -363,5 +363,5 @@ test('the rows of an enrolment follow the declaration, and rows without subjects
 
   expect(read('patient', {}).persons.size).toBe(0);
   expect([...read('patient', { declarations: declared }).excluded]).toEqual(['p1']);
-  expect(read('none', { declarations: declared, judgesRowsSingly: true }).persons.get('')!.labels).toHaveLength(59);
+  expect(read('none', { declarations: declared, findsPersons: true }).persons.get('')!.labels).toHaveLength(59);
 });

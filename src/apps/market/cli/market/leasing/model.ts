@@ -20,7 +20,8 @@ import type { Shown } from '../../../../chain/cli/outcomes.ts';
 import { readerOf } from '../../../../chain/cli/reader.ts';
 import { handoversBefore } from '../../../../chain/cli/trusting.ts';
 import { notVerified } from '../../../../chain/cli/verifier.ts';
-import { readBytes } from '../../../../learning/cli/privacy/document-files.ts';
+import { readDeclarations } from '../../../../learning/cli/consent-flags.ts';
+import { now, readBytes } from '../../../../learning/cli/privacy/document-files.ts';
 import type { ModelFlags } from '../posting/model.ts';
 import { jointFiles, jointFormat, leaseFiles } from './folder.ts';
 import { followJointLinks } from './joint-links.ts';
@@ -101,9 +102,17 @@ async function fetchJoint(call: Call, lease: string): Promise<Fetched> {
 
 const testMebibytesMax = 256;
 
-function readTestTable({ testData: name }: ModelFlags): TestTable {
+function readTestTable(flags: ModelFlags): TestTable {
+  const { testData: name, person } = flags;
   if (name === undefined) return 'For exact figures, give rows of your own with --test-data.';
-  return { name, bytes: readBytes(name, testMebibytesMax), gunzip: gunzipData };
+  return {
+    name,
+    bytes: readBytes(name, testMebibytesMax),
+    gunzip: gunzipData,
+    person,
+    consentColumns: readDeclarations(flags),
+    consentDate: now(),
+  };
 }
 
 function makeResult(report: LeaseReport, { files, terms, product = '' }: Fetched, table: TestTable): TrainingResult {

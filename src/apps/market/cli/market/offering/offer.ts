@@ -1,6 +1,7 @@
 /** `orrery market offer`: enrols persons at a running owner, and waits until the chain shows its offer. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
+import { defined } from '../../../../../protocols/learning/round-commit/carried.ts';
 import { dataLeaseLimits } from '../../../../../protocols/market/data-leases/fields.ts';
 import { memberOperations } from '../../../../../protocols/market/exchange/party-operations.ts';
 import {
@@ -123,20 +124,25 @@ function approvalLines({ name, turnBlocks, unapproved }: ProductView): string[] 
   return [`${rule} \`orrery market offer ${name}\` lists them.`, ...unapproved.map((text) => printable(text))];
 }
 
-/** Takes the column of persons from the owner's policy. A node that is down is reported after the files' faults. */
-async function withPersonColumn(call: Call<OfferFlags>, name: string, timeoutMs: number): Promise<OfferFlags> {
+/**
+ * Takes the columns of persons and of consent from the owner's policy. A node that is down is reported after the files'
+ * faults.
+ */
+async function withPolicyColumns(call: Call<OfferFlags>, name: string, timeoutMs: number): Promise<OfferFlags> {
   const { flags } = call;
   if (flags.rows === undefined) return flags;
-  let person: string | undefined;
+  let offers;
   try {
-    ({ person } = await patientOwner(call, timeoutMs).ask('market.offers', {}));
+    offers = await patientOwner(call, timeoutMs).ask('market.offers', {});
   } catch (error) {
     readEnrolment(name, flags, call.terminal.words, () => ownerFolderOf(call));
     throw error;
   }
-  if (person === undefined) return flags;
-  if ((flags.subjectColumn ?? person) === person) return { ...flags, subjectColumn: person };
-  throw new CommandRefused(`the owner's policy names persons by "${printable(person)}": leave out --subject-column`);
+  const { person, consentColumns } = offers;
+  if (person !== undefined && (flags.subjectColumn ?? person) !== person) {
+    throw new CommandRefused(`the owner's policy names persons by "${printable(person)}": leave out --subject-column`);
+  }
+  return { ...flags, ...defined({ subjectColumn: person, policyDeclarations: consentColumns }) };
 }
 
 export async function offer(call: Call<OfferFlags>, name: string): Promise<Shown> {
@@ -148,7 +154,7 @@ export async function offer(call: Call<OfferFlags>, name: string): Promise<Shown
     const { lease } = await patientOwner(call, timeoutMs).ask('market.approve', approval);
     return { json: { lease }, lines: [`Lease ${lease} is approved.`] };
   }
-  const enrolment = readEnrolment(name, await withPersonColumn(call, name, timeoutMs), terminal.words, () =>
+  const enrolment = readEnrolment(name, await withPolicyColumns(call, name, timeoutMs), terminal.words, () =>
     ownerFolderOf(call),
   );
   const node = patientOwner(call, timeoutMs);

@@ -1,6 +1,7 @@
 /** Reads the files of `orrery market post`: a table, images, or a contract with its state and batches. */
 import { existsSync } from 'node:fs';
 import { SectionRefused } from '../../../../../authoring/protocols/define.ts';
+import { consentDateFileName } from '../../../../../kernel/consent-date.ts';
 import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import { featuresPerSample } from '../../../../../ml/data/dataset.ts';
 import { findDataset } from '../../../../../ml/data/datasets.ts';
@@ -21,20 +22,32 @@ import { readNamedFiles } from '../../../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../../../scenario/data/data-folders.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import type { Call } from '../../../../chain/cli/flags.ts';
+import type { DeclarationFlags } from '../../../../learning/cli/consent-flags.ts';
 import { dataWordsOf } from '../../../../learning/cli/data/data-words.ts';
 import type { DataShowFlags } from '../../../../learning/cli/data/flags.ts';
+import { now } from '../../../../learning/cli/privacy/document-files.ts';
 import { loadProgram, readBytes, textOf } from '../../vm/files.ts';
 import { inputsIn, tensorIn } from '../../vm/tensor-words.ts';
 
 export type MaterialFlags = Partial<
   Pick<
     DataShowFlags,
-    'label' | 'predict' | 'ignore' | 'categories' | 'decimal' | 'missing' | 'testData' | 'imageSize' | 'colour'
+    | 'label'
+    | 'predict'
+    | 'ignore'
+    | 'categories'
+    | 'person'
+    | 'decimal'
+    | 'missing'
+    | 'testData'
+    | 'imageSize'
+    | 'colour'
   >
-> & {
-  readonly state?: readonly string[];
-  readonly batches?: readonly string[];
-};
+> &
+  DeclarationFlags & {
+    readonly state?: readonly string[];
+    readonly batches?: readonly string[];
+  };
 
 /**
  * Rewrites a message of the data loader so that it names flags instead of scenario keys, and drops the advice that no
@@ -42,7 +55,8 @@ export type MaterialFlags = Partial<
  */
 const scenarioKeysToFlags = (text: string): string =>
   text
-    .replaceAll(/training\.(label|predict|ignore|categories|decimal|missing|colour)\b:?/gu, '--$1')
+    .replaceAll(/training\.\w+ \((--[\w-]+)\)/gu, '$1')
+    .replaceAll(/training\.(label|predict|ignore|categories|person|decimal|missing|colour)\b:?/gu, '--$1')
     .replaceAll(/training\.imageSize: \[(\d+), (\d+)\]/gu, '--image-size $1x$2')
     .replaceAll('training.imageSize', '--image-size')
     .replace(/ If these are clients .*/u, '')
@@ -99,7 +113,10 @@ export async function readTable(
   if (problems.length > 0) {
     throw new CommandRefused(`${options.dataset} needs the data file ${scenarioKeysToFlags(problems[0]!)}`);
   }
-  const input = { files, gunzip: gunzipData };
+  const input = {
+    files: new Map([...files, [consentDateFileName, new TextEncoder().encode(now())]]),
+    gunzip: gunzipData,
+  };
   try {
     const parts = loadTrainAndTest(options, input);
     if (flags.predict === undefined && !options.dataset.startsWith('images:')) refuseLikelyNumbers(parts);

@@ -21,6 +21,7 @@ import type { Call } from '../../../../chain/cli/flags.ts';
 import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { readerOf } from '../../../../chain/cli/reader.ts';
 import { notVerified } from '../../../../chain/cli/verifier.ts';
+import type { DeclarationFlags } from '../../../../learning/cli/consent-flags.ts';
 import { writeResultBeside } from '../../../../learning/cli/result-file.ts';
 import { foreignJobRefusal } from '../../overview/foreign-job.ts';
 import { digestOf, replaceFile as replaceMachineFile } from '../../vm/files.ts';
@@ -28,7 +29,8 @@ import { leaseModel } from '../leasing/model.ts';
 import { findLease } from '../leasing/reports.ts';
 import { jobJson, Requester, standingWords } from './requester.ts';
 
-export type ModelFlags = {
+export type ModelFlags = DeclarationFlags & {
+  readonly person?: string;
   readonly out?: string;
   readonly state?: string;
   readonly unfinished?: boolean;

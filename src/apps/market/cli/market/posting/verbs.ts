@@ -1,7 +1,13 @@
 /** Declares `orrery market post`, `cancel` and `model`. */
 import { Option } from 'commander';
 import { repeated, type Verb } from '../../../../chain/cli/commands.ts';
+import { declarationOptions } from '../../../../learning/cli/data/commands.ts';
 import { partyFlags } from '../party-flags.ts';
+
+const personFlags = (): Option[] => [
+  new Option('--person <column>', 'the column that names the person of each row, or off'),
+  ...declarationOptions(),
+];
 
 /** The flags that say how a table is read and trained. */
 export const tableFlags = (): Option[] => [
@@ -13,6 +19,7 @@ export const tableFlags = (): Option[] => [
   new Option('--predict <what>', 'classification or regression').choices(['classes', 'numbers']),
   repeated('--ignore <column>', 'a column to exclude from the features'),
   repeated('--categories <column>', 'a column of names that look like numbers'),
+  ...personFlags(),
   new Option('--decimal <mark>', 'the decimal separator').choices(['point', 'comma']),
   new Option('--missing <way>', 'how to handle incomplete rows and damaged images').choices(['skip', 'refuse', 'fill']),
   new Option('--image-size <size>', 'images: resize to this side length, or to HEIGHTxWIDTH'),
@@ -68,6 +75,7 @@ const modelFlags = (): Option[] => [
   new Option('--out <path>', 'the file (default: model.safetensors); for a data lease, a folder (default: lease-ID)'),
   new Option('--state <file>', 'also write the state, whose SHA-256 the chain holds, for `orrery vm run`'),
   new Option('--test-data <file>', "for a data lease: a CSV file with the product's columns, to score the model on"),
+  ...personFlags(),
   new Option('--unfinished', 'take the last model of a job that did not settle'),
   waiting(600),
   ...partyFlags(),
