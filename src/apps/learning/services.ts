@@ -26,7 +26,14 @@ const nodeFiles: NodeFiles = {
     'site-salt',
   ],
   signed: ['trainings.json'],
-  backedUp: ['trainings.json', 'releases.jsonl', 'last-policy.json', 'erased-persons.json', 'installed-code.json'],
+  backedUp: [
+    'trainings.json',
+    'releases.jsonl',
+    'last-policy.json',
+    'erased-persons.json',
+    'installed-code.json',
+    'site-salt',
+  ],
   ownPathsUnder(name, list) {
     if (resultNames.includes(name)) return [];
     if (name === 'trainings') {

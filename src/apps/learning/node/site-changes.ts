@@ -59,8 +59,8 @@ export interface WatchedSite {
 /** The observations of a training on the site's rows. */
 const trainingKinds: ReadonlySet<string> = new Set(['update-sent', 'update-released', 'site-released']);
 
-/** The ends of consents are judged again in each hour of the clock. */
-const hourOf = (timeMs: number): number => Math.floor(timeMs / 3_600_000);
+/** Consents are judged by whole days in UTC. */
+const dayOf = (timeMs: number): number => Math.floor(timeMs / 86_400_000);
 
 /** The pause after a check is this many times as long as the check took, so that checking a large site costs little. */
 const pauseFactor = 50;
@@ -90,7 +90,7 @@ export class SiteChangeWatch {
     if (site === undefined || site === this.#reported || beganMs < this.#nextCheckMs) return;
     const [changed] = [...site.stamps].find(([path, stamp]) => stampOf(examine(path)) !== stamp) ?? [];
     this.#nextCheckMs = beganMs + pauseFactor * (performance.now() - beganMs);
-    if (changed === undefined && hourOf(Date.now()) === hourOf(site.readAtMs)) return;
+    if (changed === undefined && dayOf(Date.now()) === dayOf(site.readAtMs)) return;
 
     this.#reported = site;
     this.#report(changed);

@@ -34,6 +34,8 @@ interface SitePorts {
 export interface SiteDefinition {
   /** The data files with the policies that a run of the section reads. They may be missing. */
   readonly simulatedPolicies: readonly string[];
+  /** This site's policy in those files, as a policy.yaml writes it. Undefined if it has none. */
+  readonly findSimulatedPolicy: (files: ReadonlyMap<string, Uint8Array>) => object | undefined;
   /** Applies the owner's policy to a prepared section, before any data are read or a program is started. */
   readonly admit: (prepared: ValueMap, owner: SiteOwner) => SiteRead;
   /** The options with which a node does nothing but tell the other nodes why it takes no part. */

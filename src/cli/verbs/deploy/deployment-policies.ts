@@ -5,7 +5,7 @@
  * its folder does not fall back to the default policy unasked (apps/learning/node/last-policy.ts).
  */
 import { dirname, join, posix, resolve } from 'node:path';
-import { parseNodeId, type NodeId } from '../../../kernel/ids.ts';
+import type { NodeId } from '../../../kernel/ids.ts';
 import type { LoadedScenario } from '../../../live/service/data/node-needs.ts';
 import { nodeIdsOf } from '../../../live/service/network/roster.ts';
 import { readNamedFiles } from '../../../scenario/data/data-files.ts';
@@ -23,29 +23,24 @@ export async function readRehearsedPolicies(
 ): Promise<Map<NodeId, string>> {
   const sites = Object.entries(scenario.sections).flatMap(([key, words]) =>
     nodeIdsOf(scenario.nodes).flatMap((node) => {
-      const names = registry.sections.get(key)?.siteOf?.(words, node)?.simulatedPolicies ?? [];
-      return names.map((name) => ({ node, name }));
+      const site = registry.sections.get(key)?.siteOf?.(words, node);
+      return site === undefined ? [] : [{ node, site }];
     }),
   );
-  const names = [...new Set(sites.map(({ name }) => name))];
+  const names = [...new Set(sites.flatMap(({ site }) => site.simulatedPolicies))];
   const beside = dirname(file);
   const named = scenario.dataFolder && resolve(beside, scenario.dataFolder);
   const places = { named, folders: dataFoldersOf(terminal.environment), beside };
   const { files, problems } = await readNamedFiles(names, places, names);
   if (problems.length > 0) throw new CommandRefused(`${file} has its sites in ${problems[0]}`);
 
-  const listed = new Map(Array.from(files, ([name, bytes]) => [name, parsePolicies(bytes)]));
   return new Map(
-    sites.flatMap(({ node, name }) => {
-      const policy = listed.get(name)?.[parseNodeId(node)!.index]?.policy;
+    sites.flatMap(({ node, site }) => {
+      const policy = site.findSimulatedPolicy(files);
       return policy === undefined ? [] : [[node, policyText(node, policy)] as const];
     }),
   );
 }
-
-/** Such a data file lists the sites in the order of their nodes. */
-const parsePolicies = (bytes: Uint8Array): readonly { readonly policy?: object }[] =>
-  JSON.parse(new TextDecoder().decode(bytes)) as { readonly policy?: object }[];
 
 const policyText = (node: NodeId, policy: object): string =>
   `# The rehearsal of ${node} followed this policy. Read it, and save it as policy.yaml beside the site's data.\n` +

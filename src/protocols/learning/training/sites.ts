@@ -56,6 +56,7 @@ import {
   reportUnappliedKeys,
   whyModelIsDeclined,
   whyPolicyDeclines,
+  writePolicy,
   type RawJudgedOptions,
 } from './site-policy.ts';
 import { declaredEncoding, formatOf, hasSites, probeOf, sidesOf, type RawSiteOptions } from './site-shape.ts';
@@ -258,14 +259,19 @@ interface SimulatedSite {
 /** Caches the sites by their packed bytes, because they are read for the notes, and again for each run of a process. */
 const lastRead = new WeakMap<Uint8Array, { readonly key: string; readonly sites: readonly SimulatedSite[] }>();
 
+/** The policies of a run's sites. Undefined if none has one. */
+function policiesIn(raw: RawOptions, files: ReadonlyMap<string, Uint8Array>): PoliciesOfSites | undefined {
+  const bytes = files.get(policiesFileOf(folderOf(raw)));
+  return bytes && (JSON.parse(new TextDecoder().decode(bytes)) as PoliciesOfSites);
+}
+
 /** Reads the sites of a run. Undefined in a deployment, and where trainers read the data of sites without policies. */
 function simulatedSites(
   raw: RawOptions,
   encoding: Encoding | undefined,
   input: Files,
 ): readonly SimulatedSite[] | undefined {
-  const policyBytes = input.files.get(policiesFileOf(folderOf(raw)));
-  const policies = policyBytes && (JSON.parse(new TextDecoder().decode(policyBytes)) as PoliciesOfSites);
+  const policies = policiesIn(raw, input.files);
   const refusalOf = (policy: SitePolicy = defaultPolicy): SiteRefused | undefined => {
     const reason = whyDeclined(policy, raw);
     return reason === undefined ? undefined : new SiteRefused(reason);
@@ -461,6 +467,10 @@ function siteOfNode(raw: RawOptions, node: string, way: TrainingWay): SiteDefini
   if (!hasSites(raw) || parseNodeId(node)?.role !== way.role) return undefined;
   const common = {
     simulatedPolicies: policyFiles(raw),
+    findSimulatedPolicy(files: ReadonlyMap<string, Uint8Array>): object | undefined {
+      const policy = policiesIn(raw, files)?.[parseNodeId(node)!.index]?.policy;
+      return policy && writePolicy(policy);
+    },
     admit: (prepared: ValueMap, owner: SiteOwner): SiteRead => admitTraining(raw, prepared, owner),
     refusing,
     whyOtherProgram,

@@ -1,41 +1,62 @@
-/** An erasure of a person who is enrolled at a node that is also a site. */
-import { expect, test } from 'vitest';
-import { readErased } from '../../../../src/apps/learning/node/erased-persons.ts';
+/** A running site reads its table again when a day has passed or a file has changed. */
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { ErasingSite } from '../../../../src/apps/learning/node/erasing-site.ts';
-import { PrivateProject } from '../../../support/learning/private-project.ts';
+import { Project } from '../../../deploy/project.ts';
 
-const enrolled = [{ dataProduct: 'training-data', isNew: true }];
+const table = (persons: number): string =>
+  [
+    'patient_id,age,outcome,consent_until',
+    ...Array.from(
+      { length: persons },
+      (_, at) => `p${at},${40 + (at % 30)},${at % 2 ? 'ill' : 'well'},${at < 20 ? 2031 : 2040}-01-01`,
+    ),
+  ].join('\n');
 
-async function eraseWith(files: Record<string, string>) {
-  const project = new PrivateProject();
-  const all = { 'site/ward.csv': 'patient,age\nada,31\nbo,62\n', 'data/kept': '', ...files };
-  for (const [name, text] of Object.entries(all)) project.write(name, text);
-  const folder = project.path('data');
-  const loaded = { specification: { role: { protocols: [] } } };
-  const site = new ErasingSite({ folder, configuration: { site: project.path('site') } } as never, loaded as never);
-  const outcome = await site.operate('privacy.revoke', { subject: 'ada' }, async () => ({ result: enrolled }));
-  return { outcome, folder };
+async function runningSite() {
+  onTestFinished(() => void vi.useRealTimers());
+  vi.useFakeTimers({ now: new Date('2030-12-30T12:00:00Z'), toFake: ['Date'] });
+  const project = new Project();
+  const sites = { classes: ['well', 'ill'], columns: { age: { mean: 55, deviation: 10 } } };
+  const scenario = {
+    name: 'small',
+    nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 },
+    training: { dataset: 'sites', label: 'outcome', model: 'softmax', sites },
+    expect: [{ sometimes: 'round-closed' }],
+  };
+  project.write('small.yaml', JSON.stringify(scenario));
+  project.write('site/rows.csv', table(100));
+  await project.deploy('systemd');
+  const config = 'net/127.0.0.1/worker-00/node.yaml';
+  project.write(config, `${project.read(config)}site: ${JSON.stringify(project.path('site'))}\n`);
+
+  const lines = [];
+  const restart = vi.fn<() => void>();
+  const log = { say: (_, line) => lines.push(line) };
+  const play = { folder: project.path('net/127.0.0.1/worker-00/data'), log, supervisor: { restart } };
+  return { project, lines, restart, site: new ErasingSite(play, await project.load('worker-00')) };
 }
 
-const byPatient = { 'site/policy.yaml': 'person: patient\n' };
+test('the site goes on without the persons whose consent lapses while it runs', async () => {
+  const { site, restart, lines } = await runningSite();
+  vi.setSystemTime(new Date('2030-12-31T00:00:00Z'));
+  await site.compareWithFiles(undefined);
+  expect(restart).not.toHaveBeenCalled();
 
-const unnamed = { 'site/ward.csv': 'patient_id,age\nADA,31\nbo,62\n' };
-
-test.each([byPatient, unnamed])('with %j the person is erased in both places', async (files) => {
-  const { outcome, folder } = await eraseWith(files);
-  expect(outcome).toMatchObject({ result: [enrolled[0], { dataProduct: 'site' }] });
-  expect(readErased(folder)).toEqual(['ada']);
+  vi.setSystemTime(new Date('2031-01-01T00:00:00Z'));
+  await site.compareWithFiles(undefined);
+  expect([restart.mock.calls.length, site.isStale()]).toEqual([1, true]);
+  await site.reload();
+  expect(lines.join('\n')).toContain('64 samples for training and 16 for testing');
 });
 
-test.each([
-  [{ ...byPatient, 'data/erased-persons.json': '{' }, 'is damaged'],
-  [{ 'site/policy.yaml': 'person: mrn\n' }, 'no table with the column "mrn"'],
-])('with %j the node answers that only the enrolment has ended', async (files, cause) => {
-  const { outcome } = await eraseWith(files);
-  const message = expect.stringMatching(new RegExp(`enrolment has ended, but .* stay in use: .*${cause}`, 'u'));
-  expect(outcome).toEqual({ declined: 'siteNotErased', message });
-});
+test('the site goes on after a new export of the same rows, and leaves its training after another', async () => {
+  const { project, site, restart, lines } = await runningSite();
+  project.write('site/rows.csv', `${table(100)}\n`);
+  await site.compareWithFiles('rows.csv');
+  expect(restart).not.toHaveBeenCalled();
 
-test('a site that names no persons does not fail the erasure of an enrolled one', async () => {
-  expect((await eraseWith({ 'site/policy.yaml': 'person: off\n' })).outcome).toEqual({ result: enrolled });
+  project.write('site/rows.csv', table(101));
+  await site.compareWithFiles('rows.csv');
+  await site.reload();
+  expect(lines).toContain('worker-00 is refused: its files have changed during the training.');
 });

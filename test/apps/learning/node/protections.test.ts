@@ -16,6 +16,7 @@ import { afterAll, assert, describe, expect, test } from 'vitest';
 import { addErased } from '../../../../src/apps/learning/node/erased-persons.ts';
 import { ReleaseLog } from '../../../../src/apps/learning/node/release-log.ts';
 import { readAnswer, saveAnswer } from '../../../../src/apps/learning/trainings/approval.ts';
+import { nodesOfBackup } from '../../../../src/live/node/storage/backup.ts';
 import { openNodeFolder } from '../../../../src/live/node/storage/open-node-folder.ts';
 import { readVaultFile, writeVaultFile } from '../../../../src/live/node/storage/vault-file.ts';
 import { prepareNode } from '../../../../src/live/service/run-node.ts';
@@ -23,7 +24,9 @@ import {
   chargedSiteAccount,
   siteAccountHandle,
 } from '../../../../src/protocols/learning/private-training/site-budget.ts';
+import { RawSitePolicy } from '../../../../src/protocols/learning/training/site-policy.ts';
 import { problemText } from '../../../../src/scenario/problems.ts';
+import { readSitePolicy } from '../../../../src/scenario/site-policy-file.ts';
 import { asOrdinaryUser, fileAccidents, type FileAccident } from '../../../support/file-accidents.ts';
 import { PrivateProject } from '../../../support/learning/private-project.ts';
 import { patients, tableSites } from '../../../support/learning/site-project.ts';
@@ -51,6 +54,7 @@ class Study extends PrivateProject {
   async deploySite(): Promise<void> {
     await this.output(deploy);
     assert.equal(await this.whyNoStart(), '');
+    rmSync(this.path(`${home}/rehearsed-policy.yaml`));
     openNodeFolder(this.path(data)).close();
     const account = chargedSiteAccount(new Map(), { privacy: null, training: 1, epsilonMax: null });
     writeVaultFile(this.path(data), [{ handle: siteAccountHandle, value: account, keep: 'disk' }]);
@@ -213,10 +217,48 @@ test.for([
   expect(await study.refusal('run study.yaml')).toContain('policy.yaml.txt would be ignored');
 });
 
-test('deploy warns that it copies no policy, and keeps the limits in a node.yaml', async () => {
+test('deploy keeps a rehearsed policy for its owner, and the site does not start without any policy', async () => {
   const study = new Study();
-  expect((await study.orrery(deploy)).stderr).toContain('warning: the policies in sites are not deployed');
+  study.write(policy, 'personsMin: 6\nheldOut: 25%\ncolumns: [age, sex, outcome]\n');
+  const rehearsed = await readSitePolicy({ policy: study.path(policy) }, RawSitePolicy);
+  const kept = `${home}/rehearsed-policy.yaml`;
+  expect((await study.orrery(deploy)).stderr).toContain(kept);
+  expect(existsSync(study.path('net/127.0.0.1/worker-01/rehearsed-policy.yaml'))).toBe(false);
+  expect((await readSitePolicy({ policy: study.path(kept) }, RawSitePolicy)).policy).toEqual(rehearsed.policy);
 
+  rmSync(study.path(policy));
+  expect(await study.whyNoStart()).toContain('and now has no policy');
+  study.write(policy, study.read(kept));
+  expect(await study.whyNoStart()).toBe('');
+
+  await study.output('deploy study.yaml --target systemd --invite worker --out invited');
+  expect(study.read('invited/policies/worker-00.yaml')).toBe(study.read(kept));
+});
+
+test('a restored site takes no part until its owner has confirmed the erasures since the backup', async () => {
+  const study = new Study();
+  await study.deploySite();
+  const notesOfStart = async () => {
+    const flags = { site: study.path('sites/a') };
+    const node = await prepareNode({ config: study.path(`${home}/node.yaml`), flags, environment: {}, write() {} });
+    return JSON.stringify(node, (key, value) => (['network', 'specification'].includes(key) ? undefined : value));
+  };
+  // The second backup is that of a site whose owner has not confirmed them.
+  for (const backup of ['first', 'second']) {
+    await study.output(`backup ${home}/node.yaml --out ${backup}`);
+    rmSync(study.path(data), { recursive: true });
+    await study.output(`restore ${backup} ${home}/node.yaml`);
+    const { takenAtMs } = nodesOfBackup(study.path('first'))[0];
+    expect(await notesOfStart()).toContain(`backup of ${new Date(takenAtMs).toISOString()}, and does not know whom`);
+    expect(await notesOfStart()).toContain('worker-00 is refused');
+  }
+  rmSync(study.path(`${data}/restored-from.txt`));
+  expect(await notesOfStart()).not.toContain('is refused');
+});
+
+test('deploy keeps the limits in a node.yaml', async () => {
+  const study = new Study();
+  await study.output(deploy);
   const limits = 'policy: rules.yaml\nepsilonMax: 2\nmasks: required\n';
   study.write(`${home}/node.yaml`, study.read(`${home}/node.yaml`) + limits);
   rmSync(study.path(policy));

@@ -39,7 +39,7 @@ test.each(['.', 'rows.csv'])('a shortened table of the site %s is reported once 
   expect(train()).toEqual(['rows.csv']);
 });
 
-test('so is a removed image, and the next hour of the clock', () => {
+test('so is a removed image, and the next day', () => {
   const { folder, train, readAgain } = watched('.');
   rmSync(join(folder, 'scans/ill/1.png'));
   expect(train()).toEqual(['1.png']);
