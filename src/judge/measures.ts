@@ -23,7 +23,6 @@ import {
   type Scorer,
 } from '../kernel/properties.ts';
 import { toSecondsText, type Micros } from '../kernel/time.ts';
-import { warnOnce } from '../kernel/user-code/user-calls.ts';
 import { toNearestNumber } from '../kernel/values/rich-values.ts';
 
 export type MeasureComparison = '>=' | '>' | '<=' | '<' | '==' | '!=';
@@ -113,27 +112,32 @@ export interface MeasuringTask {
   readonly failed: string;
 }
 
-type AttemptsState = { isMeasured: boolean; refusal: (Fact & Value) | null };
+/** `measurer` is the role that has measured last. */
+type AttemptsState = { measurer: string | null; refusal: (Fact & Value) | null };
 
-/** Fails a run in which the task of a measure was refused and never answered. */
+/** Fails a run in which the task of a measure was refused, and not answered after that. */
 export function measuredProperty({ kind }: MeasureSource, { task, failed }: MeasuringTask): Property<AttemptsState> {
   return {
     name: 'an evaluation succeeds',
     kind: 'always',
     watches: [kind, failed, runEndedKind],
-    start: () => ({ isMeasured: false, refusal: null }),
+    start: () => ({ measurer: null, refusal: null }),
     observe(state, observation) {
       const { data } = observation;
-      if (observation.kind === kind) Object.assign(state, { isMeasured: true, refusal: null });
+      if (observation.kind === kind) Object.assign(state, { measurer: observation.role, refusal: null });
       // The failure of a device is a fault that the scenario has asked for.
       const isRefusal = observation.kind === failed && data['task'] === task && data['reason'] !== deviceFailed;
-      if (isRefusal) state.refusal = { ...factOf(observation, String(data['reason'])) };
+      // Once there are figures, the refusal of a role that does not make them leaves them as they are.
+      const isOfMeasurer = state.measurer === null || state.measurer === observation.role;
+      if (isRefusal && isOfMeasurer) state.refusal = { ...factOf(observation, String(data['reason'])) };
       if (observation.kind !== runEndedKind) return irrelevant;
-      const { isMeasured, refusal } = state;
+      const { measurer, refusal } = state;
       if (refusal === null || data['complete'] !== true) return satisfied;
-      if (!isMeasured) return violated(`every evaluation failed: ${refusal.words}`, refusal);
-      warnOnce(`the last evaluation failed, so the figures may be those of an earlier model: ${refusal.words}`);
-      return satisfied;
+      const failure =
+        measurer !== null
+          ? 'the last evaluation failed, so the figures are of an earlier model'
+          : 'every evaluation failed';
+      return violated(`${failure}: ${refusal.words}`, refusal);
     },
   };
 }

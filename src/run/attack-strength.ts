@@ -23,7 +23,7 @@ const remedies: Readonly<Record<string, string>> = {
 
 /** The message of the finding for a weakened attack. It ends with the key that decides. */
 export function describeWeakening({ attack, cause, times, example }: WeakenedAttack): string {
-  const remedy = remedies[cause] ?? 'Choose another attack with the key as under wrap';
+  const remedy = remedies[cause] ?? 'Mend that, or name another attack under wrap';
   return `the attack ${attack} was weakened ${counted(times, 'time')} (${cause}), as in ${example}. ${remedy}`;
 }
 

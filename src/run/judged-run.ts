@@ -350,8 +350,7 @@ export class JudgedRun {
       ...(stopped === undefined ? {} : { stopped, isStopRequested }),
     });
     const summary = { ...judged, findings: [...this.#found(), ...missing, ...judged.findings] };
-    const hasFailed = summary.findings.some((finding) => finding.class !== 'vacuous');
-    const untested = end.complete && !hasFailed ? this.#listUntested(outcome, end) : [];
+    const untested = end.complete ? this.#listUntested(outcome, end, summary.findings) : [];
     const evidence = this.#collectEvidence(end, [...missing, ...untested]);
     const finalValues = end.complete ? outcome.measures : {};
     const expectations = evidence.expectations.map((one) => this.#describeBound(one, finalValues, judged.findings));
@@ -417,12 +416,13 @@ export class JudgedRun {
   }
 
   /** A run shows nothing about a rule that no role has applied, nor about an attack that was weakened. */
-  #listUntested({ unusedRule }: Outcome, { at }: JudgedEnd): Finding[] {
+  #listUntested({ unusedRule }: Outcome, { at }: JudgedEnd, findings: readonly Finding[]): Finding[] {
     const makeFinding = (property: string, message: string): Finding => {
       return { class: 'vacuous', property, at, node: '', event: this.lastEvent, message, facts: [] };
     };
-    // An attack that has broken what it was meant to break was strong enough.
-    const [weakened] = this.#expectsBreak ? [] : this.#attackStrength.listWeakened(true);
+    // An attack that has broken a property was strong enough.
+    const hasBroken = this.#expectsBreak || findings.some((finding) => finding.class !== 'vacuous');
+    const [weakened] = hasBroken ? [] : this.#attackStrength.listWeakened(true);
     return [
       ...(unusedRule === undefined ? [] : [makeFinding('the rule is applied', describeUnapplied(unusedRule))]),
       ...(weakened === undefined ? [] : [makeFinding(fullStrengthName, describeWeakening(weakened))]),

@@ -13,7 +13,7 @@ import {
 } from '../checker/linearizability.ts';
 import { assert } from '../kernel/assert.ts';
 import type { Observation } from '../kernel/properties.ts';
-import { callUser, warnOnce } from '../kernel/user-code/user-calls.ts';
+import { callUser, UserMistake } from '../kernel/user-code/user-calls.ts';
 
 /** An invocation or return of a client; events are in the order of time. */
 export type HistoryEvent<Operation, Result> =
@@ -173,6 +173,8 @@ export function historyOf<Operation, Result>(
   const what = 'the reader of `historyOf`';
   const honest = observations.filter((observation) => observation.honest);
   const history = honest.flatMap((observation) => callUser(what, () => read(observation)) ?? []);
-  if (history.length === 0) warnOnce(`${what} returned no event, so nothing is checked: return one for each operation`);
+  if (history.length === 0) {
+    throw new UserMistake(`${what} returned no event, so nothing would be checked: return one for each operation`);
+  }
   return history;
 }

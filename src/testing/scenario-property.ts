@@ -183,7 +183,7 @@ export async function scenarioProperty(
 /**
  * Runs a scenario for drawn cases, 100 where `parameters` does not say how many. Throws with the smallest failing case
  * found, the file with its scenario and the parameters that draw it again. Unless `accepted` is given, it also throws
- * if none of the runs judged an expectation, other than a `sometimes`.
+ * if none of the runs judged an expectation, other than a `sometimes`, or if a fault of the scenario hit in no run.
  *
  * @example
  * ```ts
@@ -196,7 +196,7 @@ export async function assertScenario(
   options: ScenarioPropertyOptions,
   parameters: FastCheck.Parameters<[ScenarioCase]> = {},
 ): Promise<void> {
-  const { details, evidence, failed } = await checkCases(options, parameters);
+  const { details, evidence, hitFaults, failed } = await checkCases(options, parameters);
   if (details.counterexample === null) {
     reportEarlyEnd(details);
     for (const words of describeWeakened(evidence)) warnOnce(`an attack was weakened: ${words}`);
@@ -204,7 +204,7 @@ export async function assertScenario(
     await reportLowBaseline(options, evidence);
     // A `path` repeats a single case, which need not show everything.
     const mustJudge = options.accepted === undefined && parameters.path === undefined;
-    if (mustJudge) refuseVacuousRuns(evidence, describeEarlyEnd(details));
+    if (mustJudge) refuseVacuousRuns(evidence, await listIdleFaults(options, hitFaults), describeEarlyEnd(details));
     return;
   }
   if (failed === undefined) throw describeGivenUpRun(details);
@@ -249,6 +249,8 @@ function describeSettings({ set }: ScenarioCase): string[] {
 interface CheckedCases {
   readonly details: FastCheck.RunDetails<[ScenarioCase]>;
   readonly evidence: Evidence;
+  /** The ids of the faults that have hit in one of these runs. */
+  readonly hitFaults: ReadonlySet<string>;
   /** The last of these runs that failed, which is the smallest. */
   readonly failed: { readonly drawn: ScenarioCase; readonly error: unknown } | undefined;
 }
@@ -259,6 +261,7 @@ async function checkCases(
   parameters: FastCheck.Parameters<[ScenarioCase]>,
 ): Promise<CheckedCases> {
   let evidence = noEvidence;
+  const hitFaults = new Set<string>();
   let failed: CheckedCases['failed'];
   let underWay: AbortController | undefined;
   const property = await makeProperty(options, async (drawn) => {
@@ -268,7 +271,9 @@ async function checkCases(
     const signal = options.signal === undefined ? givenUp : AbortSignal.any([givenUp, options.signal]);
     try {
       const { execution } = await runCase(options, drawn, signal);
-      if (!givenUp.aborted) evidence = sumEvidence([evidence, countEvidence(execution)]);
+      if (givenUp.aborted) return;
+      evidence = sumEvidence([evidence, countEvidence(execution)]);
+      for (const [id, hits] of Object.entries(execution.summary.faultHits)) if (hits > 0) hitFaults.add(id);
     } catch (error) {
       if (!givenUp.aborted) failed = { drawn, error };
       throw error;
@@ -276,7 +281,7 @@ async function checkCases(
   });
   try {
     const details = await fc.check(property, parameters);
-    return { details, evidence, failed };
+    return { details, evidence, hitFaults, failed };
   } finally {
     underWay?.abort();
   }
@@ -294,8 +299,18 @@ function describeGivenUpRun(details: CheckedCases['details']): Error {
   return new Error(lines.join('\n'), { cause });
 }
 
-function refuseVacuousRuns(evidence: Evidence, earlyEnd: string | undefined): void {
-  const lacks = findUnjudged(evidence).map((name) => explainUnjudged(evidence, name));
+/** The ids of the faults and adversaries that the scenario writes, and that have hit in no run. */
+async function listIdleFaults(options: ScenarioPropertyOptions, hitFaults: ReadonlySet<string>): Promise<string[]> {
+  const { faults, wrap } = (await loadWritten(options)).scenario;
+  const written = [...faults.filter(({ drawn }) => !drawn), ...wrap.filter(({ nodes }) => nodes.length > 0)];
+  return written.map(({ id }) => id).filter((id) => !hitFaults.has(id));
+}
+
+function refuseVacuousRuns(evidence: Evidence, idleFaults: readonly string[], earlyEnd: string | undefined): void {
+  const lacks = [
+    ...findUnjudged(evidence).map((name) => explainUnjudged(evidence, name)),
+    ...idleFaults.map((id) => `the fault "${id}", which hit nothing`),
+  ];
   if (lacks.length === 0) return;
   const remedy =
     earlyEnd === undefined

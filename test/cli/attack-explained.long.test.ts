@@ -43,7 +43,7 @@ test('no command blames a rule that no role has applied', async () => {
   const words = { star: { by: 'sum' }, training: { aggregate: 'median', byzantine: 2 } };
   const { read, orrery } = openProject(starScenario(words));
   const unused = /no role applied the rule median of training\.aggregate/iu;
-  expect((await orrery('run', 'attacked.yaml', '--out', 'run')).stderr).toContain('training.aggregate had no effect');
+  expect((await orrery('run', 'attacked.yaml', '--out', 'run')).stderr).toContain('no job has applied the rule');
   expect(read('run/report.html')).toMatch(unused);
   expect(oneLine((await orrery('why', 'run')).stdout)).toMatch(unused);
 
@@ -53,7 +53,7 @@ test('no command blames a rule that no role has applied', async () => {
   expect(found).toMatch(unused);
   expect(found).toContain('so no rule is to blame');
   expect(found).not.toContain('breaks more than this rule');
-  expect(await hunt('--set', 'wrap.device.factor=0.1')).toMatch(new RegExp(`${unused.source}.*clean`, 'u'));
+  expect(await hunt('--set', 'wrap.device.factor=0.1')).toMatch(new RegExp(`${unused.source}.*hunt=vacuous`, 'u'));
 });
 
 test('a hunt lists its attacks by the measure that the scenario bounds', async () => {

@@ -57,10 +57,9 @@ test('FLTrust withstands flipped labels in a model with batch normalisation', as
 test.each(['min-max', 'min-sum', 'mimic', 'fang', 'optimal-alie', 'optimal-ipm'])(
   '%s harms Meamed at full strength',
   async (as) => {
-    const attack = { as, ...(as.startsWith('optimal') && { search: 'wide' }) };
     const [calm, attacked] = [
       await run({ aggregate: 'meamed' }, { as, count: 0 }),
-      await run({ aggregate: 'meamed' }, attack),
+      await run({ aggregate: 'meamed' }, { as }),
     ];
     expect([attacked.findings, causesIn(attacked), attacked.faultHits['wrap.worker']]).toEqual([[], [], 12]);
     expect(attacked.measures['loss']).toBeGreaterThan(calm.measures['loss']!);
@@ -92,13 +91,13 @@ test('an attack without the honest workers that it needs is refused', async () =
   await expect(run({}, { as: 'min-max', count: 14 })).rejects.toThrow('2 must stay honest');
 });
 
-test('the report says where an attack was clamped, and the run replays', async () => {
+test('the report says where an attack was weakened, and the run replays', async () => {
   const folder = temporaryFolder();
   const [file, out, report] = [join(folder, 'poisoned.yaml'), join(folder, 'run'), join(folder, 'report.html')];
   writeFileSync(
     file,
     block('yaml')
-      .replace('min-max', 'scaling, factor: 1000000')
+      .replace('min-max', 'min-max, patience: 0s')
       .replace('trimmed-mean', './mine.ts')
       .replace('softmax', 'bowl')
       .replace('0.8', '0.1'),
@@ -107,11 +106,9 @@ test('the report says where an attack was clamped, and the run replays', async (
   for (const words of [
     ['run', file, '--out', out],
     ['replay', out],
-    ['report', out, '--out', report],
   ]) {
-    expect(await orreryHere(words, { folder })).toMatchObject({ exitCode: 0 });
+    expect((await orreryHere(words, { folder })).stdout).toContain('verdict=vacuous');
   }
-  expect(readFileSync(report, 'utf8')).toMatch(
-    /Weakened attacks.*scaling.*clamped.*1–4.*of 1000 coordinates were cut to ±64/su,
-  );
+  await orreryHere(['report', out, '--out', report], { folder });
+  expect(readFileSync(report, 'utf8')).toMatch(/Weakened attacks.*min-max.*partial knowledge.*its patience ended/su);
 });

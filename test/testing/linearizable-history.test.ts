@@ -123,5 +123,6 @@ describe('a history of invocations and returns', () => {
     expect(historyOf([seen('asked'), seen('other'), seen('asked', false)], meaning)).toEqual([
       invoke('a-00', write(1)),
     ]);
+    expect(() => historyOf([seen('other')], meaning)).toThrow('returned no event, so nothing would be checked');
   });
 });

@@ -160,6 +160,19 @@ describe('a scenario as a property', () => {
     await expect(failed).rejects.toThrow(/a role gossiper of its own in the place of the built-in one/u);
   });
 
+  it('is vacuous if a fault of the scenario hits in none of its runs', async () => {
+    const withKill = (at: unknown) => ({
+      ...calm,
+      faults: [{ id: 'crash', at, kill: { counter: 'all' }, restart: '10ms' }],
+    });
+    const check = (at: unknown) =>
+      assertScenario({ scenario: withKill(at), roles: [counter, counterClient] }, { seed: 1, numRuns: 2 });
+    await check('20ms');
+    await expect(check({ observe: 'increment-repeated', where: { request: 0 } })).rejects.toThrow(
+      'the fault "crash", which hit nothing',
+    );
+  });
+
   it('is refused before anything is drawn where the scenario is wrong', async () => {
     await expect(assertScenario({ scenario: { name: 'x', nodes: {} } })).rejects.toThrow(/has no nodes/u);
   });

@@ -193,6 +193,20 @@ test('a training fails if every evaluation does', async () => {
   expect(result).toMatch(/^fail .*every evaluation failed: .*planted/u);
 });
 
+test('a training fails if its last evaluation does, because its figures would be those of an earlier model', async () => {
+  let firstWeight: number | undefined;
+  const result = await training((name, right) =>
+    name !== 'evaluate'
+      ? right
+      : (weights: Untyped, batch: Untyped) => {
+          if (weights.w[0] < 0.98) firstWeight ??= weights.w[0];
+          if (weights.w[0] < firstWeight!) throw new Error('planted');
+          return right(weights, batch);
+        },
+  );
+  expect(result).toMatch(/^fail .*the last evaluation failed, .*planted/u);
+});
+
 test("the helpers share the user's fast-check, and so its settings", () => {
   expect(fc.configureGlobal).toBe(configureGlobal);
 });

@@ -11,7 +11,7 @@ import { meanOf } from './honest-moments.ts';
 
 /** b of the paper. */
 const reach = 2;
-export const lambdaMin: number = 1e-5;
+const lambdaMin: number = 1e-5;
 
 /**
  * Against the trimmed mean and the median: each coordinate is drawn beyond the honest extreme, within a factor of b.
@@ -31,10 +31,7 @@ export function fangAgainstTrimming(honest: readonly Float32Array[], stream: Str
  * Against Krum: attackers send −λ · sign(μ). λ is halved from the paper's upper bound until Krum selects it or it is
  * under `lambdaMin`.
  */
-export function fangAgainstKrum(
-  honest: readonly Float32Array[],
-  byzantine: number,
-): { update: Float32Array; isSelected: boolean } {
+export function fangAgainstKrum(honest: readonly Float32Array[], byzantine: number): Float32Array {
   const signs = meanOf(honest).map(Math.sign);
   const rows = distanceRows(honest);
   /** The n − f − 2 smallest distances of a row (at least one), skipping the update's distance from itself. */
@@ -52,6 +49,6 @@ export function fangAgainstKrum(
     const distances = squaredDistancesFrom(forged, honest);
     const score = scoreOf(distances, 0);
     const isSelected = rows.every((row, place) => score < scoreOf(row, distances[place]!));
-    if (isSelected || lambda < lambdaMin) return { update: new Float32Array(forged), isSelected };
+    if (isSelected || lambda < lambdaMin) return new Float32Array(forged);
   }
 }

@@ -14,7 +14,7 @@ import { outlierScores, ranked } from '../rules/geometry.ts';
 import { streamOf, type Stream } from '../streams.ts';
 import type { Attack } from './attack.ts';
 import { forgeDecoy } from './decoy.ts';
-import { fangAgainstKrum, fangAgainstTrimming, lambdaMin } from './fang.ts';
+import { fangAgainstKrum, fangAgainstTrimming } from './fang.ts';
 import { gaussian } from './gaussian.ts';
 import { innerProductManipulation } from './inner-product-manipulation.ts';
 import { largestHiddenZ, littleIsEnough } from './little-is-enough.ts';
@@ -50,7 +50,7 @@ export interface Knowledge {
 
 /** One way in which an attack fell short of its definition. */
 export type Weakening = {
-  readonly cause: 'not selected' | 'missed optimum' | 'partial knowledge' | 'not forged' | 'late' | 'no rows';
+  readonly cause: 'missed optimum' | 'partial knowledge' | 'not forged' | 'late' | 'no rows';
   readonly detail: string;
 };
 
@@ -81,11 +81,7 @@ export function forgeUpdate(attack: Attack, knowledge: Knowledge): Forged {
       if (attack.against !== 'krum') {
         return sendable(fangAgainstTrimming(honestOf(attack, knowledge, 1), makeAttackStream(attack, knowledge)));
       }
-      const { update, isSelected } = fangAgainstKrum(honestOf(attack, knowledge, 2), knowledge.liars);
-      return sendable(
-        update,
-        isSelected ? [] : [{ cause: 'not selected', detail: `Krum selects it for no λ down to ${lambdaMin}` }],
-      );
+      return sendable(fangAgainstKrum(honestOf(attack, knowledge, 2), knowledge.liars));
     }
     case 'optimal-alie':
     case 'optimal-ipm':

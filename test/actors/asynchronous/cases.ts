@@ -48,7 +48,7 @@ export const cases: SystemCases = {
       'a parameter server on the built-in digits',
       { 'parameter-server': 1, 'async-worker': 2 },
       {
-        asynchronous: { model: 'softmax', rounds: 3, localSteps: 1, buffer: 1, stalenessMax: 0 },
+        asynchronous: { model: 'softmax', rounds: 3, localSteps: 1, buffer: 1, stalenessMax: 0, aggregate: 'mean' },
       },
       {
         asynchronous: {

@@ -144,7 +144,7 @@ export const cases: SystemCases = {
     idleCase(
       'the quadratic model under the mean',
       trainingNodes,
-      { training: { ...quadratic, suspectAt: 'off' } },
+      { training: { ...quadratic, aggregate: 'mean', suspectAt: 'off' } },
       {
         training: {
           ...ofRules,

@@ -79,7 +79,7 @@ test('a bypassed member serves again after ten minutes', async () => {
   expect(served).toContain(6);
 });
 
-test.each([{}, { aggregate: 'median' }])(
+test.each([{}, { aggregate: 'median', byzantine: 0 }])(
   'a round of %j that waits for minutes has one sum for each update',
   async (rule) => {
     const late = { pause: { worker: 1 }, for: '3m' };

@@ -97,10 +97,10 @@ test('the attack of the manual slows the mean down', async () => {
   expect(reversed.measures['loss']).toBeGreaterThan(idle.measures['loss']!);
 });
 
-test('a clamped update is a weakened attack of that file', async () => {
+test('an update beyond the range of a merge is cut, so that it counts', async () => {
   const as = writeAttack('export default ({ own }) => own.fill(1000);');
   const { observations } = await runRounds({ as }, { aggregate: 'median', byzantine: 2 });
-  expect(observations.find(({ kind }) => kind === weakenedKind)?.data).toMatchObject({ attack: as, cause: 'clamped' });
+  expect(observations.filter(({ kind }) => kind === weakenedKind || kind === 'update-refused')).toEqual([]);
 });
 
 test.each([

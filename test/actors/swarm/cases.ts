@@ -87,7 +87,7 @@ export const cases: SystemCases = {
     idleCase(
       'gossip averaging',
       { 'gossip-learner': 3 },
-      { 'gossip-averaging': { ...quadratic, compression: 'sign' } },
+      { 'gossip-averaging': { ...quadratic, aggregate: 'mean', compression: 'sign' } },
       {
         'gossip-averaging': { ...ofRules, byzantine: 1, 'compression.errorFeedback': false },
       },

@@ -22,9 +22,16 @@ function writeProject(training: object, entry: object, expectations: object[]): 
 
 async function hunt(training: object, flags: string[], entry = {}) {
   const folder = writeProject(training, entry, [{ eventually: 'training finished' }]);
-  const { stdout } = await orreryHere(['hunt', 'attacked.yaml', ...flags, '--jobs', '1', '--out', 'out'], { folder });
+  const { stdout, exitCode } = await orreryHere(['hunt', 'attacked.yaml', ...flags, '--jobs', '1', '--out', 'out'], {
+    folder,
+  });
   const read = (name: string) => readFileSync(join(folder, 'out', name), 'utf8');
-  return { text: stdout.replaceAll(/\s+/gu, ' '), json: JSON.parse(read('hunt.json')), page: read('report.html') };
+  return {
+    exitCode,
+    text: stdout.replaceAll(/\s+/gu, ' '),
+    json: JSON.parse(read('hunt.json')),
+    page: read('report.html'),
+  };
 }
 
 const oneSeed = ['--seeds', '1'];
@@ -40,11 +47,25 @@ test.each([[oneSeed], [['--search', 'guided', '--runs', '1']]])(
   },
 );
 
-test('a hunt states that dnc has no bound', async () => {
-  const { text, json } = await hunt({ aggregate: 'dnc', byzantine: 2 }, oneSeed);
-  expect([json.kappa, / kappa=(\S+)/u.exec(text)[1]]).toEqual(['unbounded', 'unbounded']);
-  expect(text).toContain('The attack worst-case plays this flaw');
-  expect(text).toContain('The rule is not robust, though: its κ is unbounded');
+test.each([[oneSeed], [[...oneSeed, '--verbose']], [['--search', 'guided', '--runs', '1']]])(
+  'a hunt with %j that finds no bound has found a failure, although no run failed',
+  async (flags) => {
+    const { exitCode, text, json, page } = await hunt({ aggregate: 'trimmed-mean', byzantine: 0 }, flags);
+    expect(exitCode).toBe(20);
+    expect(json).toMatchObject({ hunt: 'found', kappa: 'unbounded', failed: 0, distinct: 1 });
+    expect(text).toMatch(/hunt=found .* failed=0 distinct=1 .*kappa=unbounded/u);
+    expect(text).toContain('The attack worst-case plays this flaw');
+    for (const shown of [text, page]) {
+      expect(shown).toContain('the rule is robust');
+      expect(shown).toContain('npx orrery hunt attacked.yaml --seeds 1');
+    }
+  },
+);
+
+test.each(['dnc', 'trimmed-mean'])('a hunt finds a small κ for the bare rule %s', async (aggregate) => {
+  const { exitCode, json } = await hunt({ aggregate }, oneSeed);
+  expect([exitCode, json.hunt]).toEqual([0, 'clean']);
+  expect(json.kappa).toBeLessThan(11);
 });
 
 test('a rule that is bounded by a length gets the number of its real rounds', async () => {

@@ -90,7 +90,7 @@ test.each([
   [() => median([[1], [2]], { byzantine: 1 }), 'it needs 2 · 1 + 1 = 3'],
   [() => median([[1], [2, 3]], { byzantine: 0 }), 'update 1 has 2 numbers'],
   [() => median([[Number.NaN]], { byzantine: 0 }), 'no finite number'],
-  [() => median([[1]], {}), 'byzantine is undefined'],
+  [() => median([[1]], { byzantine: -1 }), 'byzantine is -1'],
   [() => makeRule({ aggregate: 'fltrust' })([[1]], { byzantine: 0 }), 'give root'],
   [() => makeAttack({ as: 'label-flip' }), 'expected one of sign-flip'],
   [() => makeAttack({ as: 'zero', factor: 2 }), 'factor does not apply to zero'],

@@ -107,10 +107,8 @@ test('Fang against Krum is selected, and twice its λ would not be', () => {
   );
 });
 
-test('an attack says where it fell short, and only there', () => {
-  expect(forge({ name: 'fang', against: 'krum' }).weakenings).toMatchObject([{ cause: 'not selected' }]);
-  expect(forge({ name: 'ipm', tau: 21 }).weakenings).toEqual([]);
-  expect(forge({ name: 'ipm', tau: 40 }).weakenings).toEqual([
-    { cause: 'clamped', detail: '2 of 3 coordinates were cut to ±64; the largest was 120' },
-  ]);
+test('an attack beyond the range of a merge is cut to it, which is no weakening', () => {
+  const { update, weakenings } = forge({ name: 'ipm', tau: 40 });
+  expect(Math.max(...update.map(Math.abs))).toBeCloseTo(64, 4);
+  expect(weakenings).toEqual([]);
 });

@@ -109,7 +109,7 @@ test('an entry without attackers measures the honest model, and share 0 trains t
   expect(honest.measures.backdoorSuccess).toBeUndefined();
 });
 
-test('the factor multiplies the update, and one that is cut counts as weakened', async () => {
+test('the factor multiplies the update, up to the most that a merge accepts', async () => {
   const runWith = (factor: number) =>
     runBuiltIn({ training: { rounds: 1 }, wrap: { worker: attack({ who: 'all', factor }) } });
   const [first, once, thrice] = [weightsOf(await runWith(0)), weightsOf(await runWith(1)), await runWith(3)];
@@ -119,7 +119,8 @@ test('the factor multiplies the update, and one that is cut counts as weakened',
   expect(once).not.toEqual(first);
   expect(thrice.execution.evidence.weakened).toBeUndefined();
   const cut = await runWith(1e6);
-  expect(cut.execution.evidence.weakened).toMatchObject([{ attack: 'backdoor', cause: 'clamped', times: 7 }]);
+  expect(cut.execution.evidence.weakened).toBeUndefined();
+  expect(Math.max(...weightsOf(cut).map((weight, index) => Math.abs(weight - first[index]!)))).toBeCloseTo(64, 0);
 });
 
 test('in a list, the bound applies to the seeds that choose the backdoor', async () => {

@@ -134,7 +134,8 @@ describe.each(readers)('%s, which reads the honest', (name) => {
     liar.hears(trained(1, own));
     liar.notices(overheard('worker-02', 1, updateOf('worker-02')));
     expect(readIn(liar.notices(patience).say)).toEqual([[updateOf('worker-02')]]);
-    for (const worker of honest) expect(liar.notices(overheard(worker, 1, updateOf(worker))).say).toEqual([]);
+    const later = honest.flatMap((worker) => liar.notices(overheard(worker, 1, updateOf(worker))).say);
+    expect(later).toMatchObject([{ data: { cause: 'partial knowledge' } }]);
     expect(liar.notices(patience).say).toEqual([]);
   });
 });
@@ -197,8 +198,9 @@ it('a forger notes that it knew only some updates, or came too late', () => {
   liar.hears(trained(1, own));
   liar.notices(overheard('worker-02', 1, updateOf('worker-02')));
   liar.notices(patience);
-  expect(liar.notices(forged(1)).say).toMatchObject([
-    { type: 'act' },
+  expect(liar.notices(forged(1)).say).toMatchObject([{ type: 'act' }]);
+  // Until its update is overheard, a missing worker may be dead.
+  expect(liar.notices(overheard('worker-01', 1, updateOf('worker-01'))).say).toMatchObject([
     { data: { round: 1, cause: 'partial knowledge' } },
   ]);
   liar.says(training(2));

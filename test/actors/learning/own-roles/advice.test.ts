@@ -91,26 +91,29 @@ describe("the scenario's rule", () => {
     'the tool aggregate': { start: (node) => pool(node, { round: 1 }) },
     'a predictor that aggregates': { start: (node) => deliver(node, { round: 1, predict: guess({}) }) },
   };
-  const ofRule = ({ execution }) => (execution.outcome.warnings ?? []).filter((text) => /aggregate/u.test(text));
-  const [unused, unset] = ['had no effect, because no job has applied the rule', 'assumes no Byzantine workers'];
+  const median = { aggregate: 'median', byzantine: 0 };
 
   test.for([
-    ['a job that does not aggregate', { aggregate: 'median' }, [unused]],
-    ['a job that does not aggregate', { preAggregate: 'static-clipping' }, [`training.preAggregate ${unused}`]],
-    ['a job that does not aggregate', {}, []],
-    ['a merge by the mean', { aggregate: 'median' }, [unused]],
-    ['a merge', { aggregate: 'median' }, [unset]],
-    ['the tool aggregate', { aggregate: 'median' }, [unset]],
-    ['the tool aggregate', { preAggregate: 'static-clipping' }, []],
-    ['a predictor that aggregates', { aggregate: 'median' }, [unset]],
-  ])('with %s and %j gives the warnings %j', async ([use, training, words]) => {
+    ['a job that does not aggregate', median, 'vacuous'],
+    ['a job that does not aggregate', { preAggregate: 'static-clipping' }, 'vacuous'],
+    ['a job that does not aggregate', {}, 'pass'],
+    ['a merge by the mean', median, 'vacuous'],
+    ['a merge', median, 'pass'],
+    ['the tool aggregate', median, 'pass'],
+    ['the tool aggregate', { preAggregate: 'static-clipping' }, 'pass'],
+    ['a predictor that aggregates', median, 'pass'],
+  ])('with %s and %j gives the verdict %s', async ([use, training, verdict]) => {
     const { run } = await runOwnJobs({ jobs: [idle, pool, guess], ...uses[use] }, { training });
-    expect(run.verdict).toBe('pass');
-    expect(ofRule(run)).toEqual(words.map((text) => expect.stringContaining(text)));
+    expect(run.verdict).toBe(verdict);
+    expect(run.findings.some(({ message }) => message.endsWith('remove training.aggregate'))).toBe(verdict !== 'pass');
   });
 
-  test('gives no warning in federated averaging', async () => {
-    expect(ofRule(await runFlat({ training: { aggregate: 'median', byzantine: 1 } }))).toEqual([]);
+  test('withstands an attacker in federated averaging, with no further key', async () => {
+    const wrap = { device: { count: 2, as: 'sign-flip', factor: 20 } };
+    const accuracyOf = async (training) =>
+      (await runFlat({ training: { dataset: 'digits', ...training }, wrap })).measures['accuracy'];
+    const withoutTrimming = await accuracyOf({ aggregate: 'trimmed-mean', byzantine: 0 });
+    expect(await accuracyOf({ aggregate: 'trimmed-mean' })).toBeGreaterThan(withoutTrimming + 0.3);
   });
 });
 

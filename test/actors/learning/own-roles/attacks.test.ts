@@ -45,7 +45,8 @@ async function exchange(job, receivers: Record<string, string[]>, wrap, lateUs =
   const nodes = { server: 2, device: Object.keys(receivers).length };
   const words = { roles: {}, nodes, wrap, spread: { receivers, lateUs }, expect: [{ sometimes: 'model-evaluated' }] };
   const run = await runFlat(words, { roles: [server, device] });
-  expect(run.findings).toEqual([]);
+  const missed = lateUs ? ['each attack has its full strength'] : [];
+  expect(run.findings.map(({ property }) => property)).toEqual(missed);
   return { run, read: (name: string) => weightsIn(run.execution.outcome.namedModelFiles.get(name)) };
 }
 

@@ -30,7 +30,7 @@ const read = job('read', {
 });
 
 /** Six devices send to a server for some rounds. Gives the numbers that it got from each, in the last round. */
-async function exchange({ under = 'updates', rounds = 1 } = {}, words = {}) {
+async function exchange({ under = 'updates', rounds = 1, verdict = 'pass' } = {}, words = {}) {
   const messages = protocol('parts', { messages: { Part: { round: Count, ...body } } });
   const parts = learning(messages, { learners: 'device', [under]: 'Part', jobs: [begin, make, read] });
   const got = {};
@@ -59,7 +59,7 @@ async function exchange({ under = 'updates', rounds = 1 } = {}, words = {}) {
   });
   const scenario = { roles: {}, nodes: { server: 1, device: 6 }, expect: [{ sometimes: 'job-done' }] };
   const run = await runFlat({ ...scenario, ...words }, { roles: [device, server] });
-  expect(run.findings).toEqual([]);
+  expect(run.verdict, run.findings[0]?.message).toBe(verdict);
   return { run, got, ofLiar: got['device-03'] };
 }
 
@@ -110,7 +110,10 @@ test('stale-replay sends the tensors of the round before', async () => {
 test('label-flip and backdoor poison the rows of a job, and a factor without effect is told', async () => {
   const { y } = (await exchange()).ofLiar;
   expect((await exchange({}, attack('label-flip'))).ofLiar.y).toEqual(y.map((label) => 2 - label));
-  const { ofLiar, run } = await exchange({}, attack('backdoor', { share: 1, target: 'bee', factor: 5 }));
+  const { ofLiar, run } = await exchange(
+    { verdict: 'vacuous' },
+    attack('backdoor', { share: 1, target: 'bee', factor: 5 }),
+  );
   expect(ofLiar.y).toEqual([1, 1, 1]);
   expect(dataOf(run, weakenedKind)).toMatchObject([{ detail: expect.stringContaining('factor had no effect') }]);
 });

@@ -2,7 +2,16 @@
 name: mutation-shorthanded
 about: Some workers come too late for the first round, and disks of members lie or rot, so that they ask where all stand.
 nodes: { bootstrap: 2, aggregator: 5, worker: 6, client: 1 }
-training: { model: bowl, dimensions: 8, rounds: 8, quorum: 50%, aggregate: centered-clipping, joinTimeout: 3s, roundTimeout: 3s }
+training:
+  model: bowl
+  dimensions: 8
+  rounds: 8
+  quorum: 50%
+  aggregate: centered-clipping
+  byzantine: 0
+  clippingRadius: 1
+  joinTimeout: 3s
+  roundTimeout: 3s
 committee: { trustDisk: false, checkpointEvery: 1 }
 network: { profile: wan, loss: 1% }
 faults:
