@@ -753,6 +753,14 @@ boundaries:
           test/actors/market/owner.test.ts:
             - a lease that the owner will not run is refunded with a reason, and charges no budget
             - budgets count over all leases and through a loss of power, which costs no second charge
+      - id: peer-rows-unnamed
+        category: data disclosure
+        threat: A stranger whom a chat has accepted gets rows of a table, or a worker gets those of a person who has refused.
+        control: Rows go only to the peers that the sender names, without those who do not consent, and without columns of persons.
+        remaining: A named peer keeps the rows that it has got, also after a later withdrawal.
+        tests:
+          test/protocols/peers/training/training.test.ts: [a table goes to no peer if %j names none]
+          test/protocols/peers/training/persons.test.ts: ['no byte depends on a person with $way, and nobody is on both sides']
       - id: site-rows-leave
         category: data disclosure
         threat: Rows of a site reach another node, as data or in the words of an error.

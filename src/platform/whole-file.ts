@@ -103,7 +103,7 @@ export function writing(content: string | Uint8Array, options: WriteOptions): (d
 export function replaceFolder(
   path: string,
   files: Iterable<readonly [name: string, string | Uint8Array]>,
-  beforeReplacing?: () => void,
+  { mode, beforeReplacing }: Pick<WriteOptions, 'mode'> & { readonly beforeReplacing?: () => void } = {},
 ): void {
   const folder = resolve(path); // Without a final slash, which would put the draft inside.
   const draft = draftOf(folder);
@@ -112,7 +112,7 @@ export function replaceFolder(
     for (const [name, content] of files) {
       const file = join(draft, name);
       makeParent(file);
-      writeFileSync(file, content);
+      writeFileSync(file, content, { mode });
     }
     beforeReplacing?.();
     rmSync(folder, { recursive: true, force: true });

@@ -86,6 +86,13 @@ function verifyAfter(change: Change) {
   return orreryHere(['privacy', 'verify', ...words.split(' ')], { folder });
 }
 
+test('privacy verify passes a lease whose model is not private only if a flag allows that', async () => {
+  const verify = (...flags: string[]) =>
+    orreryHere(['privacy', 'verify', 'second', '--checkpoint', 'genesis.json', ...flags], { folder: stored });
+  expect(await verify()).toMatchObject({ exitCode: 20, stderr: expect.stringContaining('--allow-not-private') });
+  expect(await verify('--allow-not-private')).toMatchObject({ exitCode: 0 });
+});
+
 test.each<[string, Change, string]>([
   ['as it was written', () => undefined, 'has all of them'],
   ['with the line ends of Windows', replacing('first/consents.txt', /\n/gu, '\r\n'), 'has all of them'],

@@ -83,5 +83,5 @@ export function writeFolder(
   const keepForeign = (): void => {
     if (existsSync(path) && hasForeignContent(path, kind, files)) keepFolder(path, onKept);
   };
-  orRefuse('write', path, () => replaceFolder(path, files, keepForeign));
+  orRefuse('write', path, () => replaceFolder(path, files, { beforeReplacing: keepForeign }));
 }

@@ -175,5 +175,5 @@ const modelKind: FileKind = { name: 'model', head: /^[^]{8}\{.*"orrery":/u };
 function save(path: string, field: string, bytes: Uint8Array, terminal: Terminal): void {
   // A received archive cannot be told from one of the user.
   if (field === 'tar' || !isReplaceable(path, modelKind)) keepEarlierContent(path, bytes, terminal.words);
-  replaceFile(path, bytes);
+  replaceFile(path, bytes, { mode: 0o600 });
 }

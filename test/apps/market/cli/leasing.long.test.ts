@@ -125,7 +125,9 @@ test('a leased model verifies offline, after a change of validators, and bad inp
 
   await stop();
   for (const name of ['first', 'second']) {
-    const verified = await passes(`privacy verify ${name} --checkpoint chain/genesis.json --consent all.jsonl`);
+    const verified = await passes(
+      `privacy verify ${name} --checkpoint chain/genesis.json --consent all.jsonl --allow-not-private`,
+    );
     expect(verified).toContain('all.jsonl has all of them');
     expect(verified.includes('Not private')).toBe(name === 'second');
     expect(verified).toMatch(/Recomputed from its \d+ steps/u);

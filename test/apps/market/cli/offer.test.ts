@@ -20,7 +20,7 @@ test.each([
   ['say what is learned', { shape: 'columns: { pulse: number }' }],
   ['"patient_id" identifies persons', { shape: 'classes: 2\ncolumns: { patient_id: number }' }],
   ['"full_name" identifies persons', { shape: 'classes: 2\ncolumns: { full_name: [Ada Quist, Bo Lind] }' }],
-  ['which the shape has', { shape: 'classes: 2\ncolumns: { patient_id: number }\nperson: off' }],
+  ['which the shape has', { shape: 'label: outcome\nclasses: 2\ncolumns: { patient_id: number }\nperson: off' }],
   [
     'did not consent',
     { rows: `subject,pulse,outcome,consent\n${subject},60,ill,yes\n${subject.toUpperCase()},61,ill,no` },

@@ -24,6 +24,7 @@ import {
   onlyDocumentOf,
   readConsents,
   trustLines,
+  type Followed,
   type Given,
   type Linked,
 } from './links.ts';
@@ -154,7 +155,7 @@ function leaseWords({ lease, height, round, parts }: Member): string {
 }
 
 /** Throws `CommandRefused` at the first link that does not hold. */
-export async function followJointLinks(folder: string, given: Given): Promise<string[]> {
+export async function followJointLinks(folder: string, given: Given): Promise<Followed> {
   const { checkpoint, model: modelFile = join(folder, leaseFiles.model) } = given;
   const members = await readMembers(folder, checkpoint);
   const rounds = Math.max(...members.map(({ round }) => round));
@@ -168,7 +169,7 @@ export async function followJointLinks(folder: string, given: Given): Promise<st
   ]);
   const { terms } = members[0]!;
   const absent = terms.joint!.products.filter((id) => !members.some(({ lease }) => lease.product === id));
-  return [
+  const lines = [
     `${modelFile} is round ${rounds} of ${terms.rounds} of joint lease ${shortHex(terms.joint!.id)}.`,
     ...privacyLines(members),
     'Proved:',
@@ -177,4 +178,5 @@ export async function followJointLinks(folder: string, given: Given): Promise<st
     ...absent.map((id) => `  The terms also name product ${shortHex(id)}, of which no round is in the model.`),
     ...trustLines('Each owner', checkpoint),
   ];
+  return { lines, artifacts: members.map(({ artifact }) => artifact) };
 }

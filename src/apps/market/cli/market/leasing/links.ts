@@ -155,8 +155,11 @@ const partLines = (joint: string): string[] => [
   `  The other leases and consents of joint lease ${shortHex(joint)}, of which this is one part. Verify its whole folder.`,
 ];
 
+/** What the links prove, and the artifacts to which they lead. */
+export type Followed = { readonly lines: readonly string[]; readonly artifacts: readonly Artifact[] };
+
 /** Checks the links of a single lease and the given consents, and says what they prove. */
-export async function followLinks(artifactFile: string, given: Given): Promise<string[]> {
+export async function followLinks(artifactFile: string, given: Given): Promise<Followed> {
   const beside = (name: keyof typeof leaseFiles): string => join(dirname(artifactFile), leaseFiles[name]);
   const { checkpoint, model: modelFile = beside('model') } = given;
   const linked = await checkLinks(artifactFile, modelFile, checkpoint);
@@ -169,7 +172,7 @@ export async function followLinks(artifactFile: string, given: Given): Promise<s
     ['  lease → terms', `the lease commits to the values in ${beside('terms')}, and the artifact agrees with them`],
     ['  lease → consent', checkConsents(readConsents(given), linked, given)],
   ]);
-  return [
+  const lines = [
     ...artifactLines,
     `At block ${height} the lease was ${statusWords(lease)}.`,
     `The owner ${lease.owner} had got ${decimal(lease.spent)} from ${shortHex(lease.requester)}.`,
@@ -178,4 +181,5 @@ export async function followLinks(artifactFile: string, given: Given): Promise<s
     ...trustLines('The owner', checkpoint),
     ...(terms.joint === undefined ? [] : partLines(terms.joint.id)),
   ];
+  return { lines, artifacts: [artifact] };
 }

@@ -160,7 +160,7 @@ export async function leaseModel(call: Call<ModelFlags>, first: LeaseReport): Pr
   const fetched = await (isJoint ? fetchJoint : fetchSingle)(call, lease);
   const result = makeResult(report, fetched, table);
   refuseExisting(folder);
-  replaceFolder(folder, [...fetched.files, ['metrics.json', jsonText(result)]]);
+  replaceFolder(folder, [...fetched.files, ['metrics.json', jsonText(result)]], { mode: 0o600 });
   try {
     if (checkpoint !== undefined && isJoint) await followJointLinks(folder, { checkpoint });
     else if (checkpoint !== undefined) await followLinks(join(folder, leaseFiles.artifact), { checkpoint });

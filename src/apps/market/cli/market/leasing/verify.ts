@@ -2,10 +2,14 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
-import { exitCodes } from '../../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../../terminal/surroundings.ts';
-import { verify as verifyDocuments, type VerifyFlags } from '../../../../learning/cli/privacy/artifacts.ts';
+import {
+  judgePrivacy,
+  verify as verifyDocuments,
+  type VerifyFlags,
+} from '../../../../learning/cli/privacy/artifacts.ts';
 import { jointFiles, leaseFiles } from './folder.ts';
+import type { Followed, Given } from './links.ts';
 
 export interface LeaseVerifyFlags extends VerifyFlags {
   readonly checkpoint?: string;
@@ -16,6 +20,13 @@ const hasLease = (folder: string): boolean => existsSync(join(folder, leaseFiles
 const isJoint = (folder: string): boolean =>
   [jointFiles.index, jointFiles.member(1)].some((name) => existsSync(join(folder, name)));
 const advice = "give --checkpoint with the chain's genesis.json, or a later checkpoint that you trust";
+
+async function follow(path: string, given: Given): Promise<Followed> {
+  if (isJoint(path)) return (await import('./joint-links.ts')).followJointLinks(path, given);
+  const inside = join(path, leaseFiles.artifact);
+  const file = existsSync(inside) || hasLease(path) ? inside : path;
+  return (await import('./links.ts')).followLinks(file, given);
+}
 
 /** `path` is a file of documents, or the folder of a lease. */
 export async function verify(path: string, flags: LeaseVerifyFlags, surroundings: Surroundings): Promise<number> {
@@ -31,15 +42,7 @@ export async function verify(path: string, flags: LeaseVerifyFlags, surroundings
     return exitCode;
   }
   if (flags.signer !== undefined) throw new CommandRefused('--signer goes with a file of consents: leave it out');
-  if (isJoint(path)) {
-    const { followJointLinks } = await import('./joint-links.ts');
-    for (const line of await followJointLinks(path, { ...flags, checkpoint })) terminal.result(line);
-    return exitCodes.pass;
-  }
-
-  const { followLinks } = await import('./links.ts');
-  const inside = join(path, leaseFiles.artifact);
-  const file = existsSync(inside) || hasLease(path) ? inside : path;
-  for (const line of await followLinks(file, { ...flags, checkpoint })) terminal.result(line);
-  return exitCodes.pass;
+  const { lines, artifacts } = await follow(path, { ...flags, checkpoint });
+  for (const line of lines) terminal.result(line);
+  return judgePrivacy(artifacts, flags, surroundings);
 }

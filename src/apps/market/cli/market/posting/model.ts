@@ -148,7 +148,7 @@ export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<
   // The wait may have been long.
   refuseOtherFile(out, job.job);
   if (stateFile !== undefined) replaceMachineFile('tensors', stateFile, state);
-  replaceFile(out, addVersion(file), { flush: true });
+  replaceFile(out, addVersion(file), { mode: 0o600, flush: true });
   if (result !== undefined) writeResultBeside(out, result, call.terminal.words);
   const json = {
     ...jobJson(job),
