@@ -164,7 +164,7 @@ function inUse(folder: string): NodeFolderInUse {
   let who = `process ${pid}`;
   if (pid === undefined) who = 'another process, perhaps of another container';
   if (pid === process.pid) who = 'this process already';
-  // A copy in another folder would have an empty vault, and so a second privacy account and no record of its votes.
-  const advice = 'a node runs once and keeps its folder, so stop that one first';
+  const advice =
+    'a node runs once, so stop that one first. A copy in another folder would not know what privacy budget it has spent';
   return new NodeFolderInUse(`${folder} is in use by ${who}: ${advice}`, folder);
 }
