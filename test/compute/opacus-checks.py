@@ -214,6 +214,7 @@ print(json.dumps({
     "persons": {
         "drawn": [added_influence(*draw_person(seed), **way) for seed in range(4) for way in ({}, {"make_model": mixing}, {"loss": weighted}, {"train": loop()})],
         "alike": [added_influence(*ALIKE, **way) for way in ({}, {"train": loop()}, {"added": [1] * 50})],
+        "withoutRows": [added_influence(X[:0], Y[:0], added=[0, 0], **way) for way in ({}, {"train": loop()})],
         "sampled": sorted({round(added_influence(*ALIKE, rate=0.5, secret=f"{secret:064x}"), 2) for secret in range(10)}),
         "confirmed": update(rows_of_persons=VISITS, train=own_data)[1]["privacy"]["persons"],
         "reordered": refusal(rows_of_persons=VISITS, train=loop(lambda job: job.batches(job.x.flip(0), job.y.flip(0)))),

@@ -34,6 +34,7 @@ test('clipping, noise, sampling and ε are those of Opacus, and unsound loops ar
   expect(Math.max(...found.influences)).toBeLessThanOrEqual(2);
   expect(Math.max(...found.persons.drawn)).toBeLessThan(1.001);
   expect(found.persons).toMatchObject({
+    withoutRows: [expect.closeTo(0, 3), expect.closeTo(0, 3)],
     alike: [1, 1, 50].map((norms) => expect.closeTo(norms, 2)),
     sampled: [0, 1],
     confirmed: 5,

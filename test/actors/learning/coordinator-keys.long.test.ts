@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { trainingSection } from '../../../src/protocols/learning/training/options.ts';
 import { SiteDataShape } from '../../../src/protocols/learning/training/site-shape.ts';
-import { extremes, others, overflowing, refused } from './coordinator-keys.ts';
+import { extremes, others, overflowing, refused, withOddLabels } from './coordinator-keys.ts';
 import { siteProject, stepsOfSite } from './site-releases.ts';
 
 test('every key is listed', () => {
@@ -62,6 +62,15 @@ const cases = (all: typeof extremes) =>
 test.each(cases(extremes))('extreme $at of $key tells nothing of two odd persons', async ({ training }) => {
   expect(await findLeaks(training)).toEqual([]);
 });
+
+test.each(withOddLabels)(
+  'a part that loses one odd label gives up three to five further rows: %j',
+  async (training) => {
+    const { counts } = await hear(training, undefined, true);
+    expect(counts.length).toBeGreaterThan(0);
+    expect([42, 43, 44, 6, 7, 8]).toEqual(expect.arrayContaining(counts));
+  },
+);
 
 test.each(cases(refused))('$key is refused', async ({ training }) => {
   expect((await siteProject(training, undefined).run()).verdict).toBe('invalid');

@@ -26,6 +26,12 @@ export const overflowing = {
   batch: 64,
 };
 
+/** With these, the twin's odd rows have an undeclared class. */
+export const withOddLabels: readonly object[] = [
+  shaped({ columns: { ward: ['a', 'b'] }, classes: [40, 50, 60] }, { label: 'age' }),
+  shaped({ columns: { age: 'number' }, classes: ['a', 'b'] }, { label: 'ward', rate: 0 }),
+];
+
 /** These reach a site's rows, its training or its figures. */
 export const extremes: Extremes = {
   'sites.columns': [
@@ -36,11 +42,7 @@ export const extremes: Extremes = {
     shaped({ columns: { income: { mean: 0, deviation: 1e-300 } } }, { privacy: dpSgd }),
     income({ age: { mean: 0, deviation: 1e9 } }),
   ],
-  'sites.classes': [
-    shaped({ classes: ['well', 'ill', 'dead'] }),
-    shaped({ columns: { ward: ['a', 'b'] }, classes: [40, 50, 60] }, { label: 'age' }),
-    shaped({ columns: { ward: ['a', 'b'] }, classes: [40, 50, 60] }, { label: 'age', privacy: dpSgd }),
-  ],
+  'sites.classes': [shaped({ classes: ['well', 'ill', 'dead'] })],
   'sites.targets': [
     income({ ward: ['a', 'b'] }, { mean: 0, deviation: 0.1 }),
     { ...income({ ward: ['a', 'b'] }, { mean: 0, deviation: 1e-300 }), privacy: dpSgd },
@@ -48,7 +50,7 @@ export const extremes: Extremes = {
   'sites.heldOut': ['0%', '1%', '21%', '99%'].map((heldOut) => shaped({ heldOut })),
   'sites.samplesMax': [1, 47, 48, 1e12].map((samplesMax) => shaped({ samplesMax })),
   'sites.format': [shaped({ format: 'parquet' }), { sites: { format: 'numpy', shape: [1], classes: 2 } }],
-  ...values('label', ['ward', 'nothing'], shaped({ columns: { age: 'number' }, classes: ['a', 'b'] }, { rate: 0 })),
+  ...values('label', ['nothing'], shaped({ columns: { age: 'number' }, classes: ['a', 'b'] }, { rate: 0 })),
   ...values('missing', ['skip', 'refuse', 'fill'], withGap),
   ...values('decimal', ['comma']),
   ...values('seed', [0, Number.MAX_SAFE_INTEGER]),
@@ -113,7 +115,7 @@ export const refused: Extremes = {
 export const others: Readonly<Record<string, string>> = {
   'they have no effect with sites': `ignore categories verbatim
     predict targets features text testData partitionBy partition alpha gamma
-    dimensions consentColumns`,
+    dimensions person consentColumns`,
   'they apply to arrays and images, whose split and refusals test/ml/data/site-data.test.ts covers': `inputs testLabel
     channels imageSize colour sites.shape sites.scaling sites.vocabulary`,
   'a deployed site ignores or declines them': 'dataset sites.folder saveEvery trainerAnswers',

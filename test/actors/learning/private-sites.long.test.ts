@@ -1,4 +1,5 @@
 /** Differential privacy in simulated trainings whose data stay at their sites. */
+import { hash } from 'node:crypto';
 import { expect, test } from 'vitest';
 import { version } from '../../../src/platform/version.ts';
 import { patients, readingSites, SiteProject, tableSites, visits } from '../../support/learning/site-project.ts';
@@ -32,21 +33,27 @@ test.each([
 
 const isRelease = ({ observation }: { observation: string }): boolean => observation === 'site-released';
 
-test('the unit is the person only if every site names one, and then no count of rows leaves', async () => {
+test('the unit is the person only if every site has a column of them, and then no count of rows leaves', async () => {
   const project = new SiteProject(
     { ...tableSites, privacy: { mechanism: 'dp-sgd', epsilon: 4 } },
     [80, 80].map(visits),
   );
-  for (const [site, unit] of ['row', 'person'].entries()) {
-    project.write(`sites/site-${site}/policy.yaml`, 'person: patient');
+  for (const [policy, unit] of [
+    ['person: off', 'row'],
+    ['{}', 'person'],
+  ] as const) {
+    project.write('sites/site-1/policy.yaml', policy);
     expect(await project.run()).toMatchObject({ verdict: 'pass', rounds: 2 });
     expect(JSON.parse(project.read('run/artifact.json')).guarantees).toMatchObject([{ unit }]);
   }
   // A step's event is no release: it may be the result of a task, with the site's own figures.
   const steps = (await project.events('site-released')).map((line) => JSON.parse(line));
   const released = JSON.stringify(steps.map(({ sent, observations }) => [sent, observations.filter(isRelease)]));
+  const trained = Array.from({ length: 20 }, (_, id) => hash('sha256', `p${id}`)).filter(
+    (digest) => digest > '3333',
+  ).length;
   expect(new Set(released.match(/"(?:samples|testSamples|trainedPersons)":\d+/gu))).toEqual(
-    new Set(['"samples":15', '"trainedPersons":15']),
+    new Set([`"samples":${trained}`, `"trainedPersons":${trained}`]),
   );
 });
 

@@ -3,10 +3,13 @@ import { SiteProject } from '../../support/learning/site-project.ts';
 
 const oddRows = new Set([0, 4]);
 
-/** Sixty rows. In the twin, two of them stand out in every column: the first is trained on, the second held out. */
+/**
+ * Sixty rows. In the twin, two of them stand out in all but the outcome. The first is trained on, and the second is
+ * held out.
+ */
 export function rowsOfSite(isTwin: boolean): string {
   const rows = Array.from({ length: 60 }, (_, row) => {
-    if (isTwin && oddRows.has(row)) return '89,z,,9000000,dead';
+    if (isTwin && oddRows.has(row)) return '89,z,,9000000,well';
     return [40 + 10 * (row % 3), 'ab'[row % 2], (row * 7) % 11, 2_000 + 37 * row, row % 4 < 2 ? 'well' : 'ill'].join();
   });
   return ['age,ward,dose,income,outcome', ...rows].join('\n');

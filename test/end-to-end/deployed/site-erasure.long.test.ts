@@ -220,7 +220,7 @@ test('a site that waits for a training erases too', async () => {
   );
   const project = new PrivateProject(at('.'));
   project.write('site/ward.csv', ward.replaceAll(',p9\n', ',José 9\n'));
-  project.write('site/policy.yaml', '{}');
+  project.write('site/policy.yaml', 'person: off\n');
   await done(`${deploy} --invite worker`);
   await start('live/127.0.0.1/client-00').says('listening on');
   await done(
@@ -229,7 +229,7 @@ test('a site that waits for a training erases too', async () => {
   await start('.').says('listening on');
 
   expect(await project.refusal('privacy delete josé-9 held')).toContain('name the column of ids as person');
-  project.write('site/policy.yaml', 'person: patient\n');
+  project.write('site/policy.yaml', '{}');
   expect(await project.output('privacy delete josé-9 held')).toContain('"José 9"');
   expect(JSON.parse(readFileSync(at('held/erased-persons.json'), 'utf8')).ids).toEqual(['josé-9']);
 });

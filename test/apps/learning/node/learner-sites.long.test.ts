@@ -159,7 +159,7 @@ test.for([
     role: 'worker',
     others: ['bootstrap', 'aggregator', 'client'],
     words: {},
-    policy: 'person: patient',
+    policy: '{}',
     unit: 'person',
   },
   {
@@ -167,7 +167,7 @@ test.for([
     role: 'worker',
     others: ['bootstrap', 'aggregator', 'client'],
     words: {},
-    policy: '{}',
+    policy: 'person: off',
     unit: 'row',
   },
 ])('$key: after a kill and a reset in mid-training, all artifacts state what was spent for a $unit', async (way) => {

@@ -129,6 +129,8 @@ describe('the defaults', () => {
       const { project, result } = await train({
         section: { ...section, ...changes },
         tables: [50, 40, 30].map(patients),
+        // A model can be right by chance on the few rows that such a site holds out.
+        files: Object.fromEntries([0, 1, 2].map((site) => [`sites/site-${site}/test.csv`, patients(40)])),
       });
       const last = (await readObservations(project))('site-evaluated').filter(({ round }) => round === 6);
       expect(result.warnings[0]).toContain('There are too few persons for ε = 3');

@@ -65,6 +65,12 @@ test("a scenario's ε limits its training, and the owner's all trainings togethe
   expect(round({ training: 3, epsilonMax: 2.1 })).toBe('paid');
 });
 
+test('an account that was opened for rows keeps its charges when the site finds its persons', () => {
+  const { round } = newSite();
+  const asPersons = { namesPersons: true } as const;
+  expect([round(), round(asPersons), round(asPersons)]).toEqual(['paid', 'paid', 'spentBudget']);
+});
+
 test('no later scenario raises or dodges the limit of a site', () => {
   const { round } = newSite();
   expect([round(), round()]).toEqual(['paid', 'paid']);

@@ -111,9 +111,7 @@ function makeArtifact({ role, own }: Way, data: ValueMap): Artifact {
 
 async function expectHonestArtifacts(way: Way, story: Story, reset: (vault: ActContext) => unknown = markCountAsReset) {
   const project = new SiteProject(tableSites, [80, 80, 80].map(visits));
-  for (const site of story.hasRowSite ? [0, 1] : [0, 1, 2]) {
-    project.write(`sites/site-${site}/policy.yaml`, 'person: patient');
-  }
+  if (story.hasRowSite) project.write('sites/site-2/policy.yaml', 'person: off');
   const roles = [courier, story.isReset ? resettingAtStart(way.role, reset) : way.role];
   const hiding = story.isReset ? hideRecords() : undefined;
   const { observations, findings } = await runScenario(scenarioOf(way, story), {

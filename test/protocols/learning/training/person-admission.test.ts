@@ -1,9 +1,10 @@
 /** A site that names persons declines what would protect only rows. */
 import { expect, test } from 'vitest';
+import type { SiteOwner } from '../../../../src/authoring/protocols/sections/sites.ts';
 import type { ValueMap } from '../../../../src/kernel/codec.ts';
 import { defaultPolicy } from '../../../../src/ml/data/sites/site-policy.ts';
 import { federatedRounds } from '../../../../src/protocols/learning/training/site-options.ts';
-import { siteHooks } from '../../../../src/protocols/learning/training/sites.ts';
+import { refuseOptionsUnfitForSites, siteHooks } from '../../../../src/protocols/learning/training/sites.ts';
 
 const table = { columns: { age: 'number' }, classes: ['well', 'ill'] };
 
@@ -19,4 +20,33 @@ test.each<[ValueMap, string, string, string]>([
   expect(JSON.stringify(admit({ model: { name: 'process' }, privacy: { mechanism: prepared } }, owner))).toContain(
     expected,
   );
+});
+
+function admitOwnReader(owner: Omit<SiteOwner, 'installed'>): unknown {
+  const privacy = { mechanism: 'dp-sgd' };
+  const words = { dataset: 'sites', trainer: 'python train.py', privacy };
+  const { admit } = siteHooks(federatedRounds, () => []).siteOf!(words, 'worker-00')!;
+  return admit({ model: { name: 'process' }, privacy }, { ...owner, installed: [] });
+}
+
+test.each<[Omit<SiteOwner, 'installed'>, string]>([
+  [{ written: undefined, foundPersonColumn: 'patient_id' }, 'cannot group the rows'],
+  [{ written: { ...defaultPolicy, columns: ['age'] } }, 'do not bind a trainer'],
+  [{ written: { ...defaultPolicy, files: ['a.csv'] } }, 'do not bind a trainer'],
+  [{ written: { ...defaultPolicy, consentColumns: { q7: { no: [2] } } } }, 'do not bind a trainer'],
+  [{ written: { ...defaultPolicy, person: 'off' } }, '"namesPersons":false'],
+])('a trainer that reads the data itself, at the site %j: %s', (owner, expected) => {
+  expect(JSON.stringify(admitOwnReader(owner))).toContain(expected);
+});
+
+test("a scenario that says who consents at the sites is refused, because they follow only their owners' words", () => {
+  const refuseWith = (declared: 'ignore' | { no: number[] }) => () =>
+    refuseOptionsUnfitForSites({
+      dataset: 'sites',
+      model: 'mlp',
+      trainer: 'python t.py',
+      consentColumns: { q7: declared },
+    });
+  expect(refuseWith({ no: [2] })).toThrow("move this key into each site's policy.yaml");
+  expect(refuseWith('ignore')).not.toThrow();
 });
