@@ -1,6 +1,6 @@
 name: three-sites
 about: >-
-  Three sites with the default masks and quorum, of which one may never return, as in learning/secure-aggregation.md.
+  Three sites with the default masks and quorum, of which one is lost, as in learning/secure-aggregation.md.
 nodes: { bootstrap: 1, aggregator: 1, worker: 3, client: 1 }
 training:
   dataset: sites
@@ -13,13 +13,13 @@ training:
   rounds: 4
 network: { profile: wan, latency: 150ms }
 disk: { save: 100ms }
+faults: [{ id: lost, at: round 2, kill: { id: worker-02 } }]
 chaos:
   until: 30s
   strikes: 4..16
   lasting: 100ms..6s
   kinds: [kill, partition, disk]
   atOnce: { bootstrap: all, aggregator: all, worker: all, client: all }
-  dead: { worker: 1 }
   at: [round-opened, sum-step-begun, update-sent, round-closed]
 limits: { virtualTime: 10m }
 expect:

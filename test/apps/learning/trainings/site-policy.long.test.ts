@@ -29,6 +29,8 @@ test('an owner approves one training and declines the next, and its log has what
 
   await site.says("training 1 (study) waits for this site's owner");
   expect(await request()).toMatch(/^Training 1 \(study\) waits.*label: outcome.*48 samples for training/su);
+  expect(await request()).toContain('\nUpdates are masked: aggregators see only sums over at least 2 sites');
+  await site.says('Updates are masked');
   await expect.poll(() => net.training('list'), patiently).toBe('1  study  preparing, waits for worker-00\n');
   expect(net.releasesOf(0)).toEqual([]);
   expect((await asOwner('approve 2')).stderr).toContain('the training that waits at worker-00 is 1 (study)');
@@ -36,7 +38,7 @@ test('an owner approves one training and declines the next, and its log has what
   expect(await net.training('wait')).toContain('finished, round 2');
 
   const common = { time: expect.stringMatching(/^\d{4}-/u), training: 1, to: 'aggregator-00' };
-  const update = { ...common, what: 'update', samples: 48, noise: 'none', bytes: 48, sha256: expect.any(String) };
+  const update = { ...common, what: 'masked update', noise: 'none', bytes: 104, sha256: expect.any(String) };
   const metrics = {
     ...common,
     what: 'metrics',
@@ -44,7 +46,7 @@ test('an owner approves one training and declines the next, and its log has what
     figures: { accuracy: expect.any(Number) },
     sums: { isRegression: false },
   };
-  expect(net.releasesOf(0).toSorted((a, b) => a.round - b.round || b.what.localeCompare(a.what))).toEqual(
+  expect(net.releasesOf(0).toSorted((a, b) => a.round - b.round || a.what.localeCompare(b.what))).toEqual(
     [1, 2].flatMap((round) => [update, metrics].map((release) => ({ ...release, round }))),
   );
   await net.training('fetch');
@@ -54,8 +56,9 @@ test('an owner approves one training and declines the next, and its log has what
   expect(evaluation.loss).toBeCloseTo(net.releasesOf(1).findLast(({ what }) => what === 'metrics').figures.loss, 12);
 
   // That the site lacks a column is not told without the owner either.
-  await net.training('submit net.yaml --set training.sites.columns.dose=number');
+  await net.training('submit net.yaml --set training.sites.columns.dose=number --set training.compression=int8');
   await expect.poll(request, patiently).toMatch(/Training 2 \(study-2\) waits.*lacks the column "dose"/su);
+  expect(await request()).toContain('\nUpdates are not masked, because masks do not cancel under training.compression');
   await asOwner('decline 2');
   await expect.poll(() => net.training('list'), patiently).toMatch(/worker-00 declined: its owner has declined it/u);
   expect(net.releasesOf(0).slice(4)).toMatchObject([{ training: 2, what: 'refusal', to: 'client-00' }]);
@@ -64,9 +67,9 @@ test('an owner approves one training and declines the next, and its log has what
 
 test('a site that names a trainer runs a built-in model only once its policy lists it', async () => {
   const { trainer } = readingSites;
-  const net = await running(tableSites, [patients(60), patients(40)]);
+  const net = await running(tableSites, [60, 40, 50].map(patients));
   await net.join(0, '--site', '.', '--trainer', trainer);
-  await net.join(1, '--site', '.');
+  for (const index of [1, 2]) await net.join(index, '--site', '.');
   expect(await net.training('wait')).toContain('worker-00 declined: it does not allow the built-in model softmax');
 
   net.write('site-0/policy.yaml', 'models: [softmax]\ncolumn: [age]');
@@ -75,21 +78,24 @@ test('a site that names a trainer runs a built-in model only once its policy lis
 
   net.write('site-0/policy.yaml', 'models: [softmax]');
   expect(await net.training('submit net.yaml --wait')).not.toContain('declined');
-  expect(net.releasesOf(0).filter(({ what }) => what === 'update')).toMatchObject([{ training: 3 }, { training: 3 }]);
+  expect(net.releasesOf(0).filter(({ what }) => what === 'masked update')).toMatchObject([
+    { training: 3 },
+    { training: 3 },
+  ]);
 
   // A trainer could read the site's files in a training without sites too.
-  net.write('other.yaml', scenarioText({ dataset: 'digits', model: 'bowl', rounds: 1 }, 2));
+  net.write('other.yaml', scenarioText({ dataset: 'digits', model: 'bowl', rounds: 1 }, 3));
   expect(await net.training('submit other.yaml --wait')).toContain(
     'worker-00 has a policy, which needs dataset: sites',
   );
 });
 
 test('an invited site declines while its policy is gone, or its log cannot be written', async () => {
-  const net = await running(tableSites, [patients(60), patients(40)]);
+  const net = await running(tableSites, [60, 40, 50].map(patients));
   const log = net.at('site-0/worker-00/releases.jsonl');
   net.write('site-0/policy.yaml', 'metrics: [accuracy]');
   const site = await net.join(0, '--site', 'rows.csv');
-  await net.join(1, '--site', 'rows.csv');
+  for (const index of [1, 2]) await net.join(index, '--site', 'rows.csv');
   expect(await net.training('wait')).not.toContain('declined');
 
   rmSync(net.at('site-0/policy.yaml'));
@@ -105,5 +111,8 @@ test('an invited site declines while its policy is gone, or its log cannot be wr
 
   rmSync(log, { recursive: true });
   expect(await net.training('submit net.yaml --wait')).not.toContain('declined');
-  expect(net.releasesOf(0).filter(({ what }) => what === 'update')).toMatchObject([{ training: 4 }, { training: 4 }]);
+  expect(net.releasesOf(0).filter(({ what }) => what === 'masked update')).toMatchObject([
+    { training: 4 },
+    { training: 4 },
+  ]);
 });

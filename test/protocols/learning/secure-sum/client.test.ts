@@ -405,3 +405,42 @@ describe('one vector in a round', () => {
     expect(totalsOf(parties.run())[0]!.total).toEqual(parties.totalOf(workers(5)));
   });
 });
+
+describe('a restarted client under threshold: present', () => {
+  const restartedBefore = (stage: Stage): Parties => {
+    const parties = before(stage, { threshold: 'present' });
+    for (const vault of parties.vaults.values()) vault.crash();
+    return parties;
+  };
+
+  it('masks the same vector to the same bytes, and no other vector', () => {
+    const parties = restartedBefore('mask');
+    const masked = parties.mask('worker-00');
+    parties.vaults.get('worker-00')!.crash();
+    expect(masked).toHaveProperty('blob');
+    expect(parties.mask('worker-00')).toEqual(masked);
+
+    parties.vectorOf = () => [1, 2, 3, 4, 5];
+    expect(parties.mask('worker-00')).toBe('alreadyMasked');
+  });
+
+  it.each([1, 9])('joins no attempt %i of the round in which it has masked', (attempt) => {
+    const parties = restartedBefore('confirm');
+    const sum = { ...parties.sum, attempt };
+    expect(parties.ask('worker-00', 'keys', encode(sum), sum)).toBe('alreadyMasked');
+  });
+
+  it('signs no second list of survivors, takes no other shares, and masks no more', () => {
+    const parties = restartedBefore('unmask');
+    const client = parties.at(0);
+    expect(parties.ask(client, 'confirm', writeSurvivors([0, 1, 2]))).toBe('changedRequest');
+    expect(parties.ask(client, 'deliver', only(tableFor(parties, 'deliver'), 0, 1, 2))).toBe('changedRequest');
+    expect(parties.mask(client)).toBe('alreadyMasked');
+    expect(parties.ask(client, 'unmask', parties.asked.unmask![client]!)).toHaveProperty('revealed');
+  });
+
+  it('still reveals no sum of fewer than a majority of the invited clients', () => {
+    const parties = restartedBefore('confirm');
+    expect(parties.ask(parties.at(0), 'confirm', writeSurvivors([0, 1]))).toBe('belowThreshold');
+  });
+});

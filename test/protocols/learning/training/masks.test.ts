@@ -3,7 +3,10 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { TuningProject } from '../../../support/learning/direct-runs.ts';
+import { systems } from '../../../../src/actors/systems.ts';
+import { preparePrivate } from '../../../../src/protocols/learning/private-training/options.ts';
+import { loadScenario } from '../../../../src/scenario/load.ts';
+import { describeTraining, TuningProject } from '../../../support/learning/direct-runs.ts';
 import { patients, readingSites, SiteProject, tableSites } from '../../../support/learning/site-project.ts';
 
 const atSites = { ...tableSites, dataset: 'sites', rate: undefined, localEpochs: undefined, rounds: 3 };
@@ -214,4 +217,38 @@ test('a dealt data set has no masks, and enrolled rows have them', async () => {
     (await new TuningProject().load('sim', { training })).scenario.sections.training.secureAggregation;
   expect(await masksOf({})).toBeUndefined();
   expect(await masksOf({ consent: 'enrolled' })).toMatchObject({ threshold: 'present' });
+});
+
+describe('the default', () => {
+  const load = async (words: object, request: object = {}) => {
+    const text = JSON.stringify(describeTraining({ training: atSites, ...words }));
+    return (await loadScenario({ file: 'sites.yaml', text, overrides: [], systems, ...request })).scenario.sections
+      .training;
+  };
+
+  test('leaves a training under way as it began', async () => {
+    expect(await load({ resolved: { edition: 7 } }, { underWay: {} })).not.toHaveProperty('secureAggregation');
+    expect(await load({ resolved: { values: { training: {} } } })).not.toHaveProperty('secureAggregation');
+  });
+
+  test('holds for the deployment of a scenario with attackers', async () => {
+    const wrap = { worker: { count: 1, as: 'sign-flip' } };
+    expect(await load({ wrap })).not.toHaveProperty('secureAggregation');
+    expect(await load({ wrap }, { isDeployed: true })).toHaveProperty('secureAggregation');
+  });
+
+  test('gives way to a model that is too large for masks', async () => {
+    const section = await load({});
+    const prepare = (inputs: number) => {
+      const model = { name: 'softmax', inputs, classes: 2 };
+      return preparePrivate(section, { model, aggregate: { name: 'mean' }, workers: 4, vectors: 1 });
+    };
+    expect(prepare(67_000_000)).toHaveProperty('secureAggregation');
+    expect(prepare(68_000_000)).toEqual({});
+  });
+
+  test('gives way to more sites than a sum can have', async () => {
+    expect(await load({ nodes: { worker: 1_024 } })).toMatchObject({ secureAggregation: { protocol: 'secagg+' } });
+    expect(await load({ nodes: { worker: 1_025 } })).not.toHaveProperty('secureAggregation');
+  });
 });
