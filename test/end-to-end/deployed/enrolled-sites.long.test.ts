@@ -21,6 +21,8 @@ test('a site trains without a share of the public rows, and one with more rows t
       joinTimeout: 'off',
       roundTimeout: 'off',
       suspectAt: 'off',
+      // Masks would hide the weights of the updates.
+      secureAggregation: 'off',
       consent: { rows: 'enrolled', rowsAt: { 'worker-00': 2, 'worker-01': 9 } },
     }),
   );

@@ -75,7 +75,7 @@ test.for(ways)(
     const result = JSON.parse(coordinator.read('models/study/metrics.json')) as TrainingResult;
     expect(JSON.parse(await ask('list --json'))).toMatchObject({ state: 'finished', result });
     expect(shown).toMatch(new RegExp(`warning: ${role}-0${broken} counted in no round.*its training failed`, 'u'));
-    expect(shown).toMatch(new RegExp(`${role}-0${late} +${result.sites![late]!.rounds} `, 'u'));
+    expect(shown).toMatch(new RegExp(`${role}-0${late} +${result.sites![late]!.rounds}\\b`, 'u'));
     expect(result.sites!.map(({ rounds }) => rounds > 0)).toEqual([true, false, true]);
 
     const model = readFileSync(join(coordinator.folder, 'models/study/model.safetensors'));

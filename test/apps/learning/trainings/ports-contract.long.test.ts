@@ -15,6 +15,8 @@ import { patiently } from '../../../support/patience.ts';
 import { coordinator, federation, scenarioText } from './federation.ts';
 
 const sites = [patients(40), patients(40)];
+/** One site trains alone once the other has declined, which masks rule out. */
+const unmasked = { ...tableSites, secureAggregation: 'off' };
 const [site, registrar] = ['worker-00', 'client-00'];
 const endless = 'training.rounds=100000';
 
@@ -31,12 +33,12 @@ async function runSimulated(): Promise<void> {
     },
     { ...call(registrar, 'stop', { number: 4 }), at: { observe: 'queue-playing', where: { number: 4 }, after: '5s' } },
   ];
-  const words = { ...JSON.parse(scenarioText(tableSites, 2)), invite: 'worker', operate };
+  const words = { ...JSON.parse(scenarioText(unmasked, 2)), invite: 'worker', operate };
   expect((await runScenario(words, { folder: project.folder })).findings).toEqual([]);
 }
 
 async function runLive(): Promise<void> {
-  const net = await federation(tableSites, sites);
+  const net = await federation(unmasked, sites);
   const [client] = ['client', 'bootstrap', 'aggregator'].map((role) => net.start(coordinator(role)));
   await client!.says('listening');
   net.write('site-0/policy.yaml', 'approval: required');

@@ -68,7 +68,7 @@ test('masks, other columns and a budget that carries over decide who takes part'
     const training = await net.client.waitForTraining(number);
     return [training.state, ...training.declined.map(({ node, reason }) => `${node}: ${reason}`)].join('\n');
   };
-  net.write('plain.yaml', scenarioText(tableSites, 3));
+  net.write('plain.yaml', scenarioText({ ...tableSites, secureAggregation: 'off' }, 3));
   await net.training('submit plain.yaml --set training.sites.columns.dose=number');
   const noisy = {
     ...tableSites,
@@ -115,7 +115,9 @@ test('the list names a site that left and the nodes that are silent, until they 
 });
 
 test('a round that waits says for whom, in the list, the status and the log, until the site returns or declines', async () => {
-  const net = await federation({ ...tableSites, rounds: 100_000 }, [patients(20), patients(20)]);
+  // In the end one site trains alone, which masks rule out.
+  const training = { ...tableSites, rounds: 100_000, secureAggregation: 'off' };
+  const net = await federation(training, [patients(20), patients(20)]);
   const [registrar, aggregator] = ['client', 'aggregator', 'bootstrap'].map((role) => net.start(coordinator(role)));
   await registrar!.says('listening');
   await net.join(0, '--site', 'rows.csv');
