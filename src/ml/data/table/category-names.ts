@@ -6,8 +6,11 @@ import { categoryText, visibleText } from './values.ts';
 
 const isTruth = (name: string): boolean => /^(?:true|false)$/iu.test(name);
 
-/** Equal for the ways to write one category: Yes and yes, or 1 and 1.0. */
-export const categoryKey = (name: string): string => categoryText(name, 'point').toLowerCase();
+/** Equal for the ways to write one category: Yes, yes and "yes.", or 1 and 1.0. */
+export const categoryKey = (name: string): string =>
+  categoryText(name, 'point')
+    .toLowerCase()
+    .replace(/(?<=\p{L})\.$/u, '');
 
 /** Tells a from A, and the code 250.1 from 250.10. pandas writes True, R writes TRUE, and Parquet gives true. */
 export const exactKey = (name: string): string => (isTruth(name) ? name.toLowerCase() : visibleText(name));

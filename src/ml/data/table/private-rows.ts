@@ -89,10 +89,10 @@ function* cutRows(file: PrivateFile, cutting: Cutting): Generator<Row> {
   }
 }
 
-const cuttingOf = ({ separator, columns, headerLine }: Layout): Cutting => ({
+const cuttingOf = ({ separator, columns, headerLine, firstLine }: Layout): Cutting => ({
   separator,
   isSingleColumn: columns.length === 1,
-  fromLine: headerLine!,
+  fromLine: headerLine ?? firstLine,
 });
 
 /** All rows from the header on, empty ones included. Throws `DatasetRefused`. */

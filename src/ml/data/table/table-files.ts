@@ -291,7 +291,7 @@ function addRows(cells: TableCells, file: TableFile, order: readonly number[], t
  * Detects the decimal mark from the first unambiguous numbers. Throws if there are only ambiguous ones such as 1.234,
  * except that in a comma-separated file such a point is taken as the decimal mark.
  */
-export function decimalOf(name: string, text: TableText, layout: Layout, withoutNumbers: ReadonlySet<number>): Decimal {
+function decimalOf(name: string, text: TableText, layout: Layout, withoutNumbers: ReadonlySet<number>): Decimal {
   const { separator, firstLine } = layout;
   const mayTell = (piece: string): boolean => (separator === 'comma' ? piece.includes('"') : /\d[.,]/u.test(piece));
   if (!hasPiece(text, mayTell)) return 'point';

@@ -22,11 +22,13 @@ import { adviceOnFlags, type ConsentDeclarations } from '../../../ml/data/person
 import { findPersonColumns, personKeyOf } from '../../../ml/data/persons/person-column.ts';
 import { screenRows, type ScreenedRows, type ScreeningRules } from '../../../ml/data/persons/row-screening.ts';
 import { scaledRows } from '../../../ml/data/standardised-features.ts';
+import { categoryFinder } from '../../../ml/data/table/category-names.ts';
+import { decimalInRow, type RowEvidence } from '../../../ml/data/table/decimal-marks.ts';
 import { columnNamed, layoutOf, type Layout } from '../../../ml/data/table/layout.ts';
+import { privateRowsOf } from '../../../ml/data/table/private-rows.ts';
 import type { FeatureReading, TableOptions } from '../../../ml/data/table/reading.ts';
-import { isBlank, rowsOf, type Row } from '../../../ml/data/table/rows.ts';
-import { decimalOf } from '../../../ml/data/table/table-files.ts';
-import { openText } from '../../../ml/data/table/text.ts';
+import { isBlank, type Row } from '../../../ml/data/table/rows.ts';
+import { openText, type TableText } from '../../../ml/data/table/text.ts';
 import {
   categoryText,
   isMissing,
@@ -153,7 +155,7 @@ function valueOf(
   const isNumeric = names.length === 0;
   const text = visibleText(cell);
   const placeIn = (list: readonly string[]): number =>
-    list.indexOf(list.includes(text) ? text : categoryText(cell, decimal));
+    list.includes(text) ? list.indexOf(text) : (categoryFinder(list)(categoryText(cell, decimal)) ?? -1);
   const value = isNumeric
     ? writtenNumber(cell, decimal)
     : (names.map(placeIn).find((place) => place >= 0) ?? Number.NaN);
@@ -217,8 +219,20 @@ function refuseUnnamed(where: string, column: string, canSkip: boolean): never {
   throw new DatasetRefused(where, `column ${quoted(column)} is empty: name the person, or remove the row${remedy}`);
 }
 
-function* filledRowsOf(name: string, pieces: Iterable<string>, { separator, firstLine }: Layout): Generator<Row> {
-  for (const row of rowsOf(name, pieces, separator)) if (row.line >= firstLine && !isBlank(row.fields)) yield row;
+/** Each row is parsed by itself, so that one person's quote cannot swallow the rows of others. */
+function* filledRowsOf(name: string, text: TableText, layout: Layout): Generator<Row> {
+  for (const row of privateRowsOf({ name, text, declaredColumns: [], textColumns: [] }, layout)) {
+    if (row.line >= layout.firstLine && !isBlank(row.fields)) yield row;
+  }
+}
+
+/** The decimal mark of a cell, which no other person's row sways. Throws `DatasetRefused`. */
+function decimalOfCell(where: string, { at, names }: Column, evidence: RowEvidence): Decimal {
+  const cell = evidence.fields[at]!;
+  const decimal = evidence.asked ?? decimalInRow(cell, evidence);
+  if (decimal !== undefined || names.length > 0) return decimal ?? 'point';
+  const why = `${quoted(cell.trim())} could be a fraction or thousands, and no other number of its row tells`;
+  throw new DatasetRefused(where, `${why}: write the numbers without marks for thousands, or say training.decimal`);
 }
 
 function* cellsOf(rows: Iterable<Row>): Generator<readonly string[]> {
@@ -293,17 +307,15 @@ export function readPersonalRows(
 ): PersonalRows {
   const { name } = file;
   const { source = scenarioSource } = form;
-  const text = openText(file, gunzip);
+  const text = openText(file, gunzip, true);
   const layout = layoutOf(name, text.pieces, form.outputs[0]);
   const { subject, outputs, features } = columnsOf(name, layout, form, subjectColumn);
   const read = [...outputs, ...features];
   const width = layout.columns.length;
-  const numeric = new Set(read.filter(({ names }) => names.length === 0).map(({ at }) => at));
-  const decimal =
-    form.decimal ?? decimalOf(name, text, layout, new Set([...layout.columns.keys()].filter((at) => !numeric.has(at))));
+  const numeric = read.filter(({ names }) => names.length === 0).map(({ at }) => at);
   const used = new Set([subject, ...layout.index, ...read.map(({ at }) => at)]);
   const personOf = ({ fields }: Row): string => visibleText(fields[subject] ?? '');
-  const readRows = (): Iterable<Row> => filledRowsOf(name, text.pieces(), layout);
+  const readRows = (): Iterable<Row> => filledRowsOf(name, text, layout);
   const unit = findsPersons ? findUnitPlace(name, layout, [...readRows()], personColumn) : subject;
   const answererOf = (row: Row): string =>
     personKeyOf(row.fields[unit]) ?? (findsPersons ? `unnamed person of line ${row.line}` : personOf(row));
@@ -337,7 +349,10 @@ export function readPersonalRows(
       excluded.add(person);
       continue;
     }
-    const found = read.map((column) => valueOf(where, fields, column, decimal, source.name));
+    const evidence = { fields, numeric, separator: layout.separator, scale: undefined, asked: form.decimal };
+    const found = read.map((column) =>
+      valueOf(where, fields, column, decimalOfCell(where, column, evidence), source.name),
+    );
     const values = found.map((value, at) => value ?? features[at - outputs.length]?.fill);
     const gap = read[values.indexOf(undefined)];
     if (gap !== undefined) {

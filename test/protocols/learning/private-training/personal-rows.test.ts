@@ -42,6 +42,7 @@ test.each([
 
 test.each([
   `\uFEFF${own.replaceAll('\n', '\r\n')}`,
+  own.replace('west,low', 'West,LOW'),
   own.replaceAll(',', ';').replaceAll('.', ','),
   'Export of March\n\nLabel,site,Height,pulse,age\nlow, west ,1.7,70,31\n,,,,\nhigh,"north",1.85,81,62,\n',
 ])('%j gives the same rows', (text) => {
@@ -113,4 +114,10 @@ test('a built-in table scales numbers by its own statistics, and takes a class b
   const rows = read(text, rowFormOf(words, input)).persons.get('')!;
   const { train } = loadTrainAndTest(words, input);
   expect(selectSamples(rows as NumberDataset, [1])).toEqual(selectSamples(train, [[...train.labels].indexOf(1)]));
+});
+
+test("one person's cell does not change the numbers of another", () => {
+  const rowsOfBea = (height: string) =>
+    read(`subject,${header}ann,31,70,${height},west,low\nbea,62,81,1.850,north,high\n`).persons.get('bea');
+  expect(rowsOfBea('"1,7"')).toEqual(rowsOfBea('1.7'));
 });
