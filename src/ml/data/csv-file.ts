@@ -72,6 +72,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   const unusable = findUnusableRows(table, persons);
   const screened = screenDataSet(table.files, {
     learned,
+    isLabelGuessed: options.label === undefined,
     declarations: options.consentColumns,
     keys: persons.keys,
     at: options.consentDate,

@@ -1,13 +1,13 @@
 /** A user's own learning roles train as separate nodes of `orrery node`, from what `orrery deploy` has written. */
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { filesUnder, type Project } from '../../deploy/project.ts';
 import { NodeProcess } from '../../end-to-end/node-process.ts';
 import { NodeHere } from '../../support/live/command-here.ts';
 import { freeRange } from '../../support/ports.ts';
 import { needs } from '../../support/python.ts';
-import { makeProject, models, readResults } from './project.ts';
+import { makeProject, models, readResults, tableRows } from './project.ts';
 import { dealRows, findOwners } from './rows.ts';
 
 const dataOf = (id: string): string => `net/127.0.0.1/${id}/data`;
@@ -133,6 +133,26 @@ test('nodes whose shares are of different tables ignore each other, and say why'
   await server.waitFor('device-00 is ignored, because its share was cut from other data');
   await Promise.all([device.stop(), server.stop()]);
   expect(device.lines.map(({ message }) => message)).not.toContain('round-opened');
+});
+
+test('a node ends on the day on which a consent in its share lapses, and starts again after a new deployment', async () => {
+  const project = makeProject({ nodes: { server: 1, device: 1 } });
+  const rows = tableRows.map((cells, row) => `${cells},${row < 6 ? 2091 : 2999}-01-01`);
+  project.write('table.csv', ['a,b,c,kind,consent_until', ...rows].join('\n'));
+  project.edit('small.yaml', '"rounds":3', '"rounds":3,"label":"kind"');
+  const deployAgain = await deploy(project);
+  const running = startNode(project, 'server-00');
+  await running.waitFor('round-opened');
+
+  onTestFinished(() => void vi.useRealTimers());
+  vi.useFakeTimers({ toFake: ['Date'], now: new Date('2091-01-01'), shouldAdvanceTime: true });
+  const refusal = { exitCode: 2, stderr: expect.stringMatching(/ends or begins on 2091-01-01.*repeat orrery deploy/u) };
+  expect(await running.ended).toMatchObject(refusal);
+  expect(await startNode(project, 'device-00').ended).toMatchObject(refusal);
+
+  await deployAgain();
+  const ends = ['server-00', 'device-00'].map((id) => startNode(project, id).ended);
+  expect(await Promise.race(ends)).toMatchObject({ exitCode: 0 });
 });
 
 test('a job that fails for good is a warning, and an error if the role does not handle that', async () => {

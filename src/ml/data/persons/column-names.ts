@@ -70,14 +70,18 @@ function matchOfAnswers(words: readonly string[], match: ColumnMeaning['match'])
 }
 
 /** Unlike "declined", these words are about a person's own decision wherever they stand alone. */
-const withdrawing = /^(?:withdr|revo[ck]|object|wider|retrait|ingetrokken)/u;
+const withdrawing = /^(?:withdr|object|wider|retrait|ingetrokken)/u;
 /** Beside any other word, only these verbs may still be about a consent. `alcohol_withdrawal` is a diagnosis. */
 const withdrawingVerb = /^(?:withdrawn|withdrew|revoked|widerrufen)$/u;
 
 /** How surely a name says who has withdrawn. `match` is what the kinds of its words say alone. */
 function matchOfWithdrawals(words: readonly string[], match: ColumnMeaning['match']): ColumnMeaning['match'] {
   const kinds = kindsOf(words.filter((word) => word !== 'reason'));
-  if (match !== 'ambiguous' || !words.some((word) => withdrawing.test(word))) return match;
+  // `revoked` alone may be about a licence.
+  const isDatedRevocation =
+    words.some((word) => word.startsWith('revo')) && kinds.some((kind) => kind === 'day' || kind === 'start');
+  const namesWithdrawal = isDatedRevocation || words.some((word) => withdrawing.test(word));
+  if (match !== 'ambiguous' || !namesWithdrawal) return match;
   if (kinds.some((kind) => kind === 'other' || kind === 'detail' || kind === 'record')) return match;
   // Only a person who has withdrawn has a reason for it.
   return words.includes('reason') ? 'unambiguous' : 'qualified';
@@ -149,3 +153,7 @@ export function meaningOfColumn(name: string): ColumnMeaning | undefined {
 
 /** Whether a name has a word such as "newsletter", with or without a word for consent. */
 export const namesOtherUse = (name: string): boolean => kindsOf(splitName(name)).includes('otherUse');
+
+/** Whether a column is named like one of free remarks on its persons. */
+export const namesRemarks = (name: string): boolean =>
+  splitName(name).some((word) => /^(?:notes?|comments?|remarks?|bemerkung(?:en)?|notiz(?:en)?)$/u.test(word));

@@ -53,7 +53,10 @@ export function toSearchedFile(file: TableFile): SearchedFile {
   return { ...file, rows: places.some((place) => place >= 0) ? textRowsOf(file, places) : [] };
 }
 
-function searchFile({ layout: { columns, questions }, rows }: SearchedFile): ColumnHead[] {
+function searchFile(
+  { layout: { columns, questions }, rows }: SearchedFile,
+  isDeclared: (name: string) => boolean,
+): ColumnHead[] {
   const stating = new Set<number>();
   for (const cells of rows) {
     for (let place = 0; place < cells.length; place += 1) {
@@ -63,7 +66,7 @@ function searchFile({ layout: { columns, questions }, rows }: SearchedFile): Col
     }
   }
   const heads = columns.map((name, place) => ({ name, question: questions?.[place] }));
-  return heads.filter((head, place) => stating.has(place) || meaningOf(head) !== undefined);
+  return heads.filter((head, place) => stating.has(place) || meaningOf(head) !== undefined || isDeclared(head.name));
 }
 
 /**
@@ -71,19 +74,16 @@ function searchFile({ layout: { columns, questions }, rows }: SearchedFile): Col
  * Those that the owner ignores are not among them. Throws `DatasetRefused`.
  */
 export function findConsentColumns(files: readonly SearchedFile[], declarations?: ConsentDeclarations): ColumnHead[] {
-  const found = files.flatMap(searchFile);
   const isDeclared = (name: string): boolean =>
     Object.keys(declarations ?? {}).some((declared) => columnNamed(name, [name], declared) === 0);
-  const declaredNames = files.flatMap(({ layout }) => layout.columns.filter(isDeclared));
-
   const heads: ColumnHead[] = [];
-  const names: string[] = [];
-  for (const head of [...found, ...declaredNames.map((name) => ({ name }))]) {
-    if (columnNamed(head.name, names, head.name) >= 0) continue;
-    heads.push(head);
-    names.push(head.name);
+  for (const file of files) {
+    // Two columns of one file are two columns, however alike their names are.
+    const earlier = heads.map(({ name }) => name);
+    heads.push(...searchFile(file, isDeclared).filter(({ name }) => columnNamed(name, earlier, name) < 0));
   }
 
+  const names = heads.map(({ name }) => name);
   const placed = placeDeclarations(files[0]!.name, names, declarations);
   return heads.flatMap((head, place) => {
     const declared = placed.get(place);

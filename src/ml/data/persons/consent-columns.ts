@@ -18,7 +18,7 @@ import {
   type TextColumn,
   type UnknownAnswers,
 } from './column-answers.ts';
-import { meaningOfColumn, namesDenial, namesOtherUse, type ColumnMeaning } from './column-names.ts';
+import { meaningOfColumn, namesDenial, namesOtherUse, namesRemarks, type ColumnMeaning } from './column-names.ts';
 import { isSerialDate } from './dates.ts';
 import { readRefusal, statesConsent } from './refusals.ts';
 import { spellingKeyOf } from './spelling.ts';
@@ -148,24 +148,33 @@ function isAskedByCells(column: TextColumn): boolean {
 /** Under a name such as `status`, these words may be a person's answer, or the fate of a payment. */
 const refusingStatus = /^(?:declined|refused|objected|revoked|verweigert|refusé)$/u;
 
+/** Whether "I do not agree" is an opinion in this column, and no answer to a question for consent. */
+function holdsOpinions(column: TextColumn, isPrivate: boolean): boolean {
+  if (/\bagree (?:that|with)\b/iu.test(column.question ?? column.name)) return true;
+  return !isPrivate && ['scale', 'remarks'].includes(readTogether(column));
+}
+
 /** Judges a column whose name does not ask for consent, such as `notes`, `status` or `Q7`. */
 function judgeCells(column: TextColumn, { persons, isPrivate }: TableContext): Finding[] {
-  const isOtherTopic = namesOtherUse(column.question ?? column.name);
-  if (!isPrivate && !isOtherTopic && isAskedByCells(column)) return [applyColumn(column, 'answers', persons)];
+  if (namesOtherUse(column.question ?? column.name)) {
+    // Under `newsletter`, "I do not consent" answers that question. Under `treatment`, "withdrew consent" does not.
+    return [findRefusing(column, persons, (cell) => readRefusal(cell) === 'ofConsent' && !isStatement(cell))];
+  }
+  if (!isPrivate && isAskedByCells(column)) return [applyColumn(column, 'answers', persons)];
 
   const isStatus = meaningOf(column) !== undefined;
+  const isOfOpinions = !isStatus && holdsOpinions(column, isPrivate);
   const weigh = (cell: string): Finding['weight'] | undefined => {
     const kind = readRefusal(cell);
-    // Under `newsletter`, "I do not consent" answers that question. Under `treatment`, "withdrew consent" does not.
-    if (isOtherTopic) return kind === 'ofConsent' && !isStatement(cell) ? 'certain' : undefined;
-    if (kind === 'ofConsent' || kind === 'ofUse' || (kind === 'withdrawn' && isStatus)) return 'certain';
-    return kind !== undefined || (isStatus && refusingStatus.test(foldCell(cell))) ? 'doubtful' : undefined;
+    if (kind === 'ofConsent' || kind === 'ofUse') return 'certain';
+    if (kind === 'withdrawn') return isStatus || namesRemarks(column.name) ? 'certain' : 'doubtful';
+    if (kind === 'statement') return isOfOpinions ? undefined : 'doubtful';
+    return isStatus && refusingStatus.test(foldCell(cell)) ? 'doubtful' : undefined;
   };
-  const refusals = findRefusing(column, persons, (cell) => weigh(cell) === 'certain');
-  const doubts = doubt(findRefusing(column, persons, (cell) => weigh(cell) === 'doubtful'));
-  const isScale = !isPrivate && !isStatus && doubts.persons.size > 0 && readTogether(column) === 'scale';
-  const isOpinion = isScale || /\bagree (?:that|with)\b/iu.test(column.question ?? column.name);
-  return isOpinion ? [refusals] : [refusals, doubts];
+  return [
+    findRefusing(column, persons, (cell) => weigh(cell) === 'certain'),
+    doubt(findRefusing(column, persons, (cell) => weigh(cell) === 'doubtful')),
+  ];
 }
 
 const isClearNo = (cell: string): boolean => readAnswer(cell) === 'no' || readRefusal(cell) !== undefined;
@@ -232,6 +241,9 @@ function applyByName(column: TextColumn, meaning: ColumnMeaning | undefined, per
 function judgeColumn(column: TextColumn, table: TableContext): Finding[] {
   const { persons } = table;
   const meaning = meaningOf(column);
+  // Nobody could declare every remark that is no refusal.
+  const isOfRemarks = meaning === undefined && namesRemarks(column.name) && column.declared?.yes === undefined;
+  if (isOfRemarks) return judgeCells(column, table);
   if (column.declared !== undefined && meaning?.holds !== 'ends') return [applyByName(column, meaning, persons)];
   if (meaning === undefined || meaning.holds === 'starts' || meaning.holds === 'ends') return judgeCells(column, table);
 

@@ -20,6 +20,8 @@ export interface ScreenedDataSet {
 /** The columns of a data set by their use. */
 export interface DataSetColumns {
   readonly learned: readonly string[];
+  /** Set if no option names the learned column. */
+  readonly isLabelGuessed: boolean;
   readonly declarations: ConsentDeclarations | undefined;
   /** The key of each row's person. It is empty where no column identifies persons. */
   readonly keys: readonly (string | undefined)[];
@@ -42,14 +44,18 @@ export function readColumns(files: readonly TableFile[], names: readonly string[
 }
 
 /** The columns that may say who consents, with their cells. */
-function readConsentColumns(files: readonly TableFile[], { learned, declarations }: DataSetColumns): DataColumn[] {
+function readConsentColumns(
+  files: readonly TableFile[],
+  { learned, isLabelGuessed, declarations }: DataSetColumns,
+): DataColumn[] {
   const heads = findConsentColumns(files.map(toSearchedFile), declarations);
   const names = heads.map(({ name }) => name);
   const cells = heads.length === 0 ? [] : readColumns(files, names);
+  const chooser = isLabelGuessed ? 'guess' : 'owner';
   return heads.map((head, place) => ({
     ...head,
     cells: cells[place]!,
-    labelChosenBy: learned.includes(head.name) ? 'owner' : undefined,
+    labelChosenBy: learned.includes(head.name) ? chooser : undefined,
   }));
 }
 

@@ -45,7 +45,7 @@ const useRefusal = phrasesOf(
   `(?:not|\\p{L}+n't) (?:use|want)(?: \\p{L}+){0,2} (?:data|records)(?: to be)?(?: used| shared|$| for)`,
   `object(?:s|ed|ion) to(?: \\p{L}+){0,4} (?:data|records|research)`,
   `(?:request(?:s|ed)?|ask(?:s|ed))(?: \\p{L}+){0,3} (?:erasure|(?:delet|eras|remov)\\p{L}+(?: \\p{L}+){0,2} (?:data|records)|data(?: \\p{L}+){0,2} (?:delet|eras|remov)\\p{L}+)`,
-  '^do not use(?: for research)?$',
+  '^(?:do not use(?: for research)?|i withdraw)$',
 );
 
 /** Every refusal has one of these pieces. Most cells have none, and need no closer look. */
@@ -77,7 +77,8 @@ function splitClauses(text: string): string[] {
   return clauses.map((clause) => clause.trim().replaceAll(/\s+/gu, ' '));
 }
 
-const statementWordsMax = 7;
+/** A statement that goes on, as "I do not agree with the plot" does, has a topic of its own. */
+const bareEnding = /(?:agree|accept|decline|refuse|terms|nicht zu|einverstanden|pas|acepto|aceito|accetto)$/u;
 
 /** Undefined for a cell that states no refusal. */
 export function readRefusal(cell: string): RefusalKind | undefined {
@@ -87,10 +88,7 @@ export function readRefusal(cell: string): RefusalKind | undefined {
   if (clauses.some((clause) => statesFact(clause, consentRefusal))) return 'ofConsent';
   if (clauses.some((clause) => statesFact(clause, useRefusal))) return 'ofUse';
   if (/^(?:withdrawn|widerrufen)\b[^\p{L}]*$/u.test(text)) return 'withdrawn';
-
-  // A longer statement, such as "I do not agree with the plot", has its own topic.
-  const isBare = text.split(' ').length <= statementWordsMax && !/\b(?:with|that)\b/u.test(text);
-  return isBare && isStatement(cell) && readDecision(cell) === 'no' ? 'statement' : undefined;
+  return bareEnding.test(text) && isStatement(cell) && readDecision(cell) === 'no' ? 'statement' : undefined;
 }
 
 /** Whether a cell such as "I consent" or "I agree to take part" shows that its column asks for consent. */

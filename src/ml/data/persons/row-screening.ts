@@ -23,8 +23,8 @@ import { readRefusal } from './refusals.ts';
 
 /** A column of a data table. */
 export interface DataColumn extends TextColumn {
-  /** Set for a column that the model predicts. It says who chose it: the table's owner, or another node. */
-  readonly labelChosenBy?: 'owner' | 'requester' | undefined;
+  /** Set for a column that the model predicts. It says who chose it: the table's owner, another node, or Orrery. */
+  readonly labelChosenBy?: 'owner' | 'requester' | 'guess' | undefined;
 }
 
 /** The rules that apply to all columns of a table. */
@@ -107,12 +107,12 @@ function refuse({ file = 'the table', advice }: ScreeningRules, ...sentences: re
 const isUndeclaredLabel = ({ labelChosenBy, declared }: DataColumn): boolean =>
   labelChosenBy !== undefined && declared === undefined;
 
-/** A label is data, whatever its name. But another node could otherwise get at the refusers by predicting `consent`. */
+/** The owner's label is data, whatever its name. Another node must not get at the refusers by predicting `consent`. */
 function judgeLabel(column: DataColumn, persons: readonly string[], rules: ScreeningRules): Finding[] {
   const { holds, match } = meaningOf(column) ?? {};
   const isAboutConsent =
     match === 'unambiguous' || match === 'qualified' || (match === 'mention' && holds === 'answers');
-  if (isAboutConsent && column.labelChosenBy === 'requester') {
+  if (isAboutConsent && column.labelChosenBy !== 'owner') {
     refuse(rules, `the column ${quoted(column.name)} is to be predicted, but it may say who consents to a training.`);
   }
   if (isAboutConsent) return [];

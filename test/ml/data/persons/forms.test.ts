@@ -223,6 +223,7 @@ test.each([
 test.each([
   ['consent', 'Sure|Nope|Later|yes', { yes: ['sure'], no: ['Nope'] }, 'bc'],
   ['q7', 'yes|no|', {}, 'bc'],
+  ['notes', 'seen|left us||opted out', { no: ['left us'] }, 'bd'],
   ['q7', 'yes|no', { yes: ['no'] }, 'a'],
   ['consent', '1|2', { yes: [2] }, 'a'],
   ['consent', '1|2', { no: [2] }, 'b'],

@@ -71,6 +71,7 @@ test.for([
   ['Widerruf', 'nein', 'ja'],
   ['Widerrufsdatum', '', '1.3.2026'],
   ['erasure_requested', '', 'yes'],
+  ['nurse notes', '', 'withdrawn'],
   ['treatment', 'placebo', 'withdrew consent'],
   ['consent_form', 'yes', ''],
   ['consent_expiry', '2031-01-01', '2029-12-31'],
@@ -84,6 +85,7 @@ test.for([
   ['Q1', 'I agree', 'I do not agree'],
   ['status', 'enrolled', 'declined'],
   ['final_result', 'Pass', 'Withdrawn'],
+  ['withdrew_early', 'no', 'yes'],
   ['consent_date', '2026-01-01', ''],
 ])('%s = %j with one %j stops a training, and under privacy leaves that person out', ([name, usual, odd]) => {
   const table = withLastCell(name, usual, odd);
@@ -99,6 +101,7 @@ test('under privacy an ambiguous name stops a training whatever the cells are', 
 
 test.for([
   ['Q1', 'Strongly agree|I agree|Neutral|I do not agree'],
+  ['review', 'good|bad|dull|fine|long|loud|slow|fun|I disagree|I refuse to go again'],
   ['agree', '1|2|3|4|5'],
   ['withdrawn', '0|1|20|350|45658|12.5'],
   ['informed consent version', '1|2|'],
@@ -112,6 +115,7 @@ test("a label is data, but another node cannot predict a consent without the own
   const predict = (table: Table, labelChosenBy) => findLeftOut(table, { labelChosenBy });
   expect(predict(withLastCell('opted_out', 'no', 'yes'), 'owner')).toEqual([]);
   expect(() => predict(withLastCell('opted_out', 'no', 'yes'), 'requester')).toThrow('is to be predicted');
+  expect(() => predict(withLastCell('consent', 'yes', 'no'), 'guess')).toThrow('is to be predicted');
   expect(predict(withLastCell('outcome', 'Pass', 'Withdrawn'), 'requester')).toEqual([]);
   expect(predict(withLastCell('outcome', 'cured', 'withdrew consent'), 'owner')).toEqual(['p149']);
 });

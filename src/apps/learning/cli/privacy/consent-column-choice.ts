@@ -56,7 +56,9 @@ const flagOf = { answers: '--consent-column', withdrawals: '--withdrawal-column'
 const eitherFlag = '--consent-column if a yes means consent, with --withdrawal-column if a yes means the opposite';
 
 /** Describes a doubtful column. The remedy names the flag that matches the column's polarity. */
-function describeDoubt({ column, polarity, unknown }: Finding): string {
+function describeDoubt({ column, unknown, ...finding }: Finding): string {
+  // The other cells of a column such as `status` are no reasons for a withdrawal.
+  const polarity = finding.isOfSingleCells === true ? 'answers' : finding.polarity;
   const what = polarity === 'withdrawals' ? 'who has withdrawn or refused' : 'who does not consent';
   // Under --withdrawal-column, any other text is the reason for a withdrawal.
   const isUnread = unknown.length > 0 && polarity !== 'withdrawals';

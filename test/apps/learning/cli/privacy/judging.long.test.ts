@@ -160,15 +160,10 @@ test.each([
   ['2022-01-01', '1 of 2 persons consent'],
   ['2019-12-31', 'no person consents'],
   ['2022-02-30', 'a day or a time in UTC'],
-  [undefined, 'the first one ends 2022-01-01. Write the day of the training as training.consent.date'],
+  [undefined, '1 of 2 persons consent'],
 ])('a run on the day %s says %j', async (date, words) => {
   const project = makeClinic(['ada', 'bo'], [manifest('ada'), manifest('bo', 2020, 2022)]);
   expect(await rehearse(project, { date })).toContain(words);
-});
-
-test('a day without tables is refused', async () => {
-  const consent = { date: '2030-01-01', tables: undefined };
-  expect(await rehearse(makeClinic(['ada'], []), consent)).toContain('only consent.tables and simulated sites');
 });
 
 test('a rehearsal and an enrolment leave out a person whose consent has lapsed by the rows', async () => {
@@ -181,7 +176,7 @@ test('a rehearsal and an enrolment leave out a person whose consent has lapsed b
   expect(Object.keys(await project.accounts())).toEqual(['ada']);
 });
 
-test('a simulated site judges the ends of consents by consent.date, and warns without it', async () => {
+test('a simulated site judges the ends of consents by consent.date, or else by today', async () => {
   const [header, ...lines] = patients(60).split('\n');
   const dated = lines.map((line, row) => `${line},${row < 10 ? 2001 : 2999}-01-01`);
   async function train(rows: readonly string[], consent?: object) {
@@ -195,9 +190,9 @@ test('a simulated site judges the ends of consents by consent.date, and warns wi
   const undated = await train(dated);
 
   expect([judged.exitCode, judged.weight]).toEqual([0, (await train(dated.slice(10))).weight]);
-  expect(judged.weight).not.toBe(undated.weight);
-  expect(judged.told).toContain('the consent in 10 rows has lapsed by 2030-01-01');
-  expect(undated.told).toContain('training.consent.date');
+  expect(undated.weight).toBe(judged.weight);
+  expect((await train(dated, { date: '2000-01-01' })).weight).not.toBe(judged.weight);
+  expect(judged.told).toContain('has lapsed by 2030-01-01 in 10 rows');
   expect((await train(dated, { date: '2030-01-01', rows: 'enrolled' })).told).toContain('keep only its date');
 });
 
