@@ -182,6 +182,13 @@ export function screenRows(
     refuse(rules, `the ${describeFinding(doubt, rules)}.`, question, ...describeUnknown(doubt, rules));
   }
 
+  const coded = certain.find(
+    ({ column, polarity, unknown }) => polarity === 'answers' && hasUnclearCodes(column, unknown),
+  );
+  if (coded !== undefined && rules.isPrivate !== true) {
+    refuse(rules, `the column ${quoted(coded.column.name)} has the codes 1 and 2, and either could be the yes.`);
+  }
+
   const applied = [...certain, ...doubts];
   const questions = certain.filter(({ isOfSingleCells }) => isOfSingleCells !== true);
   return {

@@ -88,7 +88,7 @@ function prepareSites(
 }
 
 function provenanceOf(
-  { encoding, misfit, askingConsent, hasSameScaling }: Omit<LoadedParts, keyof DatasetSplit>,
+  { encoding, misfit, askingConsent, consentsChangeOn, hasSameScaling }: Omit<LoadedParts, keyof DatasetSplit>,
   raw: RawDataOptions,
   input: PrepareInput,
 ): Pick<DataOptions, 'modelProvenance'> {
@@ -98,6 +98,7 @@ function provenanceOf(
     ...(encoding && { encoding: JSON.stringify(encoding) }),
     ...(misfit !== undefined && { misfit }),
     ...(askingConsent && { askingConsent }),
+    ...(consentsChangeOn !== undefined && { consentsChangeOn }),
     ...(isPersonal(metadata) && { startsPersonal: true }),
     ...(startsOnSameRows && { startsOnSameRows }),
   };
@@ -148,6 +149,7 @@ export interface LoadedParts extends DatasetSplit {
   readonly differences?: readonly string[];
   readonly misfit?: string;
   readonly askingConsent?: readonly string[];
+  readonly consentsChangeOn?: string | undefined;
   /** Whether the earlier model's features have the means of these training rows, which shows that they are the same. */
   readonly hasSameScaling?: boolean;
 }
@@ -173,12 +175,12 @@ export function loadTrainAndTest(
     const samples = definition.samples?.({ files, gunzip });
     if (samples === undefined) return parts;
     const earlier = encodingIn(readStartMetadata(raw, files) ?? {});
-    const askingConsent = samples.reading?.askingConsent;
+    const { askingConsent, consentsChangeOn } = samples.reading ?? {};
     refuseEarlierModel(raw, describeConsentFeature(earlier, askingConsent));
     refuseEarlierModel(raw, describePersonFeature(earlier, samples.identifying));
     const own = encodingOf(samples, parts, ownOptionsOf(raw));
     const fitted = fittedParts(parts, fitToEarlier(own, earlier ?? own, raw));
-    return { ...fitted, ...(askingConsent && { askingConsent }) };
+    return { ...fitted, ...(askingConsent && { askingConsent }), consentsChangeOn };
   } catch (error) {
     if (error instanceof DatasetRefused) throw new SectionRefused(error.message, ['dataset']);
     throw error;

@@ -139,6 +139,7 @@ function notesOnLeaseTest(
     const table = openTableFile({ name, bytes, isTest: false }, null, gunzip);
     const { notes } = screenDataSet([table], {
       learned: [],
+      isLabelGuessed: false,
       declarations: undefined,
       keys: [],
       at: consentDateIn(files),

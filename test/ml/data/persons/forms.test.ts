@@ -234,9 +234,10 @@ test.each([
 });
 
 test('the codes 1 and 2 need their owner', () => {
-  const { column, persons, told } = screen('consent', '1|2');
+  const [column, persons] = [{ name: 'consent', cells: ['1', '2'] }, ['a', 'b']];
   const choose = (flags) => chooseColumns('t.csv', [column], persons, flags);
-  expect(told).toContain('The code 1 counts as a yes');
+  expect(() => screen('consent', '1|2')).toThrow('either could be the yes');
+  expect(screenRows([column], persons, { isPrivate: true, advice: '' }).warnings.join()).toContain('1 counts as a yes');
   expect(() => choose({})).toThrow('either could be the yes');
   expect([...choose({ meansYes: ['consent=2'] }).applied[0]!.persons]).toEqual(['a']);
 });
@@ -355,7 +356,7 @@ test('a data set applies a question, whether or not it is named under ignore', (
   expect(() => read({})).toThrow('no person consents');
 });
 
-test('the rows of an enrolment follow the declaration, and rows without subjects are judged singly on request', () => {
+test('the rows of an enrolment follow the declaration, also where their persons must be found', () => {
   const files = new Map([['public.csv', file(plain()).bytes]]);
   const words = { dataset: 'csv:public.csv', label: 'y', ignore: ['patient'], seed: 1 };
   const rowForm = rowFormOf(words, { files, gunzip: gunzipSync });
@@ -364,5 +365,5 @@ test('the rows of an enrolment follow the declaration, and rows without subjects
 
   expect(read('patient', {}).persons.size).toBe(0);
   expect([...read('patient', { declarations: declared }).excluded]).toEqual(['p1']);
-  expect(read('none', { declarations: declared, findsPersons: true }).persons.get('')!.labels).toHaveLength(59);
+  expect(read('none', { declarations: declared, findsPersons: true }).persons.get('')!.labels).toHaveLength(58);
 });
