@@ -13,8 +13,9 @@
  *   below the table are skipped. Columns without names are called `1`, `2` ….
  * - label: `training.label`; else the column `label`, `labels`, `class` or `target`, in any letter case; else the last
  *   column, if it is the only one of texts.
- * - classes: 2 to 65,535. Equal numbers (1, 01, 1.0) are one, and texts that look alike (Unicode NFC, spaces); nearly
- *   equal ones (`<=50K.`) are pointed out.
+ * - classes: 2 to 65,535. Equal numbers (1, 01, 1.0) are one, and so are texts that look alike (Unicode NFC, spaces)
+ *   or differ in their usual spelling (`Yes`, `yes`, `<=50K.`), unless `training.verbatim` names the column. Short
+ *   codes such as `Aa` and `aa` stay apart.
  * - numbers: `1234.5`, `1,234.5`, `1.234,5`, `1 234,5`, `1'234.5`, `$12`, `50%`, `(12)`, `1.2e3`; one decimal mark
  *   holds for the whole file, and a column of the other one is refused.
  * - texts: two distinct values become one binary feature; 3 to 100 are one-hot encoded, since texts have no order.
@@ -44,6 +45,7 @@ import { otherText, type TableCells } from './table/cells.ts';
 import { columnsOf, gapsOf, proseColumnsOf, withCategoriesIn, type Columns } from './table/columns.ts';
 import { notesOnUnit } from './table/earlier-model.ts';
 import { countGaps, fillGaps, rowReader } from './table/feature-rows.ts';
+import { countsRows } from './table/label-leaks.ts';
 import { columnNamed, type Layout } from './table/layout.ts';
 import type { TableOptions, TableReading } from './table/reading.ts';
 import { readTable, type ReadTable } from './table/table-files.ts';
@@ -450,11 +452,4 @@ function nearlyEqual(names: readonly string[]): (readonly string[])[] {
     groups.set(key, [...(groups.get(key) ?? []), name]);
   }
   return [...groups].filter(([key, group]) => key !== '' && group.length > 1).map(([, group]) => group);
-}
-
-function countsRows(cells: TableCells, column: number): boolean {
-  for (let row = 1; row < cells.rows; row += 1) {
-    if (cells.numberAt(row, column) !== cells.numberAt(row - 1, column) + 1) return false;
-  }
-  return cells.rows > 4 && Number.isInteger(cells.numberAt(0, column));
 }

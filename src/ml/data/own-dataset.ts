@@ -65,7 +65,7 @@ function readSamples(format: OwnFormat, sources: readonly Source[], options: Own
       options,
     );
   }
-  const { files, notes } = filesOf(sources, entries);
+  const { files, notes } = filesOf(sources, entries, options);
   const samples = samplesIn(format, path, files, options, input);
   return options.hasToldRoles === true ? samples : { ...samples, notes: [...notes, ...samples.notes] };
 }
@@ -85,12 +85,14 @@ function inFolder({ path }: Source, file: DataFile): DataFile {
 function filesOf(
   sources: readonly Source[],
   entries: readonly (readonly FolderEntry[])[],
+  { given }: OwnOptions,
 ): { files: readonly DataFile[]; notes: readonly string[] } {
   const first = sources[0]!;
   const names = entries[0]!.map(({ name }) => name);
 
-  // Names give roles only in inner folders. The files of a flat folder are all training data.
-  if (sources.length === 1 && isFolder(first, entries[0]!) && names.every((name) => name.includes('/'))) {
+  // Under `partition: files`, each file of a flat folder is a client, whatever its name.
+  const mayHaveRoles = given !== 'files' || names.every((name) => name.includes('/'));
+  if (sources.length === 1 && isFolder(first, entries[0]!) && mayHaveRoles) {
     const { files, notes } = assignFileRoles(entries[0]!);
     if (files.at(-1)!.isTest) return { files: files.map((file) => inFolder(first, file)), notes };
   }

@@ -52,6 +52,8 @@ export type SectionProvenance = {
   readonly misfit?: string;
   /** The columns of the data set that ask for consent. */
   readonly askingConsent?: readonly string[];
+  /** The columns of the data set that identify persons. */
+  readonly identifying?: readonly string[];
   /** The first day on which a consent in the data set ends or begins, so that its rows must be chosen again. */
   readonly consentsChangeOn?: string;
   /** Whether the first weights have learned from enrolled rows. */

@@ -17,6 +17,7 @@ import { guardsRows } from '../learner/site.ts';
 import { noiseDifference, trainingTermsOf, type TrainingTerms } from '../private-training/terms.ts';
 import { blobsIn } from './checkpoint-file.ts';
 import { describeConsentFeature } from './consent-features.ts';
+import { describePersonFeature } from './data-persons.ts';
 import { TrainingProvenance } from './node-provenance.ts';
 import type { TrainingConfig } from './options.ts';
 import { buildMetadata, provenanceMetadataKeys, asTrainedSection } from './provenance.ts';
@@ -70,9 +71,14 @@ function describeNewStart({ role, section }: NodeAtStart): string {
 const refusal = (node: NodeAtStart, difference: string): string =>
   `${difference}. Nothing was changed: restore the scenario and its data, or ${describeNewStart(node)}`;
 
-function refuseConsentFeature(node: NodeAtStart, earlierProvenance: StoredProvenance | undefined): string | undefined {
+function refuseForbiddenFeature(
+  node: NodeAtStart,
+  earlierProvenance: StoredProvenance | undefined,
+): string | undefined {
   const storedEncoding = parseEncoding(earlierProvenance?.marks[provenanceMetadataKeys.encoding]);
-  const cause = describeConsentFeature(storedEncoding, asTrainedSection(node.section).modelProvenance?.askingConsent);
+  const { askingConsent, identifying } = asTrainedSection(node.section).modelProvenance ?? {};
+  const cause =
+    describeConsentFeature(storedEncoding, askingConsent) ?? describePersonFeature(storedEncoding, identifying);
   return cause && `its model ${cause}. Otherwise, ${describeNewStart(node)}. Nothing was changed`;
 }
 
@@ -220,8 +226,8 @@ function openProvenance(node: NodeAtStart, isFederated: boolean): ReturnType<Ope
   }
   const progress = progressOf(node, stored);
   const earlierProvenance = progress.hasState ? stored : undefined;
-  const consentRefusal = refuseConsentFeature(node, earlierProvenance);
-  if (consentRefusal !== undefined) return consentRefusal;
+  const featureRefusal = refuseForbiddenFeature(node, earlierProvenance);
+  if (featureRefusal !== undefined) return featureRefusal;
 
   const warnings: string[] = [];
   const section = continuedSection(node, earlierProvenance, warnings);

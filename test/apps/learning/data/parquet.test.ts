@@ -124,7 +124,8 @@ it('takes an empty label as a gap, and points out one that looks like a gap', ()
 
 it('takes an index as the clients or the label by its name', async () => {
   const byPatient = await read({ ...frame, partition: 'column', partitionBy: 'patient', missing: 'fill' });
-  expect(new Set(byPatient.train.owners).size).toBe(6);
+  // One of the six patients is held out.
+  expect(new Set(byPatient.train.owners).size).toBe(5);
 
   const path = 'parquet/range.parquet';
   const { test } = await read({
@@ -153,7 +154,7 @@ it('continues a model that learned an index, took codes as amounts, and counted 
   const folder = folderWith({ 'a.parquet': fixture('parquet/frame.parquet'), 'model.safetensors': model });
   const words = { dataset: 'parquet:a.parquet', testData: 'a.parquet', ignore: ['count', 'smokes', 'dose'] };
 
-  const { encoding, test } = await read({ ...words, start: 'model.safetensors' }, folder);
+  const { encoding, test } = await read({ ...words, person: 'off', start: 'model.safetensors' }, folder);
   expect(encoding).toEqual({ ...earlier, durations: [{ column: 'stay', ticksPerSecond: 1e9 }] });
   expect(valuesOf(test).slice(18, 27)).toEqual(
     [1, 7, 0.864_02, 0, 1, 0, 0, 0, 0].map((value) => expect.closeTo(value, 4)),

@@ -98,7 +98,7 @@ describe('a data set', () => {
     expect([train.labels.length + test.labels.length, notes]).toEqual([count, expect.stringContaining(note)]);
   });
 
-  it('holds out a folder test/, and says that it trains on a file test.csv of a flat folder', async () => {
+  it('holds out a folder test/, and a file test.csv of a flat folder', async () => {
     const folder = folderWith({
       'a/train/1.csv': rows,
       'a/test/1.csv': rows,
@@ -107,9 +107,9 @@ describe('a data set', () => {
       'b/old/x.csv': rows,
     });
     const [nested, flat] = [await read({ dataset: 'csv:a/' }, folder), await read({ dataset: 'csv:b/' }, folder)];
-    expect([nested.test.labels.length, flat.train.labels.length]).toEqual([6, 10]);
+    expect([nested.test.labels.length, flat.train.labels.length, flat.test.labels.length]).toEqual([6, 6, 6]);
     expect(nested.notes).toContain('For testing: "test/1.csv"');
-    expect(flat.notes).toMatch(/not read: "old\/".*may mean test data: "test.csv"; training.testData/u);
+    expect(flat.notes).toMatch(/not read: "old\/".*For testing: "test.csv"/u);
   });
 });
 

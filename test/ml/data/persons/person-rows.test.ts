@@ -1,4 +1,5 @@
 /** A person of a data set is no feature, and is whole on one side of the split, at one worker and under one ε. */
+import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
@@ -10,6 +11,8 @@ import { splitOwnSamples } from '../../../../src/ml/data/own-samples.ts';
 import { samplesOfShares, type Partition } from '../../../../src/ml/data/partitions.ts';
 import { holdOut } from '../../../../src/ml/tasks/local-training.ts';
 import { dealRows } from '../../../../src/protocols/learning/own-roles/dealt-rows.ts';
+import { readMetadata } from '../../../../src/protocols/learning/training/provenance.ts';
+import { openLearner } from '../../../../src/protocols/learning/training/restart.ts';
 import { runScenario } from '../../../../src/testing/run-scenario.ts';
 import { PrivateProject } from '../../../support/learning/private-project.ts';
 import { file } from '../site-files.ts';
@@ -173,6 +176,16 @@ describe('a run', () => {
     expect(project.read('named/model.safetensors')).toContain('Ann Lee7');
     const refusal = await project.refusal(`${run} --set training.start=named/model.safetensors`);
     expect(refusal).toMatch(/"patient_name" as a feature.*person: off/u);
+
+    const model = { name: 'softmax', inputs: 21, classes: 2 };
+    const marks = readMetadata(readFileSync(project.path('named/model.safetensors')));
+    const restarted = {
+      role: 'swarm-peer',
+      section: { model, modelProvenance: { identifying: ['patient_name'] } },
+      records: { weights: { blob: '0'.repeat(64), bytes: 176 } },
+      stored: { format: 1, model, marks, periods: [] },
+    };
+    expect(openLearner(restarted)).toMatch(/"patient_name" as a feature.*person: off/u);
   });
 
   test('refuses a column of persons that the scenario lists as a feature', async () => {
