@@ -29,7 +29,9 @@ const PaidRounds = Schema.Struct({
   rounds: CountSchema,
   /** Whether every site protected whole persons. */
   isByPerson: Schema.Boolean,
+  /** The scenario's keys that say which of the dealt rows belong to one person. */
   rowsPerPerson: Schema.optionalKey(CountSchema),
+  person: Schema.optionalKey(Schema.String),
 });
 
 /** Which rows the run and those before it have held out and trained on (resumed-split.ts). */

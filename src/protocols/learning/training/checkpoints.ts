@@ -140,11 +140,12 @@ class TrainingCheckpoints implements CheckpointWatch {
   }
 
   #describePaid(): Pick<TrainingCheckpoint, 'paid'> {
-    const { privacy, consent } = this.#options;
+    const { privacy, consent, person } = this.#options;
     if (privacy === undefined) return {};
     const rounds = [...this.#paidRounds.values()].reduce((most, count) => Math.max(most, count), 0);
     const isByPerson = findUnitOfSites(this.#options).isByPerson === true;
-    return { paid: { rounds, isByPerson, ...defined({ rowsPerPerson: consent?.rowsPerPerson }) } };
+    const unit = defined({ rowsPerPerson: consent?.rowsPerPerson, person: person?.toString() });
+    return { paid: { rounds, isByPerson, ...unit } };
   }
 
   latest(): CheckpointFile | undefined {

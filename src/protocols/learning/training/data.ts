@@ -7,7 +7,7 @@ import type { BlobRef } from '../../../kernel/storage/blobs.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { DatasetRefused, encodeDataset, type Dataset, type DatasetSplit } from '../../../ml/data/dataset.ts';
 import { findDataset } from '../../../ml/data/datasets.ts';
-import { encodingOf, type Encoding } from '../../../ml/data/encoding.ts';
+import { encodingOf, isSame, type Encoding } from '../../../ml/data/encoding.ts';
 import { ownName, type OwnOptions } from '../../../ml/data/own-options.ts';
 import type { Partition } from '../../../ml/data/partitions.ts';
 import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
@@ -154,6 +154,12 @@ export interface LoadedParts extends DatasetSplit {
   readonly hasSameScaling?: boolean;
 }
 
+/** The columns may be in another order. */
+function haveSameMeans(own: Encoding, earlier: Encoding | undefined): boolean {
+  const [means, earlierMeans] = [own, earlier].map((one) => one?.features?.means.toSorted((a, b) => a - b));
+  return means !== undefined && isSame(means, earlierMeans);
+}
+
 function fittedParts(parts: DatasetSplit, { spelled, encoding, notes: differences, misfit }: EarlierFit): LoadedParts {
   if (encoding === spelled) return { ...parts, encoding, differences, ...(misfit !== undefined && { misfit }) };
   const train = recoded(parts.train, spelled, encoding);
@@ -180,7 +186,8 @@ export function loadTrainAndTest(
     refuseEarlierModel(raw, describePersonFeature(earlier, samples.identifying));
     const own = encodingOf(samples, parts, ownOptionsOf(raw));
     const fitted = fittedParts(parts, fitToEarlier(own, earlier ?? own, raw));
-    return { ...fitted, ...(askingConsent && { askingConsent }), consentsChangeOn };
+    const hasSameScaling = haveSameMeans(own, earlier);
+    return { ...fitted, ...(askingConsent && { askingConsent }), consentsChangeOn, hasSameScaling };
   } catch (error) {
     if (error instanceof DatasetRefused) throw new SectionRefused(error.message, ['dataset']);
     throw error;

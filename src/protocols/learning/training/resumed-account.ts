@@ -15,7 +15,11 @@ import {
   type SectionProvenance,
 } from './provenance.ts';
 
-type RawOptions = RawPrivateOptions & { readonly resume?: string; readonly dataset?: string };
+type RawOptions = RawPrivateOptions & {
+  readonly resume?: string;
+  readonly dataset?: string;
+  readonly person?: string | number;
+};
 
 /** The terms of a model that one run has trained with real noise, and whose own earlier rounds are accounted for. */
 function readTerms(text: string | undefined): PrivateTerms | undefined {
@@ -25,6 +29,9 @@ function readTerms(text: string | undefined): PrivateTerms | undefined {
   return terms !== null && isNoised(terms) && !terms.privacy.mock && isAccounted(terms) ? terms : undefined;
 }
 
+const hasSamePersons = ({ consent, person }: RawOptions, paid: PaidRounds): boolean =>
+  (consent?.rowsPerPerson ?? 1) === (paid.rowsPerPerson ?? 1) && person?.toString() === paid.person;
+
 /** Whether both trainings protect the same unit by the same mechanism, so that their costs can be added. */
 function isAlike(raw: RawOptions, terms: PrivateTerms, paid: PaidRounds | undefined): boolean {
   return (
@@ -32,7 +39,7 @@ function isAlike(raw: RawOptions, terms: PrivateTerms, paid: PaidRounds | undefi
     isAtSites(raw) === (terms.isAtSites === true) &&
     (raw.consent?.rows === 'enrolled') === terms.isEnrolled &&
     (raw.consent?.tables !== undefined) === (terms.hasTables === true) &&
-    (paid === undefined || (raw.consent?.rowsPerPerson ?? 1) === (paid.rowsPerPerson ?? 1)) &&
+    (paid === undefined || hasSamePersons(raw, paid)) &&
     (raw.privacy.mechanism === 'dp-sgd' || maySharePersons(raw) === terms.sharesPersons)
   );
 }

@@ -97,6 +97,7 @@ test.each([
   ['had mock noise', { privacy: { ...sgd, mock: true } }, {}, '--resume first'],
   ['had another mechanism', { privacy: fedAvg }, {}, '--resume first'],
   ['had other persons', {}, { consent: { rowsPerPerson: 2 } }, '--resume first'],
+  ['had no column of persons', { ignore: ['b'] }, { person: 'b' }, '--resume first'],
   ['gives only its weights', {}, { start: 'first/model.safetensors' }, ''],
   ['gives only its weights, and had no noise', { privacy: undefined }, { start: 'first/model.safetensors' }, ''],
 ])('no ε is stated after a run on the same rows that %s, nor after a further resume', async (_, before, now, flags) => {
