@@ -26,8 +26,9 @@ export const overflowing = {
   batch: 64,
 };
 
-/** With these, the twin's odd rows have an undeclared class. */
+/** With these, the twin's odd rows have an undeclared or a rare class. */
 export const withOddLabels: readonly object[] = [
+  shaped({ columns: { ward: ['a', 'b'] }, classes: [40, 50, 60, 89] }, { label: 'age', figures: 'basic' }),
   shaped({ columns: { ward: ['a', 'b'] }, classes: [40, 50, 60] }, { label: 'age' }),
   shaped({ columns: { age: 'number' }, classes: ['a', 'b'] }, { label: 'ward', rate: 0 }),
 ];
@@ -74,12 +75,10 @@ export const extremes: Extremes = {
   ...values('personal', [['layer1']], { model: 'mlp' }),
   ...values('averagePersonal', [true], { model: 'mlp', personal: ['layer1'] }),
   figures: [
-    ...[
-      {},
-      shaped({ classes: ['well', 'ill', 'dead'] }),
-      shaped({ columns: { ward: ['a', 'b'] }, classes: [40, 50, 60, 89] }, { label: 'age' }),
-      income({ ward: ['a', 'b'] }),
-    ].map((training) => ({ ...training, figures: 'basic' })),
+    ...[{}, shaped({ classes: ['well', 'ill', 'dead'] }), income({ ward: ['a', 'b'] })].map((training) => ({
+      ...training,
+      figures: 'basic',
+    })),
     ...[{}, shaped({ columns: { ward: ['a', 'b'] } }), { rate: 0 }].map((training) => ({
       ...training,
       figures: 'all',
@@ -108,7 +107,7 @@ export const extremes: Extremes = {
 /** A scenario with sites is refused with these. */
 export const refused: Extremes = {
   ...values('clientTest', ['1%']),
-  ...values('consent', [{}]),
+  ...values('consent', [{ rows: 'enrolled' }]),
 };
 
 /** Why each other key cannot choose among a site's rows. */

@@ -35,7 +35,7 @@ const isRelease = ({ observation }: { observation: string }): boolean => observa
 
 test('the unit is the person only if every site has a column of them, and then no count of rows leaves', async () => {
   const project = new SiteProject(
-    { ...tableSites, privacy: { mechanism: 'dp-sgd', epsilon: 4 } },
+    { ...tableSites, privacy: { mechanism: 'dp-sgd', epsilon: 4 }, secureAggregation: 'off' },
     [80, 80].map(visits),
   );
   for (const [policy, unit] of [

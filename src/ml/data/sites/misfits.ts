@@ -32,7 +32,7 @@ const tolerances = {
 /** A drawn limit is up to this many times its tolerance. */
 const limitFactorMax = 2.5;
 /** If a scale is true, at most one value in 400 lies further from its mean (Chebyshev's inequality). */
-const farInDeviations = 20;
+const outlierInDeviations = 20;
 /** The values of fewer persons are not compared with a scale as a whole. */
 const comparedPersonsMin = 5;
 
@@ -127,7 +127,7 @@ export function testScale(column: DeclaredColumn, persons: Persons, weigh: Weigh
     'If it has another unit, or codes such as 999 for gaps, correct the export. ' +
     `If its values are right, ask the coordinator for a wider deviation in ${keyOf(column)}.`;
   const hasNumber = (row: number): boolean => Number.isFinite(values[row]);
-  const isFar = (row: number): boolean => Math.abs(values[row]! - scale.mean) > farInDeviations * scale.deviation;
+  const isFar = (row: number): boolean => Math.abs(values[row]! - scale.mean) > outlierInDeviations * scale.deviation;
   const testFarValues = testCount({
     count: weigh((row) => hasNumber(row) && isFar(row)),
     among: weigh(hasNumber),

@@ -125,12 +125,13 @@ describe('the defaults', () => {
   });
 
   test('keep the loss of few persons near that of a guess, where a fixed rate does not', async () => {
+    // No model is right for every patient, so one that is too sure has a high loss.
+    const withException = patients(8).replace(',well,', ',ill,');
     async function trainOnFew(changes: object) {
       const { project, result } = await train({
         section: { ...section, ...changes },
         tables: [50, 40, 30].map(patients),
-        // A model can be right by chance on the few rows that such a site holds out.
-        files: Object.fromEntries([0, 1, 2].map((site) => [`sites/site-${site}/test.csv`, patients(40)])),
+        files: Object.fromEntries([0, 1, 2].map((site) => [`sites/site-${site}/test.csv`, withException])),
       });
       const last = (await readObservations(project))('site-evaluated').filter(({ round }) => round === 6);
       expect(result.warnings[0]).toContain('There are too few persons for ε = 3');
