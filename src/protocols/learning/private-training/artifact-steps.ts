@@ -37,7 +37,7 @@ function chargeUnder(settings: Settings, { unit, amplified }: Claim, steps: numb
   return { ...charge, samplingRate: amplified ? settings.samplingRate : 1 };
 }
 
-/** The charges of all rounds under a guarantee, one for each setting, in the order in which the settings first occur. */
+/** The charges of all rounds under a guarantee: one for each setting, in the order in which they first occur. */
 export function listCharges(mechanism: Settings['mechanism'], stretches: readonly Stretch[], claim: Claim): Charge[] {
   const bySetting = Map.groupBy(stretches, (one) => [one.noiseMultiplier, one.samplingRate, one.steps].join());
   return Array.from(bySetting.values(), (alike) => {

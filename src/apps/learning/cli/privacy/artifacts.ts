@@ -199,7 +199,7 @@ function verifyConsent(found: Found, { model, signer }: VerifyFlags): string[] {
   ];
 }
 
-/** The exit code for intact artifacts. It is a failure if one says that its model is not private, unless a flag allows that. */
+/** The exit code for intact artifacts. They fail if a model is not private, unless a flag allows that. */
 export function judgePrivacy(artifacts: readonly Artifact[], flags: VerifyFlags, { terminal }: Surroundings): number {
   if (flags.allowNotPrivate === true || artifacts.every((document) => document.private)) return exitCodes.pass;
   terminal.words(
