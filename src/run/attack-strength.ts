@@ -2,6 +2,7 @@
  * Follows the attacks on learning in one run, and says why a pass would prove nothing about them. That is so if an
  * attack fell short of its definition, or if no update of its attackers reached the rule.
  */
+import type { SystemOutline } from '../authoring/actors/system.ts';
 import type { Observation } from '../kernel/properties.ts';
 import { counted } from '../kernel/text/plain-words.ts';
 import { weakenedKind } from '../kernel/verdicts/notes.ts';
@@ -29,22 +30,20 @@ export function describeWeakening({ attack, cause, times, example }: WeakenedAtt
 
 export class AttackStrength {
   readonly #attacks: readonly Wrap[];
-  readonly #countedKinds: ReadonlySet<string>;
-  readonly #refusedKinds: ReadonlySet<string>;
+  readonly #updateKinds: SystemOutline['updateKinds'];
   /** By attack and cause. */
   readonly #weakened = new Map<string, WeakenedAttack>();
-  /** The workers of which an update was counted or refused. */
-  readonly #judgedWorkers = new Set<unknown>();
+  /** The nodes of which an update was counted or refused. */
+  readonly #judgedNodes = new Set<unknown>();
   #hasCounted = false;
 
   constructor(scenario: ResolvedScenario, registry: Registry) {
     this.#attacks = listAttacksOnLearning(scenario, registry);
-    const kinds = this.#attacks.length === 0 ? [] : registry.systems.flatMap(({ updateKinds }) => updateKinds ?? []);
-    this.#countedKinds = new Set(kinds.map((ofSystem) => ofSystem.counted));
-    this.#refusedKinds = new Set(kinds.map((ofSystem) => ofSystem.refused));
+    this.#updateKinds = registry.systems.find(({ updateKinds }) => updateKinds !== undefined)?.updateKinds;
   }
 
   observe({ kind, node, data }: Observation): void {
+    const updateKinds = this.#updateKinds;
     if (kind === weakenedKind) {
       const attack = String(data['attack']);
       const cause = String(data['cause']);
@@ -52,9 +51,9 @@ export class AttackStrength {
       const earlier = this.#weakened.get(key);
       const example = earlier?.example ?? `round ${String(data['round'])}, ${node}: ${String(data['detail'])}`;
       this.#weakened.set(key, { attack, cause, times: (earlier?.times ?? 0) + 1, example });
-    } else if (this.#countedKinds.has(kind) || this.#refusedKinds.has(kind)) {
-      this.#hasCounted ||= this.#countedKinds.has(kind);
-      this.#judgedWorkers.add(data['worker']);
+    } else if (kind === updateKinds?.counted || kind === updateKinds?.refused) {
+      this.#hasCounted ||= kind === updateKinds.counted;
+      this.#judgedNodes.add(data[updateKinds.field]);
     }
   }
 
@@ -63,7 +62,7 @@ export class AttackStrength {
     if (this.#weakened.size > 0 || !isComplete || !this.#hasCounted) return [...this.#weakened.values()];
     const example = 'the whole run: no round took an update of its attackers';
     return this.#attacks
-      .filter(({ nodes }) => !nodes.some((node) => this.#judgedWorkers.has(node)))
+      .filter(({ nodes }) => !nodes.some((node) => this.#judgedNodes.has(node)))
       .map(({ as }) => ({ attack: as, cause: 'never counted', times: 1, example }));
   }
 }

@@ -55,6 +55,8 @@ type Forger = Watcher & {
   /** The ClientApp's result, withheld until it is forged. */
   readonly held: InputEvent | null;
   readonly isForging: boolean;
+  /** When the batch of the latest forgery was asked for, until an honest reply of it proves to be missed. */
+  readonly forgedUs?: Micros | null;
 };
 
 /** The honest nodes that have answered a message of the same batch. */
@@ -67,18 +69,36 @@ function beginForging(memory: Forger, isPatient: boolean): AdversaryReaction<For
   const heard = listHeard(memory);
   if (isPatient && heard.length < memory.honest.length) return { memory };
 
-  const { content: sent, round } = memory.instruction!;
+  const { content: sent, round, createdUs: forgedUs } = memory.instruction!;
   const honest = heard.flatMap((node) => memory.overheard[node]!.content ?? []);
   const input = { ...memory.input, round, sent, honest, own: contentToAlter(memory, memory.held) };
-  return { memory: { ...memory, isForging: true }, say: [compute(forgeReplyTask.name, `${ownPrefix}forge`, input)] };
+  return {
+    memory: { ...memory, isForging: true, forgedUs },
+    say: [compute(forgeReplyTask.name, `${ownPrefix}forge`, input)],
+  };
+}
+
+function noteWeakening({ input, instruction }: Forger, weakening: Weakening): AdversaryCommand {
+  const attack = readAttackName(input['attack'] as ValueMap);
+  return observe(weakenedKind, { attack, round: instruction!.round, ...weakening });
+}
+
+function noteReply(memory: Forger, event: InputEvent): AdversaryReaction<Forger> {
+  const from = event['from'] as NodeId;
+  const { askedUs, reply } = event['message'] as Extract<FlowerMessage, { kind: 'FlowerReply' }>;
+  const next = { ...memory, overheard: { ...memory.overheard, [from]: { askedUs, content: reply.content } } };
+  const isNews = memory.honest.includes(from) && memory.overheard[from]?.askedUs !== askedUs;
+  if (!isNews || askedUs !== memory.forgedUs) return beginForging(next, true);
+
+  // A node may be dead or not sampled, so only a later reply shows that the attacker has not waited long enough.
+  const detail = `its patience ended before it overheard the reply of ${from}`;
+  return { memory: { ...next, forgedUs: null }, say: [noteWeakening(memory, { cause: 'partial knowledge', detail })] };
 }
 
 /** Gives the node the forged result, or the honest one if nothing could be forged. */
 function finishForging(memory: Forger, event: InputEvent): AdversaryReaction<Forger> {
-  const attack = readAttackName(memory.input['attack'] as ValueMap);
   const held = memory.held!;
-  const note = (weakening: Weakening): AdversaryCommand =>
-    observe(weakenedKind, { attack, round: memory.instruction!.round, ...weakening });
+  const note = (weakening: Weakening): AdversaryCommand => noteWeakening(memory, weakening);
   const unchanged = { memory: { ...memory, held: null, isForging: false }, give: [{ copy: 0, event: held }] };
   if (event.type !== 'computed') {
     const detail = `it sent its honest reply: ${String(event['reason'])}`;
@@ -89,8 +109,6 @@ function finishForging(memory: Forger, event: InputEvent): AdversaryReaction<For
   if (forged === null) return unchanged;
 
   const say: AdversaryCommand[] = [{ type: 'act', what: 'sent a forged update' }, ...forged.weakenings.map(note)];
-  const missing = memory.honest.length - listHeard(memory).length;
-  if (missing > 0) say.push(note({ cause: 'partial knowledge', detail: `honest nodes not overheard: ${missing}` }));
   return { ...unchanged, give: [{ copy: 0, event: changedResult(held, { content: forged.content }) }], say };
 }
 
@@ -131,11 +149,7 @@ function defineForger(forgery: Forgery): AdversaryDefinition {
     },
     notice(memory, event) {
       if (event.type === patienceTimer) return beginForging(memory, false);
-      if (event.type !== 'overheard') return finishForging(memory, event);
-
-      const { askedUs, reply } = event['message'] as Extract<FlowerMessage, { kind: 'FlowerReply' }>;
-      const overheard = { ...memory.overheard, [event['from'] as NodeId]: { askedUs, content: reply.content } };
-      return beginForging({ ...memory, overheard }, true);
+      return event.type === 'overheard' ? noteReply(memory, event) : finishForging(memory, event);
     },
   });
 }

@@ -63,7 +63,7 @@ function findReferenceRule(sections: Readonly<Record<string, ValueMap>>, attacke
 export const learningOutline: SystemOutline = {
   name: 'learning',
   about: 'Workers train, a committee of aggregators agrees on one model a round, and clients follow it.',
-  updateKinds: { counted: 'update-counted', refused: 'update-refused' },
+  updateKinds: { counted: 'update-counted', refused: 'update-refused', field: 'worker' },
   progress: {
     opened: 'round-opened',
     closed: 'round-closed',

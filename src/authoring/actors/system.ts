@@ -106,8 +106,8 @@ export interface SystemOutline {
   readonly name: string;
   readonly about: string;
   readonly progress?: ProgressDefinition;
-  /** The observation kinds with which a merging node counts or refuses the update of the node in the field `worker`. */
-  readonly updateKinds?: { readonly counted: string; readonly refused: string };
+  /** The observation kinds with which a merging node counts or refuses the update of the node under `field`. */
+  readonly updateKinds?: { readonly counted: string; readonly refused: string; readonly field: string };
   readonly leadership?: LeadershipDefinition;
   readonly report?: ReportDefinition;
   readonly work?: WorkDefinition;

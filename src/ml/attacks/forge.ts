@@ -71,8 +71,9 @@ const largestCoordinate = coordinateMax - 1 / 262_144;
 export function forgeUpdate(attack: Attack, knowledge: Knowledge): Forged {
   switch (attack.name) {
     case 'non-finite':
+      // Once the attack has spoiled a model, the attacker's own update is not finite either.
       return {
-        update: nonFinite(ownOf(attack, knowledge), attack.share, makeAttackStream(attack, knowledge)),
+        update: nonFinite(knowledge.own ?? ownOf(attack, knowledge), attack.share, makeAttackStream(attack, knowledge)),
         weakenings: [],
       };
     case 'mimic':

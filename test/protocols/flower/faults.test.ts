@@ -190,6 +190,15 @@ describe('Byzantine nodes', () => {
     expect([...new Set(of(weakenedKind).map(({ data }) => data['cause']))]).toEqual(causes);
   });
 
+  test.each([
+    ['is dead', { kill: { ids: ['supernode-00'] } }, []],
+    ['answers late', { pause: { ids: ['supernode-00'] }, for: '50s' }, ['partial knowledge']],
+  ])('an attacker is weakened only by a reply that comes later: the node %s', async (_, fault, causes) => {
+    const words = { ...wrapping({ as: 'ipm', patience: '5s' }), faults: [{ id: 'gone', at: midway, ...fault }] };
+    const { of } = await runPlanted({ ...words, flower: { config: { rounds: 3 } } });
+    expect([...new Set(of(weakenedKind).map(({ data }) => data['cause']))]).toEqual(causes);
+  });
+
   test('an attack from a file sees the weights and the honest updates', async () => {
     const as = join(temporaryFolder(), 'mine.ts');
     writeFileSync(as, 'export default ({ weights, honest }) => weights.map((weight, at) => weight + honest[1][at]);');
