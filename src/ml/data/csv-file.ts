@@ -363,9 +363,7 @@ function notesOnCodes(cells: TableCells, at: number): string[] {
 function notesOnPersons(persons: SamplePersons | undefined): string[] {
   if (persons === undefined) return [];
   const { column, count } = persons;
-  return [
-    `By ${quoted(column)}, the rows belong to ${counted(count, 'person')}. No person is both trained and tested on.`,
-  ];
+  return [`By ${quoted(column)}, the rows belong to ${counted(count, 'person')}. Each is on one side of the split.`];
 }
 
 function notesOnFilling(filled: TableReading['rowsFilled']): string[] {

@@ -88,16 +88,18 @@ function prepareSites(
 }
 
 function provenanceOf(
-  { encoding, misfit, askingConsent, consentsChangeOn, hasSameScaling }: Omit<LoadedParts, keyof DatasetSplit>,
+  found: Omit<LoadedParts, keyof DatasetSplit>,
   raw: RawDataOptions,
   input: PrepareInput,
 ): Pick<DataOptions, 'modelProvenance'> {
+  const { encoding, misfit, askingConsent, identifying = [], consentsChangeOn, hasSameScaling } = found;
   const metadata = readStartMetadata(raw, input.files) ?? {};
   const startsOnSameRows = hasSameScaling === true || metadata[provenanceMetadataKeys.dataset] === raw.dataset;
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
     ...(misfit !== undefined && { misfit }),
     ...(askingConsent && { askingConsent }),
+    ...(identifying.length > 0 && { identifying }),
     ...(consentsChangeOn !== undefined && { consentsChangeOn }),
     ...(isPersonal(metadata) && { startsPersonal: true }),
     ...(startsOnSameRows && { startsOnSameRows }),
@@ -131,8 +133,13 @@ function notesOnEarlierModel(raw: RawDataOptions, input: Pick<PrepareInput, 'fil
   const format = ownName(raw.dataset)?.format;
   const hasEncoding = encodingIn(metadata) !== undefined;
   if (hasEncoding && format !== undefined) {
-    const { differences = [] } = loadTrainAndTest(raw, input);
-    return differences.length === 0 ? [] : [`The earlier model was trained on other data. ${differences.join(' ')}`];
+    const { differences = [], train } = loadTrainAndTest(raw, input);
+    if (differences.length === 0) return [];
+    const mayKnowTested = raw.resume !== undefined && train.persons !== undefined;
+    const doubt = 'It may have learned persons who are now tested on, so only a new training gives a sure score.';
+    return [
+      ['The earlier model was trained on other data.', ...differences, ...(mayKnowTested ? [doubt] : [])].join(' '),
+    ];
   }
   const earlier = hasEncoding ? 'data of your own' : metadata[provenanceMetadataKeys.dataset];
   if (earlier === raw.dataset) return [];
@@ -149,6 +156,7 @@ export interface LoadedParts extends DatasetSplit {
   readonly differences?: readonly string[];
   readonly misfit?: string;
   readonly askingConsent?: readonly string[];
+  readonly identifying?: readonly string[] | undefined;
   readonly consentsChangeOn?: string | undefined;
   /** Whether the earlier model's features have the means of these training rows, which shows that they are the same. */
   readonly hasSameScaling?: boolean;
@@ -187,7 +195,13 @@ export function loadTrainAndTest(
     const own = encodingOf(samples, parts, ownOptionsOf(raw));
     const fitted = fittedParts(parts, fitToEarlier(own, earlier ?? own, raw));
     const hasSameScaling = haveSameMeans(own, earlier);
-    return { ...fitted, ...(askingConsent && { askingConsent }), consentsChangeOn, hasSameScaling };
+    return {
+      ...fitted,
+      identifying: samples.identifying,
+      ...(askingConsent && { askingConsent }),
+      consentsChangeOn,
+      hasSameScaling,
+    };
   } catch (error) {
     if (error instanceof DatasetRefused) throw new SectionRefused(error.message, ['dataset']);
     throw error;

@@ -188,6 +188,15 @@ describe('a run', () => {
     expect(openLearner(restarted)).toMatch(/"patient_name" as a feature.*person: off/u);
   });
 
+  test('goes on from a training that was split by rows, and says what that means for its score', async () => {
+    const project = makeRun({ ignore: ['patient_name'] });
+    await project.output(`${run} --world direct --set training.person=off`);
+    const resume =
+      'run visits.yaml --no-report --out later --world direct --set training.resume=run --set training.rounds=2';
+    const { exitCode, stdout, stderr } = await project.orrery(resume);
+    expect([exitCode, stdout + stderr]).toEqual([0, expect.stringContaining('persons who are now tested on')]);
+  });
+
   test('refuses a column of persons that the scenario lists as a feature', async () => {
     expect(await makeRun({ categories: ['patient_name'] }).refusal(run)).toMatch(
       /identifies persons.*training\.person/u,
