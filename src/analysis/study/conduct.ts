@@ -48,8 +48,8 @@ export interface Conducted {
 const timeUsDefault = 600_000_000;
 
 /**
- * Whether a run has no measurable result: it crashed, or was aborted, refused, lost, nondeterministic or interrupted. The figures
- * of a run whose attack was weakened do not count either, because they flatter the rule.
+ * Whether a run has no measurable result: it crashed, or was aborted, refused, lost, nondeterministic or interrupted.
+ * The figures of a run whose attack was weakened do not count either, because the rule looks too strong in them.
  */
 export function isFailure({ verdict, evidence }: Pick<LedgerEntry, 'verdict' | 'evidence'>): boolean {
   return (

@@ -12,7 +12,7 @@ function readKappa(hunted: HuntedWorstCase | undefined): number | 'unbounded' | 
   return hunted.found.kappa === Infinity ? 'unbounded' : hunted.found.kappa;
 }
 
-/** Whether the search has shown that forgeries move the rule's result without bound. The hunt has then found a failure. */
+/** Whether forgeries move the rule's result without bound. The hunt has then found a failure. */
 export const isUnbounded = (hunted: HuntedWorstCase | undefined): boolean => readKappa(hunted) === 'unbounded';
 
 /** The failure of a rule without a bound, for a hunt in which no run has failed. */
