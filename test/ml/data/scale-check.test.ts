@@ -1,6 +1,6 @@
 /** Another unit is found, and other patients are not taken for one. */
 import { expect, it } from 'vitest';
-import { findOtherUnit } from '../../../src/ml/data/table/scale-check.ts';
+import { findOtherUnit, hasOtherUnit } from '../../../src/ml/data/table/scale-check.ts';
 
 /** Evenly spread values with about this mean and deviation. */
 const spread = (mean: number, deviation: number, count = 100): number[] =>
@@ -46,4 +46,13 @@ it.each([
   ['gaps', [Number.NaN, Infinity, Number.NaN], 55, 12],
 ])('accepts %s', (_, values, mean, deviation) => {
   expect(find(values, mean, deviation)).toBeUndefined();
+});
+
+it.each([
+  ['months', 660, 144, true],
+  ['older patients', 80, 8, false],
+  ['one huge outlier', 155, 3_000, false],
+  ['no declared scale', 0, 1, false],
+])('tells from the scale alone whether a column has %s', (_, mean, deviation, isOther) => {
+  expect(hasOtherUnit({ mean, deviation }, { mean: 55, deviation: 12 })).toBe(isOther);
 });

@@ -8,6 +8,7 @@ import { testFilesAmong } from '../../../ml/data/sites/file-roles.ts';
 import { hasWord } from '../../../ml/data/split-names.ts';
 import { columnNamed } from '../../../ml/data/table/layout.ts';
 import { isPartFile, isPartitionFolder, partitionKeysOf } from '../../../ml/data/table/partition-keys.ts';
+import { splitLines } from '../../../ml/data/table/prose.ts';
 import { isText, openTableFile, type TableFile } from '../../../ml/data/table/table-file.ts';
 import { gunzipData } from '../../../platform/gunzip.ts';
 import { isPolicyFile } from '../../../platform/site-folders.ts';
@@ -62,6 +63,12 @@ function inspect<Found>(
 }
 
 const ownColumnsOf = ({ layout, ownColumns }: TableFile): readonly string[] => layout.columns.slice(0, ownColumns);
+
+/** The first line of a text, if it has several fields and may therefore be the header. */
+function findFirstFields(table: TableFile): string | undefined {
+  const [line = ''] = isText(table) ? splitLines(table.text) : [];
+  return /[^,;\t|][,;\t|][^,;\t|]/u.test(line) ? line : undefined;
+}
 
 function countRows(table: TableFile): number {
   if (!isText(table)) return table.rows;
@@ -130,7 +137,10 @@ function markOtherTables(files: readonly ReadFile[], main: ReadFile, choice: Tab
   const firstLineOf = (file: ReadFile): readonly string[] => inspect(file, ownColumnsOf, { isPrivate: true }) ?? [];
   const mainLine = firstLineOf(main);
   const hasFirstLineOfMain = (file: ReadFile): boolean => mainLine.length > 1 && areAlike(firstLineOf(file), mainLine);
+  const firstFields = inspect(main, findFirstFields);
   const isOther = (file: ReadFile): boolean => {
+    // One odd cell can hide the header from the usual reader, and must not take a whole file out of a private training.
+    if (firstFields !== undefined && inspect(file, findFirstFields) === firstFields) return false;
     if (needed !== undefined) return hasColumns(file, needed) === false;
     if (hasFirstLineOfMain(file)) return false;
     return columns !== undefined && inspect(file, (table) => areAlike(ownColumnsOf(table), columns)) === false;

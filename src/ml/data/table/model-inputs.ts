@@ -13,7 +13,14 @@ import { columnNamed } from './layout.ts';
 import { NamedColumns, type ColumnValues, type WantedColumn } from './named-columns.ts';
 import type { FeatureReading } from './reading.ts';
 import { rowsOf, type Row } from './rows.ts';
-import { compareWithScale, describeScale, findOtherUnit, isFarFrom, type ColumnScale } from './scale-check.ts';
+import {
+  compareWithScale,
+  describeScale,
+  findOtherUnit,
+  isFarFrom,
+  isKnownScale,
+  type ColumnScale,
+} from './scale-check.ts';
 import { isText, openTableFile, type TableFile } from './table-file.ts';
 import { durationUnitOf } from './typed-cells.ts';
 import { textOfCell } from './typed-table.ts';
@@ -114,7 +121,7 @@ const comparedRowsMin = 10;
 /** The scale that a column had in the training; undefined if it is unknown, or the model ignores the column. */
 function scaleOfInput({ kind, slot }: Input, { features }: Encoding): ColumnScale | undefined {
   const scale = { mean: features?.means[slot] ?? 0, deviation: features?.deviations[slot] ?? 1 };
-  return kind === 'number' && scale.deviation > 0 && (scale.mean !== 0 || scale.deviation !== 1) ? scale : undefined;
+  return kind === 'number' && isKnownScale(scale) ? scale : undefined;
 }
 
 /** Throws `DatasetRefused` if a column of numbers evidently has another unit than in the training. */

@@ -116,11 +116,15 @@ export function findOtherUnit(values: Float64Array, scale: ColumnScale): number 
   return isMultiplied(own, scale, { hasManyValues }) ? rounded(median) : undefined;
 }
 
+/** A column without a declared scale has the mean 0 and the deviation 1, and a constant one the deviation 0. */
+export const isKnownScale = ({ mean, deviation }: ColumnScale): boolean =>
+  deviation > 0 && (mean !== 0 || deviation !== 1);
+
 /** The same test for values of which only the scale is known. Outliers raise the deviation far more than the mean. */
 export function hasOtherUnit(own: ColumnScale, scale: ColumnScale): boolean {
   const mayHaveOutliers = own.deviation / scale.deviation > 2 * Math.max(1, Math.abs(own.mean / scale.mean));
   const mayBeFlags = [own, scale].every(({ mean }) => mean >= 0 && mean <= 1) && own.mean > scale.mean;
-  if (scale.deviation === 0 || mayHaveOutliers || mayBeFlags) return false;
+  if (!isKnownScale(own) || !isKnownScale(scale) || mayHaveOutliers || mayBeFlags) return false;
   return isFarFrom(scale, own.mean) || isMultiplied(own, scale, { hasManyValues: true });
 }
 

@@ -228,3 +228,10 @@ describe("the log of Spark's streaming", () => {
     await expect(read({ dataset: 'parquet:t/' }, folder)).rejects.toThrow('damaged Spark log');
   });
 });
+
+it('sets no file of a site aside because one row looks like a header', async () => {
+  const table = (ward: string): string => `ward,state\na,ill\n${ward},well\na,well\nb,ill\n`;
+  const folder = folderWith({ 'site/visits.csv': table('b'), 'site/test/visits.csv': table('class') });
+  const { entries } = await readSiteTables(folder, 'site', { format: 'csv' });
+  expect(entries.map(({ aside }) => aside)).toEqual([undefined, undefined]);
+});
