@@ -10,6 +10,7 @@ import { openModel } from '../../../../src/apps/inference/language-models/open-m
 import { main } from '../../../../src/cli/main.ts';
 import { listening } from '../../../../src/explorer/loopback.ts';
 import { closeServer } from '../../../../src/platform/http/serving.ts';
+import { runScenario } from '../../../../src/testing/run-scenario.ts';
 import { orreryHere } from '../../../support/orrery-here.ts';
 import { platformHas } from '../../../support/platform.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -99,6 +100,24 @@ it.each<[Answer[], RegExp]>([
 ])('passes on the failure %# of the node', async (answers, message) => {
   const api = await serving((await clientNode(answers)).words, 'Ready.');
   await expect(api.completions.create(asked)).rejects.toThrow(message);
+});
+
+it('accepts the tokenizer that a real client of the same model describes', async () => {
+  const file = join(temporaryFolder(), 'cluster.yaml');
+  const scenario = {
+    name: 'cluster',
+    nodes: { 'layer-server': 1, 'inference-client': 1 },
+    inference: { model: 'tiny', verifyEvery: 'off' },
+    operate: [{ at: '1s', node: 'inference-client-00', name: 'inference.model' }],
+    limits: { virtualTime: '2s' },
+  };
+  writeFileSync(file, JSON.stringify(scenario));
+  const { calls } = await runScenario(file);
+  const { tokenizer: digest } = calls[0]!.result as { tokenizer: string };
+  expect(digest).toMatch(/^[\da-f]{64}$/u);
+
+  const node = await clientNode([], [200, { result: { ...described, tokenizer: digest } }]);
+  await serving(node.words, 'Ready');
 });
 
 it('refuses what cannot work, and says why', async () => {
