@@ -53,6 +53,8 @@ export interface RowForm extends Pick<TableOptions, 'decimal' | 'missing'> {
   readonly features: readonly FeatureReading[] | undefined;
   /** Columns that the data set itself does not learn from. */
   readonly unused: readonly string[];
+  /** Set if the persons have privacy budgets, so that no person's cells may decide how another is screened. */
+  readonly isPrivate?: boolean;
   /** For messages: what gives this form, and its key for missing values. By default they are a scenario's. */
   readonly source?: typeof scenarioSource;
 }
@@ -87,6 +89,7 @@ export function rowFormOf(
     classNames: encoding === undefined ? [indices, definition.classNames ?? []] : [encoding.outputs],
     features: encoding?.columns ?? undefined,
     unused: samples?.reading?.columnsLeftOut.map(({ column }) => column) ?? [],
+    isPrivate: 'privacy' in words && words.privacy !== undefined,
   };
 }
 
@@ -320,7 +323,8 @@ export function readPersonalRows(
   const answererOf = (row: Row): string =>
     personKeyOf(row.fields[unit]) ?? (findsPersons ? `unnamed person of line ${row.line}` : personOf(row));
   const screened = { name, layout, subject, labels: outputs.map(({ at }) => at), readRows, answererOf };
-  const { unconsenting: objectors, warnings } = screenFile(screened, declarations, { file: name, at: time, advice });
+  const rules = { file: name, at: time, advice, isPrivate: form.isPrivate === true };
+  const { unconsenting: objectors, warnings } = screenFile(screened, declarations, rules);
   const bySubject = new Map<string, ReadRow[]>();
   const skipped: number[] = [];
   const filled: number[] = [];

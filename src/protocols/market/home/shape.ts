@@ -59,7 +59,8 @@ export function readingOf(declared: ProductShape): { readonly encoding: Encoding
     'a declared encoding',
   );
   if (person === undefined) refusePersonColumns(encoding, label);
-  return { encoding, form: makeRowForm(encoding, { label, decimal, missing, vocabulary: rest.vocabulary }) };
+  const form = makeRowForm(encoding, { label, decimal, missing, vocabulary: rest.vocabulary });
+  return { encoding, form: { ...form, isPrivate: true } };
 }
 
 type RowWords = Pick<RowForm, 'decimal' | 'missing'> & {
