@@ -51,9 +51,9 @@ it('live sites give the model of the simulator, and no row reaches the disk of a
 });
 
 it('a site without data does not start, and the others go on without one that has other columns', async () => {
-  const project = await deployed(tableSites, [patients(9).replace('age', 'years'), patients(9)]);
+  const project = await deployed(tableSites, [patients(9).replace('age', 'years'), patients(9), patients(9)]);
   expect(await project.load('worker-00')).toContain('worker-00 has no data');
-  const [, ofAggregator, ofSite] = (await train(project, ['far/site-0', 'far/site-1'])).logs;
+  const [, ofAggregator, ofSite] = (await train(project, ['far/site-0', 'far/site-1', 'far/site-2'])).logs;
   expect(ofAggregator).toContain('worker-00 is refused: its table lacks the column');
   expect(ofAggregator).not.toContain('years');
   expect(ofSite).toContain('years');

@@ -22,5 +22,7 @@ test('the site is refused', async () => {
 
 test('the site is removed from the roster', async () => {
   const removal = { id: 'removal', at: { observe: 'update-counted' }, leave: last, roster: true };
-  await expectDeparture(new HospitalProject({}, { ...slowDisks, faults: [delay, removal] }));
+  // The exchange of keys for masks would wait out the delay, so that the site's update would not be late.
+  const unmasked = { secureAggregation: 'off' };
+  await expectDeparture(new HospitalProject(unmasked, { ...slowDisks, faults: [delay, removal] }));
 });

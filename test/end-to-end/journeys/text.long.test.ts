@@ -136,7 +136,7 @@ test('two live sites tune it, one is killed, and transformers scores the adapter
 
   // The second site is killed after its first update, and its trainer ends with it.
   const releases = join(killed.folder, 'worker-01/releases.jsonl');
-  const hasTrained = (): boolean => existsSync(releases) && readFileSync(releases, 'utf8').includes('"masked update"');
+  const hasTrained = (): boolean => existsSync(releases) && readFileSync(releases, 'utf8').includes('"update"');
   await expect.poll(hasTrained, patiently).toBe(true);
   const ofKilled = listProcesses(nodes[1]!.pid);
   expect(sum(ofKilled.map(readPeakBytes))).toBeGreaterThan(0.4e9);

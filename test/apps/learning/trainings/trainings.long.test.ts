@@ -149,7 +149,8 @@ test('a site runs its own copy of a module, and declines if that differs', async
   const halving = 'export default { afterTraining: ({ update }) => ({ update: update.map((change) => change / 2) }) };';
   const files = { 'half.mjs': halving, 'site-0/half.mjs': halving, 'site-1/half.mjs': halving.replace('2', '3') };
   const sites = [8, 100].map((weight) => ({ weight, count: 10 }));
-  const words = { ...JSON.parse(scenarioText({ trainer, strategy: 'half' }, 2)), strategies: { half: './half.mjs' } };
+  const training = { trainer, strategy: 'half', secureAggregation: 'off' };
+  const words = { ...JSON.parse(scenarioText(training, 2)), strategies: { half: './half.mjs' } };
   const net = await running({}, sites, { ...files, 'net.yaml': JSON.stringify(words) });
   for (const index of sites.keys()) await net.join(index, '--site', '.', '--trainer', trainer, '--trainer', 'half.mjs');
   expect(await net.training('wait')).toMatch(/worker-01 declined: .*of each module/u);
