@@ -39,7 +39,7 @@ const usualVisits = fc.record({
   end: fc.constantFrom('2040-01-31', '2040-01-31', '2040-01-31', '2040-01-31', '', '2020-02-03'),
 });
 
-const oddNumbers = ['3,5', '1.234', '1,234', '1.234,5', 1e9, 0.5];
+const oddNumbers = ['3,5', '1.234', '1,234', '1.234,5', -7, 0.5];
 const oddTexts = ['say "no"', 'a  b', 'a;b', 'a\tb', 'a\nb', 'Total', '# 1', 'ILL', 'north', 'Zoë', 'weight'];
 const oddAnswers = ['I consent', 'withdrawn', 'no', '2', true, '13/02/2040', '02/13/2040'];
 const oddCells = fc.constantFrom<Cell>(...oddNumbers, ...oddTexts, ...oddAnswers, '', ' ', 'NA', null);
@@ -55,6 +55,9 @@ interface Person {
 const usualPersons = fc.record({ visits: fc.array(usualVisits, { minLength: 1, maxLength: 3 }) });
 const oddPersons = fc.record({ visits: fc.array(usualVisits, { minLength: 1, maxLength: 3 }), odd: oddFields });
 
+/** No mark is the sum of others. A line with the word Total and such sums is no person's row, and stops the site. */
+const markBase = 1_000;
+
 /** A row's `mark` tells its person, and which of that person's rows it is. */
 function rowsOf({ visits, odd = {} }: Person, number: number, form: Form): Row[] {
   return visits.slice(0, form.hasIds ? undefined : 1).map((visit, place) => {
@@ -63,7 +66,7 @@ function rowsOf({ visits, odd = {} }: Person, number: number, form: Form): Row[]
     return {
       ward,
       ...(form.hasIds && { patient_id: place === 1 ? `P${number}` : `p${number}` }),
-      mark: 10 * number + place,
+      mark: markBase + 10 * number + place,
       weight,
       ...(form.consent !== 'none' && { [form.consent]: given }),
       ...(form.hasEnd && { consent_until: end }),
@@ -97,7 +100,7 @@ function otherRowsIn(part: Dataset | undefined, person: number): number[][] {
   return Array.from(part.labels, (label, row) => [
     ...part.values.subarray(row * part.width, (row + 1) * part.width),
     label,
-  ]).filter(([mark]) => Math.floor(mark! / 10) !== person);
+  ]).filter(([mark]) => Math.floor((mark! - markBase) / 10) !== person);
 }
 
 test('changing, adding or removing one person leaves the values and the side of every other row as they were', () => {
