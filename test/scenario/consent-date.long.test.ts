@@ -45,7 +45,7 @@ test.for(Object.entries(sources))('a run on %s judges by today, and repeats a ye
   const { project, run } = makeProject(source);
   setToday('2031-06-01');
   const first = await run('run visits.yaml', 'first');
-  expect(first.told).toContain('lapsed by 2031-06-01 in 10 rows');
+  expect(first.told).toContain('in 10 rows has lapsed by 2031-06-01');
   expect(first.resolved).toMatch(/date: "?2031-06-01/u);
   expect(first.replay).toContain('--set training.consent.date=2031-06-01');
 
@@ -54,7 +54,7 @@ test.for(Object.entries(sources))('a run on %s judges by today, and repeats a ye
   const printed = await run(first.replay.replace('npx orrery ', ''), 'printed');
   const stored = await run('run first/scenario.resolved.yaml', 'stored');
   expect([printed.trace, stored.trace]).toEqual([first.trace, first.trace]);
-  expect((await run('run visits.yaml', 'later')).told).toContain('lapsed by 2032-06-01 in 20 rows');
+  expect((await run('run visits.yaml', 'later')).told).toContain('in 20 rows has lapsed by 2032-06-01');
 });
 
 test('a run whose table has no dates of consents is the same on any day', async () => {
@@ -75,7 +75,7 @@ test.for(['visits.yaml', 'first/scenario.resolved.yaml'])(
     await run('run visits.yaml', 'first');
     setToday('2032-06-01');
     const resumed = await run(`run ${file} --resume first --set training.rounds=2`, 'resumed');
-    expect(resumed.told).toContain('lapsed by 2032-06-01 in 20 rows');
+    expect(resumed.told).toContain('in 20 rows has lapsed by 2032-06-01');
     expect(resumed.resolved).toMatch(/date: "?2032-06-01/u);
   },
 );

@@ -3,6 +3,7 @@
  * input. The helpers here turn each of these into a message that names the function and the remedy.
  */
 import { InvariantViolation } from '../assert.ts';
+import { ConsentDateMissing } from '../consent-date.ts';
 import { abridged, printable } from '../text/plain-words.ts';
 
 /** A mistake in a user's function. Its message is complete, and needs no stack. */
@@ -71,6 +72,7 @@ export const isChangeOfFrozen = (error: unknown): error is TypeError =>
 /** Names the function in what it threw. Refusals, such as `TaskRefused`, are answers and stay as they are. */
 export function thrownBy(what: string, error: unknown): unknown {
   if (!(error instanceof Error)) return new UserMistake(`${what} threw ${describeValue(error)}`);
+  if (error instanceof ConsentDateMissing) return error;
   if (error instanceof UserMistake || /(?:Refused|Unavailable)$/u.test(error.name)) return error;
   const [, file, position] = /^\s+at .*[\\/]([^\\/?#:]+)[^\\/:]*(:\d+:\d+)\)?$/mu.exec(error.stack ?? '') ?? [];
   const place = file === undefined || error instanceof InvariantViolation ? '' : ` at ${file}${position}`;

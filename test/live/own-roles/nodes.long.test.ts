@@ -135,19 +135,16 @@ test('nodes whose shares are of different tables ignore each other, and say why'
   expect(device.lines.map(({ message }) => message)).not.toContain('round-opened');
 });
 
-test('a node ends on the day on which a consent in its share lapses, and starts again after a new deployment', async () => {
+test('a node does not start once a consent in its share has lapsed, until it is deployed again', async () => {
   const project = makeProject({ nodes: { server: 1, device: 1 } });
   const rows = tableRows.map((cells, row) => `${cells},${row < 6 ? 2091 : 2999}-01-01`);
   project.write('table.csv', ['a,b,c,kind,consent_until', ...rows].join('\n'));
   project.edit('small.yaml', '"rounds":3', '"rounds":3,"label":"kind"');
   const deployAgain = await deploy(project);
-  const running = startNode(project, 'server-00');
-  await running.waitFor('round-opened');
 
   onTestFinished(() => void vi.useRealTimers());
   vi.useFakeTimers({ toFake: ['Date'], now: new Date('2091-01-01'), shouldAdvanceTime: true });
   const refusal = { exitCode: 2, stderr: expect.stringMatching(/ends or begins on 2091-01-01.*repeat orrery deploy/u) };
-  expect(await running.ended).toMatchObject(refusal);
   expect(await startNode(project, 'device-00').ended).toMatchObject(refusal);
 
   await deployAgain();

@@ -60,20 +60,17 @@ const describeWho = (count: number, { unit = 'person' }: Pick<ScreeningRules, 'u
   `${unit === 'row' ? 'in' : 'of'} ${counted(count, unit)}`;
 
 /** What a column has, as in "a withdrawal". */
-function describeContent(
-  { column, polarity, answers, dates, isOfSingleCells }: AnyFinding,
-  { at }: ScreeningRules,
-): string {
-  const day = at?.slice(0, 10);
-  if (dates === 'ends') return `a consent that has lapsed by ${day}`;
-  if (dates === 'starts') return `a consent that begins after ${day}`;
+function describeContent({ column, polarity, answers, isOfSingleCells }: Finding): string {
   if (isOfSingleCells === true) return `a cell such as ${quoted(visibleText(column.cells[answers.indexOf('no')]!))}`;
   return polarity === 'withdrawals' ? 'a withdrawal' : 'no clear yes';
 }
 
 function describeFinding(finding: AnyFinding, rules: ScreeningRules): string {
-  const { column, persons } = finding;
-  return `column ${quoted(column.name)} has ${describeContent(finding, rules)} ${describeWho(persons.size, rules)}`;
+  const { column, persons, dates } = finding;
+  const who = describeWho(persons.size, rules);
+  if (dates === undefined) return `column ${quoted(column.name)} has ${describeContent(finding)} ${who}`;
+  const fault = dates === 'ends' ? 'has lapsed by' : 'begins after';
+  return `column ${quoted(column.name)} says that the consent ${who} ${fault} ${rules.at?.slice(0, 10)}`;
 }
 
 function describeUnknown({ column, unknown, dates }: AnyFinding, { unit }: ScreeningRules): string[] {
@@ -87,8 +84,9 @@ function describeUnknown({ column, unknown, dates }: AnyFinding, { unit }: Scree
 }
 
 function describeApplied(finding: AnyFinding, rules: ScreeningRules): string {
-  const { column, polarity, weight, answers, unknown } = finding;
-  const effect = rules.unit === 'row' ? '. Such rows are left out' : ', whose rows are left out';
+  const { column, polarity, weight, answers, unknown, dates } = finding;
+  const ofPersons = dates === undefined ? ', whose rows are left out' : '. Their rows are left out';
+  const effect = rules.unit === 'row' ? '. Such rows are left out' : ofPersons;
   const hasNoYes = polarity === 'answers' && !answers.includes('yes');
   const isInferred =
     weight === 'doubtful' || (column.declared === undefined && meaningOf(column)?.match !== 'unambiguous');

@@ -192,7 +192,7 @@ test('a simulated site judges the ends of consents by consent.date, or else by t
   expect([judged.exitCode, judged.weight]).toEqual([0, (await train(dated.slice(10))).weight]);
   expect(undated.weight).toBe(judged.weight);
   expect((await train(dated, { date: '2000-01-01' })).weight).not.toBe(judged.weight);
-  expect(judged.told).toContain('has lapsed by 2030-01-01 in 10 rows');
+  expect(judged.told).toContain('in 10 rows has lapsed by 2030-01-01');
   expect((await train(dated, { date: '2030-01-01', rows: 'enrolled' })).told).toContain('keep only its date');
 });
 
