@@ -63,6 +63,10 @@ it('only workers start a trainer, each in its own site, and one with another mod
   const sites = [{ count: 3_000_000, weight: 1 }, { count: 1_000_000, weight: 5 }, { tensor: 'other' }];
   const project = await deployed(readingSites, sites);
   expect(await project.load('aggregator-00')).toMatchObject({ program: undefined });
+  for (const id of ['worker-00', 'worker-01', 'worker-02']) {
+    const config = `${host}/${id}/node.yaml`;
+    project.write(config, `${project.read(config)}trainer: ${readingSites.trainer}\n`);
+  }
   const { weight, logs } = await train(project, ['far/site-0', 'far/site-1/own.json', 'far/site-2']);
   expect(weight).toBe(2);
   expect(logs[1]).toContain('worker-02 is refused: its trainer has another model, without w of the shape [1]');

@@ -10,8 +10,8 @@ const sorted: Cell = (row) => (row < 30 ? 'ill' : 'well');
 const amount: Cell = (row) => (row * 37) % 101;
 
 /** Whether the column is a feature beside one of noise. */
-function isFeature(name: string, cell: Cell, outcome: Cell, options: OwnOptions = {}, rows = 60): boolean {
-  const lines = Array.from({ length: rows }, (_, row) => [cell(row), row % 7, outcome(row)].join());
+function isFeature(name: string, cell: Cell, outcome: Cell, options: OwnOptions = {}): boolean {
+  const lines = Array.from({ length: 120 }, (_, row) => [cell(row), row % 7, outcome(row)].join());
   const bytes = Buffer.from([`${name},noise,outcome`, ...lines].join('\n'));
   const { reading } = parseCsv({ name: 'a.csv', bytes }, { label: 'outcome', ...options }, gunzipSync);
   return reading.features.some(({ column }) => column === name);
@@ -31,15 +31,9 @@ it.each<[string, Cell, Cell, OwnOptions?]>([
 it.each<[string, Cell, Cell, OwnOptions?]>([
   ['outcome_before', (row) => mixed(row === 3 ? 4 : row), mixed],
   ['area', (row) => 2 * Number(amount(row)), amount, { predict: 'numbers' }],
+  ['ward', (row) => ['east', 'west'][row % 2]!, mixed],
   ['rownames', (row) => row + 1, mixed],
   ['year', (row) => 1960 + row, sorted],
 ])('keeps %s', (name, cell, outcome, options = {}) => {
   expect(isFeature(name, cell, outcome, options)).toBe(true);
-});
-
-it('asks about another column that is right in each of many rows', () => {
-  const ward: Cell = (row) => ['east', 'west'][row % 2]!;
-  expect(() => isFeature('ward', ward, mixed, {}, 120)).toThrow(/training\.ignore.*training\.categories/u);
-  expect(isFeature('ward', ward, mixed, { categories: ['ward'] }, 120)).toBe(true);
-  expect(isFeature('ward', ward, mixed, { ignore: ['ward'] }, 120)).toBe(false);
 });

@@ -2,15 +2,12 @@
  * Finds the columns that give the label away: its copies, and the row numbers of a table that is sorted by it. A model
  * that learns from one scores well on the test rows, and fails on new ones.
  */
-import { DatasetRefused } from '../dataset.ts';
 import { wordsOf } from '../split-names.ts';
 import type { TableCells } from './cells.ts';
 import { quoted } from './values.ts';
 
 /** In fewer rows, a column may follow the label by chance. */
 const rowsMin = 20;
-/** A column of another name and other values may be a good feature, unless it is right in this many rows. */
-const rowsOfUnrelatedMin = 100;
 /** With fewer rows for each class, any column of different values maps onto the classes. */
 const rowsPerClassMin = 5;
 
@@ -47,7 +44,7 @@ function findMapping(cells: TableCells, column: number, label: number): Mapping 
   return { rows, values: labelOf.size, isIdentity: [...labelOf].every(([value, learned]) => value === learned) };
 }
 
-/** Whether a column is the label under another name or in other words. Throws `DatasetRefused` if that is unclear. */
+/** Whether a column is the label under another name or in other words. */
 function isCopy(cells: TableCells, column: number, label: number): boolean {
   const mapping = findMapping(cells, column, label);
   if (mapping === undefined || mapping.rows < rowsMin || mapping.values < 2) return false;
@@ -57,12 +54,8 @@ function isCopy(cells: TableCells, column: number, label: number): boolean {
   const isNamedAlike = labelWords.length > 0 && labelWords.every((word) => wordsOf(name).includes(word));
   // Two columns of 0 and 1 are equal more easily than two of names or amounts.
   const areFlags = mapping.values === 2 && cells.numbers[column]! > 0;
-  if ((mapping.isIdentity && !areFlags) || (hasClasses && isNamedAlike)) return true;
-  if (!hasClasses || mapping.rows < rowsOfUnrelatedMin) return false;
-
-  const found = `column ${quoted(name)} tells ${quoted(labelName)} in all ${mapping.rows} rows, so it may be a copy of it`;
-  const remedy = `training.ignore: [${quoted(name)}] leaves it out, and training.categories: [${quoted(name)}] keeps it`;
-  throw new DatasetRefused(cells.name, `${found}: ${remedy}`);
+  // A column of another name and other values may be a feature that is simply always right.
+  return (mapping.isIdentity && !areFlags) || (hasClasses && isNamedAlike);
 }
 
 /** Whether a column's number rises by 1 from each row to the next. */
@@ -85,7 +78,7 @@ function isInOrder(cells: TableCells, label: number): boolean {
   return 2 * changes < changesByChance || steps.has(1) !== steps.has(-1);
 }
 
-/** The `candidates` that give one of the `outputs` away, each with the reason. Throws `DatasetRefused`. */
+/** The `candidates` that give one of the `outputs` away, each with the reason. */
 export function findLabelLeaks(
   cells: TableCells,
   candidates: readonly number[],
