@@ -47,15 +47,9 @@ export interface TableChoice {
 type ReadFile = ListedFile & { readonly entry: FolderEntry };
 
 /** Opens a file as a table and applies `find` to it. Returns undefined if the file is not a table. */
-function inspect<Found>(
-  { entry }: ReadFile,
-  find: (table: TableFile) => Found,
-  { isPrivate = false } = {},
-): Found | undefined {
+function inspect<Found>({ entry }: ReadFile, find: (table: TableFile) => Found): Found | undefined {
   try {
-    return find(
-      openTableFile({ ...entry, isTest: false, isPrivate, keys: partitionKeysOf(entry.name) }, null, gunzipData),
-    );
+    return find(openTableFile({ ...entry, isTest: false, keys: partitionKeysOf(entry.name) }, null, gunzipData));
   } catch (error) {
     if (error instanceof DatasetRefused) return undefined;
     throw error;
@@ -133,16 +127,11 @@ function markOtherTables(files: readonly ReadFile[], main: ReadFile, choice: Tab
 
   const columns = inspect(main, ownColumnsOf);
   const needed = choice.columns && hasColumns(main, choice.columns) === true ? choice.columns : undefined;
-  // Under `privacy` no row may set a file aside, and the rows have a say in which line counts as the header.
-  const firstLineOf = (file: ReadFile): readonly string[] => inspect(file, ownColumnsOf, { isPrivate: true }) ?? [];
-  const mainLine = firstLineOf(main);
-  const hasFirstLineOfMain = (file: ReadFile): boolean => mainLine.length > 1 && areAlike(firstLineOf(file), mainLine);
   const firstFields = inspect(main, findFirstFields);
   const isOther = (file: ReadFile): boolean => {
     // One odd cell can hide the header from the usual reader, and must not take a whole file out of a private training.
     if (firstFields !== undefined && inspect(file, findFirstFields) === firstFields) return false;
     if (needed !== undefined) return hasColumns(file, needed) === false;
-    if (hasFirstLineOfMain(file)) return false;
     return columns !== undefined && inspect(file, (table) => areAlike(ownColumnsOf(table), columns)) === false;
   };
   return files.map((file) => {

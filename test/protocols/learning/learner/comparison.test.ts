@@ -189,7 +189,9 @@ test.each([buffered, gossiping])('a private model is compared once, and still ge
   const privacy = { mechanism: 'dp-sgd', epsilon: 8 };
   const section = { ...wageTraining, label: undefined, batch: undefined, privacy };
   const { of, models } = await runSites(way, [wages(400), wages(410)], section);
-  expect(of('site-compared', 0).map(({ data }) => data)).toMatchObject([{ weights: models[0].weights, samples: 80 }]);
+  // Each row is held out by its own hash, so their number is only near a fifth.
+  const samples = expect.toSatisfy((rows: number) => rows > 55 && rows < 105);
+  expect(of('site-compared', 0).map(({ data }) => data)).toMatchObject([{ weights: models[0].weights, samples }]);
   expect(of('site-compared', 0)[0].data.figures.alone.loss).toBeLessThan(0.11);
   expect(models[0].evaluation.sites).toBe(2);
 });
