@@ -1,7 +1,7 @@
 /**
- * The operations of a peer as commands. Arguments and flags have the names of the input fields, apart from
- * the three that make `consentColumns`. A test compares
- * them with the schemas. The schemas themselves are not imported, because they would slow down every command.
+ * The operations of a peer as commands. Arguments and flags have the names of the input fields, apart from the three
+ * flags that make `consentColumns`, and a test compares them with the schemas. The schemas themselves are not imported,
+ * because they would slow down every command.
  */
 
 /** `<n>` is a number. `<file>` is read and sent as bytes, except that `--out` receives the bytes of the result. */

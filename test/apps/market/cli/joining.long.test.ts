@@ -3,6 +3,7 @@ import { existsSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
+import { walletWith } from '../../../../src/apps/chain/cli/wallets.ts';
 import { patiently } from '../../../support/patience.ts';
 import { freeRange } from '../../../support/ports.ts';
 import { temporaryFolder } from '../../../support/temporary-folder.ts';
@@ -46,7 +47,7 @@ const transfer = (folder: string, from: string, to: string, amount: number | str
   succeeds('chain', 'transfer', to, `${amount}`, '--from', from, '--net', folder, ...slowly);
 const balanceOf = async (folder: string, account: string): Promise<number> =>
   Number((await succeeds('chain', 'account', account, '--net', folder))['balance']);
-const shop = '5'.repeat(64);
+const shop = walletWith(new Uint8Array(32).fill(5)).account;
 
 test('a provider and a requester lose their folders, are restored, work on, and spend', async () => {
   const { network, entrance } = await foundMarket();
