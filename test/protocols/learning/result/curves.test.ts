@@ -194,7 +194,7 @@ test('under masks and a privacy budget, the model gets a score without the count
   expect(observed('site-released').filter(({ samples }) => samples !== undefined)).toEqual([]);
   expect(result.evaluation).toHaveProperty('accuracy');
   expect(result.note).toContain('how many persons it holds out');
-  expect(result.note).toContain('a gap at a site that has neither a person column nor a test file');
+  expect(result.note).toContain("The training's ε covers the score. ");
 });
 
 test('a training can stop early by the AUC of all rows', async () => {
