@@ -180,14 +180,15 @@ function judgeCells(column: TextColumn, { persons, isPrivate }: TableContext): F
 const isClearNo = (cell: string): boolean => readAnswer(cell) === 'no' || readRefusal(cell) !== undefined;
 
 /** Judges a column such as `consent_form`, which may ask for a consent or describe one. */
-function judgeMention(column: TextColumn, { persons, isPrivate, hasPlainQuestion }: TableContext): Finding[] {
+function judgeMention(column: TextColumn, table: TableContext): Finding[] {
+  const { persons, isPrivate, hasPlainQuestion } = table;
   const refusals = findRefusing(column, persons, isClearNo);
   if (hasPlainQuestion) return [doubt(refusals)];
 
   const asked = applyColumn(column, 'answers', persons);
   const content = isPrivate ? 'answers' : readTogether(column);
   if (content === 'answers') return [asked];
-  if (content === 'scale') return [];
+  if (content === 'scale') return judgeCells(column, table);
   const tellsPersonsApart = new Set(column.cells).size > 1;
   return content === 'options' && tellsPersonsApart ? [refusals, doubt(asked)] : [refusals];
 }

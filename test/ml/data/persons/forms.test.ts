@@ -160,6 +160,7 @@ test.each([
   ['consent_clerk', 'Ann|Bob|Cy|Di|Ed|Flo|Gus|Hal|refused', 'i'],
   ['consented_at', '2026-01-01 10:00||2026-01-02 11:00', 'b'],
   ['consent_signed', '45658||45659', 'b'],
+  ['consent_form', '11|12|13|14|withdrawn', 'e'],
 ])('%s = %s leaves out %j', (name, cells, leftOut) => {
   expect(screen(name, cells).leftOut).toBe(leftOut);
 });
