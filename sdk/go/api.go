@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input b1a9eb33e2a7a0ee50e9e96d7358230abb849ef2989d810b38a0516d76caa60f.
+// Written by `npm run freeze` from the input 11a21b7896b0b8eeee75076d676a22e317080d79e20c6963e186b8817f93a823.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -2039,6 +2039,21 @@ func (e MarketModel200JSONResponseBodyResultResultFormat) Valid() bool {
 	}
 }
 
+// Defines values for MarketOffers200JSONResponseBodyResultConsentColumns0.
+const (
+	MarketOffers200JSONResponseBodyResultConsentColumns0Ignore MarketOffers200JSONResponseBodyResultConsentColumns0 = "ignore"
+)
+
+// Valid indicates whether the value is a known member of the MarketOffers200JSONResponseBodyResultConsentColumns0 enum.
+func (e MarketOffers200JSONResponseBodyResultConsentColumns0) Valid() bool {
+	switch e {
+	case MarketOffers200JSONResponseBodyResultConsentColumns0Ignore:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for MarketPost200JSONResponseBodyResultTuning.
 const (
 	MarketPost200JSONResponseBodyResultTuningMatched MarketPost200JSONResponseBodyResultTuning = "matched"
@@ -3961,6 +3976,48 @@ type MarketOfferJSONBody struct {
 
 // MarketOffersJSONBody defines body for MarketOffers for application/json ContentType.
 type MarketOffersJSONBody = map[string]any
+
+// MarketOffers200JSONResponseBodyResultConsentColumns0 defines model for MarketOffers200JSONResponseBody.Result.ConsentColumns.0.
+type MarketOffers200JSONResponseBodyResultConsentColumns0 string
+
+// MarketOffers200JSONResponseBodyResultConsentColumns1 defines model for MarketOffers200JSONResponseBody.Result.ConsentColumns.1.
+type MarketOffers200JSONResponseBodyResultConsentColumns1 struct {
+	No  *[]MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item  `json:"no,omitempty"`
+	Yes *[]MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item `json:"yes,omitempty"`
+}
+
+// MarketOffers200JSONResponseBodyResultConsentColumns1No0 defines model for MarketOffers200JSONResponseBody.Result.ConsentColumns.1.No.0.
+type MarketOffers200JSONResponseBodyResultConsentColumns1No0 = string
+
+// MarketOffers200JSONResponseBodyResultConsentColumns1No1 defines model for MarketOffers200JSONResponseBody.Result.ConsentColumns.1.No.1.
+type MarketOffers200JSONResponseBodyResultConsentColumns1No1 = float64
+
+// MarketOffers200JSONResponseBodyResultConsentColumns1No2 defines model for MarketOffers200JSONResponseBody.Result.ConsentColumns.1.No.2.
+type MarketOffers200JSONResponseBodyResultConsentColumns1No2 = bool
+
+// MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item defines model for MarketOffers200JSONResponseBody.Result.ConsentColumns.1.No.Item.
+type MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item struct {
+	union json.RawMessage
+}
+
+// MarketOffers200JSONResponseBodyResultConsentColumns1Yes0 defines model for MarketOffers200JSONResponseBody.Result.ConsentColumns.1.Yes.0.
+type MarketOffers200JSONResponseBodyResultConsentColumns1Yes0 = string
+
+// MarketOffers200JSONResponseBodyResultConsentColumns1Yes1 defines model for MarketOffers200JSONResponseBody.Result.ConsentColumns.1.Yes.1.
+type MarketOffers200JSONResponseBodyResultConsentColumns1Yes1 = float64
+
+// MarketOffers200JSONResponseBodyResultConsentColumns1Yes2 defines model for MarketOffers200JSONResponseBody.Result.ConsentColumns.1.Yes.2.
+type MarketOffers200JSONResponseBodyResultConsentColumns1Yes2 = bool
+
+// MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item defines model for MarketOffers200JSONResponseBody.Result.ConsentColumns.1.Yes.Item.
+type MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item struct {
+	union json.RawMessage
+}
+
+// MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties defines model for MarketOffers200JSONResponseBody.Result.ConsentColumns.AdditionalProperties.
+type MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties struct {
+	union json.RawMessage
+}
 
 // MarketPostJSONBody defines body for MarketPost for application/json ContentType.
 type MarketPostJSONBody struct {
@@ -7673,6 +7730,304 @@ func (t MarketModel200JSONResponseBody_Result_Spent) MarshalJSON() ([]byte, erro
 }
 
 func (t *MarketModel200JSONResponseBody_Result_Spent) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketOffers200JSONResponseBodyResultConsentColumns1No0 returns the union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item as a MarketOffers200JSONResponseBodyResultConsentColumns1No0
+func (t MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) AsMarketOffers200JSONResponseBodyResultConsentColumns1No0() (MarketOffers200JSONResponseBodyResultConsentColumns1No0, error) {
+	var body MarketOffers200JSONResponseBodyResultConsentColumns1No0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketOffers200JSONResponseBodyResultConsentColumns1No0 overwrites any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item as the provided MarketOffers200JSONResponseBodyResultConsentColumns1No0
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) FromMarketOffers200JSONResponseBodyResultConsentColumns1No0(v MarketOffers200JSONResponseBodyResultConsentColumns1No0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketOffers200JSONResponseBodyResultConsentColumns1No0 performs a merge with any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item, using the provided MarketOffers200JSONResponseBodyResultConsentColumns1No0
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) MergeMarketOffers200JSONResponseBodyResultConsentColumns1No0(v MarketOffers200JSONResponseBodyResultConsentColumns1No0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketOffers200JSONResponseBodyResultConsentColumns1No1 returns the union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item as a MarketOffers200JSONResponseBodyResultConsentColumns1No1
+func (t MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) AsMarketOffers200JSONResponseBodyResultConsentColumns1No1() (MarketOffers200JSONResponseBodyResultConsentColumns1No1, error) {
+	var body MarketOffers200JSONResponseBodyResultConsentColumns1No1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketOffers200JSONResponseBodyResultConsentColumns1No1 overwrites any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item as the provided MarketOffers200JSONResponseBodyResultConsentColumns1No1
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) FromMarketOffers200JSONResponseBodyResultConsentColumns1No1(v MarketOffers200JSONResponseBodyResultConsentColumns1No1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketOffers200JSONResponseBodyResultConsentColumns1No1 performs a merge with any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item, using the provided MarketOffers200JSONResponseBodyResultConsentColumns1No1
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) MergeMarketOffers200JSONResponseBodyResultConsentColumns1No1(v MarketOffers200JSONResponseBodyResultConsentColumns1No1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketOffers200JSONResponseBodyResultConsentColumns1No2 returns the union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item as a MarketOffers200JSONResponseBodyResultConsentColumns1No2
+func (t MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) AsMarketOffers200JSONResponseBodyResultConsentColumns1No2() (MarketOffers200JSONResponseBodyResultConsentColumns1No2, error) {
+	var body MarketOffers200JSONResponseBodyResultConsentColumns1No2
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketOffers200JSONResponseBodyResultConsentColumns1No2 overwrites any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item as the provided MarketOffers200JSONResponseBodyResultConsentColumns1No2
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) FromMarketOffers200JSONResponseBodyResultConsentColumns1No2(v MarketOffers200JSONResponseBodyResultConsentColumns1No2) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketOffers200JSONResponseBodyResultConsentColumns1No2 performs a merge with any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item, using the provided MarketOffers200JSONResponseBodyResultConsentColumns1No2
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) MergeMarketOffers200JSONResponseBodyResultConsentColumns1No2(v MarketOffers200JSONResponseBodyResultConsentColumns1No2) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// UnmarshalText sets the union from the text of a path, query, header or cookie
+// parameter, which carries no JSON type.
+// Text that is exactly a JSON boolean or number, with nothing around it, is taken as one; anything else is a string.
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) UnmarshalText(text []byte) error {
+	var value any
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	if len(bytes.TrimSpace(text)) == len(text) && json.Valid(text) && decoder.Decode(&value) == nil {
+		if _, ok := value.(bool); ok {
+			t.union = append(json.RawMessage(nil), text...)
+			return nil
+		}
+		if number, ok := value.(json.Number); ok {
+			t.union = json.RawMessage(number.String())
+			return nil
+		}
+	}
+	b, err := runtime.JSONMarshal(string(text))
+	if err != nil {
+		return err
+	}
+	t.union = b
+	return nil
+}
+
+// Bind implements runtime.Binder, which binds exploded query parameters; see UnmarshalText.
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) Bind(src string) error {
+	return t.UnmarshalText([]byte(src))
+}
+
+func (t MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_No_Item) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketOffers200JSONResponseBodyResultConsentColumns1Yes0 returns the union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item as a MarketOffers200JSONResponseBodyResultConsentColumns1Yes0
+func (t MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) AsMarketOffers200JSONResponseBodyResultConsentColumns1Yes0() (MarketOffers200JSONResponseBodyResultConsentColumns1Yes0, error) {
+	var body MarketOffers200JSONResponseBodyResultConsentColumns1Yes0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketOffers200JSONResponseBodyResultConsentColumns1Yes0 overwrites any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item as the provided MarketOffers200JSONResponseBodyResultConsentColumns1Yes0
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) FromMarketOffers200JSONResponseBodyResultConsentColumns1Yes0(v MarketOffers200JSONResponseBodyResultConsentColumns1Yes0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketOffers200JSONResponseBodyResultConsentColumns1Yes0 performs a merge with any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item, using the provided MarketOffers200JSONResponseBodyResultConsentColumns1Yes0
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) MergeMarketOffers200JSONResponseBodyResultConsentColumns1Yes0(v MarketOffers200JSONResponseBodyResultConsentColumns1Yes0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketOffers200JSONResponseBodyResultConsentColumns1Yes1 returns the union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item as a MarketOffers200JSONResponseBodyResultConsentColumns1Yes1
+func (t MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) AsMarketOffers200JSONResponseBodyResultConsentColumns1Yes1() (MarketOffers200JSONResponseBodyResultConsentColumns1Yes1, error) {
+	var body MarketOffers200JSONResponseBodyResultConsentColumns1Yes1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketOffers200JSONResponseBodyResultConsentColumns1Yes1 overwrites any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item as the provided MarketOffers200JSONResponseBodyResultConsentColumns1Yes1
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) FromMarketOffers200JSONResponseBodyResultConsentColumns1Yes1(v MarketOffers200JSONResponseBodyResultConsentColumns1Yes1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketOffers200JSONResponseBodyResultConsentColumns1Yes1 performs a merge with any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item, using the provided MarketOffers200JSONResponseBodyResultConsentColumns1Yes1
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) MergeMarketOffers200JSONResponseBodyResultConsentColumns1Yes1(v MarketOffers200JSONResponseBodyResultConsentColumns1Yes1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketOffers200JSONResponseBodyResultConsentColumns1Yes2 returns the union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item as a MarketOffers200JSONResponseBodyResultConsentColumns1Yes2
+func (t MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) AsMarketOffers200JSONResponseBodyResultConsentColumns1Yes2() (MarketOffers200JSONResponseBodyResultConsentColumns1Yes2, error) {
+	var body MarketOffers200JSONResponseBodyResultConsentColumns1Yes2
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketOffers200JSONResponseBodyResultConsentColumns1Yes2 overwrites any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item as the provided MarketOffers200JSONResponseBodyResultConsentColumns1Yes2
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) FromMarketOffers200JSONResponseBodyResultConsentColumns1Yes2(v MarketOffers200JSONResponseBodyResultConsentColumns1Yes2) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketOffers200JSONResponseBodyResultConsentColumns1Yes2 performs a merge with any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item, using the provided MarketOffers200JSONResponseBodyResultConsentColumns1Yes2
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) MergeMarketOffers200JSONResponseBodyResultConsentColumns1Yes2(v MarketOffers200JSONResponseBodyResultConsentColumns1Yes2) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// UnmarshalText sets the union from the text of a path, query, header or cookie
+// parameter, which carries no JSON type.
+// Text that is exactly a JSON boolean or number, with nothing around it, is taken as one; anything else is a string.
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) UnmarshalText(text []byte) error {
+	var value any
+	decoder := json.NewDecoder(bytes.NewReader(text))
+	decoder.UseNumber()
+	if len(bytes.TrimSpace(text)) == len(text) && json.Valid(text) && decoder.Decode(&value) == nil {
+		if _, ok := value.(bool); ok {
+			t.union = append(json.RawMessage(nil), text...)
+			return nil
+		}
+		if number, ok := value.(json.Number); ok {
+			t.union = json.RawMessage(number.String())
+			return nil
+		}
+	}
+	b, err := runtime.JSONMarshal(string(text))
+	if err != nil {
+		return err
+	}
+	t.union = b
+	return nil
+}
+
+// Bind implements runtime.Binder, which binds exploded query parameters; see UnmarshalText.
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) Bind(src string) error {
+	return t.UnmarshalText([]byte(src))
+}
+
+func (t MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_1_Yes_Item) UnmarshalJSON(b []byte) error {
+	err := t.union.UnmarshalJSON(b)
+	return err
+}
+
+// AsMarketOffers200JSONResponseBodyResultConsentColumns0 returns the union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties as a MarketOffers200JSONResponseBodyResultConsentColumns0
+func (t MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties) AsMarketOffers200JSONResponseBodyResultConsentColumns0() (MarketOffers200JSONResponseBodyResultConsentColumns0, error) {
+	var body MarketOffers200JSONResponseBodyResultConsentColumns0
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketOffers200JSONResponseBodyResultConsentColumns0 overwrites any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties as the provided MarketOffers200JSONResponseBodyResultConsentColumns0
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties) FromMarketOffers200JSONResponseBodyResultConsentColumns0(v MarketOffers200JSONResponseBodyResultConsentColumns0) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketOffers200JSONResponseBodyResultConsentColumns0 performs a merge with any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties, using the provided MarketOffers200JSONResponseBodyResultConsentColumns0
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties) MergeMarketOffers200JSONResponseBodyResultConsentColumns0(v MarketOffers200JSONResponseBodyResultConsentColumns0) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+// AsMarketOffers200JSONResponseBodyResultConsentColumns1 returns the union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties as a MarketOffers200JSONResponseBodyResultConsentColumns1
+func (t MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties) AsMarketOffers200JSONResponseBodyResultConsentColumns1() (MarketOffers200JSONResponseBodyResultConsentColumns1, error) {
+	var body MarketOffers200JSONResponseBodyResultConsentColumns1
+	err := runtime.JSONUnmarshal(t.union, &body)
+	return body, err
+}
+
+// FromMarketOffers200JSONResponseBodyResultConsentColumns1 overwrites any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties as the provided MarketOffers200JSONResponseBodyResultConsentColumns1
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties) FromMarketOffers200JSONResponseBodyResultConsentColumns1(v MarketOffers200JSONResponseBodyResultConsentColumns1) error {
+	b, err := runtime.JSONMarshal(v)
+	t.union = b
+	return err
+}
+
+// MergeMarketOffers200JSONResponseBodyResultConsentColumns1 performs a merge with any union data inside the MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties, using the provided MarketOffers200JSONResponseBodyResultConsentColumns1
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties) MergeMarketOffers200JSONResponseBodyResultConsentColumns1(v MarketOffers200JSONResponseBodyResultConsentColumns1) error {
+	b, err := runtime.JSONMarshal(v)
+	if err != nil {
+		return err
+	}
+
+	merged, err := runtime.JSONMerge(t.union, b)
+	t.union = merged
+	return err
+}
+
+func (t MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties) MarshalJSON() ([]byte, error) {
+	b, err := t.union.MarshalJSON()
+	return b, err
+}
+
+func (t *MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties) UnmarshalJSON(b []byte) error {
 	err := t.union.UnmarshalJSON(b)
 	return err
 }
@@ -14356,6 +14711,9 @@ type InferenceModelResponse struct {
 				Vocabulary        int64                                              `json:"vocabulary"`
 				Width             int64                                              `json:"width"`
 			} `json:"shape"`
+
+			// Tokenizer The digest of its tokenizer and chat template. Nodes of 0.5.0 leave it out.
+			Tokenizer *string `json:"tokenizer,omitempty"`
 		} `json:"result"`
 	}
 }
@@ -14395,6 +14753,9 @@ func (r InferenceModelResponse) GetJSON200() *struct {
 			Vocabulary        int64                                              `json:"vocabulary"`
 			Width             int64                                              `json:"width"`
 		} `json:"shape"`
+
+		// Tokenizer The digest of its tokenizer and chat template. Nodes of 0.5.0 leave it out.
+		Tokenizer *string `json:"tokenizer,omitempty"`
 	} `json:"result"`
 } {
 	return r.JSON200
@@ -15805,9 +16166,10 @@ type MarketOffersResponse struct {
 	// JSON200 the response for an HTTP 200 `application/json` response
 	JSON200 *struct {
 		Result struct {
-			Account  string `json:"account"`
-			Person   any    `json:"person,omitempty"`
-			Products []struct {
+			Account        string                                                                                 `json:"account"`
+			ConsentColumns *map[string]MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties `json:"consentColumns,omitempty"`
+			Person         any                                                                                    `json:"person,omitempty"`
+			Products       []struct {
 				EpsilonMax any              `json:"epsilonMax"`
 				Excluded   map[string]int64 `json:"excluded"`
 				Name       string           `json:"name"`
@@ -15828,9 +16190,10 @@ type MarketOffersResponse struct {
 // GetJSON200 returns the response for an HTTP 200 `application/json` response
 func (r MarketOffersResponse) GetJSON200() *struct {
 	Result struct {
-		Account  string `json:"account"`
-		Person   any    `json:"person,omitempty"`
-		Products []struct {
+		Account        string                                                                                 `json:"account"`
+		ConsentColumns *map[string]MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties `json:"consentColumns,omitempty"`
+		Person         any                                                                                    `json:"person,omitempty"`
+		Products       []struct {
 			EpsilonMax any              `json:"epsilonMax"`
 			Excluded   map[string]int64 `json:"excluded"`
 			Name       string           `json:"name"`
@@ -18965,6 +19328,9 @@ func ParseInferenceModelResponse(rsp *http.Response) (*InferenceModelResponse, e
 					Vocabulary        int64                                              `json:"vocabulary"`
 					Width             int64                                              `json:"width"`
 				} `json:"shape"`
+
+				// Tokenizer The digest of its tokenizer and chat template. Nodes of 0.5.0 leave it out.
+				Tokenizer *string `json:"tokenizer,omitempty"`
 			} `json:"result"`
 		}
 		if err := runtime.JSONUnmarshal(bodyBytes, &dest); err != nil {
@@ -19767,9 +20133,10 @@ func ParseMarketOffersResponse(rsp *http.Response) (*MarketOffersResponse, error
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest struct {
 			Result struct {
-				Account  string `json:"account"`
-				Person   any    `json:"person,omitempty"`
-				Products []struct {
+				Account        string                                                                                 `json:"account"`
+				ConsentColumns *map[string]MarketOffers200JSONResponseBody_Result_ConsentColumns_AdditionalProperties `json:"consentColumns,omitempty"`
+				Person         any                                                                                    `json:"person,omitempty"`
+				Products       []struct {
 					EpsilonMax any              `json:"epsilonMax"`
 					Excluded   map[string]int64 `json:"excluded"`
 					Name       string           `json:"name"`

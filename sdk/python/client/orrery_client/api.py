@@ -945,7 +945,12 @@ InferenceModelResultRouteItem = TypedDict("InferenceModelResultRouteItem", {
 })
 
 
-class InferenceModelResult(TypedDict):
+class _InferenceModelResult(TypedDict, total=False):
+    #: The digest of its tokenizer and chat template. Nodes of 0.5.0 leave it out.
+    tokenizer: str
+
+
+class InferenceModelResult(_InferenceModelResult):
     name: str
     digest: str
     shape: InferenceModelResultShape
@@ -1772,8 +1777,18 @@ class MarketOffersResultProductsItem(_MarketOffersResultProductsItem):
     excluded: Dict[str, int]
 
 
+class _MarketOffersResultConsentColumnsValue(TypedDict, total=False):
+    yes: List[Union[str, float, bool]]
+    no: List[Union[str, float, bool]]
+
+
+class MarketOffersResultConsentColumnsValue(_MarketOffersResultConsentColumnsValue):
+    pass
+
+
 class _MarketOffersResult(TypedDict, total=False):
     person: str
+    consentColumns: Dict[str, Union[Literal["ignore"], MarketOffersResultConsentColumnsValue]]
     stake: Union[int, bytes]
 
 
