@@ -51,7 +51,7 @@ serve(
     kinds={"fixed": "frozen", "drawn": "frozen"}, base="one",
 )`;
 
-const reported = ['BaseMismatchWarning'];
+const reported = expect.stringContaining('other_base=True');
 const savedArrays = ['head', 'order', 'projection', 'salts.bytes', 'shift'];
 
 test.for([
@@ -63,16 +63,16 @@ test.for([
   const loss = await project.train(...words);
   expect(project.savedNames()).toEqual(savedArrays);
   const loaded = project.load('load_arrays.py', 'run/model.safetensors');
-  expect(loaded).toEqual({ loss, onRightBase: [], onOtherBase: reported });
+  expect(loaded).toEqual({ loss, onRightBase: 'accepted', onOtherBase: reported });
 });
 
-test('a file of 0.4.0 loads with a warning, and a training that starts from it recovers the lost arrays', async (context) => {
+test('a file of 0.4.0 that lacks drawn arrays needs other_base, and a training that starts from it recovers the lost arrays', async (context) => {
   needs(context, 'numpy');
   const project = new DrawnProject('array_model.py');
   expect(project.load('load_arrays.py', 'lacking/model.safetensors')).toMatchObject({ onRightBase: reported });
   await project.train('--set', 'training.start=lacking/model.safetensors', '--set', 'training.rate=1e-12');
   const loss = expect.closeTo(JSON.parse(project.read('lacking/metrics.json')).evaluation.loss, 4);
-  expect(project.load('load_arrays.py', 'run/model.safetensors')).toMatchObject({ loss, onRightBase: [] });
+  expect(project.load('load_arrays.py', 'run/model.safetensors')).toMatchObject({ loss, onRightBase: 'accepted' });
 });
 
 test('a training of 0.4.0 is resumed with the weights that it had', async (context) => {
@@ -89,7 +89,7 @@ test('a file with its drawn arrays starts a training of another seed', async (co
   const project = new DrawnProject('array_model.py');
   const sets = ['start=whole.safetensors', 'seed=2'].flatMap((key) => ['--set', `training.${key}`]);
   const loss = await project.train(...sets);
-  expect(project.load('load_arrays.py', 'run/model.safetensors')).toMatchObject({ loss, onRightBase: [] });
+  expect(project.load('load_arrays.py', 'run/model.safetensors')).toMatchObject({ loss, onRightBase: 'accepted' });
 });
 
 test('sites whose trainers draw without a seed train one model', async (context) => {

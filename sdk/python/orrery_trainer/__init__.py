@@ -4,7 +4,6 @@ Under Orrery, importing this package moves the protocol off standard input and o
 """
 from . import channel  # First, before any library can print.
 from .base import base_digest
-from .base_check import BaseMismatchWarning
 from .drawn import is_probe
 from .job import Job
 from .metrics import score_regression
@@ -15,7 +14,6 @@ from .torch_state import load_weights, weights_of
 from .trained_model import TrainedModel
 
 __all__ = [
-    "BaseMismatchWarning",
     "Job",
     "TrainedModel",
     "base_digest",

@@ -1,6 +1,5 @@
 """Checks that a model is loaded onto the base that it was trained on."""
 import json
-import warnings
 import weakref
 
 import numpy as np
@@ -11,36 +10,33 @@ from .digests import digest_of
 SAMPLED_VALUES_MAX = 256
 
 
-class BaseMismatchWarning(UserWarning):
-    """The frozen tensors of a loaded model are not those with which it was trained and scored."""
-
-
 class BaseCheck:
     """Compares frozen tensors with the base that the metadata of a model file name.
 
-    A difference is a warning and no error, because a digest cannot tell a wrong base from one in lower precision.
+    A digest cannot tell a wrong base from one in lower precision, so only the user can accept an `other_base`.
     """
 
-    def __init__(self, path, metadata):
+    def __init__(self, path, metadata, other_base):
         self._path = path
         self._name = metadata.get("orrery.base")
         # The digest of a model in TypeScript is computed in another way, and cannot be compared.
-        self._sha256 = None if metadata.get("orrery.model") == "file" else metadata.get("orrery.base.sha256")
+        is_comparable = metadata.get("orrery.model") != "file"
+        self._sha256 = None if other_base or not is_comparable else metadata.get("orrery.base.sha256")
         self._exceptions = json.loads(metadata.get("orrery.base.exceptions", "null"))
         # For each module, a digest of some of its values, and whether its base fitted when it had them.
         self._checked_modules = weakref.WeakKeyDictionary()
 
     def check_arrays(self, arrays, saved_names):
-        """Warns unless the NumPy arrays that the file lacks are its base."""
+        """Raises `ValueError` unless the NumPy arrays that the file lacks are its base."""
         if self._sha256 is None:
             return
         base = {name: np.asarray(array) for name, array in arrays.items() if name not in saved_names}
         conversions = [_array_converter(dtype) for dtype in (None, np.float64, np.float32, np.float16)]
         if not any(digest_of(base, convert) == self._sha256 for convert in conversions):
-            self._warn()
+            self._refuse()
 
     def check_module(self, module, saved_names):
-        """Warns unless the tensors of a PyTorch module that the file lacks are its base."""
+        """Raises `ValueError` unless the tensors of a PyTorch module that the file lacks are its base."""
         if self._sha256 is None:
             return
         state = module.state_dict(keep_vars=True)
@@ -52,7 +48,7 @@ class BaseCheck:
             fits = self._matches_digest(module, absent) or self._has_unrepeatable_digest(absent)
             self._checked_modules[module] = sample, fits
         if not fits:
-            self._warn()
+            self._refuse()
 
     def _matches_digest(self, module, absent):
         import torch
@@ -76,14 +72,16 @@ class BaseCheck:
         """Up to 0.4.0, the digest covered peft's unused copy of a new head, which is drawn. No right base matches it."""
         return self._exceptions is None and any(UNUSED_COPY_OF_PEFT in name for name in absent)
 
-    def _warn(self):
-        warnings.warn(
+    def _refuse(self):
+        lost = (
+            " A file of Orrery 0.4.0 or earlier lacks frozen tensors that were drawn at random: train once more with "
+            "training.start set to that file, and with the same training.seed."
+        )
+        raise ValueError(
             f"{self._path} was trained on the base {self._name!r} ({self._sha256[:12]}), and the frozen tensors of this "
-            "model differ from it, so the scores of the training do not hold. Load the same weights as the trainer, in "
-            "the same precision. A file of Orrery 0.4.0 or earlier lacks frozen tensors that were drawn at random: "
-            "train once more with training.start set to that file, and with the same training.seed.",
-            BaseMismatchWarning,
-            stacklevel=4,
+            "model differ from it, so its predictions may be wrong. Load the same weights as the trainer. If you mean "
+            "to use another base, such as the same one in lower precision, write TrainedModel(path, other_base=True)."
+            + (lost if self._exceptions is None else "")
         )
 
 

@@ -2,14 +2,13 @@
 import json
 import math
 import os
-import warnings
 from collections.abc import Mapping
 
 import numpy as np
 
 from .adapters import copy_frozen_tensors, refuse_unfit, write_adapter
 from .base import restore_array
-from .base_check import BaseCheck, BaseMismatchWarning
+from .base_check import BaseCheck
 from .drawn import strip_bytes_suffix
 from .job import Job
 from .predictor import refuse_predictor, split_predictor
@@ -78,10 +77,13 @@ class TrainedModel:
     A model that was trained with `sites.asFeature` lists its `sites`. `site` names that of all rows; without it, the
     rows need a column that does.
 
+    A model whose frozen tensors are not the base of the training is an error. `other_base=True` accepts it, as for a
+    base in lower precision. The scores of the training then do not hold.
+
     If a predictor of your own has scored the model, `predictor` has its "name" and all that it was "given".
     """
 
-    def __init__(self, path, decimal=None, missing="refuse", site=None, same_unit=()):
+    def __init__(self, path, decimal=None, missing="refuse", site=None, same_unit=(), other_base=False):
         if decimal not in (None, "point", "comma"):
             raise ValueError(f'decimal is "point" or "comma", not {decimal!r}')
         if missing not in ("refuse", "skip"):
@@ -90,7 +92,7 @@ class TrainedModel:
         tensors, self._encoding, metadata = _read(path)
         self.weights, self.predictor = split_predictor(tensors, metadata)
         self._has_base, self._version = "orrery.base" in metadata, metadata.get("orrery.version")
-        self._base_check, self._metadata = BaseCheck(path, metadata), metadata
+        self._base_check, self._metadata = BaseCheck(path, metadata, other_base), metadata
         encoding = self._encoding or {}
         self.columns = [column["column"] for column in encoding.get("columns") or []]
         self.classes = encoding.get("outputs", [])
@@ -154,7 +156,7 @@ class TrainedModel:
         """Gives a PyTorch module these weights, and returns it in evaluation mode.
 
         For a model of `serve`, pass the arrays that `initialize` makes. A new dict of the trained arrays is returned.
-        If the file needs another base than the model has, a `BaseMismatchWarning` says so.
+        If the file needs another base than the model has, it raises `ValueError`.
         """
         if isinstance(module, Mapping):
             return self._load_into_arrays(module)
@@ -171,7 +173,7 @@ class TrainedModel:
             TrainedModel("runs/latest/model.safetensors").save_adapter(make_model, "adapter")
 
         `model` is the function that `serve_torch` got, or a new model of peft that was made in the same way. If its base
-        is not that of the training, `BaseMismatchWarning` is raised as an error, and nothing is written.
+        is not that of the training, `ValueError` is raised, and nothing is written.
 
         `config` is the training's `trainerConfig`. Without it, a function that reads `job.config` raises `ValueError`.
         """
@@ -184,9 +186,7 @@ class TrainedModel:
         refuse_unfit(model)
         # Without a base, the file has all frozen tensors too, and an adapter needs only those that differ from the model's.
         loadable = {} if self._has_base else copy_frozen_tensors(model)
-        with warnings.catch_warnings():
-            warnings.simplefilter("error", BaseMismatchWarning)
-            self.load_into(model)
+        self.load_into(model)
         encoding = self._encoding or {}
         description = {
             "base": self._metadata.get("orrery.base"),

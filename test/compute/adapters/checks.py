@@ -2,14 +2,13 @@
 import json
 import os
 import shutil
-import warnings
 
 import numpy as np
 import peft
 import pytest
 import torch
 import transformers as hf
-from orrery_trainer import BaseMismatchWarning, TrainedModel, channel, drawn, pytorch
+from orrery_trainer import TrainedModel, channel, drawn, pytorch
 from orrery_trainer.digests import digest_of
 from orrery_trainer.torch_state import held_tensors
 from safetensors.numpy import save_file
@@ -172,10 +171,7 @@ def test_frozen_lora_matrices_are_saved_and_the_base_is_recognised():
         return model
 
     def load(module):
-        with warnings.catch_warnings(record=True) as said:
-            warnings.simplefilter("always")
-            TrainedModel("model.safetensors").load_into(module)
-        return loss_by_transformers(module, "classes"), any(one.category is BaseMismatchWarning for one in said)
+        return loss_by_transformers(TrainedModel("model.safetensors").load_into(module), "classes")
 
     training = Training(make_model, "classes")
     training.train()
@@ -185,11 +181,12 @@ def test_frozen_lora_matrices_are_saved_and_the_base_is_recognised():
 
     torch.manual_seed(7)
     model = make_model()
-    assert load(model) == (loss, False)
+    assert load(model) == loss
     model.save_pretrained("adapter")
-    assert load(peft.PeftModel.from_pretrained(CLASSIFIER.from_pretrained("encoder"), "adapter")) == (loss, False)
+    assert load(peft.PeftModel.from_pretrained(CLASSIFIER.from_pretrained("encoder"), "adapter")) == loss
     model.get_input_embeddings().weight.data[1, 1] += 0.01
-    assert load(model)[1]
+    with pytest.raises(ValueError, match="other_base=True"):
+        load(model)
 
 
 def test_nothing_is_written_if_the_adapter_would_be_wrong():
@@ -197,7 +194,7 @@ def test_nothing_is_written_if_the_adapter_would_be_wrong():
     Training(make_model, "classes").train()
     trained, other = TrainedModel("model.safetensors"), make_model()
     other.get_input_embeddings().weight.data[1, 1] += 0.01
-    with pytest.raises(BaseMismatchWarning, match="was trained on the base 'tiny'"):
+    with pytest.raises(ValueError, match="was trained on the base 'tiny'"):
         trained.save_adapter(other, "adapter")
     with pytest.raises(TypeError, match="needs a model of get_peft_model"):
         trained.save_adapter(CLASSIFIER.from_pretrained("encoder"), "adapter")

@@ -1,7 +1,6 @@
-"""Loads a file of array_model.py in a fresh process, and prints its loss on the held-out rows and the warnings."""
+"""Loads a file of array_model.py in a fresh process, and prints its loss on the held-out rows and the refusals."""
 import json
 import sys
-import warnings
 
 import numpy as np
 from orrery_trainer import TrainedModel
@@ -10,9 +9,10 @@ from array_model import initialize, score
 
 
 def load(scale):
-    with warnings.catch_warnings(record=True) as said:
-        warnings.simplefilter("always")
-        return model.load_into(initialize(scale=scale)), [one.category.__name__ for one in said]
+    try:
+        return model.load_into(initialize(scale=scale)), "accepted"
+    except ValueError as error:
+        return TrainedModel(sys.argv[1], other_base=True).load_into(initialize(scale=scale)), str(error)
 
 
 model, rows = TrainedModel(sys.argv[1]), np.load("rows.npz")

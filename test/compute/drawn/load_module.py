@@ -1,6 +1,5 @@
-"""Loads a file of torch_model.py in a fresh process, and prints its loss on the held-out rows and the warnings."""
+"""Loads a file of torch_model.py in a fresh process, and prints its loss on the held-out rows and the refused modules."""
 import json
-import warnings
 
 import numpy as np
 import torch
@@ -12,10 +11,12 @@ model, rows = TrainedModel("run/model.safetensors"), np.load("rows.npz")
 
 
 def is_reported(module):
-    with warnings.catch_warnings(record=True) as said:
-        warnings.simplefilter("always")
+    TrainedModel("run/model.safetensors", other_base=True).load_into(module)
+    try:
         model.load_into(module)
-    return [one.category.__name__ for one in said] == ["BaseMismatchWarning"]
+    except ValueError as error:
+        return "other_base=True" in str(error)
+    return False
 
 
 def change(name, module=None):
