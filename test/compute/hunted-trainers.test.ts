@@ -1,9 +1,11 @@
 /** Whatever makes many runs keeps a trainer from the user's files, also if the trainer uses no package of Orrery's. */
-import { existsSync, mkdirSync, truncateSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, renameSync, symlinkSync, truncateSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { assertScenario } from 'orrery/testing';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { importsPythonPackage } from '../../src/platform/subprocesses/folder-copy.ts';
 import { stopIdlePrograms } from '../../src/platform/subprocesses/program-pool.ts';
+import { readingSites, SiteProject } from '../support/learning/site-project.ts';
 import { planted, TrainerProject } from '../support/learning/trainer-project.ts';
 import { temporaryFolder } from '../support/temporary-folder.ts';
 
@@ -64,4 +66,47 @@ test('a folder that is too large to copy is refused, unless the user allows the 
   onTestFinished(() => void vi.unstubAllEnvs());
   expect((await hunt()).exitCode).toBe(0);
   expect(listChanges(project)).toEqual(['saved/model.txt', 'note.txt', 'new.txt', '../new.txt']);
+});
+
+test.each(['data/all.bin', 'scans/left/all.nii', 'rows.csv', '.venv/lib/torch.so'])(
+  'a large %s is read where it is, and the rest stays protected',
+  async (name) => {
+    const project = makeProject();
+    mkdirSync(dirname(join(project.folder, name)), { recursive: true });
+    if (name.startsWith('.venv')) project.write('.venv/pyvenv.cfg', '');
+    project.write(name, '');
+    truncateSync(join(project.folder, name), 5 * 2 ** 30);
+    project.write('small.yaml', project.read('small.yaml').replace('cat ../', `test -s ${name} && cat ../`));
+    const { exitCode, stderr } = await project.orrery('hunt', 'small.yaml', '--seeds', '1', '--jobs', '1');
+    expect(exitCode, stderr).toBe(0);
+    expect(listChanges(project)).toEqual([]);
+  },
+);
+
+test.each([false, true])('a trainer reads its site in the copy; the sites are behind a link: %s', async (isLinked) => {
+  const site = { count: 20, weight: 1 };
+  const trainer = `touch new.txt && ${readingSites.trainer}`;
+  const project = new SiteProject({ ...readingSites, trainer, rounds: 1 }, [site, site]);
+  onTestFinished(stopIdlePrograms);
+  if (isLinked) {
+    const elsewhere = join(temporaryFolder(), 'sites');
+    renameSync(join(project.folder, 'sites'), elsewhere);
+    symlinkSync(elsewhere, join(project.folder, 'sites'));
+  }
+  const { exitCode, stderr } = await project.orrery('hunt', 'small.yaml', '--seeds', '1', '--jobs', '1');
+  expect(exitCode, stderr).toBe(0);
+  expect(existsSync(join(project.folder, 'sites/site-0/new.txt'))).toBe(false);
+});
+
+test.each([
+  ['python train.py', 'import os, helper as own', true],
+  ['python train.py', 'from saved import tools', true],
+  ['python -m train', 'from saved.tools import serve', true],
+  ['python train.py', 'import train, numpy', false],
+])('%s with "%s" gets the copy of the Python package: %s', (command, code, isImported) => {
+  const project = makeProject();
+  project.write('train.py', code);
+  project.write('helper.py', 'from orrery_trainer import serve');
+  project.write('saved/tools.py', 'from helper import serve');
+  expect(importsPythonPackage(command, project.folder)).toBe(isImported);
 });

@@ -6,7 +6,7 @@
  * copy, because the package makes one that also covers large folders (sdk/python/orrery_trainer/trainer_copy.py).
  */
 import * as fs from 'node:fs';
-import { dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { temporaryPlace } from '../guard.ts';
 import { commandWords } from './site-command.ts';
 
@@ -17,6 +17,16 @@ const entriesMax = 100_000;
 const toolFolders: ReadonlySet<string> = new Set(['.git', 'node_modules', '__pycache__', '.orrery']);
 /** The files by which a Python environment and the output of Orrery are known. */
 const toolMarks = ['pyvenv.cfg', 'conda-meta', 'scenario.resolved.yaml', 'ledger.sqlite'];
+
+/** Data beyond these sizes are linked, because a trainer only reads them, and a copy would take long. */
+const dataBytesMax = 64 * 1024 * 1024;
+const dataFilesMax = 1_000;
+const dataFolder = /^data(?:sets?)?$/iu;
+/** Formats in which models are saved too, such as .npz and .h5, are not among these. */
+const dataFile =
+  /\.(?:[ct]sv|parquet|arrow|feather|jsonl|txt|npy|tfrecords?|jpe?g|png|tiff?|dcm|nii|wav|flac|mp[34]|gz|tar|zip)$/iu;
+/** What lies beside data, and does not make their folder one of results. */
+const remarkFile = /^(?:\.|readme|licen[cs]e|labels?\.|meta)/iu;
 
 /** The folders could not be copied. The message continues a sentence whose subject is the trainer. */
 export class CopyRefused extends Error {}
@@ -29,23 +39,63 @@ interface Entry {
   readonly changedMs?: number;
 }
 
-/** Whether the command runs the Python package, or names a script that imports it. */
+/** The files in which Python would look for the modules that a script imports from its own or the trainer's folder. */
+function listImportedFiles(script: string, code: string, folder: string): string[] {
+  const statements = code.matchAll(/^(?:from +\.*(?<source>[\w.]*) +)?import +(?<names>[\w., ]+)/gmu);
+  return [...statements].flatMap(({ groups: { source = '', names = '' } = {} }) => {
+    const modules = names.split(',').map((name) => `${source}.${name.trim().split(' ')[0]}`);
+    const paths = [source, ...modules].map((module) => module.replaceAll('.', '/'));
+    const stems = paths.flatMap((path) => [join(dirname(script), path), join(folder, path)]);
+    return stems.flatMap((stem) => [`${stem}.py`, join(stem, '__init__.py')]);
+  });
+}
+
+/** Whether the command runs the Python package, or a script that imports it, itself or through the user's modules. */
 export function importsPythonPackage(command: string, folder: string): boolean {
+  if (/-m orrery_trainer\b/u.test(command)) return true;
   const words = Array.from(command.matchAll(commandWords), (match) => match[1] ?? match[2] ?? match[3]!);
-  const scripts = words.filter((word) => word.endsWith('.py')).map((word) => resolve(folder, word));
-  const imports = (path: string): boolean =>
-    fs.existsSync(path) && /^(?:from|import) orrery_trainer\b/mu.test(fs.readFileSync(path, 'utf8'));
-  return /-m orrery_trainer\b/u.test(command) || scripts.some(imports);
+  const modules = Array.from(command.matchAll(/ -m +([\w.]+)/gu), (match) => match[1]!.replaceAll('.', '/'));
+  const named = [...words, ...modules.flatMap((module) => [`${module}.py`, `${module}/__main__.py`])];
+  const scripts = new Set(named.filter((word) => word.endsWith('.py')).map((word) => resolve(folder, word)));
+  for (const script of scripts) {
+    if (!fs.existsSync(script)) continue;
+    const code = fs.readFileSync(script, 'utf8');
+    if (/^(?:from|import) orrery_trainer\b/mu.test(code)) return true;
+    for (const file of listImportedFiles(script, code, folder)) scripts.add(file);
+  }
+  return false;
 }
 
 function describeEntry(path: string, entry: fs.Dirent): Entry {
   if (entry.isSymbolicLink()) return { path, kind: 'link' };
   if (entry.isDirectory()) {
     const isOfTool = toolFolders.has(entry.name) || toolMarks.some((mark) => fs.existsSync(join(path, mark)));
-    return { path, kind: isOfTool ? 'linked' : 'folder' };
+    return { path, kind: isOfTool || isLargeData(path) ? 'linked' : 'folder' };
   }
   const stats = entry.isFile() ? fs.statSync(path, { throwIfNoEntry: false }) : undefined;
-  return stats ? { path, kind: 'file', bytes: stats.size, changedMs: stats.mtimeMs } : { path, kind: 'linked' };
+  if (stats === undefined || (dataFile.test(path) && stats.size > dataBytesMax)) return { path, kind: 'linked' };
+  return { path, kind: 'file', bytes: stats.size, changedMs: stats.mtimeMs };
+}
+
+/** Whether a folder is large, and its name or those of its files show that it holds data. Reads only its first files. */
+function isLargeData(folder: string): boolean {
+  const hasNameOfData = dataFolder.test(basename(folder));
+  const folders = [folder];
+  let files = 0;
+  let bytes = 0;
+  for (const inner of folders) {
+    for (const entry of fs.readdirSync(inner, { withFileTypes: true })) {
+      const path = join(inner, entry.name);
+      if (entry.isDirectory()) folders.push(path);
+      if (!entry.isFile()) continue;
+      const size = fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+      if (!hasNameOfData && !dataFile.test(entry.name) && !remarkFile.test(entry.name)) return false;
+      files += 1;
+      bytes += size;
+      if (files > dataFilesMax || bytes > dataBytesMax) return true;
+    }
+  }
+  return false;
 }
 
 /** The folders with all that they contain, each folder before its entries. */
@@ -60,7 +110,7 @@ function listEntries(folders: readonly string[]): Entry[] {
       bytes += entry.bytes ?? 0;
     }
     if (bytes > bytesMax || entries.size > entriesMax) {
-      throw new CopyRefused('has more than 4 GiB or 100,000 files: put large data behind a symbolic link');
+      throw new CopyRefused('has more than 4 GiB or 100,000 files: move large data into a folder named data');
     }
   }
   return [...entries.values()];
@@ -89,8 +139,8 @@ function makeCopy(folders: readonly string[]): string {
   for (const { path, kind } of entries) if (kind === 'folder') fs.mkdirSync(top + path, { recursive: true });
   for (const { path, kind } of entries) {
     if (kind === 'file') fs.copyFileSync(path, top + path, fs.constants.COPYFILE_FICLONE);
-    else if (kind === 'link') fs.symlinkSync(fs.readlinkSync(path), top + path);
-    else if (kind === 'linked' && !fs.existsSync(top + path)) fs.symlinkSync(path, top + path);
+    // A link or a linked folder that contains a site has been made as a folder, and gets its entries as neighbours.
+    else if (!fs.existsSync(top + path)) fs.symlinkSync(kind === 'link' ? fs.readlinkSync(path) : path, top + path);
   }
   for (const folder of folders) linkNeighbours(folder, top);
   latest = { listing, top };
