@@ -68,9 +68,12 @@ interface HuntFailuresProps {
 export function HuntFailures({ hunt, jobs, onOpen }: HuntFailuresProps): JSX.Element {
   // Sorted by seed and not by frequency, so that rows do not move under the pointer.
   const rows = hunt.scenarios.flatMap(({ name, file, set, failures }) =>
-    failures.toSorted((a, b) => a.firstSeed - b.firstSeed).map((failure) => ({ name, file, set, ...failure })),
+    failures
+      .toSorted((a, b) => (a.firstSeed ?? 0) - (b.firstSeed ?? 0))
+      .map((failure) => ({ name, file, set, ...failure })),
   );
   const open = async ({ file, set, firstSeed: seed }: (typeof rows)[number]): Promise<void> => {
+    if (seed === undefined) return;
     // Only an override replaces a seed that the scenario file names.
     if (await jobs.startFailure({ file, seed, set: [...set, `seed=${seed}`] })) onOpen?.();
   };
@@ -81,7 +84,7 @@ export function HuntFailures({ hunt, jobs, onOpen }: HuntFailuresProps): JSX.Ele
           <Verdict verdict={row.verdict} />
           <div>
             {/* A run that hung or killed its worker process would do the same to the server. */}
-            {row.verdict === 'lost' ? (
+            {row.verdict === 'lost' || row.firstSeed === undefined ? (
               row.message
             ) : (
               <button type="button" class="link" title={withTimerNames(row.shape)} onClick={() => void open(row)}>
@@ -91,7 +94,7 @@ export function HuntFailures({ hunt, jobs, onOpen }: HuntFailuresProps): JSX.Ele
           </div>
           <small>
             {hunt.scenarios.length > 1 ? `${row.name}, ` : ''}
-            {counted(row.runs, 'run')}, first seed {row.firstSeed}
+            {row.command ?? `${counted(row.runs, 'run')}, first seed ${row.firstSeed}`}
           </small>
         </li>
       ))}

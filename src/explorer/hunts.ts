@@ -16,6 +16,7 @@ import { Ledger } from '../analysis/results/ledger.ts';
 import { storeHuntFailure } from '../report/hunt/latest-failure.ts';
 import { defaultLedger, huntIdOf, huntSummaryOf, readHunts, storeRecentHunt } from '../report/hunt/recent.ts';
 import type { HuntSummary } from '../report/hunt/summary.ts';
+import type { WorstCases } from '../report/hunt/worst-case.ts';
 import type { Hunt, HuntRequest } from './api.ts';
 import type { RunDependencies } from './opened-run.ts';
 import { RequestRefused } from './request-refused.ts';
@@ -29,6 +30,7 @@ const runMsMax = 120_000;
 
 interface StartedHunt {
   readonly plan: HuntPlan;
+  readonly worstCases: WorstCases;
   readonly cancellation: AbortController;
   tallier: HuntTallier;
   state: Hunt['state'];
@@ -89,6 +91,7 @@ export class Hunts {
     const { plan } = planned;
     const hunt: StartedHunt = {
       plan,
+      worstCases: planned.planned.map(({ worstCase }) => worstCase),
       cancellation: new AbortController(),
       tallier: createTallier(plan),
       state: 'running',
@@ -162,8 +165,8 @@ export class Hunts {
   }
 }
 
-function summaryOf({ plan, tallier, cancellation }: StartedHunt): HuntSummary {
-  return huntSummaryOf({ plan, tallies: [tallier.tally()], interrupted: cancellation.signal.aborted });
+function summaryOf({ plan, worstCases, tallier, cancellation }: StartedHunt): HuntSummary {
+  return huntSummaryOf({ plan, worstCases, tallies: [tallier.tally()], interrupted: cancellation.signal.aborted });
 }
 
 /** A hunt of the explorer has one scenario. */

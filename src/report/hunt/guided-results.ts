@@ -11,7 +11,14 @@ import { maskKnown } from '../../platform/masking.ts';
 import { shellWord } from '../../platform/user-shell.ts';
 import { jsonKind } from '../file-kinds.ts';
 import { countKnown } from './known-failures.ts';
-import { isUnbounded, makeKappaField, makeKappaJson, makeWorstCaseJson, type WorstCases } from './worst-case.ts';
+import {
+  isUnbounded,
+  listRuleFailures,
+  makeKappaField,
+  makeKappaJson,
+  makeWorstCaseJson,
+  type WorstCases,
+} from './worst-case.ts';
 
 export const guidedJsonKind = jsonKind('summary of a guided hunt', 'hunt', 'search');
 
@@ -92,13 +99,13 @@ export function guidedJson(
     ...rounded(spent),
     untilFirstFailure: first === undefined ? null : rounded(first),
     scenarios: outcomes.map((outcome, index) => ({
-      ...scenarioJson(outcome),
+      ...scenarioJson(outcome, worstCases?.[index]),
       ...makeWorstCaseJson(worstCases?.[index]),
     })),
   };
 }
 
-function scenarioJson(outcome: SearchOutcome): Record<string, unknown> {
+function scenarioJson(outcome: SearchOutcome, hunted: WorstCases[number]): Record<string, unknown> {
   const { name, file, overrides, folder, lanes, ended, tally, finds, lost, aborted } = outcome;
   const failures = finds.map(({ path, shape, verdict, finding, faults, run }) => ({
     path,
@@ -120,7 +127,7 @@ function scenarioJson(outcome: SearchOutcome): Record<string, unknown> {
     lanes,
     ended,
     ...tally,
-    failures,
+    failures: [...failures, ...listRuleFailures(hunted, outcome, failures)],
     knownFailures: outcome.knownFailures,
     lost,
     aborted,

@@ -11,7 +11,7 @@ import { orRefuse } from '../../platform/refused.ts';
 import { replaceFile } from '../../platform/whole-file.ts';
 import type { HuntResults } from './results.ts';
 import { HuntSummary } from './summary.ts';
-import { isUnbounded, unboundedFailure } from './worst-case.ts';
+import { listRuleFailures } from './worst-case.ts';
 
 /** The default ledger of hunts, relative to the working folder. */
 export const defaultLedger = 'hunts/ledger.sqlite';
@@ -27,10 +27,10 @@ export function huntSummaryOf({
   interrupted,
   worstCases = [],
 }: Pick<HuntResults, 'plan' | 'tallies' | 'interrupted' | 'worstCases'>): HuntSummary {
-  const scenarios = plan.scenarios.map(({ name, file, overrides }, index) => {
+  const scenarios = plan.scenarios.map((scenario, index) => {
+    const { name, file, overrides } = scenario;
     const { runs, failures: ofRuns, never } = tallies[index]!;
-    const isOfRule = ofRuns.length === 0 && isUnbounded(worstCases[index]);
-    const failures = isOfRule ? [{ ...unboundedFailure, runs: 0, firstSeed: plan.seeds[0]! }] : ofRuns;
+    const failures = [...ofRuns, ...listRuleFailures(worstCases[index], scenario, ofRuns)];
     return { name, file, set: overrides, runs, failures, never };
   });
   return { seeds: huntSeedsText(plan.seeds), interrupted, scenarios };

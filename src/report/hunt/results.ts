@@ -12,7 +12,7 @@ import { maskKnown } from '../../platform/masking.ts';
 import { shellWord } from '../../platform/user-shell.ts';
 import { coverageJson } from './coverage.ts';
 import { amount, type DigestAbort } from './digest.ts';
-import { isUnbounded, makeKappaJson, makeWorstCaseJson, type WorstCases } from './worst-case.ts';
+import { isUnbounded, listRuleFailures, makeKappaJson, makeWorstCaseJson, type WorstCases } from './worst-case.ts';
 
 /** The class of a hunt: a run failed or the rule has no bound, nothing failed, a run was aborted, or something expected was never shown. */
 export type HuntClass = 'found' | 'clean' | 'aborted' | 'vacuous';
@@ -98,14 +98,23 @@ export function huntJson(results: HuntResults): Record<string, unknown> {
     timeIsUp,
     wallSeconds: Math.round(wallSeconds * 1_000) / 1_000,
     scenarios: plan.scenarios.map((scenario, index) => ({
-      ...scenarioJson(scenario, tallies[index]!, pasteLines),
+      ...scenarioJson(scenario, tallies[index]!, pasteLines, results.worstCases?.[index]),
       ...makeWorstCaseJson(results.worstCases?.[index]),
     })),
     coverage: coverageJson(coverage),
   };
 }
 
-function scenarioJson(scenario: HuntScenario, tally: HuntTally, pasteLines: PasteLines): Record<string, unknown> {
+function scenarioJson(
+  scenario: HuntScenario,
+  tally: HuntTally,
+  pasteLines: PasteLines,
+  hunted: WorstCases[number],
+): Record<string, unknown> {
+  const ofRuns = tally.failures.map((failure) => ({
+    ...failure,
+    ...listFailureCommands(scenario, failure, pasteLines),
+  }));
   return {
     name: scenario.name,
     file: scenario.file,
@@ -113,7 +122,7 @@ function scenarioJson(scenario: HuntScenario, tally: HuntTally, pasteLines: Past
     digest: scenario.digest,
     runs: tally.runs,
     verdicts: Object.fromEntries(tally.verdicts),
-    failures: tally.failures.map((failure) => ({ ...failure, ...listFailureCommands(scenario, failure, pasteLines) })),
+    failures: [...ofRuns, ...listRuleFailures(hunted, scenario, ofRuns)],
     ...(tally.knownFailures && { knownFailures: tally.knownFailures }),
     ...(tally.aborted && { aborted: tally.aborted }),
     sometimes: tally.sometimes.map(({ name, rate }) => ({

@@ -3,14 +3,15 @@ import * as Schema from 'effect/Schema';
 
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0));
 
-/** The failed runs of one shape. */
+/** The failed runs of one shape. A failure that no run has shown has a `command` in place of a `firstSeed`. */
 const Failure = Schema.Struct({
   shape: Schema.String,
   verdict: Schema.String,
   property: Schema.String,
   message: Schema.String,
   runs: Count,
-  firstSeed: Count,
+  firstSeed: Schema.optionalKey(Count),
+  command: Schema.optionalKey(Schema.String),
 });
 
 export const HuntSummary = Schema.Struct({

@@ -1,6 +1,7 @@
 /** What a hunt of either kind says about the worst case of a scenario's rule. */
 import type { HuntedWorstCase } from '../../analysis/hunt/plan.ts';
 import type { HuntScenario } from '../../analysis/hunt/work.ts';
+import { maskKnown } from '../../platform/masking.ts';
 import { commandLine, type DigestFact, type DigestFailure, type ScenarioDigest } from './digest.ts';
 
 /** One entry for each scenario of a hunt; undefined where it has no `as: any`. */
@@ -16,7 +17,7 @@ function readKappa(hunted: HuntedWorstCase | undefined): number | 'unbounded' | 
 export const isUnbounded = (hunted: HuntedWorstCase | undefined): boolean => readKappa(hunted) === 'unbounded';
 
 /** The failure of a rule without a bound, for a hunt in which no run has failed. */
-export const unboundedFailure: Pick<DigestFailure, 'verdict' | 'property' | 'shape' | 'message'> = {
+const unboundedFailure: Pick<DigestFailure, 'verdict' | 'property' | 'shape' | 'message'> = {
   verdict: 'fail',
   property: 'the rule is robust',
   shape: 'fail: the rule is robust',
@@ -28,6 +29,18 @@ type HuntedScenario = Pick<HuntScenario, 'file' | 'overrides' | 'givenOverrides'
 /** Every hunt with `as: any` searches the worst case first, so the shortest one finds it again. */
 function makeSearchCommand({ file, overrides, givenOverrides = overrides }: HuntedScenario): string {
   return commandLine(['hunt', file, '--seeds', '1'], givenOverrides);
+}
+
+type RuleFailure = typeof unboundedFailure & { readonly runs: 0; readonly command: string };
+
+/** The failure of a rule without a bound, as hunt.json lists it. There is none if a run has failed. */
+export function listRuleFailures(
+  hunted: HuntedWorstCase | undefined,
+  scenario: HuntedScenario,
+  ofRuns: readonly unknown[],
+): RuleFailure[] {
+  if (ofRuns.length > 0 || !isUnbounded(hunted)) return [];
+  return [{ ...unboundedFailure, runs: 0, command: maskKnown(makeSearchCommand(scenario)) }];
 }
 
 /** The field of a result line. It has a value for each scenario, which is `none` if that has no κ. */

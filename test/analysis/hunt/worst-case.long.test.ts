@@ -3,6 +3,8 @@ import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { systems } from '../../../src/actors/systems.ts';
+import { Hunts } from '../../../src/explorer/hunts.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
@@ -22,8 +24,10 @@ function writeProject(training: object, entry: object, expectations: object[]): 
 
 async function hunt(training: object, flags: string[], entry = {}) {
   const folder = writeProject(training, entry, [{ eventually: 'training finished' }]);
-  const { stdout, exitCode } = await orreryHere(['hunt', 'attacked.yaml', ...flags, '--jobs', '1', '--out', 'out'], {
+  const words = ['hunt', 'attacked.yaml', ...flags, '--jobs', '1', '--out', 'out', '--junit', 'out/junit.xml'];
+  const { stdout, stderr, exitCode } = await orreryHere(words, {
     folder,
+    environment: { GITHUB_ACTIONS: 'true' },
   });
   const read = (name: string) => readFileSync(join(folder, 'out', name), 'utf8');
   return {
@@ -31,6 +35,8 @@ async function hunt(training: object, flags: string[], entry = {}) {
     text: stdout.replaceAll(/\s+/gu, ' '),
     json: JSON.parse(read('hunt.json')),
     page: read('report.html'),
+    junit: read('junit.xml'),
+    annotation: /^::error.*/mu.exec(stderr)?.[0],
   };
 }
 
@@ -50,17 +56,32 @@ test.each([[oneSeed], [['--search', 'guided', '--runs', '1']]])(
 test.each([[oneSeed], [[...oneSeed, '--verbose']], [['--search', 'guided', '--runs', '1']]])(
   'a hunt with %j that finds no bound has found a failure, although no run failed',
   async (flags) => {
-    const { exitCode, text, json, page } = await hunt({ aggregate: 'trimmed-mean', byzantine: 0 }, flags);
+    const { exitCode, text, json, page, junit, annotation } = await hunt(
+      { aggregate: 'trimmed-mean', byzantine: 0 },
+      flags,
+    );
     expect(exitCode).toBe(20);
     expect(json).toMatchObject({ hunt: 'found', kappa: 'unbounded', failed: 0, distinct: 1 });
     expect(text).toMatch(/hunt=found .* failed=0 distinct=1 .*kappa=unbounded/u);
     expect(text).toContain('The attack worst-case plays this flaw');
-    for (const shown of [text, page]) {
+    expect(junit).toContain('failures="1"');
+    for (const shown of [text, page, junit, annotation, JSON.stringify(json.scenarios[0].failures)]) {
       expect(shown).toContain('the rule is robust');
       expect(shown).toContain('npx orrery hunt attacked.yaml --seeds 1');
     }
   },
 );
+
+test('a hunt of the explorer lists a rule without a bound, with its command', async () => {
+  const training = { aggregate: 'trimmed-mean', byzantine: 0 };
+  const folder = writeProject(training, {}, [{ eventually: 'training finished' }]);
+  const hunts = new Hunts(folder, { systems, dataFolder: undefined });
+  const { hunt: id } = await hunts.start({ file: 'attacked.yaml', seeds: '1' });
+  await expect.poll(() => hunts.get(id).state, { timeout: 120_000 }).toBe('ended');
+  expect(hunts.get(id).scenarios[0]!.failures).toMatchObject([
+    { property: 'the rule is robust', runs: 0, command: expect.stringContaining('attacked.yaml --seeds 1') },
+  ]);
+});
 
 test.each(['dnc', 'trimmed-mean'])('a hunt finds a small κ for the bare rule %s', async (aggregate) => {
   const { exitCode, json } = await hunt({ aggregate }, oneSeed);
