@@ -27,6 +27,7 @@ import {
   type Access,
 } from '../../../protocols/learning/learner/row-access.ts';
 import { countingTicket, requestSpending, spendingCalls } from '../../../protocols/learning/learner/site-limit.ts';
+import { hasRealPersons } from '../../../protocols/learning/private-training/options.ts';
 import { answersScore } from '../../../protocols/learning/private-training/site-score.ts';
 import { spendingOf } from '../../../protocols/learning/private-training/spending.ts';
 import type { OwnSpending } from '../../../protocols/learning/private-training/step-count.ts';
@@ -223,17 +224,19 @@ export function publicFailureReason(event: EventOf<'computeFailed' | 'vaultRefus
 }
 
 /**
- * Whether the site sends an update of zero when its training fails. A malicious aggregator can craft a model or a
+ * Whether the worker sends an update of zero when its training fails. A malicious aggregator can craft a model or a
  * learning rate with which one particular row makes the training fail. A visible failure would then reveal that row, in
  * spite of the noise of DP-FedAvg or the masks that the site's owner requires. Masks hide a zero update only if it
  * weighs as much as a real update, so the site must know its number of samples.
  */
 export function hidesFailures({ options, requiresMasks }: WorkerContext): boolean {
-  if (options.sites === undefined) return false;
-  return options.privacy?.mechanism === 'dp-fedavg' || (requiresMasks === true && siteDataOf(options).samples > 0);
+  const isNoised = options.privacy?.mechanism === 'dp-fedavg';
+  // Dealt rows are no secret, and their user is better served by the reason of a failure.
+  if (options.sites === undefined) return isNoised && hasRealPersons(options.consent);
+  return isNoised || (requiresMasks === true && siteDataOf(options).samples > 0);
 }
 
-/** Whether the round's training has failed at a site that hides its failures. */
+/** Whether the round's training has failed at a worker that hides its failures. */
 export function mustHideFailure({ context, event }: WorkerArguments): boolean {
   const hasFailed =
     event.type === 'computeFailed' && event.task === trainTaskName && event.key === `round-${context.round}`;

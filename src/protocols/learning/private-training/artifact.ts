@@ -149,10 +149,12 @@ const siteAssumptions = (terms: UnitTerms): string[] => [
 const reportedRounds =
   'the aggregators asked for no more rounds than they reported: otherwise only the budget bounds ε';
 
-const noRefusalProvokedBy = (whom: string): string =>
-  `no worker refuses a round for numbers that are not finite, which ${whom} can provoke by a crafted model`;
-
-export const noRefusalAssumption = noRefusalProvokedBy('an aggregator');
+/** Every other training hides a row that overflows: it counts as zero, or its worker's update does. */
+const trainerAssumptions = [
+  caveats.trainer,
+  "in a trainer, an example's gradient depends on no other example",
+  'a trainer raises no error because of a row, which another node could provoke by a crafted model',
+];
 
 function originAssumptions({ firstWeights, earlier }: PrivateTerms['origin']): string[] {
   if (earlier === undefined) {
@@ -169,13 +171,13 @@ function originAssumptions({ firstWeights, earlier }: PrivateTerms['origin']): s
 
 function commonAssumptions(terms: UnitTerms): string[] {
   const { origin, hasDataset, isAtSites, trustsTrainer, countsSteps } = terms;
-  const roundAssumptions = [...(isAtSites ? [reportedRounds] : []), noRefusalAssumption];
+  const roundAssumptions = isAtSites ? [reportedRounds] : [];
   return [
-    ...(trustsTrainer ? [caveats.trainer, "in a trainer, an example's gradient depends on no other example"] : []),
+    ...(trustsTrainer ? trainerAssumptions : []),
     ...(isAtSites
       ? siteAssumptions(terms)
       : ['it is public who is enrolled: ε compares the true rows with rows that contribute nothing']),
-    ...(countsSteps ? [caveats.counted, noRefusalProvokedBy('another node')] : roundAssumptions),
+    ...(countsSteps ? [caveats.counted] : roundAssumptions),
     ...(hasDataset ? ["the scenario's data set, which gives the scaling and the test set, is public"] : []),
     ...originAssumptions(origin),
   ];

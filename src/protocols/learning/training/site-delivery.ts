@@ -25,7 +25,8 @@ export const siteRecords = {
   'site-evaluated': "a site's own figures of a round: of the committed model on held-out data, and of its training",
   'site-compared': "a site's own figures of the finished model and of one from its rows alone, or why it has none",
   'site-released': 'a site with a policy sends something that derives from its rows: what, and to whom',
-  'failure-hidden': "under dp-fedavg or required masks, a site's training has failed, and counts as an update of zero",
+  'failure-hidden':
+    "under dp-fedavg or required masks, a worker's training has failed, and counts as an update of zero",
   'site-too-small': "a site's trainer has counted fewer samples than the policy's personsMin",
   'figures-refused': "a site's figures of a round are absurd or missing, and do not count",
   'evaluation-committed': "a member learned the pooled figures of a round's model",

@@ -15,7 +15,7 @@ import { outputsOf } from '../../../ml/training/local-training.ts';
 import { scorePrivately, type NoisedScores } from '../../learning/learner/noised-scores.ts';
 import { joinPersons } from '../../learning/learner/persons.ts';
 import { keepInMemory, trainOnOrder, type TrainingOrder } from '../../learning/learner/training.ts';
-import { artifactUnder, noRefusalAssumption, type Artifact } from '../../learning/private-training/artifact.ts';
+import { artifactUnder, type Artifact } from '../../learning/private-training/artifact.ts';
 import { expandSeed } from '../../learning/private-training/entropy.ts';
 import { termsText } from '../../learning/private-training/terms.ts';
 import { provenanceMetadataKeys, simulatedMark, trainedModelFile } from '../../learning/training/provenance.ts';
@@ -131,11 +131,9 @@ function trainRound(input: RoundInput, memory: TaskContext): Float32Array {
 function artifactOf({ lease, round, plan, isSimulated, atUs }: RoundInput, model: BlobRef): Artifact {
   const finished = { job: lease, modelDigest: model.blob, round, isSimulated, atUs, statesOwnRounds: true };
   const artifact = artifactUnder(plan.terms, plan.model.name, finished, []);
-  // A trainer may still fail on a row, where the other models skip it.
-  const isNeeded = (words: string): boolean => words !== noRefusalAssumption || plan.model.name === 'process';
   const guarantees = artifact.guarantees.map((guarantee) => ({
     ...guarantee,
-    assumes: [...guarantee.assumes.filter(isNeeded), ...leaseAssumptions, ...(plan.joint ? [jointAssumption] : [])],
+    assumes: [...guarantee.assumes, ...leaseAssumptions, ...(plan.joint ? [jointAssumption] : [])],
   }));
   return withHash({ ...artifact, guarantees });
 }

@@ -82,3 +82,22 @@ test.each([
   const { stdout, stderr } = await project.orrery('run bad.yaml --out run');
   expect(stdout + stderr).toContain(words);
 });
+
+test('under dp-fedavg, a training that diverges on the rows of persons counts as an update of zero', async () => {
+  const scenario = scenarioOf(inRounds);
+  const training = {
+    dataset: 'csv:public.csv',
+    model: 'softmax',
+    rounds: 2,
+    rate: 1_000,
+    privacy: { mechanism: 'dp-fedavg', epsilon: 500, noiseMultiplier: 2 },
+    consent: { tables: [tables[1], tables[1], tables[1]] },
+  };
+  const { observations } = await runScenario(
+    { name: 'diverging', nodes: { ...scenario.nodes, worker: 3 }, training, expect: [{ sometimes: 'round-closed' }] },
+    { folder: (await makeProject()).folder },
+  );
+  const count = (wanted: string): number => observations.filter(({ kind }) => kind === wanted).length;
+  expect(count('failure-hidden')).toBeGreaterThan(0);
+  expect([count('update-masked'), count('round-closed'), count('training-stopped')]).toEqual([6, 2, 0]);
+});
