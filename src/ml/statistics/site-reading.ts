@@ -24,6 +24,8 @@ export interface SiteStatistics {
   /** The blob of `sumAtSite`. */
   readonly packed: Uint8Array;
   /** Whether a column identifies the persons. Otherwise each row counts as one. */
+  /** The persons whose rows the sums may cover. */
+  readonly persons: number;
   readonly namesPersons: boolean;
   /** For the site's owner alone. It goes on from "has". */
   readonly description: string;
@@ -65,6 +67,7 @@ function readColumns(
   const description = [`${counted(table.rows, 'row')} of ${counted(count, 'person')}.`, ...notes].join(' ');
   return {
     packed: packColumns(wanted, values, policy),
+    persons: count,
     namesPersons: opened.persons.ids !== undefined,
     description,
     warnings,
@@ -105,7 +108,13 @@ function readHeldOut(
   const data = scored.length === 0 ? null : scaledPart(samples, scored, encoding, vocabulary);
   const packed = packHeldOut(data, Uint32Array.from(scored, persons.of), policy);
   const description = `${counted(split.test.length, 'held-out row')}, of which ${scored.length} are scored.`;
-  return { packed, namesPersons: persons.ids !== undefined, description: [description, ...notes].join(' '), warnings };
+  return {
+    packed,
+    persons: heldOut,
+    namesPersons: persons.ids !== undefined,
+    description: [description, ...notes].join(' '),
+    warnings,
+  };
 }
 
 /** `site` holds the site's files as a packed folder. Throws `SiteRefused`. */

@@ -46,9 +46,9 @@ export function warnOfSmallCount(
 function faultOfDelta(options: CommonTrainingOptions, trained?: number): string | undefined {
   const { privacy, sites } = options;
   if (privacy === undefined || privacy.mock === true) return undefined;
-  const { samples, testSamples, batchMin } = siteDataOf(options);
+  const { samples, testSamples, batchMin, noisedPersons } = siteDataOf(options);
   // Where a person may have several rows, the held-out rows do not tell their number.
-  const persons = (trained ?? samples) + (batchMin === undefined ? testSamples : 0);
+  const persons = noisedPersons ?? (trained ?? samples) + (batchMin === undefined ? testSamples : 0);
   if (privacy.delta <= 1 / persons) return undefined;
   const key = `${sites?.sectionKey ?? federatedRounds.key}.privacy.delta`;
   return `it has too many persons for δ = ${privacy.delta}, which would allow publishing one of them: lower ${key} below 1 / persons`;

@@ -51,6 +51,8 @@ export type SiteData = {
   /** Rows, or under DP-SGD the persons, also those without a usable row. */
   readonly samples: number;
   readonly testSamples: number;
+  /** For statistics with noise, which have no samples: the persons that they cover. */
+  readonly noisedPersons?: number;
   /** Under `siteMetrics: noised`: the held-out rows behind a score, if the policy lets one out. */
   readonly scored?: BlobRef;
   /** The fewest rows behind an update of local steps, where a person may have several. */

@@ -321,7 +321,10 @@ function writeSiteData(
   plannedRows = 0,
 ): SiteData | SiteRefusal {
   if (parts instanceof SiteRefused) return { refused: parts.message };
-  if ('packed' in parts) return { train: write(parts.packed), test: null, samples: 0, testSamples: 0 };
+  if ('packed' in parts) {
+    const noisedField = raw.privacy !== undefined && { noisedPersons: parts.persons };
+    return { train: write(parts.packed), test: null, samples: 0, testSamples: 0, ...noisedField };
+  }
   const samples = countUnits(parts.train);
   const testSamples = parts.test.labels.length;
   // Groups of scores count persons, so the evaluation must know which person each row belongs to.

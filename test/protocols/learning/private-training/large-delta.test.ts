@@ -54,3 +54,16 @@ test('a data set of more than 100,000 persons needs a lower δ than the default'
   expect(() => prepare(100_001, 1e-5)).toThrow(expect.objectContaining({ path: ['privacy', 'delta'] }));
   expect(prepare(100_001, 1e-6).privacy).toMatchObject({ delta: 1e-6 });
 });
+
+test.each([
+  [0.02, false],
+  [0.005, true],
+])('sites of 100 persons give statistics with a δ of %d: %s', async (delta, isGiven) => {
+  const sites = { ...atSites.sites, columns: { a: { mean: 63, deviation: 36 } } };
+  const project = new ResumedProject({ ...atSites, sites, statistics: 'columns' });
+  const { stderr } = await project.attempt('run', { privacy: { mechanism: 'dp-sgd', epsilon: 8, delta } });
+  expect([stderr.includes('too many persons'), stderr.includes('These figures are noisy')], stderr).toEqual([
+    !isGiven,
+    isGiven,
+  ]);
+});
