@@ -14,7 +14,8 @@ const observationsMax = 1_000_000;
 /** Ignores Byzantine nodes. Rejects with `RequestRefused` and `FolderRefused`. */
 export async function measuresOf(run: ShownRun): Promise<RunMeasures> {
   const { scenario, registry } = await run.scenario();
-  const byKind = Map.groupBy(registry.measures.values(), ({ kind }) => kind);
+  const shown = [...registry.measures.values()].filter(({ kind }) => !run.standing.withheld?.[kind]);
+  const byKind = Map.groupBy(shown, ({ kind }) => kind);
   if (byKind.size === 0 || run.observations === null) return { measures: {} };
   const byzantine = new Set<string>(scenario.wrap.flatMap(({ nodes }) => nodes));
   const latest = new Map<string, number | null>();

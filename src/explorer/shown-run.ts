@@ -30,7 +30,7 @@ type AlwaysKnown =
   | 'trace';
 
 /** The verdict of a run, or its progress so far. */
-export interface RunStatus extends Pick<VerdictFile, AlwaysKnown | 'node'> {
+export interface RunStatus extends Pick<VerdictFile, AlwaysKnown | 'node' | 'withheld'> {
   /** null while the run is in progress, as are its messages. */
   readonly verdict: VerdictFile['verdict'] | null;
   readonly messages: number | null;

@@ -75,6 +75,17 @@ export function endProperty(measure: MeasureSource, bound: MeasureBound, isOfMod
   };
 }
 
+/** The property of any bound on a measure that the run withholds. It is never met, and its finding quotes no value. */
+export function withheldProperty(measure: MeasureSource, bound: MeasureBound, because: string): Property<null> {
+  return {
+    name: measureWords(measure.name, bound),
+    kind: 'eventually',
+    watches: [finalMeasuresKind],
+    start: () => null,
+    observe: () => ({ ...unmet, because }),
+  };
+}
+
 /** Orders as the delivered model is chosen: by the highest round, then by node id. Without rounds, the latest wins. */
 function compareSources(a: Measurement, b: Measurement): number {
   if (a.round === null || b.round === null) return b.fact.sequence - a.fact.sequence;

@@ -261,7 +261,7 @@ export class JudgedRun {
     this.#evaluation.observe(observation);
     this.#laws?.observe(observation);
     this.#outcome.observe(observation);
-    this.#ports.recorder?.observe(observation);
+    if (!this.#outcome.withholds(observation.kind)) this.#ports.recorder?.observe(observation);
     this.#ports.onObservation?.(observation);
     if (this.#checkpoints?.observe(observation) === true) this.#writeCheckpoint(true);
   }

@@ -9,10 +9,11 @@ import type {
   RunOutcome,
   RunWithModel,
 } from '../authoring/protocols/define.ts';
-import { namedValuesIn } from '../authoring/protocols/named-measures.ts';
+import { findMeasure, namedValuesIn } from '../authoring/protocols/named-measures.ts';
 import type { CheckpointWatch } from '../authoring/protocols/results/checkpoints.ts';
 import type {
   DeliveredResult,
+  Withheld,
   OrderedWork,
   OrderedWorkWatch,
   ResultWatch,
@@ -28,6 +29,7 @@ import { toNearestNumber } from '../kernel/values/rich-values.ts';
 import { describeExposure } from '../scenario/exposure.ts';
 import type { JobWatch } from '../scenario/invitations/stewardship.ts';
 import { propertyOfPhrase } from '../scenario/properties/expectations.ts';
+import { findWithheld } from '../scenario/properties/withheld.ts';
 import { findAdversary, measuresUnder, vocabularyOf, type Registry } from '../scenario/registry.ts';
 import { isLiveWorld, type Expectation, type ResolvedScenario } from '../scenario/resolved.ts';
 import type { RunProgress } from './result.ts';
@@ -39,6 +41,8 @@ export interface Outcome extends Pick<DeliveredResult, 'whyOmitted' | 'filesOfNo
   readonly quality: number | null;
   /** The last value of each measure. */
   readonly measures: Readonly<Record<string, number>>;
+  /** Present if the figures of some observations must not be shown. */
+  readonly withheld?: Withheld;
   /** The SHA-256 of the final model; null without a model. */
   readonly modelHash: string | null;
   /** The final model as a file; null when its bytes are gone or no role in the run can write it. */
@@ -124,6 +128,7 @@ export class OutcomeWatch {
   readonly #artifactCountByNode = new Map<string, number>();
   readonly #scored: { readonly scorer: Scorer; readonly kept: Observation[] }[] = [];
   readonly #warnings = new Set<string>();
+  readonly #withheld: Withheld;
   readonly #wroteKind: string | undefined;
   #files: readonly WrittenFile[] = [];
   #openedRound: number | null = null;
@@ -144,6 +149,7 @@ export class OutcomeWatch {
     // The noise of a simulation follows from its seed, which its model files must say.
     this.#section = isLiveWorld(scenario.world) ? ownSection : { ...ownSection, isSimulated: true };
     this.#definitions = vocabulary.measures;
+    this.#withheld = findWithheld(vocabulary, prepared);
     this.#exposure = describeExposure({ scenario, registry }, prepared);
     for (const measure of measuresUnder(vocabulary, scenario.faults)) {
       this.#measures.set(measure.kind, [...(this.#measures.get(measure.kind) ?? []), measure]);
@@ -274,8 +280,18 @@ export class OutcomeWatch {
     return {
       round: this.#openedRound,
       rounds: this.#roundsMax,
-      measures: withoutFinal(this.#latestValues, this.#definitions),
+      measures: withoutFinal(this.#omitWithheld(this.#latestValues), this.#definitions),
     };
+  }
+
+  /** Whether the figures of this kind of observation must not be shown. */
+  withholds(kind: string): boolean {
+    return Object.hasOwn(this.#withheld, kind);
+  }
+
+  #omitWithheld(measures: Outcome['measures']): Outcome['measures'] {
+    const isShown = (name: string): boolean => !this.withholds(findMeasure(this.#definitions, name)?.kind ?? '');
+    return Object.fromEntries(Object.entries(measures).filter(([name]) => isShown(name)));
   }
 
   #score(): void {
@@ -314,10 +330,12 @@ export class OutcomeWatch {
       Object.assign(delivered, watch.end(delivered.measures, read));
     }
     const scored = this.#attack?.measure.addScore(delivered, { ...this.#attack, weights: bytes, read }) ?? delivered;
-    const { measures, stated, whyFruitless, modelFile = null, ...aboutMeasures } = scored;
+    const { measures: allMeasures, stated, whyFruitless, modelFile = null, ...aboutMeasures } = scored;
+    const measures = this.#omitWithheld(allMeasures);
     const isExcused = this.#isStopRequested || this.#expectsFailure;
     return {
       ...(stated && { result: stated }),
+      ...(Object.keys(this.#withheld).length > 0 && { withheld: this.#withheld }),
       ...(this.#exposure.length > 0 && { exposure: this.#exposure }),
       ...(whyFruitless !== undefined && !isExcused && { whyFruitless }),
       ...(this.#wroteKind !== undefined && { files }),
@@ -387,6 +405,10 @@ export class JobOutcomeWatch implements Pick<OutcomeWatch, keyof OutcomeWatch> {
 
   get isStopRequested(): boolean {
     return this.#latestWatch.isStopRequested;
+  }
+
+  withholds(kind: string): boolean {
+    return this.#latestWatch.withholds(kind);
   }
 
   /** Such a run has no checkpoints, because a checkpoint of rounds holds neither the roster nor the queue. */

@@ -55,6 +55,7 @@ export function verdictFileOf(
     ...(lapsed.length > 0 && { lapsed: Object.fromEntries(lapsed) }),
     ...(evidence.unexplored && { unexplored: evidence.unexplored }),
     ...(evidence.weakened && { weakened: evidence.weakened }),
+    ...(outcome.withheld && { withheld: outcome.withheld }),
     findings,
     replay: naming.replayLine,
     ...(recreation === undefined ? {} : { recreation }),

@@ -97,7 +97,7 @@ export async function exportRun(request: ExportRequest): Promise<Export> {
       nodes: stored.trace.header.nodes,
       endUs: Math.round(verdict.virtualSeconds * microsPerSecond),
       byzantine: new Set(stored.scenario.wrap.flatMap(({ nodes }) => nodes)),
-      measures: measuresUnder(vocabulary, stored.scenario.faults),
+      measures: measuresUnder(vocabulary, stored.scenario.faults).filter(({ kind }) => !verdict.withheld?.[kind]),
       keyFields: keyFieldsOf(vocabulary),
     };
     if ('numbers' in chosen) {

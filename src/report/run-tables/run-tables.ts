@@ -16,7 +16,7 @@ import { nodeMetricsReaders, type NodeMetrics } from './node-metrics.ts';
 import { ObservationCounts } from './observation-counts.ts';
 import { ProgramLogs, type NodeLog } from './program-logs.ts';
 import { qualityCostOf } from './quality-cost.ts';
-import { isMap, readRun, type JobRounds } from './reading.ts';
+import { isMap, readRun, type RunReader, type JobRounds } from './reading.ts';
 import { RoundStarts, type RoundStart } from './round-starts.ts';
 import type { StoredScenario } from './stored-scenario.ts';
 import { timelineTable } from './timeline.ts';
@@ -82,6 +82,17 @@ export interface RunSource {
   readonly observations: TraceReader;
 }
 
+/** The reader, kept from the observations whose figures the run has withheld. */
+function withoutWithheld(reader: RunReader, { withheld }: VerdictFile): RunReader {
+  if (withheld === undefined) return reader;
+  return {
+    record: (record) => reader.record?.(record),
+    observation(observation) {
+      if (!Object.hasOwn(withheld, observation.kind)) reader.observation?.(observation);
+    },
+  };
+}
+
 /** Reads a run. `registry` describes its roles as far as they are known. Throws `TraceRefused`. */
 export function runTablesOf({ verdict, scenario, trace, observations }: RunSource, registry: Registry): RunTables {
   const endUs = Math.round(verdict.virtualSeconds * microsPerSecond);
@@ -109,11 +120,9 @@ export function runTablesOf({ verdict, scenario, trace, observations }: RunSourc
     faultTimes,
     lives,
     devices,
-    ...systemReaders,
-    measures,
+    ...[...systemReaders, measures, ...nodeMetrics].map((reader) => withoutWithheld(reader, verdict)),
     rounds,
     counts,
-    ...nodeMetrics,
   ];
   const { traceReadUntilUs, jobs } = readRun({ trace, observations }, readers);
   const faults = faultTimes.inOrder((adversary) => registry.adversaries.get(adversary)?.isCurious === true);

@@ -108,6 +108,8 @@ export const VerdictFile = Schema.Struct({
   weakened: Schema.optionalKey(
     Schema.Array(Schema.Struct({ attack: Schema.String, cause: Schema.String, times: Count, example: Schema.String })),
   ),
+  /** Present when figures would mislead: the kinds of observation that have them, each with the reason. */
+  withheld: Schema.optionalKey(Schema.Record(Schema.String, Schema.String)),
   findings: Schema.Array(FindingEntry),
   /** The command that repeats the run. */
   replay: Schema.String,

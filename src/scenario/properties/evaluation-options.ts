@@ -3,12 +3,13 @@
  * expectations.
  */
 import { findMeasure } from '../../authoring/protocols/named-measures.ts';
+import type { Withheld } from '../../authoring/protocols/results/result.ts';
 import { lateInviteesOf, lateNodes } from '../../faults/members.ts';
 import { faultKindOf } from '../../faults/registry.ts';
 import { locateThrown, describeThrown } from '../../host/describe-thrown.ts';
 import { nothingAroundCarrier } from '../../judge/around-carrier.ts';
 import { builtInInvariants } from '../../judge/built-in-invariants.ts';
-import { endProperty } from '../../judge/end-bounds.ts';
+import { endProperty, withheldProperty } from '../../judge/end-bounds.ts';
 import type { EvaluationOptions, Expectation as JudgedExpectation } from '../../judge/evaluate.ts';
 import { measuredProperty, measureProperty, scoredProperty } from '../../judge/measures.ts';
 import type { DeclaredFault } from '../../judge/tally.ts';
@@ -23,6 +24,7 @@ import { propertyOfPhrase } from './expectations.ts';
 import { findLaws } from './laws.ts';
 import { linearizablePropertyOf } from './linearizable.ts';
 import { makeReadyProperty } from './ready-properties.ts';
+import { findWithheld } from './withheld.ts';
 
 /** `sections` are the prepared ones, where the caller has them. */
 export function evaluationOptions(
@@ -59,8 +61,9 @@ export function evaluationOptions(
   const { laws, setting, isLaw } = findLaws(scenario, registry, sections) ?? {};
   scenarioProperties.push(...(laws?.listProperties(setting!).filter(({ name }) => isLaw!(name)) ?? []));
   invariants.push(...scenarioProperties);
+  const withheld = findWithheld(vocabulary, sections ?? {});
   const expectations = scenario.expect
-    .map((expectation) => judged(expectation, scenario, vocabulary))
+    .map((expectation) => judged(expectation, { scenario, vocabulary, withheld }))
     .map(({ property, breaks }) => ({
       property: scenarioProperties.find(({ name }) => name === property.name) ?? guarded(property),
       breaks,
@@ -141,7 +144,13 @@ function declaredFaults(scenario: ResolvedScenario): DeclaredFault[] {
   ];
 }
 
-function judged(expectation: Expectation, scenario: ResolvedScenario, vocabulary: Registry): JudgedExpectation {
+type JudgedSetting = {
+  readonly scenario: ResolvedScenario;
+  readonly vocabulary: Registry;
+  readonly withheld: Withheld;
+};
+
+function judged(expectation: Expectation, { scenario, vocabulary, withheld }: JudgedSetting): JudgedExpectation {
   if ('phrase' in expectation) {
     const property = present(
       makeReadyProperty(expectation, scenario, vocabulary) ??
@@ -154,6 +163,9 @@ function judged(expectation: Expectation, scenario: ResolvedScenario, vocabulary
     findMeasure(vocabulary.measures, expectation.measure),
     `the measure "${expectation.measure}"`,
   );
+  if (Object.hasOwn(withheld, measure.kind)) {
+    return { property: withheldProperty(measure, expectation, withheld[measure.kind]!), breaks: false };
+  }
   if (expectation.isAtEnd) {
     const isOfModel = [...vocabulary.measures.values()].some(
       ({ kind, measuredBy }) => kind === measure.kind && measuredBy !== undefined,

@@ -55,7 +55,7 @@ function meanOf(measure: Measure, fromRound: number | undefined): MeasureWatch {
       const isTooEarly = fromRound !== undefined && Number(observation.data[roundField]) < fromRound;
       if (typeof value === 'number' && !isTooEarly) [sum, count] = [sum + value, count + 1];
     },
-    end: () => (count === 0 ? null : sum / count),
+    end: ({ outcome }) => (count === 0 || outcome.withheld?.[kind] ? null : sum / count),
   };
 }
 

@@ -79,8 +79,8 @@ class FirstRound implements MeasureWatch {
     return typeof atLeast === 'number' ? value >= atLeast : value <= Number(atMost);
   }
 
-  end(): number | null {
-    return this.#give(this.#reached);
+  end({ outcome }: Parameters<MeasureWatch['end']>[0]): number | null {
+    return outcome.withheld?.[this.#measure.kind] ? null : this.#give(this.#reached);
   }
 }
 

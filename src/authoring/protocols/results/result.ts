@@ -53,10 +53,15 @@ export interface ResultWatch {
   end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult;
 }
 
+/** The kinds of observation whose figures would mislead in a run, each with the reason. No reader shows them. */
+export type Withheld = Readonly<Record<string, string>>;
+
 /** `section` is the protocol's prepared section. */
 export interface ResultDefinition {
   /** Undefined if the section has no such result. */
   readonly watch: (section: ValueMap) => ResultWatch | undefined;
+  /** @internal */
+  readonly findWithheld?: (section: ValueMap) => Withheld;
   /** Undefined for a document that is damaged, or another protocol's. */
   readonly describe: (document: unknown) => ResultSummary | undefined;
 }

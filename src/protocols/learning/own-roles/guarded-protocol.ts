@@ -15,7 +15,7 @@ import { OwnSitesWatch } from './site-result.ts';
 /** At sites, a delivered model is observed as `model-received`, because it has no score unless the sites give one. */
 function addGuardsToOutcome(outcome: RunOutcome): RunOutcome {
   const { modelFile, delivery, warned } = localLearnerOutcome(federatedRounds.key);
-  const { watch, describe } = outcome.result!;
+  const { watch } = outcome.result!;
   return {
     ...outcome,
     modelFile: modelFile!,
@@ -23,7 +23,7 @@ function addGuardsToOutcome(outcome: RunOutcome): RunOutcome {
     delivery: { ...delivery!, isFor: (_, section) => isAtSites(section), roundsBegun: () => 0 },
     artifact: ownRolesArtifact,
     result: {
-      describe,
+      ...outcome.result!,
       watch: (section) =>
         isAtSites(section) ? new OwnSitesWatch(section, watch({ ...section, ofNodes: {} })!) : watch(section),
     },

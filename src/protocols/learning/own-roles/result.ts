@@ -11,6 +11,7 @@ import { DealtLosses } from '../result/dealt-losses.ts';
 import { addNamedMeasures, replaceScores } from '../result/dealt-watch.ts';
 import { describeResult, isTrainingResult, listBriefLines } from '../result/description.ts';
 import { makeResult, type TrainingResult } from '../result/training-result.ts';
+import { findWrongFigures } from '../result/watch.ts';
 import { defined } from '../round-commit/carried.ts';
 import { listedSitesMax, type Contributions } from '../training/contributions.ts';
 import { CompressionUse } from './compression-use.ts';
@@ -182,6 +183,7 @@ export const learningOutcome: RunOutcome = {
   namedKind: 'model-evaluated',
   result: {
     watch: (section) => new OwnRolesWatch(section),
+    findWithheld: findWrongFigures,
     describe: (document) => (isTrainingResult(document) ? describeResult(document) : undefined),
   },
 };

@@ -5,6 +5,7 @@ import type {
   DeliveredResult,
   ResultDefinition,
   ResultWatch,
+  Withheld,
 } from '../../../authoring/protocols/results/result.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import type { NodeId } from '../../../kernel/ids.ts';
@@ -114,33 +115,13 @@ class SitesWatch implements ResultWatch {
   }
 }
 
-/** The measures that the earlier training of the first weights makes wrong, each with the reason. */
-function explainWrongMeasures(section: ValueMap, measures: Measures): Record<string, string> {
-  const isScore = (name: string): boolean => /^metrics\.(?!train\.)/u.test(name);
-  const scores = hasOtherSplit(section) ? ['accuracy', 'loss', ...Object.keys(measures).filter(isScore)] : [];
+/** The figures that the earlier training of the first weights makes wrong. */
+export function findWrongFigures(section: ValueMap): Withheld {
+  if (section['statistics'] !== undefined) return {};
   const unaccounted = hasPrivacy(section) ? whyUnaccounted(privateTermsOf(section)) : undefined;
   return {
-    ...Object.fromEntries(scores.map((name) => [name, `there is no final ${name}, because ${whyUnscored}`])),
-    ...(unaccounted !== undefined && { epsilon: `the model has no ε, because ${unaccounted}` }),
-  };
-}
-
-function withoutWrongMeasures(watch: ResultWatch, section: ValueMap): ResultWatch {
-  return {
-    observe: (observation) => watch.observe(observation),
-    get neededBlobs(): readonly string[] {
-      return watch.neededBlobs ?? [];
-    },
-    end(model, latest, read) {
-      const delivered = watch.end(model, latest, read);
-      const whyWrong = explainWrongMeasures(section, delivered.measures);
-      const measures = Object.entries(delivered.measures).filter(([name]) => !(name in whyWrong));
-      return {
-        ...delivered,
-        measures: Object.fromEntries(measures),
-        whyOmitted: { ...delivered.whyOmitted, ...whyWrong },
-      };
-    },
+    ...(hasOtherSplit(section) && { 'round-evaluated': `the model has no held-out score, because ${whyUnscored}` }),
+    ...(unaccounted !== undefined && { 'budget-charged': `the model has no ε, because ${unaccounted}` }),
   };
 }
 
@@ -148,10 +129,8 @@ function withoutWrongMeasures(watch: ResultWatch, section: ValueMap): ResultWatc
 export const defineResult = (way: ResultWay): ResultDefinition => ({
   watch(section) {
     if (section['statistics'] !== undefined) return undefined;
-    return withoutWrongMeasures(
-      section['sites'] === undefined ? new DealtWatch(section, way) : new SitesWatch(section, way),
-      section,
-    );
+    return section['sites'] === undefined ? new DealtWatch(section, way) : new SitesWatch(section, way);
   },
+  findWithheld: findWrongFigures,
   describe: (document) => (isTrainingResult(document) ? describeResult(document) : undefined),
 });

@@ -18,6 +18,7 @@ import { describeConsentFeature } from './consent-features.ts';
 import { describePersonFeature, refuseDividedPersons } from './data-persons.ts';
 import { fitToEarlier, type EarlierFit } from './earlier-fit.ts';
 import {
+  defaultTrainingSeed,
   readStartMetadata,
   encodingIn,
   isPersonal,
@@ -92,9 +93,10 @@ function provenanceOf(
   raw: RawDataOptions,
   input: PrepareInput,
 ): Pick<DataOptions, 'modelProvenance'> {
-  const { encoding, misfit, askingConsent, identifying = [], consentsChangeOn, hasSameScaling } = found;
+  const { encoding, misfit, askingConsent, identifying = [], consentsChangeOn, hasSameScaling, hasOtherSplit } = found;
   const metadata = readStartMetadata(raw, input.files) ?? {};
-  const startsOnSameRows = hasSameScaling === true || metadata[provenanceMetadataKeys.dataset] === raw.dataset;
+  const isOfSameTable = hasSameScaling === true || hasOtherSplit === true;
+  const startsOnSameRows = isOfSameTable || metadata[provenanceMetadataKeys.dataset] === raw.dataset;
   const modelProvenance = {
     ...(encoding && { encoding: JSON.stringify(encoding) }),
     ...(misfit !== undefined && { misfit }),
@@ -103,6 +105,7 @@ function provenanceOf(
     ...(consentsChangeOn !== undefined && { consentsChangeOn }),
     ...(isPersonal(metadata) && { startsPersonal: true }),
     ...(startsOnSameRows && { startsOnSameRows }),
+    ...(hasOtherSplit && { hasOtherSplit }),
   };
   return Object.keys(modelProvenance).length > 0 ? { modelProvenance } : {};
 }
@@ -133,13 +136,8 @@ function notesOnEarlierModel(raw: RawDataOptions, input: Pick<PrepareInput, 'fil
   const format = ownName(raw.dataset)?.format;
   const hasEncoding = encodingIn(metadata) !== undefined;
   if (hasEncoding && format !== undefined) {
-    const { differences = [], train } = loadTrainAndTest(raw, input);
-    if (differences.length === 0) return [];
-    const mayKnowTested = raw.resume !== undefined && train.persons !== undefined;
-    const doubt = 'It may have learned persons who are now tested on, so only a new training gives a sure score.';
-    return [
-      ['The earlier model was trained on other data.', ...differences, ...(mayKnowTested ? [doubt] : [])].join(' '),
-    ];
+    const { differences = [] } = loadTrainAndTest(raw, input);
+    return differences.length === 0 ? [] : [['The earlier model was trained on other data.', ...differences].join(' ')];
   }
   const earlier = hasEncoding ? 'data of your own' : metadata[provenanceMetadataKeys.dataset];
   if (earlier === raw.dataset) return [];
@@ -160,12 +158,46 @@ export interface LoadedParts extends DatasetSplit {
   readonly consentsChangeOn?: string | undefined;
   /** Whether the earlier model's features have the means of these training rows, which shows that they are the same. */
   readonly hasSameScaling?: boolean;
+  /** Whether the model of `start` has learned from this table under another split. */
+  readonly hasOtherSplit?: boolean;
 }
 
 /** The columns may be in another order. */
 function haveSameMeans(own: Encoding, earlier: Encoding | undefined): boolean {
   const [means, earlierMeans] = [own, earlier].map((one) => one?.features?.means.toSorted((a, b) => a - b));
   return means !== undefined && isSame(means, earlierMeans);
+}
+
+/**
+ * Whether another split of these data has the means of the model of `start`. That model's file names its seed. Up to
+ * 0.5.0 a file did not, and a table was split by rows.
+ */
+function isStartOfOtherSplit(
+  raw: RawDataOptions,
+  input: Pick<PrepareInput, 'files' | 'gunzip'>,
+  identifying: readonly string[],
+): boolean {
+  const metadata = readStartMetadata(raw, input.files) ?? {};
+  const options = readingOptionsOf(raw, input.files);
+  const byRows = { ...options, person: 'off', ignore: [...new Set([...(options.ignore ?? []), ...identifying])] };
+  const seeds = new Set([Number(metadata[provenanceMetadataKeys.seed] ?? defaultTrainingSeed), raw.seed]);
+
+  function hasEarlierMeans(reading: OwnOptions, seed: number): boolean {
+    const definition = findDataset(raw.dataset, reading)!;
+    try {
+      const encoding = encodingOf(definition.samples!(input), definition.load({ ...input, seed }), reading);
+      return haveSameMeans(encoding, encodingIn(metadata));
+    } catch (error) {
+      if (error instanceof DatasetRefused) return false; // No model can have learned from such a split.
+      throw error;
+    }
+  }
+
+  return [...seeds].some(
+    (seed) =>
+      (seed !== raw.seed && hasEarlierMeans(options, seed)) ||
+      (identifying.length > 0 && hasEarlierMeans(byRows, seed)),
+  );
 }
 
 function fittedParts(parts: DatasetSplit, { spelled, encoding, notes: differences, misfit }: EarlierFit): LoadedParts {
@@ -195,12 +227,15 @@ export function loadTrainAndTest(
     const own = encodingOf(samples, parts, ownOptionsOf(raw));
     const fitted = fittedParts(parts, fitToEarlier(own, earlier ?? own, raw));
     const hasSameScaling = haveSameMeans(own, earlier);
+    const isStartInDoubt = raw.resume === undefined && earlier?.features?.means !== undefined && !hasSameScaling;
+    const hasOtherSplit = isStartInDoubt && isStartOfOtherSplit(raw, { files, gunzip }, samples.identifying ?? []);
     return {
       ...fitted,
       identifying: samples.identifying,
       ...(askingConsent && { askingConsent }),
       consentsChangeOn,
       hasSameScaling,
+      hasOtherSplit,
     };
   } catch (error) {
     if (error instanceof DatasetRefused) throw new SectionRefused(error.message, ['dataset']);

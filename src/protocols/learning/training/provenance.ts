@@ -19,6 +19,8 @@ export const provenanceMetadataKeys = {
   /** The name of a built-in data set, or the `Encoding` of a user's. */
   dataset: 'orrery.dataset',
   encoding: 'orrery.encoding',
+  /** The seed that has split a user's data set, unless it is `defaultTrainingSeed`. */
+  seed: 'orrery.seed',
   /**
    * Present if the model has learned from real persons' data, in this training or an earlier one: from a site's data,
    * or from *enrolled* rows, which `orrery privacy enrol` stores at a deployed worker.
@@ -29,6 +31,8 @@ export const provenanceMetadataKeys = {
   /** Present if those settings protect nothing, because the training was simulated. Its value is `simulatedMark`. */
   notPrivate: 'orrery.notPrivate',
 } as const;
+
+export const defaultTrainingSeed = 1;
 
 export const whySimulatedIsNotPrivate = "a simulated run's noise follows from its seed";
 
@@ -64,8 +68,9 @@ export type SectionProvenance = {
   readonly lostTensors?: readonly string[];
   /** The best model of the run that is resumed. */
   readonly bestModel?: BlobRef;
-  /** The split of the run that is resumed, and whether this run may hold out rows that it trained on. */
+  /** The split of the run that is resumed. */
   readonly earlierSplit?: RecordedSplit;
+  /** Whether this run may hold out rows from which its first weights have learned. */
   readonly hasOtherSplit?: boolean;
   /** For a user's own roles: the pieces of the run's file that lists who has which rows. */
   readonly rowList?: readonly BlobRef[];
@@ -75,6 +80,7 @@ export type SectionProvenance = {
 export type TrainedSection = Pick<PrivateOptions, 'consent' | 'privacy'> & {
   readonly model: Model;
   readonly dataset?: string;
+  readonly seed?: number;
   readonly modelProvenance?: SectionProvenance;
   /** A run adds this before it makes its model files, if its world is simulated. */
   readonly isSimulated?: boolean;
@@ -99,7 +105,15 @@ export function describeModel(model: Model): string {
 }
 
 export function buildMetadata(section: TrainedSection): Metadata {
-  const { model, dataset, consent, privacy, isSimulated = false, modelProvenance = {} } = section;
+  const {
+    model,
+    dataset,
+    consent,
+    privacy,
+    isSimulated = false,
+    seed = defaultTrainingSeed,
+    modelProvenance = {},
+  } = section;
   const { encoding, startsPersonal = false } = modelProvenance;
   const isNamed = dataset !== undefined && dataset !== 'sites';
   const isBuiltIn = isNamed && ownName(dataset) === undefined && model.name !== 'bowl';
@@ -108,6 +122,9 @@ export function buildMetadata(section: TrainedSection): Metadata {
     [provenanceMetadataKeys.model]: describeModel(model),
     ...(isBuiltIn && { [provenanceMetadataKeys.dataset]: dataset }),
     ...(encoding !== undefined && { [provenanceMetadataKeys.encoding]: encoding }),
+    ...(isNamed &&
+      encoding !== undefined &&
+      seed !== defaultTrainingSeed && { [provenanceMetadataKeys.seed]: String(seed) }),
     ...((startsPersonal || consent?.rows === 'enrolled' || dataset === 'sites') && {
       [provenanceMetadataKeys.personal]: 'true',
     }),

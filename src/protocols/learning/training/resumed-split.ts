@@ -69,8 +69,12 @@ export function mayScoreTrainedRows(
 ): boolean {
   const heldOut = listHeldOut(section).filter(([, part]) => part !== null);
   if (heldOut.length === 0) return false;
-  // The model's file shows whether a table's training rows are the same. Nothing shows that for sites.
-  if (earlier === undefined) return section.test === null || hasOtherTable(section.modelProvenance);
+  if (earlier === undefined) {
+    // The model's file shows whether a table's training rows are the same. Nothing shows that for sites.
+    if (section.train === null || hasOtherTable(section.modelProvenance)) return true;
+    // Those versions split a table by rows, also where a person had several.
+    return decodeDataset(read(section.train.blob)!, 'training set').persons !== undefined;
+  }
   if (earlier.isMixed === true) return true;
 
   const hasChanged = heldOut.some(
@@ -87,6 +91,4 @@ export const hasOtherSplit = (section: ValueMap): boolean =>
 
 export const whyUnscored = 'the earlier run may have trained on rows that this run holds out';
 
-export const otherSplitWarning =
-  `The model has no held-out score, because ${whyUnscored}. The figures of single rounds may be too good for that ` +
-  'reason. For a score, train without resuming.';
+export const otherSplitWarning = `The model has no held-out score, because ${whyUnscored}. For a score, keep the earlier split, or train without resume and start.`;

@@ -194,7 +194,7 @@ describe('a run', () => {
     const resume =
       'run visits.yaml --no-report --out later --world direct --set training.resume=run --set training.rounds=2';
     const { exitCode, stdout, stderr } = await project.orrery(resume);
-    expect([exitCode, stdout + stderr]).toEqual([0, expect.stringContaining('persons who are now tested on')]);
+    expect([exitCode, stdout + stderr]).toEqual([0, expect.stringContaining('The model has no held-out score')]);
   });
 
   test('refuses a column of persons that the scenario lists as a feature', async () => {

@@ -1,4 +1,4 @@
-/** A resumed run states no score on rows that its model may have trained on. */
+/** A continued training states no score on rows that its model may have trained on. */
 import { expect, test } from 'vitest';
 import { atSites, makeTable, ResumedProject } from '../../../support/learning/resumed-project.ts';
 
@@ -11,19 +11,31 @@ const writing =
   (project) =>
     project.write(name, text);
 
+/** Whether a run's measures.csv has a value of this measure. */
+function hasColumn(project: ResumedProject, run: string, measure: string): boolean {
+  const [head, ...rows] = project.read(`${run}/measures.csv`).trimEnd().split('\n');
+  return rows.some((row) => row.split(',')[head!.split(',').indexOf(measure)] !== '');
+}
+
 /** Trains three times, with the change before the second run. Returns whether each later run states a score. */
 async function findScored(training: object, change: Change): Promise<boolean[]> {
   const project = new ResumedProject(training);
   await project.run('first', { rounds: 1 });
   const keys = change(project) ?? {};
   const printed = await project.run('second', { rounds: 2, ...keys }, '--resume first');
-  const bounded = { expect: [{ atEnd: { accuracy: '>= 0' } }] };
+  const bounded = { expect: [{ eventually: { accuracy: '>= 0' } }] };
   const third = await project.attempt('third', { rounds: 3, ...keys }, '--resume second', bounded);
 
   const { evaluation, warnings = [] } = project.readJson('second/metrics.json');
   const isWarned = warnings.some((warning: string) => warning.includes('has no held-out score'));
-  const hasMeasure = /2 rounds.* · accuracy/u.test(printed);
-  return [evaluation !== undefined, !isWarned, hasMeasure, third.exitCode === 0];
+  const hasMeasure = /accuracy \d/u.test(printed);
+  return [
+    evaluation !== undefined,
+    !isWarned,
+    hasMeasure,
+    hasColumn(project, 'second', 'accuracy'),
+    third.exitCode === 0,
+  ];
 }
 
 test.each<[string, object, Change]>([
@@ -33,7 +45,7 @@ test.each<[string, object, Change]>([
   ['another share of held-out rows at a site', atSites, writing('sites/site-0/policy.yaml', 'heldOut: 40%')],
   ['a checkpoint of 0.5.0 at sites', atSites, aged],
 ])('there is no score after %s', async (_, training, change) => {
-  expect(await findScored(training, change)).toEqual([false, false, false, false]);
+  expect(await findScored(training, change)).toEqual([false, false, false, false, false]);
 });
 
 test.each<[string, object, Change]>([
@@ -42,5 +54,52 @@ test.each<[string, object, Change]>([
   ['a table of other rows', {}, writing('table.csv', makeTable(100, 500))],
   ['the same sites', atSites, unchanged],
 ])('there is a score with %s', async (_, training, change) => {
-  expect(await findScored(training, change)).toEqual([true, true, true, true]);
+  expect(await findScored(training, change)).toEqual([true, true, true, true, true]);
+});
+
+/** Each of 40 patients has three visits. */
+const visits = makeTable(120)
+  .split('\n')
+  .map((line, row) => `${row === 0 ? 'patient_id' : `p${row % 40}`},${line}`)
+  .join('\n');
+
+test.each<[string, object, object, boolean]>([
+  ['the same split', { seed: 5 }, { seed: 5 }, true],
+  ['a table of other rows', { dataset: 'csv:other.csv' }, {}, true],
+  ['the default seed', {}, { seed: 5 }, false],
+  ['a seed of its own', { seed: 5 }, {}, false],
+  [
+    'a split by rows',
+    { dataset: 'csv:visits.csv', person: 'off', ignore: ['patient_id'] },
+    { dataset: 'csv:visits.csv' },
+    false,
+  ],
+])('a start from a model of %s', async (_, before, now, isScored) => {
+  const project = new ResumedProject({ rounds: 1 });
+  project.write('other.csv', makeTable(100, 500));
+  project.write('visits.csv', visits);
+  await project.run('first', before);
+  await project.run('second', { ...now, start: 'first/model.safetensors' });
+  expect('evaluation' in project.readJson('second/metrics.json')).toBe(isScored);
+  expect(hasColumn(project, 'second', 'accuracy')).toBe(isScored);
+});
+
+test('a withheld ε meets no bound, and no withheld figure has a chart', async () => {
+  const project = new ResumedProject({ rounds: 1 });
+  await project.run('first', {});
+  const privacy = { mechanism: 'dp-sgd', epsilon: 50, noiseMultiplier: 1.5, samplingRate: '20%' };
+  const changes = { privacy, seed: 5, start: 'first/model.safetensors' };
+  const { exitCode, stderr } = await project.attempt('second', changes, '', {
+    expect: [{ sometimes: 'round-closed' }, { always: { epsilon: '<= 50' } }],
+  });
+  expect([exitCode === 0, stderr]).toEqual([false, expect.stringMatching(/the\s+model\s+has\s+no\s+ε/u)]);
+  expect(stderr).not.toMatch(/epsilon (?:was )?\d/u);
+  expect(hasColumn(project, 'second', 'epsilon')).toBe(false);
+
+  const readReport = async (run: string): Promise<string> => {
+    await project.output(`report ${run}`);
+    return project.read(`${run}/report.html`);
+  };
+  expect(await readReport('first')).toMatch(/accuracy by/iu);
+  expect(await readReport('second')).not.toMatch(/(?:accuracy|epsilon) by/iu);
 });
