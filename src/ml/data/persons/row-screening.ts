@@ -53,6 +53,9 @@ export interface ScreenedRows {
   readonly changesOn: string | undefined;
 }
 
+const codedPersonsMin = 5;
+const codedShareMin = 0.1;
+
 type AnyFinding = Finding & Partial<Pick<DateFinding, 'dates' | 'comingDays'>>;
 
 /** As in "of 3 persons" or "in 3 rows". */
@@ -155,6 +158,12 @@ function judgeTable(all: readonly DataColumn[], persons: readonly string[], rule
 const personsOf = (findings: readonly Finding[]): Set<string> =>
   new Set(findings.flatMap(({ persons }) => [...persons]));
 
+/** Under `privacy`, a stray 2 only leaves its person out. So many persons with an unread code show a form's coding. */
+function isCodeOfForm({ unknown }: Finding, persons: readonly string[]): boolean {
+  const [, count = 0] = unknown[0] ?? [];
+  return count >= Math.max(codedPersonsMin, codedShareMin * new Set(persons).size);
+}
+
 /**
  * Finds the persons to exclude. `persons` has the person's id for each row. Throws `DatasetRefused`, and
  * `ConsentDateMissing` if the result depends on a day that is not given.
@@ -183,7 +192,7 @@ export function screenRows(
   const coded = certain.find(
     ({ column, polarity, unknown }) => polarity === 'answers' && hasUnclearCodes(column, unknown),
   );
-  if (coded !== undefined && rules.isPrivate !== true) {
+  if (coded !== undefined && (rules.isPrivate !== true || isCodeOfForm(coded, persons))) {
     refuse(rules, `the column ${quoted(coded.column.name)} has the codes 1 and 2, and either could be the yes.`);
   }
 

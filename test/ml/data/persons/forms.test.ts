@@ -243,6 +243,16 @@ test('the codes 1 and 2 need their owner', () => {
   expect([...choose({ meansYes: ['consent=2'] }).applied[0]!.persons]).toEqual(['a']);
 });
 
+test('under privacy, a form whose code 2 may be the yes stops its table', () => {
+  const persons = Array.from({ length: 50 }, (_, at) => `p${at}`);
+  const screenWith = (twos) => () => {
+    const cells = persons.map((_, at) => (at < twos ? '2' : '1'));
+    return screenRows([{ name: 'consent', cells }], persons, { isPrivate: true, advice: '' });
+  };
+  expect(screenWith(4)().unconsenting.size).toBe(4);
+  for (const twos of [5, 40]) expect(screenWith(twos)).toThrow('either could be the yes');
+});
+
 test('a flag ends its column at the first "=" outside parentheses', () => {
   expect(readDeclarations({ meansYes: ['Q (a=b)=1 = Yes'], meansNo: ['Q (a=b)='], ignoreColumn: ['c'] })).toEqual({
     'Q (a=b)': { yes: ['1 = Yes'], no: [''] },
