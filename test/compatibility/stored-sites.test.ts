@@ -40,5 +40,5 @@ test('the stored policies apply to the sites of their names', async () => {
   const lines = patients(80).split('\n');
   project.write('sites/a/rows.csv', lines.map((line, at) => `${at === 0 ? 'patient_id' : at % 40},${line}`).join('\n'));
   copyFileSync(stored('sites.orrery-policies'), join(project.folder, 'sites.orrery-policies'));
-  expect((await project.run()).stderr).toContain('These are of 32 persons and 8 others');
+  expect((await project.run()).stderr).toContain('It trains on 32 persons, and tests on 8 others');
 });

@@ -117,7 +117,9 @@ function makeParts(site: FolderEntry, reading: SiteReading): SiteParts {
   const isScored = test.length > 0 && mayReleaseScore(treatsRowsSingly === true ? chosen.test : test, reading, persons);
   const testedClasses = [...Map.groupBy(test, (row) => samples.labels[row]).values()];
   const personNotes =
-    persons.ids === undefined ? [] : [`These are of ${counted(trained, 'person')} and ${tested} others.`];
+    persons.ids === undefined
+      ? []
+      : [`It trains on ${counted(trained, 'person')}, and tests on ${counted(tested, 'other')}.`];
   return {
     train: arrange(train, chosen.train),
     test: scale(test),
