@@ -6,6 +6,7 @@ import { parse } from 'yaml';
 import { systems } from '../../../src/actors/systems.ts';
 import { Hunts } from '../../../src/explorer/hunts.ts';
 import { orreryHere } from '../../support/orrery-here.ts';
+import { patiently } from '../../support/patience.ts';
 import { temporaryFolder } from '../../support/temporary-folder.ts';
 
 function writeProject(training: object, entry: object, expectations: object[]): string {
@@ -77,7 +78,7 @@ test('a hunt of the explorer lists a rule without a bound, with its command', as
   const folder = writeProject(training, {}, [{ eventually: 'training finished' }]);
   const hunts = new Hunts(folder, { systems, dataFolder: undefined });
   const { hunt: id } = await hunts.start({ file: 'attacked.yaml', seeds: '1' });
-  await expect.poll(() => hunts.get(id).state, { timeout: 120_000 }).toBe('ended');
+  await expect.poll(() => hunts.get(id).state, patiently).toBe('ended');
   expect(hunts.get(id).scenarios[0]!.failures).toMatchObject([
     { property: 'the rule is robust', runs: 0, command: expect.stringContaining('attacked.yaml --seeds 1') },
   ]);

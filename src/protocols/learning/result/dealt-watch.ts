@@ -35,6 +35,9 @@ export class DealtWatch implements ResultWatch {
   /** The best round so far, if the training has early stopping. */
   #bestRound: number | undefined;
   #hasLearned = false;
+  /** A hidden failure is sent as a masked update of zero, which counts for the attendance of its round. */
+  #hiddenFailures = 0;
+  #maskedUpdates = 0;
   #firstFailure: string | undefined;
   #firstSkip: string | undefined;
 
@@ -55,6 +58,8 @@ export class DealtWatch implements ResultWatch {
 
     if (kind === 'shard-stored') this.#storedRows.set(node, Number(data['samples']));
     else if (kind === 'task-failed') this.#noteFailure(observation);
+    else if (kind === 'failure-hidden') this.#hiddenFailures += 1;
+    else if (kind === 'update-masked') this.#maskedUpdates += 1;
     else if (kind === 'round-skipped') this.#firstSkip ??= `every round was skipped, because ${String(data['reason'])}`;
     else if (kind === 'round-finished') this.#noteFinishedRound(observation);
     else if (honest && (kind === 'round-closed' || kind === 'round-evaluated' || kind === 'model-received')) {
@@ -95,7 +100,8 @@ export class DealtWatch implements ResultWatch {
   end(model: string | null, latest: Measures, read: BlobReader): DeliveredResult {
     const described = model === null ? { measures: latest } : this.#describe(model, latest, read);
     const cause = this.#firstFailure ?? this.#firstSkip;
-    if (this.#hasLearned || cause === undefined) return described;
+    const areAllZero = this.#hiddenFailures > 0 && this.#hiddenFailures >= this.#maskedUpdates;
+    if ((this.#hasLearned && !areAllZero) || cause === undefined) return described;
     return { ...described, whyFruitless: `no worker contributed to the training (${cause})` };
   }
 

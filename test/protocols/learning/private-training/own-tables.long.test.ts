@@ -90,14 +90,16 @@ test('under dp-fedavg, a training that diverges on the rows of persons counts as
     model: 'softmax',
     rounds: 2,
     rate: 1_000,
+    localEpochs: 5,
     privacy: { mechanism: 'dp-fedavg', epsilon: 500, noiseMultiplier: 2 },
     consent: { tables: [tables[1], tables[1], tables[1]] },
   };
-  const { observations } = await runScenario(
+  const { observations, findings } = await runScenario(
     { name: 'diverging', nodes: { ...scenario.nodes, worker: 3 }, training, expect: [{ sometimes: 'round-closed' }] },
     { folder: (await makeProject()).folder },
   );
   const count = (wanted: string): number => observations.filter(({ kind }) => kind === wanted).length;
-  expect(count('failure-hidden')).toBeGreaterThan(0);
+  expect(count('failure-hidden')).toBe(6);
+  expect(findings).toMatchObject([{ message: expect.stringContaining('no worker contributed') }]);
   expect([count('update-masked'), count('round-closed'), count('training-stopped')]).toEqual([6, 2, 0]);
 });
