@@ -79,7 +79,9 @@ test.each([
     {},
   ],
 ])('a stalled run says: %s', async (sentence, fault, training) => {
-  expect(messagesOf(await projectWith([fault], training).simulate()).split('\n')).toContain(sentence);
+  // The run ends within an attempt of a secure sum, after the live sites have answered.
+  const run = await projectWith([fault], training, { limits: { virtualTime: '40s' } }).simulate();
+  expect(messagesOf(run).split('\n')).toContain(sentence);
 });
 
 describe('a sole aggregator that has lost rounds', () => {

@@ -13,7 +13,7 @@ import type { RaftOptions } from '../../raft/member.ts';
 import { membersMax } from '../../raft/messages.ts';
 import { raftOptionFields } from '../../raft/options.ts';
 import { majorityOf } from '../../raft/rules.ts';
-import { largestSum } from '../training/blob-sizes.ts';
+import { largestSumOfWeights } from '../training/blob-sizes.ts';
 import { toEachPeer, type TimeoutOptions } from '../training/timeouts.ts';
 
 /** `config.committee` of every role that speaks the protocol. */
@@ -30,7 +30,7 @@ const amongMembers = { from: 'aggregator', to: ['aggregator'] };
 
 /** A leader's heartbeats wait behind what it sends of a round. */
 const transferOfSums = ({ sections, peers }: TransferInput): TimedTransfer =>
-  toEachPeer('sums', largestSum(sections), peers);
+  toEachPeer('sums', largestSumOfWeights(sections), peers);
 
 export const committeeSection: SectionDefinition = {
   key: 'committee',

@@ -43,14 +43,23 @@ export const maskedLengthOf = (learned: Learned): number => contributionLength(n
 export const maskedBytesOf = (learned: Learned): number => wordBytes * maskedLengthOf(learned);
 
 /**
- * A model, or an update of one, which top-k of 100% makes longer. A checkpoint of a secure sum also names its
- * transcript.
+ * Leaves room for the transcript of a secure sum. A transcript is seldom nearly as large, so time-outs follow from the
+ * bound without it.
  */
-export const largestModel = boundBy((learned) =>
-  learned.secureAggregation === undefined
-    ? Math.max(4 * numbersOfUpdate(learned), learned.compressedBytes ?? 0, processBroadcastBytes(learned))
-    : Math.max(maskedBytesOf(learned), tablesBytesMax, processBroadcastBytes(learned)),
+const withTranscript =
+  (bound: LargestBlob): LargestBlob =>
+  (config) => {
+    const isMasked = (config['training'] as unknown as Learned | undefined)?.secureAggregation !== undefined;
+    return Math.max(bound(config), isMasked ? tablesBytesMax : 0);
+  };
+
+/** A model, or an update of one, which top-k of 100% makes longer. */
+export const largestWeights = boundBy((learned) =>
+  Math.max(4 * numbersOfUpdate(learned), updateBytesOf(learned), processBroadcastBytes(learned)),
 );
+
+/** A model or an update. A checkpoint of a secure sum also names its transcript. */
+export const largestModel = withTranscript(largestWeights);
 
 /** A request or answer of a secure sum. */
 export const largestOfSecureSum = boundBy((learned) =>
@@ -70,11 +79,14 @@ export const largestState = boundBy(({ model, strategy, aggregate }) => {
 export const largestShard = boundBy(({ train }) => train?.bytes ?? 0);
 
 /** A sum of updates, which is longer than a model. */
-export const largestSum = boundBy((learned) =>
+export const largestSumOfWeights = boundBy((learned) =>
   learned.secureAggregation === undefined
     ? packedSumBytesMax(numbersOfUpdate(learned))
-    : Math.max(learned.secureAggregation.groups * maskedBytesOf(learned), tablesBytesMax),
+    : learned.secureAggregation.groups * maskedBytesOf(learned),
 );
+
+/** A sum of updates, or the transcript of a secure sum. */
+export const largestSum = withTranscript(largestSumOfWeights);
 
 /** What a worker sends in a round. */
 export function updateBytesOf(learned: Learned): number {

@@ -19,7 +19,7 @@ import type { ValueMap } from '../../../kernel/codec.ts';
 import { counted, groupDigits } from '../../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
-import { largestModel, largestSum, updateBytesOf } from './blob-sizes.ts';
+import { largestWeights, largestSumOfWeights, updateBytesOf } from './blob-sizes.ts';
 import type { TrainingConfig } from './options.ts';
 import { workersPerRound } from './participation.ts';
 import type { TransferPace } from './transfers.ts';
@@ -84,10 +84,10 @@ function allowancesInSeconds(
   bandwidth: number,
   { worker = 0, aggregator = 1 }: PrepareInput['counts'],
 ) {
-  const bytes = largestModel({ training });
+  const bytes = largestWeights({ training });
   const handling = bytes / handledBytesPerSecond;
   const toAllWorkers = worker * ((8 * bytes) / bandwidth + handling);
-  const amongMembers = ((aggregator - 1) * 8 * largestSum({ training })) / bandwidth;
+  const amongMembers = ((aggregator - 1) * 8 * largestSumOfWeights({ training })) / bandwidth;
   return {
     roundTimeout: 10 + 3 * toAllWorkers + 2 * amongMembers,
     joinTimeout: 20 + 4 * handling,
@@ -114,7 +114,7 @@ export function withStretchedTimeouts(training: ValueMap, counts: PrepareInput['
     // A round has one evaluation and one training.
     ...(stretched.includes('roundTimeout') && { computingMaxUs: 2 * trainerTimeoutOf(training) }),
     ...(smoothedUs > 0 && {
-      firstPace: { bytes: largestModel({ training }), smoothedUs, deviationUs: smoothedUs / 4 },
+      firstPace: { bytes: largestWeights({ training }), smoothedUs, deviationUs: smoothedUs / 4 },
     }),
     electionAllowanceUs: allowanceUs('electionTimeout'),
   };
