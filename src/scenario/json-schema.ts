@@ -61,7 +61,10 @@ function withShortForms(schema: Json, ast: AST.AST): Json {
   const longForm = isJson(properties) ? { ...schema, properties: inner } : schema;
   const shortForm = shortFormOf(ast);
   if (shortForm === undefined) return longForm;
-  const values = Object.values(shortForm).map((key) => inner[key]);
+  // A key that is on by default is a union of its map and the word off.
+  const members = Array.isArray(schema['anyOf']) ? schema['anyOf'].filter(isJson) : [];
+  const keys = members.map((member) => member['properties']).find(isJson) ?? inner;
+  const values = Object.values(shortForm).map((key) => keys[key]);
   return { description, anyOf: [longForm, { enum: [true, false, 'on', 'off'] }, ...values] };
 }
 

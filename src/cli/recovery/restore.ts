@@ -17,7 +17,7 @@ import {
   hasRecords,
   lockEmptyFolder,
 } from '../../live/node/storage/node-copy.ts';
-import { restoredMarkName } from '../../live/node/storage/node-folder.ts';
+import { backupTimeName } from '../../live/node/storage/node-folder.ts';
 import { backedUpFiles } from '../../live/service/data/system-files.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
@@ -140,7 +140,7 @@ export async function restore(
         const copy = readBackedUp(folder, backedUp);
         const stored = restoreStorage(rule!, copy.stored, { atUs: nowMs * 1_000, rewinds });
         // A node that was restored before, and has kept its mark, still lacks what followed that earlier backup.
-        const files = { [restoredMarkName]: markOf(backedUp), ...copy.files };
+        const files = { [backupTimeName]: markOf(backedUp), ...copy.files };
         await fillFolder(data, { ...copy, stored, files }, livesAt(backedUp, nowMs), backedUpFiles);
         // The key comes last: with a key and nothing else, a node would take itself for a new one.
         openIdentity(data, { secret: copy.secret, publicKey: fromHex(publicKey) }, false);

@@ -23,7 +23,9 @@ it('has a command for every operation, with every field of its input', () => {
         ...(usage.match(/(?<=[<[])\w+/gu) ?? []),
         ...flags.map(([flag]) => new Option(flag).attributeName()),
       ];
-      const inputs = fields.map((field) => (/^(?:meansYes|meansNo|ignoreColumn)$/u.test(field) ? 'consentColumns' : field));
+      const inputs = fields.map((field) =>
+        /^(?:meansYes|meansNo|ignoreColumn)$/u.test(field) ? 'consentColumns' : field,
+      );
       return [name, [...new Set(inputs)].filter((field) => field !== 'out').sort()];
     });
   const defined = operations.map(({ name, input }) => [name, Object.keys(input.fields).sort()]);

@@ -100,11 +100,12 @@ test("deployed without data, a live committee gives a site Flower's model", asyn
   const said = await project.deploy('systemd', `--set nodes.aggregator=2 --port ${await freeRange(16)}`);
   expect(said).toMatch(/orrery run FOLDER.*Adaptive is told of no failures/su);
   renameSync(project.path('far'), project.path('sites'));
+  const installed = [adaptive.trainer, adaptive.strategy].flatMap((code) => ['--trainer', code]);
   const start = (id: string, ...more: readonly string[]): Promise<Ended> =>
     orrery(['node', '--config', `net/127.0.0.1/${id}/node.yaml`, '--control', 'off', ...more], project);
   const nodes = [
     ...['bootstrap-00', 'aggregator-00', 'aggregator-01', 'client-00'].map((id) => start(id)),
-    ...[0, 1, 2].map((site) => start(`worker-0${site}`, '--site', `sites/${site}`)),
+    ...[0, 1, 2].map((site) => start(`worker-0${site}`, '--site', `sites/${site}`, ...installed)),
   ];
   expect((await Promise.race(nodes)).stderr).toContain('client-finished');
   const folder = 'net/127.0.0.1/worker-02/data';

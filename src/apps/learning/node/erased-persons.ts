@@ -1,7 +1,7 @@
 /** The two files in a site's node folder that erasures need: who is erased, and where the site's data are. */
 import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
-import { restoredMarkName } from '../../../live/node/storage/node-folder.ts';
+import { backupTimeName } from '../../../live/node/storage/node-folder.ts';
 import { readOptionalFile } from '../../../platform/optional-file.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
 import { readNodeFile, writeNodeFile } from './node-files.ts';
@@ -34,7 +34,7 @@ export function readErased(folder: string): readonly string[] {
  * site that was not restored, or whose owner has confirmed them. Throws `FolderRefused`.
  */
 export function adviseOnRestoredErasures(folder: string): string | undefined {
-  const mark = join(folder, restoredMarkName);
+  const mark = join(folder, backupTimeName);
   const takenAt = readOptionalFile(FolderRefused, mark)?.toString().trim();
   if (takenAt === undefined) return undefined;
   return (

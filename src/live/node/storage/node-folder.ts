@@ -30,7 +30,7 @@ export const lastDefaultsName = 'defaults.json';
  * Holds the time of the backup from which a node was restored. A site takes no part until its owner has repeated the
  * erasures since that time, and has removed this file.
  */
-export const restoredMarkName = 'restored-from.txt';
+export const backupTimeName = 'restored-from.txt';
 
 /** The files that any node or peer stores in its folder, as patterns of a .gitignore. Systems add their own files. */
 export const nodeFileNames: readonly string[] = [
@@ -55,7 +55,7 @@ export const nodeFileNames: readonly string[] = [
   'vault.with-*',
   earlierMembershipsName,
   'restore.unfinished',
-  `${restoredMarkName}*`,
+  `${backupTimeName}*`,
 ];
 
 /** An empty file that marks a folder while `orrery restore` fills it. */

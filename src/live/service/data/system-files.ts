@@ -1,5 +1,5 @@
 /** The files that systems keep in the folders of live nodes. */
-import { lastDefaultsName, nodeFileNames, restoredMarkName } from '../../node/storage/node-folder.ts';
+import { lastDefaultsName, nodeFileNames, backupTimeName } from '../../node/storage/node-folder.ts';
 import { liveServices, type NodeFiles } from '../live-services.ts';
 
 const declared = liveServices.flatMap(({ nodeFiles }) => nodeFiles ?? []);
@@ -26,6 +26,6 @@ export const allFileNames: readonly string[] = [
 export const backedUpFiles: readonly string[] = [
   'roster.json',
   lastDefaultsName,
-  restoredMarkName,
+  backupTimeName,
   ...systemFiles.backedUp,
 ];

@@ -33,6 +33,7 @@ import {
   earlierMembershipsName,
   lastDefaultsName,
   ownerTokenName,
+  backupTimeName,
   restoreMarkName,
   vaultMarkName,
 } from '../../node/storage/node-folder.ts';
@@ -89,6 +90,7 @@ export const namesByFate = {
     'probe',
     ownerTokenName,
     restoreMarkName,
+    backupTimeName,
     earlierMembershipsName,
   ],
 } as const;

@@ -7,11 +7,9 @@ import { fewOf } from '../own-samples.ts';
 import { columnNamed } from '../table/layout.ts';
 import { isMissing, isWeaklyMissing, quoted, visibleText } from '../table/values.ts';
 import { judgeCells } from './person-cells.ts';
+import { noPersonColumn } from './person-key.ts';
 import { holdingOf, type Holding } from './person-names.ts';
 import { spellingKeyOf } from './spelling.ts';
-
-/** The value of the key `person` which says that no column identifies persons. */
-export const noPersonColumn = 'off';
 
 /** A column that a scenario names as a feature, with its categories if the scenario declares them. */
 export interface DeclaredFeature {

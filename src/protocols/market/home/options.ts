@@ -44,10 +44,7 @@ export type OwnerOptions = typeof Words.Type;
 function listPolicyWarnings(policy: Partial<SitePolicy> = {}): string[] {
   const filesNote = "An owner reads only the rows that it enrols, so its policy's files have no effect.";
   const masksNote = `This owner offers nothing, because ${ownerAdvice.masksRequired}.`;
-  return [
-    ...(policy.files === undefined ? [] : [filesNote]),
-    ...(forbidsLeases(policy) ? [masksNote] : []),
-  ];
+  return [...(policy.files === undefined ? [] : [filesNote]), ...(forbidsLeases(policy) ? [masksNote] : [])];
 }
 
 export const ownerSection: SectionDefinition = {

@@ -30,8 +30,9 @@ test.each([
 
   await done(`${deploy} --invite ${role}`);
   const home = `live/127.0.0.1/${founder}-00`;
-  if (founder === role)
+  if (founder === role) {
     appendFileSync(at(`${home}/node.yaml`), `site: ${JSON.stringify(at('site-0'))}\ntrainer: ${trainer}\n`);
+  }
   const registrar = start(home);
   await registrar.says('listening on');
   await registrar.says('is ready for training 1');

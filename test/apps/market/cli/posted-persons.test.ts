@@ -24,12 +24,12 @@ function expectScreened(bytes: Uint8Array): void {
   expect(Buffer.from(bytes).toString('latin1')).not.toMatch(idsAndNames);
   const material = materialIn(bytes);
   assert(material !== undefined && 'train' in material);
-  const [train, test] = [material.train, material.test].map((part) => decodeDataset(part.slice(), 'rows'));
-  assert(train !== undefined && 'values' in train && test !== undefined && 'values' in test);
+  const [train, tested] = [material.train, material.test].map((part) => decodeDataset(part.slice(), 'rows'));
+  assert(train !== undefined && 'values' in train && tested !== undefined && 'values' in tested);
   expect(train).toMatchObject({ width: 1 });
   expect(train.persons).toBeUndefined();
-  expect(train.labels.length + test.labels.length).toBe(usableRows);
-  expect(new Set(train.values).isDisjointFrom(new Set(test.values))).toBe(true);
+  expect(train.labels.length + tested.labels.length).toBe(usableRows);
+  expect(new Set(train.values).isDisjointFrom(new Set(tested.values))).toBe(true);
 }
 
 test.each(objections)('no byte depends on a person with $way, and nobody is on both sides', async (objection) => {

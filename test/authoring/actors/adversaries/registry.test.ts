@@ -35,7 +35,7 @@ const words: Readonly<Record<OptionName, unknown>> = {
   victim: 1,
   against: 'krum',
   evaluations: 5,
-  search: 'wide',
+  search: 'line',
   rowsFactor: 10,
   plan: { parts: [] },
   sides: [['worker-00'], ['worker-01', 'aggregator-00']],
