@@ -60,7 +60,9 @@ class Hospital extends PrivateProject {
   }
 
   async startSite(id: string = 'worker-00'): Promise<NodeProcess> {
-    const site = this.start(id, '--site', this.path('site'));
+    const command: string | undefined = JSON.parse(this.read('study.yaml')).training?.trainer;
+    const approval = command === undefined ? [] : ['--trainer', command];
+    const site = this.start(id, '--site', this.path('site'), ...approval);
     await site.says(({ message }) => message.startsWith('listening on'));
     return site;
   }
@@ -137,6 +139,8 @@ test('erasures at the running and at the stopped node outlast a kill, a backup a
   await project.output(`backup ${host}/worker-00/node.yaml --out monday`);
   rmSync(project.path(data), { recursive: true });
   await project.output(`restore monday ${host}/worker-00/node.yaml`);
+  // Nobody was erased after the backup, so the owner has no erasure to repeat.
+  rmSync(project.path(`${data}/restored-from.txt`));
 
   expect(await project.finish(await project.startSite())).toEqual(await releasesWithoutBoth());
 });

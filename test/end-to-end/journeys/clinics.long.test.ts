@@ -128,7 +128,9 @@ test('learning: two clinics train on whole patients, and go on without an erased
     );
   }
   const hub = await startHub(user);
-  for (const index of clinics.keys()) user.start(`node --config net/127.0.0.1/worker-0${index}/node.yaml`);
+  for (const index of clinics.keys()) {
+    user.start(['node', '--config', `net/127.0.0.1/worker-0${index}/node.yaml`, '--trainer', common.trainer]);
+  }
 
   const readLater = await eraseInSecondRound(user, folders[0]!);
   await hub.waitFor(/training-finished/u);

@@ -13,6 +13,7 @@ import { prepareUsers, type User } from './user.ts';
 const createUser = prepareUsers();
 const sites = [0, 1, 2];
 const [broken, late] = [1, 2];
+const siteFlags = '--site rows --trainer ./train';
 
 const ofWay = {
   training: { rounds: 4, quorum: '60%' },
@@ -55,16 +56,14 @@ test.for(ways)(
     const founder =
       key === 'training'
         ? await startHub(coordinator)
-        : coordinator.start(`node --config net/127.0.0.1/${first}-00/node.yaml${isAmongPeers ? ' --site rows' : ''}`);
+        : coordinator.start(`node --config net/127.0.0.1/${first}-00/node.yaml${isAmongPeers ? ` ${siteFlags}` : ''}`);
     await founder.waitFor(/listening on/u);
     await founder.waitFor(/is ready for training 1/u);
 
     async function joinSite(site: number): Promise<void> {
       const owner = owners[site]!;
       owner.write('my.invitation', coordinator.read(`net/invitations/${role}-0${site}.invitation`));
-      await owner.run(
-        `node join my.invitation --site rows --trainer ./train --listen /ip4/127.0.0.1/tcp/${await freePort()}`,
-      );
+      await owner.run(`node join my.invitation ${siteFlags} --listen /ip4/127.0.0.1/tcp/${await freePort()}`);
       await owner.start('node --config node.yaml').waitFor(/is ready for training 1/u);
     }
     await Promise.all((isAmongPeers ? [broken] : [0, broken]).map(joinSite));

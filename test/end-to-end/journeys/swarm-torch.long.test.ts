@@ -13,7 +13,6 @@ import {
   privacy,
   scenarioWith,
   sizes,
-  startPeer,
   verifyArtifact,
   writeRows,
 } from './swarm-sites.ts';
@@ -22,6 +21,11 @@ import { prepareUsers, type User } from './user.ts';
 const createBareUser = prepareUsers();
 const script = join(import.meta.dirname, 'swarm-sites.py');
 const trainer = `"${python}" train.py serve`;
+/** The trainer logs all its steps, and would also log those of a model that its site trains alone. */
+const training = { trainer, trainAlone: 'never' };
+
+const startPeer = (owner: User) =>
+  owner.start(['node', '--config', 'peer/node.yaml', '--site', 'rows', '--trainer', trainer]);
 
 function createUser(): User {
   const user = createBareUser();
@@ -32,7 +36,7 @@ function createUser(): User {
 
 test('swarm: through a kill, ε is that of Opacus for the steps really taken (needs Opacus)', async (context) => {
   needs(context, 'opacus');
-  const owners = await deploySites(createUser, 2, { trainer, privacy, siteMetrics: 'local' });
+  const owners = await deploySites(createUser, 2, { ...training, privacy, siteMetrics: 'local' });
   const stepsTaken = () => owners.map((owner) => owner.read('steps.log').length);
 
   // The leader dies after the last step of its second round.
@@ -52,7 +56,7 @@ test('swarm: through a kill, ε is that of Opacus for the steps really taken (ne
 
 /** Trains live by DiLoCo, and gives the model's file and the folders of the rows. */
 async function trainLive(): Promise<string[]> {
-  const owners = await deploySites(createUser, 2, { trainer });
+  const owners = await deploySites(createUser, 2, training);
   await expectOneModel(owners, owners.map(startPeer));
 
   const { evaluation } = JSON.parse(owners[0]!.read('peer/data/metrics.json'));
