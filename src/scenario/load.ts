@@ -171,14 +171,16 @@ export async function readScenarioText(file: string): ReturnType<typeof readText
 
 async function withProjectWords(
   opened: Opened,
-  { file, systems, givenRoles = [], refuseModule }: LoadRequest,
+  { file, systems, givenRoles = [], refuseModule, isDeployed }: LoadRequest,
 ): Promise<Opened & { readonly notes?: readonly string[] }> {
   if (opened.kind === 'refused' || givenRoles.length > 0) return opened;
   const system = findProjectSystem(opened.root, systems);
   if (system === undefined) return opened;
 
   const { addProjectWords } = await import('./subprocesses/projects.ts');
-  const { problem, ...added } = await addProjectWords(opened.root, file, system, refuseModule === undefined);
+  // A guess runs the project's code, which no owner of a deployed node has approved.
+  const mayGuess = refuseModule === undefined && isDeployed !== true;
+  const { problem, ...added } = await addProjectWords(opened.root, file, system, mayGuess);
   return problem === undefined ? { kind: 'opened', ...added } : { kind: 'refused', problems: [problem] };
 }
 

@@ -48,7 +48,8 @@ test.each(['e45463cb', '11a91e5c'])(
     await southNode!.says(({ message }) => /training 3 .*waits for this site's owner/u.test(message));
 
     await expectSpent(1.99);
-    const added = [1, 2].map((round) => ({ training: 2, what: 'update', round, noise: 'dp-sgd', samples: 24 }));
+    // Under privacy each of the 30 rows is held out by its own draw, so the count of training rows varies.
+    const added = [1, 2].map((round) => ({ training: 2, what: 'update', round, noise: 'dp-sgd' }));
     for (const [data, before] of releasedBefore) {
       expect(readReleases(join(project.folder, data))).toMatchObject([...before, ...added]);
     }

@@ -16,7 +16,7 @@ import { parseJson } from '../../kernel/values/plain-values.ts';
 import { FolderRefused, orRefuse } from '../../platform/refused.ts';
 import { sha256Node } from '../../platform/sha256.ts';
 import { nodeAt, type SourceNode } from '../text/source.ts';
-import { listCommandFiles } from './command-files.ts';
+import { listCommandFiles, type ListedCommand } from './command-files.ts';
 import { commonFolder, isInside, sourceRoot, storedRolesAt, toWebForm } from './stored-roles.ts';
 
 /** One file of the code. */
@@ -191,15 +191,9 @@ function listPackageFiles(folder: string): Omit<ListedFile, 'sha256'>[] {
   }));
 }
 
-/** A shell command, and the folder in which it finds its files. */
-export interface ListedCommand {
-  readonly command: string;
-  readonly folder: string;
-}
-
 /** Lists `entryFiles`, which are real paths, and the files of `commands`, with all that they import. Throws `FolderRefused`. */
 export function listCode(entryFiles: readonly string[], commands: readonly ListedCommand[]): CodeListing {
-  const commandFiles = commands.flatMap(({ command, folder }) => listCommandFiles(command, folder));
+  const commandFiles = commands.flatMap(listCommandFiles);
   const collector = new CodeCollector();
   for (const path of [...entryFiles, ...commandFiles.filter(isModulePath)]) collector.addFile(path);
   const ownPaths = [...new Set([...collector.ownFiles, ...commandFiles])];

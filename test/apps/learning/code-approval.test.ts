@@ -1,5 +1,5 @@
 /** Which deployed nodes run a scenario's code without an approval. A role file leaves a marker when it is loaded. */
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { systems } from '../../../src/actors/systems.ts';
 import { readNodeConfiguration } from '../../../src/live/service/configuration/node-configuration.ts';
 import { loadOwnScenario } from '../../../src/live/service/start/load-node.ts';
@@ -73,6 +73,12 @@ test.each([
   ['gets a file of properties', rounds({ properties: './roles.ts' }), site, undefined],
   ['gets a trainer', rounds({}, { trainer: 'node roles.ts' }), site, undefined],
   ['gets a trainer that reads its own data', rounds({}, { trainer: 'node roles.ts', sites: {} }), {}, undefined],
+  [
+    'shares its process with a peer that has a trainer',
+    rounds({ peerWork: { trainer: 'node roles.ts' } }),
+    site,
+    undefined,
+  ],
   ['has installed another trainer', rounds({}, { trainer: 'node roles.ts' }), { trainer: 'node own.ts' }, undefined],
   [
     'has enrolled persons',
@@ -139,6 +145,8 @@ test('the key trainer approves the files as they first are, and changed files ne
   const project = makeSiteWithTrainer();
   const installed = { ...worker, trainer: 'python3 train.py' };
   expect(await loadAs(project, installed)).toMatchObject({ kind: 'loaded' });
+  project.write('analysis.py', '');
+  expect(await loadAs(project, installed)).toMatchObject({ kind: 'loaded' });
 
   project.write('helper.py', 'rate = 2\n');
   const { problems } = await loadAs(project, installed);
@@ -161,4 +169,15 @@ test('a running node starts no trainer whose files have changed, and no compiled
   expect(await pool.call(() => ({ head: {}, body: [] }), { timeoutMs: 1_000 })).toEqual({
     fault: 'is not started, because its files have changed since their approval',
   });
+});
+
+test('a site does not run a Flower project to guess its commands', async () => {
+  const project = makeProject(rounds({ flower: { project: 'app' } }), '');
+  const marking = `import flwr\nopen(${JSON.stringify(project.path('loaded'))}, "w")\n`;
+  project.write('app/server.py', `${marking}flwr.server.start_server()\n`);
+  project.write('app/client.py', `${marking}flwr.client.start_client()\n`);
+  const spawned = vi.spyOn(ProgramPool.prototype, 'call');
+  onTestFinished(() => spawned.mockRestore());
+  await loadAs(project, { id: 'worker-00', ...site });
+  expect([spawned.mock.calls, project.has('loaded')]).toEqual([[], false]);
 });

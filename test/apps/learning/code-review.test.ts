@@ -99,7 +99,7 @@ test('the digest covers what a role imports by a name of package.json', async ()
   expect(await listFiles(project)).toEqual(['lib/a.ts', 'old.cjs', 'own.ts', 'rate.ts', 'roles/main.ts']);
 });
 
-const ownersFiles = { 'predict.py': 'import train', 'rows.csv': 'a', '.venv/lib/torch.py': '', 'notes/torch.py': '' };
+const ownersFiles = { 'rows.csv': 'a', '.venv/lib/torch.py': '', 'notes/torch.py': '' };
 
 test.each([
   [
@@ -110,6 +110,10 @@ test.each([
   ['python3 code/train.py', { 'code/train.py': 'sys.path.append("../lib"); import util', 'lib/util.py': '' }],
   ['PYTHONPATH=src python3 -m fit', { 'src/fit.py': 'import numpy', 'src/numpy.py': '', 'src/sitecustomize.py': '' }],
   ['./start', { start: 'sh ./my-setup.sh && Rscript fit.R', 'my-setup.sh': '', 'fit.R': 'source("f.R")', 'f.R': '' }],
+  ['python3 fit.py', { 'fit.py': 'import json', 'reprlib.py': '', 'sympy/__init__.py': '' }],
+  ['go run train.go', { 'train.go': '' }],
+  ['make fit', { Makefile: 'fit:\n\toctave model.m', 'model.m': '' }],
+  ['Rscript fit.R --settings fit.yaml', { 'fit.R': '', '.Rprofile': '', 'fit.yaml': '' }],
   ['node fit.mjs', { 'fit.mjs': "import sizes from './sizes.json' with { type: 'json' };", 'sizes.json': '[]' }],
   ['flower:client:app', { 'client.py': '', 'pyproject.toml': 'serverapp = "server:app"', 'server.py': '' }],
 ])('the digest covers the files of the trainer %s, and no others', async (trainer, files) => {

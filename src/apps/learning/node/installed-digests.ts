@@ -32,12 +32,15 @@ export interface CodeOwner {
  * Checks that one installed module or command, called `name`, is as the site first used it, or as its policy approves
  * it. Throws `FolderRefused` if it is not.
  */
-export function checkInstalled(name: string, code: ScenarioCode, { data, approvedDigests }: CodeOwner): void {
+export function checkInstalled(name: string, named: ScenarioCode, { data, approvedDigests }: CodeOwner): void {
+  const code = { ...named, isInstalled: true };
   const listing = listScenarioCode(code);
   const path = join(data, 'installed-code.json');
   const { digests = {} } = readNodeFile(path, InstalledDigests, "check the site's code, and remove this file") ?? {};
   const first = Object.hasOwn(digests, name) ? digests[name] : undefined;
-  if (first !== undefined && first !== listing.digest && !approvedDigests.includes(listing.digest)) {
+  const isApproved = (): boolean =>
+    approvedDigests.includes(listing.digest) || approvedDigests.includes(listScenarioCode(named).digest);
+  if (first !== undefined && first !== listing.digest && !isApproved()) {
     const files = listing.files.flatMap((file) => (file.package === undefined ? file.path : []));
     const remedy = `Read ${files.join(', ')}. If you trust these files, add to policy.yaml: roles: ["${listing.digest}"]`;
     throw new FolderRefused(`The files of "${name}" have changed since this site first used them. ${remedy}`, path);

@@ -1,7 +1,6 @@
 /** The code that a scenario would run at a site. It is found in the scenario's text, because loading a scenario runs code. */
 import { dirname, resolve } from 'node:path';
-import { commandOfTrainer, isFlower, namesFlowerCode } from '../../../protocols/learning/training/flower.ts';
-import { trainingWays } from '../../../protocols/learning/training/site-options.ts';
+import { namesFlowerCode } from '../../../protocols/learning/training/flower.ts';
 import { listCode, listEntryFiles, type CodeListing } from '../../../scenario/roles/code-listing.ts';
 import { nodeAt, plainValue, type SourceNode } from '../../../scenario/text/source.ts';
 
@@ -12,6 +11,11 @@ export interface ScenarioCode {
   readonly commands: readonly string[];
   /** The folder in which those commands find their files. */
   readonly folder: string;
+  /**
+   * Set for a command that the owner has installed by its name. Its folder is then the owner's own, so the owner's other
+   * Python scripts there need no approval.
+   */
+  readonly isInstalled?: boolean;
 }
 
 function textAt(root: SourceNode, ...path: string[]): string | undefined {
@@ -21,7 +25,9 @@ function textAt(root: SourceNode, ...path: string[]): string | undefined {
 
 /** Throws `FolderRefused` for a role that has no file. */
 export function findScenarioCode(root: SourceNode, scenarioFile: string): ScenarioCode {
-  const commands = trainingWays.flatMap(({ key }) => {
+  // Any section counts, because the scenario can put a node of another system into the site's process.
+  const sectionKeys = root.kind === 'map' ? [...root.entries.keys()] : [];
+  const commands = sectionKeys.flatMap((key) => {
     const trainer = textAt(root, key, 'trainer');
     const strategy = textAt(root, key, 'strategy') ?? textAt(root, key, 'strategy', 'name') ?? '';
     return trainer === undefined ? [] : [trainer, ...[strategy].filter(namesFlowerCode)];
@@ -31,13 +37,7 @@ export function findScenarioCode(root: SourceNode, scenarioFile: string): Scenar
 }
 
 /** Lists all files of the code, with their digest. Throws `FolderRefused`. */
-export function listScenarioCode({ modules, commands, folder }: ScenarioCode): CodeListing {
-  // Flower also loads the server app that the project's file names.
-  const lines = commands.map((command) =>
-    isFlower(command) ? `${commandOfTrainer(command)} pyproject.toml` : command,
-  );
-  return listCode(
-    modules,
-    lines.map((command) => ({ command, folder })),
-  );
+export function listScenarioCode({ modules, commands, folder, isInstalled = false }: ScenarioCode): CodeListing {
+  const listed = commands.map((command) => ({ command, folder, takesNeighbours: !isInstalled }));
+  return listCode(modules, listed);
 }
