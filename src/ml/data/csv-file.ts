@@ -40,7 +40,7 @@ import type { OwnOptions } from './own-options.ts';
 import { fewOf, inNaturalOrder, type DataFile, type OwnSamples, type SamplePersons } from './own-samples.ts';
 import { textRowsOf } from './persons/column-search.ts';
 import { screenDataSet, type ScreenedDataSet } from './persons/data-set-rows.ts';
-import { findTablePersons, findUnusableRows, numberPersons, type TablePersons } from './persons/person-rows.ts';
+import { findTablePersons, findUnusableRows, numberSamplePersons, type TablePersons } from './persons/person-rows.ts';
 import { otherText, type TableCells } from './table/cells.ts';
 import { columnsOf, gapsOf, proseColumnsOf, withCategoriesIn, type Columns } from './table/columns.ts';
 import { notesOnUnit } from './table/earlier-model.ts';
@@ -103,7 +103,7 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
   });
   const byColumn = client !== undefined && options.given !== 'files';
   const clientsByColumn = byColumn ? clientsOfRows(table, trained, persons) : undefined;
-  const keptPersons = numberPersons(persons, kept.rows);
+  const keptPersons = numberSamplePersons(persons, kept.rows);
   const { separator, headerLine } = layout;
   const reading: TableReading = {
     file: name,

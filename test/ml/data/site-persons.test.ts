@@ -67,6 +67,21 @@ describe.each([
     );
   });
 
+  test('declared categories make a column data only if its cells agree', () => {
+    const readSubjects = (subjects: string[], cellOf: (row: number) => string) => {
+      const lines = everyone.map((row) => `${cellOf(row)},${row % 2}`);
+      return readEntries(
+        { columns: { subject: subjects }, classes: 2 },
+        [file(['subject,y', ...lines].join('\n'))],
+        way,
+      );
+    };
+    const ids = everyone.slice(0, 25).map((person) => `s${person}`);
+    expect(() => readSubjects(['math', ...ids], (row) => ids[row % 25]!)).toThrow('a column that identifies persons');
+    const lessons = ['math', 'art', 'music', 'french', 'sport'];
+    expect(readSubjects(lessons, (row) => lessons[row % 5]!).namesPersons).toBe(false);
+  });
+
   test('with person: off each row is a person, and the site cannot keep an erased one out', () => {
     const files = [file(visitsOf(everyone, [3]))];
     const policy = { ...defaultPolicy, person: 'off' };
@@ -80,6 +95,13 @@ describe.each([
       expect.objectContaining({ detail: expect.stringContaining('a.csv lacks the column "patient_id"') }),
     );
   });
+});
+
+test('a site whose found column gives too few persons names that column and the key', () => {
+  const lines = everyone.map((row) => `${row % 3 === 0 ? 'yes' : 'no'},${row},${row % 2}`);
+  expect(() => readEntries(shape, [file(['phone,mark,y', ...lines].join('\n'))], underDpSgd)).toThrow(
+    expect.objectContaining({ detail: expect.stringMatching(/2 persons.*"phone".*set person in the site's policy/u) }),
+  );
 });
 
 test('without privacy, ids that do not repeat leave the split as it is without them', () => {

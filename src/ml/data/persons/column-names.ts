@@ -13,7 +13,7 @@ export interface ColumnMeaning {
   /**
    * - `unambiguous` names, such as `research_consent`, `opt_out` and "Do you consent?", mean nothing else.
    * - A `qualified` name, such as `parental_consent`, `withdrawn` or `valid_until`, most likely concerns this consent.
-   * - Under a `mention`, such as `consent_form`, `amount_withdrawn` or `status`, only the cells tell.
+   * - Under a `mention`, such as `consent_form`, `withdrew_early` or `status`, only the cells tell.
    * - A `description`, such as `consent_witness`, says something about a consent, and hardly whether there is one.
    * - `ambiguous` names, such as `agreed`, `declined` and `expires`, may be ordinary data.
    * - A name such as `marketing_consent` concerns an `otherUse`.
@@ -73,6 +73,9 @@ function matchOfAnswers(words: readonly string[], match: ColumnMeaning['match'])
 const withdrawing = /^(?:withdr|object|wider|retrait|ingetrokken)/u;
 /** Beside any other word, only these verbs may still be about a consent. `alcohol_withdrawal` is a diagnosis. */
 const withdrawingVerb = /^(?:withdrawn|withdrew|revoked|widerrufen)$/u;
+/** `amount_withdrawn` holds no answers, although an amount can look like a 1 for yes, or like a date of Excel. */
+const quantity =
+  /^(?:amounts?|amt|sum|total|cash|money|funds?|balance|savings|volume|units|usd|eur|gbp|dollars?|euros?)$/u;
 
 /** How surely a name says who has withdrawn. `match` is what the kinds of its words say alone. */
 function matchOfWithdrawals(words: readonly string[], match: ColumnMeaning['match']): ColumnMeaning['match'] {
@@ -93,6 +96,7 @@ function meaningOfWords(words: readonly string[]): ColumnMeaning | undefined {
   const has = (kind: WordKind): boolean => kinds.includes(kind);
   const namesConsent = has('consent') || has('optOut');
   if (!namesConsent && (has('other') || has('otherUse') || has('record'))) {
+    if (words.some((word) => quantity.test(word))) return undefined;
     const mayWithdraw = !has('otherUse') && !has('negation') && words.some((word) => withdrawingVerb.test(word));
     return mayWithdraw ? { holds: 'withdrawals', match: 'mention' } : undefined;
   }

@@ -3,7 +3,7 @@
  * all call this, so that one table leaves out the same persons everywhere.
  *
  * Each cell is read by itself, under the name of its column. Only `readTogether` and `isAskedByCells` look at a whole
- * column, to settle what its name leaves open. Under `privacy` neither is used.
+ * column, to settle what its name leaves open. Under `privacy` neither decides about a person.
  */
 import { isNumber } from '../table/layout.ts';
 import { isDate, visibleText } from '../table/values.ts';
@@ -20,7 +20,7 @@ import {
 } from './column-answers.ts';
 import { meaningOfColumn, namesDenial, namesOtherUse, namesRemarks, type ColumnMeaning } from './column-names.ts';
 import { isSerialDate } from './dates.ts';
-import { readRefusal, statesConsent } from './refusals.ts';
+import { readRefusal, refusesThisUse, statesConsent } from './refusals.ts';
 import { spellingKeyOf } from './spelling.ts';
 
 /** A yes means consent among `answers`, and the opposite among `withdrawals`. */
@@ -59,9 +59,10 @@ export interface Finding {
   readonly polarity: Polarity | undefined;
   /**
    * A `certain` column leaves its `persons` out. Under a `doubtful` one they may have said no, and only the table's
-   * owner can tell. A column such as `marketing_consent` concerns an `otherUse`.
+   * owner can tell. A column such as `marketing_consent` concerns an `otherUse`. Under `privacy`, a question that only
+   * its cells show is `undeclared`, and refuses the table.
    */
-  readonly weight: 'certain' | 'doubtful' | 'otherUse';
+  readonly weight: 'certain' | 'doubtful' | 'otherUse' | 'undeclared';
   /** Set if only cells such as "opted out" count, and the column is otherwise data. */
   readonly isOfSingleCells?: boolean;
   readonly answers: RowAnswers;
@@ -145,6 +146,10 @@ function isAskedByCells(column: TextColumn): boolean {
   return stating > 0 && stating >= statingShareMin * countCells(column, () => true);
 }
 
+/** In a small table one person has a large share of the rows, and under `privacy` no person may refuse a table. */
+const isStatedBySeveral = ({ cells }: TextColumn, persons: readonly string[]): boolean =>
+  new Set(persons.filter((_, row) => statesConsent(visibleText(cells[row] ?? '')))).size > 1;
+
 /** Under a name such as `status`, these words may be a person's answer, or the fate of a payment. */
 const refusingStatus = /^(?:declined|refused|objected|revoked|verweigert|refusé)$/u;
 
@@ -155,12 +160,18 @@ function holdsOpinions(column: TextColumn, isPrivate: boolean): boolean {
 }
 
 /** Judges a column whose name does not ask for consent, such as `notes`, `status` or `Q7`. */
-function judgeCells(column: TextColumn, { persons, isPrivate }: TableContext): Finding[] {
+function judgeConsentCells(column: TextColumn, { persons, isPrivate }: TableContext): Finding[] {
   if (namesOtherUse(column.question ?? column.name)) {
     // Under `newsletter`, "I do not consent" answers that question. Under `treatment`, "withdrew consent" does not.
-    return [findRefusing(column, persons, (cell) => readRefusal(cell) === 'ofConsent' && !isStatement(cell))];
+    const refuses = (cell: string): boolean =>
+      (readRefusal(cell) === 'ofConsent' && !isStatement(cell)) || refusesThisUse(cell);
+    return [findRefusing(column, persons, refuses)];
   }
-  if (!isPrivate && isAskedByCells(column)) return [applyColumn(column, 'answers', persons)];
+  if (isAskedByCells(column)) {
+    const asked = applyColumn(column, 'answers', persons);
+    if (!isPrivate) return [asked];
+    if (isStatedBySeveral(column, persons)) return [{ ...asked, weight: 'undeclared' }];
+  }
 
   const isStatus = meaningOf(column) !== undefined;
   const isOfOpinions = !isStatus && holdsOpinions(column, isPrivate);
@@ -188,7 +199,7 @@ function judgeMention(column: TextColumn, table: TableContext): Finding[] {
   const asked = applyColumn(column, 'answers', persons);
   const content = isPrivate ? 'answers' : readTogether(column);
   if (content === 'answers') return [asked];
-  if (content === 'scale') return judgeCells(column, table);
+  if (content === 'scale') return judgeConsentCells(column, table);
   const tellsPersonsApart = new Set(column.cells).size > 1;
   return content === 'options' && tellsPersonsApart ? [refusals, doubt(asked)] : [refusals];
 }
@@ -196,7 +207,7 @@ function judgeMention(column: TextColumn, table: TableContext): Finding[] {
 /** Judges a column under whose name a yes would be a consent, although the name leaves a doubt. */
 function judgeAnswers(column: TextColumn, { match }: ColumnMeaning, table: TableContext): Finding[] {
   const { persons, isPrivate, hasPlainQuestion } = table;
-  if (match === 'description') return judgeCells(column, table);
+  if (match === 'description') return judgeConsentCells(column, table);
   if (match === 'mention') return judgeMention(column, table);
 
   const asked = applyColumn(column, 'answers', persons);
@@ -208,7 +219,7 @@ function judgeAnswers(column: TextColumn, { match }: ColumnMeaning, table: Table
   if (isPrivate) return [doubt(asked)];
   if (isAskedByCells(column)) return [asked];
   const mayAsk = ['answers', 'options'].includes(readTogether(column)) && distinctCellsOf(column).length > 0;
-  return mayAsk ? [doubt(asked)] : judgeCells(column, table);
+  return mayAsk ? [doubt(asked)] : judgeConsentCells(column, table);
 }
 
 /** A name such as `withdrawn` may also stand above amounts of money. Forms use the code 2 for a yes or a no. */
@@ -221,7 +232,7 @@ const readWithdrawalOrAmount: AnswerReader = (cell) => {
 /** Judges a column under whose name a yes would be a withdrawal, although the name leaves a doubt. */
 function judgeWithdrawals(column: TextColumn, { match }: ColumnMeaning, table: TableContext): Finding[] {
   const { persons, isPrivate } = table;
-  if (!isPrivate && readTogether(column) === 'scale') return judgeCells(column, table);
+  if (!isPrivate && readTogether(column) === 'scale') return judgeConsentCells(column, table);
 
   const clear = applyColumn(column, 'withdrawals', persons, (cell) => {
     const answer = readWithdrawalOrAmount(cell);
@@ -239,20 +250,25 @@ function applyByName(column: TextColumn, meaning: ColumnMeaning | undefined, per
   return applyColumn(column, 'answers', persons, isYesUnclear ? readExplicitAnswer : readConsent);
 }
 
-function judgeColumn(column: TextColumn, table: TableContext): Finding[] {
+function judgeConsentColumn(column: TextColumn, table: TableContext): Finding[] {
   const { persons } = table;
   const meaning = meaningOf(column);
   // Nobody could declare every remark that is no refusal.
   const isOfRemarks = meaning === undefined && namesRemarks(column.name) && column.declared?.yes === undefined;
-  if (isOfRemarks) return judgeCells(column, table);
+  if (isOfRemarks) return judgeConsentCells(column, table);
   if (column.declared !== undefined && meaning?.holds !== 'ends') return [applyByName(column, meaning, persons)];
-  if (meaning === undefined || meaning.holds === 'starts' || meaning.holds === 'ends') return judgeCells(column, table);
+  if (meaning === undefined || meaning.holds === 'starts' || meaning.holds === 'ends') {
+    return judgeConsentCells(column, table);
+  }
 
   if (meaning.match === 'unambiguous') return [applyByName(column, meaning, persons)];
-  if (meaning.match === 'otherUse') return [{ ...applyByName(column, meaning, persons), weight: 'otherUse' }];
+  if (meaning.match === 'otherUse') {
+    const ofOtherUse: Finding = { ...applyByName(column, meaning, persons), weight: 'otherUse' };
+    return [ofOtherUse, findRefusing(column, persons, refusesThisUse)];
+  }
   if (meaning.holds === 'answers') return judgeAnswers(column, meaning, table);
   if (meaning.holds === 'withdrawals') return judgeWithdrawals(column, meaning, table);
-  if (meaning.match === 'mention') return judgeCells(column, table);
+  if (meaning.match === 'mention') return judgeConsentCells(column, table);
 
   // Under a name such as `opt_out_revoked`, a yes and a no may both be a refusal.
   return [{ ...doubt(applyColumn(column, 'answers', persons, readExplicitAnswer)), polarity: undefined }];
@@ -276,8 +292,8 @@ export const isPlainQuestion = (column: TextColumn): boolean =>
 export function judgeColumns(columns: readonly TextColumn[], persons: readonly string[], isPrivate = false): Finding[] {
   const table = { persons, isPrivate, hasPlainQuestion: columns.some(isPlainQuestion) };
   const isQuestion = ({ weight, isOfSingleCells }: Finding): boolean =>
-    weight === 'certain' && isOfSingleCells !== true;
+    weight === 'undeclared' || (weight === 'certain' && isOfSingleCells !== true);
   return columns
-    .flatMap((column) => judgeColumn(column, table))
+    .flatMap((column) => judgeConsentColumn(column, table))
     .filter((finding) => finding.persons.size > 0 || isQuestion(finding));
 }

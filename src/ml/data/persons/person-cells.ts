@@ -1,4 +1,5 @@
 /** Says whether the cells of a column agree with what its name tells about persons. */
+import { isNumber } from '../table/layout.ts';
 import type { Holding } from './person-names.ts';
 
 /** `unclear` values may as well be a few persons as a few kinds of thing. */
@@ -25,8 +26,7 @@ function isArrangedByValue(cells: readonly string[], values: number): boolean {
   return runs === values || sizes.size === 1;
 }
 
-/** Judges the filled cells of a column, in the order of their rows. */
-export function judgeCells(holding: Holding, cells: readonly string[]): CellVerdict {
+function judgeAllCells(holding: Holding, cells: readonly string[]): CellVerdict {
   const values = [...new Set(cells)];
   if (values.length === 0) return 'data';
   if (holding === 'person id' || holding === 'role id') return 'persons';
@@ -42,11 +42,12 @@ export function judgeCells(holding: Holding, cells: readonly string[]): CellVerd
   const areFullNames = areMostly((text) => fullNameForm.test(text));
   const areWords = !areFullNames && areMostly((text) => /^(?:\D{4,}|\p{Ll}{3})$/u.test(text));
   switch (holding) {
-    case 'short form':
-      return areFew && (values.length <= 2 || areWords || !isArrangedByValue(cells, values.length))
-        ? 'data'
-        : 'persons';
+    case 'short id':
+    case 'short word':
+      if (areFew && (values.length <= 2 || areWords || !isArrangedByValue(cells, values.length))) return 'data';
+      return holding === 'short word' && areMostly(isNumber) ? 'unclear' : 'persons';
     case 'role':
+    case 'property':
       if (areMostly(isSentence) || values.some((text) => schoolSubjectForm.test(text))) return 'data';
       if (values.length <= 2 && (areWords || values.every((text) => /^\d$/u.test(text)))) return 'data';
       return areFew && areWords ? 'unclear' : 'persons';
@@ -59,4 +60,27 @@ export function judgeCells(holding: Holding, cells: readonly string[]): CellVerd
     default:
       return 'persons';
   }
+}
+
+/** The cells without the rarest values, as far as these have at most `oddRowsMax` rows together. */
+function withoutOddCells(cells: readonly string[], oddRowsMax: number): string[] {
+  const rarestFirst = [...Map.groupBy(cells, (cell) => cell)].sort(([, a], [, b]) => a.length - b.length);
+  const oddValues = new Set<string>();
+  let oddRows = 0;
+  for (const [value, rows] of rarestFirst) {
+    oddRows += rows.length;
+    if (oddRows > oddRowsMax) break;
+    oddValues.add(value);
+  }
+  return cells.filter((cell) => !oddValues.has(cell));
+}
+
+/**
+ * Judges the filled cells of a column, in the order of their rows. It is data also if up to `oddRowsMax` cells keep it
+ * from looking so.
+ */
+export function judgePersonCells(holding: Holding, cells: readonly string[], oddRowsMax: number): CellVerdict {
+  const verdict = judgeAllCells(holding, cells);
+  if (verdict === 'data' || oddRowsMax === 0) return verdict;
+  return judgeAllCells(holding, withoutOddCells(cells, oddRowsMax));
 }

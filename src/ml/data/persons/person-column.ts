@@ -6,9 +6,10 @@ import { DatasetRefused } from '../dataset.ts';
 import { fewOf } from '../own-samples.ts';
 import { columnNamed } from '../table/layout.ts';
 import { isMissing, isWeaklyMissing, quoted, visibleText } from '../table/values.ts';
-import { judgeCells } from './person-cells.ts';
+import { judgePersonCells } from './person-cells.ts';
 import { noPersonColumn } from './person-key.ts';
 import { holdingOf, type Holding } from './person-names.ts';
+import { chooseByCells, chooseByHeader, rankUnits, vagueHoldings, type Candidate, type Choice } from './person-unit.ts';
 import { spellingKeyOf } from './spelling.ts';
 
 /** A column that a scenario names as a feature, with its categories if the scenario declares them. */
@@ -28,11 +29,13 @@ export interface PersonSearch {
   /** The columns that the model learns to predict, or reads as free text. */
   readonly learned?: readonly string[] | undefined;
   readonly features?: readonly DeclaredFeature[] | undefined;
-  /**
-   * The cells of a column as texts, one for each row. Leave it out under `privacy`, where no row may sway how another
-   * is treated. The answer then follows from the header and the declarations alone.
-   */
+  /** The cells of a column as texts, one for each row. Without them, the declared categories stand for the cells. */
   readonly cellsOf?: ((column: string) => Iterable<string | undefined>) | undefined;
+  /**
+   * Set under `privacy`, where no row may sway how another is treated. The unit then follows from the header. The cells
+   * can only refuse the whole table, and a few odd ones do not.
+   */
+  readonly isPrivate?: boolean | undefined;
 }
 
 export interface PersonColumns {
@@ -56,25 +59,16 @@ export function personKeyOf(cell: string | undefined): string | undefined {
 /** Whether the name of a column allows that it identifies persons, so that `findPersonColumns` may ask for its cells. */
 export const isNamedForPersons = (column: string): boolean => holdingOf(column) !== undefined;
 
-/** A column that identifies persons. */
-interface Candidate {
-  readonly column: string;
-  readonly holding: Holding;
-  /** The key of each row's person. It is undefined where the cells may not be read. */
-  readonly keys: readonly (string | undefined)[] | undefined;
-  /** Whether its few values may as well name kinds of thing. */
-  readonly isUnclear: boolean;
-}
-
 /** Whether a column is listed among `names`, which may spell it in another letter case. */
 const isAmong = (names: readonly string[], column: string): boolean =>
   names.some((name) => columnNamed(column, [column], name) === 0);
 
-/** These names fit other things too, so a user who names such a column for a purpose is believed. */
-const vagueHoldings: ReadonlySet<Holding> = new Set(['role', 'id', 'short form', 'name']);
+/** Under `privacy`, this many rows or this share of them may be odd without stopping a site. */
+const oddRows = { count: 2, share: 0.01 } as const;
 
-/** The column as a candidate; none if it does not identify persons. */
-function judgeColumn(column: string, { person, learned = [], features = [], cellsOf }: PersonSearch): Candidate[] {
+/** The column as a candidate; none if its name says nothing of persons, or if the user has said that it is data. */
+function readCandidate(column: string, search: PersonSearch): Candidate[] {
+  const { person, learned = [], features = [], cellsOf, isPrivate = false } = search;
   const holding = holdingOf(column);
   if (holding === undefined) return [];
 
@@ -83,99 +77,39 @@ function judgeColumn(column: string, { person, learned = [], features = [], cell
   if (vagueHoldings.has(holding) && (isClearedByOwner || isAmong(learned, column))) return [];
 
   const cells = cellsOf && Array.from(cellsOf(column), (cell) => visibleText(cell ?? ''));
+  const keys = cells?.map(personKeyOf) ?? [];
+  const oddRowsMax = isPrivate ? Math.max(oddRows.count, oddRows.share * keys.length) : 0;
   const texts = cells?.filter((text) => !isGap(text)) ?? feature?.categories;
-  const verdict = texts === undefined ? 'persons' : judgeCells(holding, texts);
-  if (verdict === 'data') return [];
-  return [{ column, holding, keys: cells?.map(personKeyOf), isUnclear: verdict === 'unclear' }];
+  const verdict = texts === undefined ? 'persons' : judgePersonCells(holding, texts, oddRowsMax);
+  return [{ column, holding, verdict, keys, oddRowsMax }];
 }
 
-/** The kinds of column that can tell whose a row is, the most reliable first. */
-const unitOrder: readonly Holding[] = [
-  'person id',
-  'person',
-  'role id',
-  'role',
-  'id',
-  'short form',
-  'full name',
-  'last name',
-  'email',
-  'phone',
-  'name',
-  'first name',
-];
+/** A plain id may number the visits, and the id of a role may be that of the staff. */
+const personIdHoldings: ReadonlySet<Holding> = new Set(['person id', 'person', 'role', 'short id']);
 
-/** Many rows lack these, and many persons share them. So they are a unit only where rows must be kept together. */
-const weakHoldings: ReadonlySet<Holding> = new Set(['last name', 'email', 'phone', 'name', 'first name']);
-
-const countPersons = ({ keys = [] }: Candidate): number => new Set(keys.filter((key) => key !== undefined)).size;
-const countNamedRows = ({ keys = [] }: Candidate): number => keys.filter((key) => key !== undefined).length;
-const repeats = (candidate: Candidate): boolean => countPersons(candidate) < countNamedRows(candidate);
-
-/** Whether the rows that one column gives to a person all belong to one person of the `outer` column too. */
-function isNestedIn({ keys: outerKeys = [] }: Candidate, { keys: innerKeys = [] }: Candidate): boolean {
-  const outerOfInner = new Map<string, string>();
-  return innerKeys.every((inner, row) => {
-    const outer = outerKeys[row];
-    if (inner === undefined || outer === undefined) return true;
-    if (!outerOfInner.has(inner)) outerOfInner.set(inner, outer);
-    return outerOfInner.get(inner) === outer;
-  });
+/** The candidates that are no data. Beside the id of a person, the numbers under `resp` or `pt` are measurements. */
+function withoutData(candidates: readonly Candidate[], hasDeclaredUnit: boolean): Candidate[] {
+  const hasPersonId =
+    hasDeclaredUnit ||
+    candidates.some(({ holding, verdict }) => personIdHoldings.has(holding) && verdict === 'persons');
+  const isMeasured = ({ holding, verdict }: Candidate): boolean =>
+    hasPersonId && holding === 'short word' && verdict === 'unclear';
+  return candidates.filter((candidate) => candidate.verdict !== 'data' && !isMeasured(candidate));
 }
 
-/** Persons share first and last names. A person has several rows only if both names repeat together. */
-function repeatsAsPerson(candidate: Candidate, all: readonly Candidate[]): boolean {
-  const isPartOfName = ({ holding }: Candidate): boolean => holding === 'first name' || holding === 'last name';
-  if (!isPartOfName(candidate)) return repeats(candidate);
-  const parts = all.filter(isPartOfName);
-  const keys = candidate.keys?.map((key, row) => key && parts.map((part) => part.keys?.[row]).join(' '));
-  return repeats({ ...candidate, keys });
+/** `person: off` would also end the protection of the persons whom `other` identifies, so it is advised only without. */
+function adviseOnUsed(column: string, other: string | undefined, { person, personKey }: PersonSearch): string {
+  if (other === undefined) return `set ${personKey} to off if no column identifies persons`;
+  const holding = holdingOf(column);
+  const mayBeCleared = person === undefined && holding !== undefined && vagueHoldings.has(holding);
+  return `${mayBeCleared ? `set ${personKey} to ${quoted(other)}` : 'rename it'} if it is ordinary data`;
 }
 
-/** The units between which only the key `person` can decide, or the one unit, or none. */
-type Choice = readonly Candidate[];
-
-const ofFirstKind = (ranked: Choice): Choice => ranked.filter(({ holding }) => holding === ranked[0]!.holding);
-
-function chooseByCells(ranked: Choice, all: readonly Candidate[]): Choice {
-  const usable = ranked.filter((candidate) => {
-    if (vagueHoldings.has(candidate.holding) && countPersons(candidate) === 1) return false;
-    return !weakHoldings.has(candidate.holding) || repeatsAsPerson(candidate, all);
-  });
-  const clear = usable.filter(({ isUnclear }) => !isUnclear);
-  // An `id` that is different in every row may number the visits.
-  const others = clear.filter((candidate) => candidate.holding !== 'id' || repeats(candidate));
-  const unclear = usable.filter(({ isUnclear }) => isUnclear);
-  const best = ofFirstKind([others, unclear, clear].find((some) => some.length > 0) ?? []);
-  // An `id` that repeats may number the visits of each person.
-  const names = others.filter((one) => (one.holding === 'full name' || one.holding === 'email') && repeats(one));
-  const choice = best[0]?.holding === 'id' ? [...best, ...names] : best;
-  if (choice.length <= 1) return choice;
-
-  const widest = choice.filter((outer) => choice.every((inner) => isNestedIn(outer, inner)));
-  return widest.length === 0 ? choice : widest.toSorted((a, b) => countNamedRows(b) - countNamedRows(a)).slice(0, 1);
-}
-
-function chooseByHeader(ranked: Choice): Choice {
-  const [first] = ranked;
-  if (first?.holding === 'role id') return ofFirstKind(ranked);
-  if (first?.holding !== 'id') return ranked.slice(0, 1);
-
-  // An `id` may number the visits. A person's name covers all of them, and an email address or a plain name may not.
-  const name = ranked.find(({ holding }) => holding === 'full name' || holding === 'last name');
-  return name === undefined ? [first, ...ranked.filter(({ holding }) => holding !== 'id')] : [name];
-}
-
-/** Throws `DatasetRefused` if only the key `person` can tell. */
-function chooseUnit(candidates: readonly Candidate[], { file, personKey, cellsOf }: PersonSearch): string | undefined {
-  const ranked = unitOrder.flatMap((holding) => candidates.filter((candidate) => candidate.holding === holding));
-  const choice = cellsOf === undefined ? chooseByHeader(ranked) : chooseByCells(ranked, candidates);
-  const [first] = choice;
-  if (choice.length <= 1 && first?.isUnclear !== true) return first?.column;
-
-  const names = fewOf(choice.map(({ column }) => column));
-  const doubt = choice.length === 1 ? `the column ${names} may name` : `each of the columns ${names} may name`;
-  const remedy = `set ${personKey} to the column that does, or to off if no column identifies persons`;
+function refuseChoice({ units }: Choice, hasOtherIds: boolean, { file, personKey }: PersonSearch): never {
+  const names = fewOf(units.map(({ column }) => column));
+  const doubt = units.length === 1 ? `the column ${names} may name` : `each of the columns ${names} may name`;
+  const orOff = hasOtherIds ? '' : ', or to off if no column identifies persons';
+  const remedy = `set ${personKey} to the column that does${orOff}`;
   throw new DatasetRefused(file, `${doubt} the person of a row, whose rows must stay together: ${remedy}`);
 }
 
@@ -184,24 +118,29 @@ function chooseUnit(candidates: readonly Candidate[], { file, personKey, cellsOf
  * only the key `person` can tell which one is the unit. No message quotes a cell.
  */
 export function findPersonColumns(search: PersonSearch): PersonColumns {
-  const { file, columns, person, personKey, learned = [], features = [] } = search;
+  const { file, columns, person, personKey, learned = [], features = [], isPrivate = false } = search;
   if (person === noPersonColumn) return { identifying: [], unit: undefined };
 
   const declared = person === undefined ? undefined : columns[columnNamed(file, columns, person)];
   if (person !== undefined && declared === undefined) {
     throw new DatasetRefused(file, `there is no column ${quoted(person)}, which ${personKey} names`);
   }
-  const candidates = columns.flatMap((column) => judgeColumn(column, search));
+  const named = columns.flatMap((column) => readCandidate(column, search));
+  const candidates = withoutData(named, declared !== undefined);
   const identifying = columns.filter((name) => name === declared || candidates.some(({ column }) => column === name));
 
   const usedNames = [...learned, ...features.map(({ name }) => name)];
+  const isUnused = ({ column }: Candidate): boolean => !isAmong(usedNames, column);
   const used = identifying.find((column) => isAmong(usedNames, column));
   if (used !== undefined) {
-    const remedy = `use another column, or set ${personKey} to off if no column identifies persons`;
-    throw new DatasetRefused(
-      file,
-      `the column ${quoted(used)} identifies persons, so no model may learn it: ${remedy}`,
-    );
+    const other = declared !== undefined && declared !== used ? declared : rankUnits(candidates).find(isUnused)?.column;
+    const problem = `the column ${quoted(used)} identifies persons, so no model may learn it`;
+    throw new DatasetRefused(file, `${problem}: use another column, or ${adviseOnUsed(used, other, search)}`);
   }
-  return { identifying, unit: declared ?? chooseUnit(candidates, search) };
+  if (declared !== undefined) return { identifying, unit: declared };
+
+  const byCells = chooseByCells(candidates);
+  const choice = isPrivate ? chooseByHeader(named.filter(isUnused), byCells) : byCells;
+  if (choice.needsKey) refuseChoice(choice, rankUnits(candidates).length > 1, search);
+  return { identifying, unit: choice.units[0]?.column };
 }

@@ -8,12 +8,16 @@ export type Holding =
   | 'person'
   /** The id of a person in one of several roles that a row can have: `customer_id`, `employee_no`. */
   | 'role id'
-  /** A word for a person that is also a property or a topic: `student`, `subject`. */
+  /** A word for a person that is also a topic or a kind: `subject`, `user`. */
   | 'role'
+  /** A word for a person that as often stands above a yes or a no: `student`, `insured`. */
+  | 'property'
   /** An id that does not say what it numbers: `id`, `nr`. */
   | 'id'
-  /** A word that is also a count or a short form of something else: `child`, `pid`, `resp`. */
-  | 'short form'
+  /** The short form of an id, which may also stand for something else: `pid`, `nhs`. */
+  | 'short id'
+  /** A word for a person that is also a count or a measurement: `child`, `pt`, `resp`. */
+  | 'short word'
   | 'full name'
   | 'last name'
   | 'first name'
@@ -29,10 +33,10 @@ const wordSet = (words: string): ReadonlySet<string> => new Set(words.split(/\s+
 // All words are in lower case and without accents.
 const personWords = wordSet(`patient person participant respondent individual indiv subj proband patientin teilnehmer
   befragter versuchsperson paciente participante encuestado persona personne individu repondant paziente`);
-const roleWords = wordSet(`subject user customer client member student pupil employee worker woman donor volunteer
-  resident applicant borrower beneficiary enrollee insured policyholder player athlete speaker kunde nutzer benutzer
-  mitglied schuler mitarbeiter versicherte sujet utilisateur eleve etudiant employe membre adherent sujeto cliente
-  usuario alumno estudiante empleado socio`);
+const roleWords = wordSet(`subject user customer client pupil applicant borrower enrollee player speaker kunde nutzer
+  benutzer schuler sujet utilisateur eleve sujeto cliente usuario alumno`);
+const propertyWords = wordSet(`member student employee worker woman donor volunteer resident beneficiary insured
+  policyholder athlete mitglied mitarbeiter versicherte etudiant employe membre adherent estudiante empleado socio`);
 const shortPersonWords = wordSet('pat pt pers resp vp sub');
 const childWords = wordSet('child kid infant baby');
 /** These words count only beside a word for an id or a name, because alone they are mostly something else. */
@@ -40,7 +44,7 @@ const rolesOfIds = wordSet('emp cust bene passenger guest visitor buyer learner 
 /** Persons who appear in the rows of others. */
 const bystanderWords = wordSet(`doctor physician surgeon clinician nurse therapist teacher interviewer mother father
   parent spouse guardian arzt medecin medico`);
-const whoWords = [personWords, roleWords, shortPersonWords, childWords, rolesOfIds, bystanderWords];
+const whoWords = [personWords, roleWords, propertyWords, shortPersonWords, childWords, rolesOfIds, bystanderWords];
 
 const idWords = wordSet(`id uid uuid guid identifier identifiant identificador no nr nbr num number nummer numero key
   code codigo kennung ref hash pseudonym`);
@@ -48,12 +52,20 @@ const nameWords = wordSet('name nom nombre nome naam initials');
 /** These words add nothing to `patient_id`, as in `unique_patient_id` and `numéro du patient`. */
 const fillerWords = wordSet(`unique anon anonymous anonymised anonymized hashed masked pseudo external internal local
   global full the of de del du des la le s`);
+/** Before a word for a person, these say who gave out the id. After it, as in `patient_site_id`, the id is their own. */
+const issuerWords =
+  wordSet(`hospital clinic clinical site center centre practice lab trial registry cohort survey source
+  system ehr emr medical national master original legacy klinik`);
+/** These may stand anywhere, as in `study_patient_id` and `patient_record_id`. */
+const recordWords = wordSet('study record chart file');
+/** Whatever else comes before these endings says whose id of the patient it is, as in `mayo_patient_id`. */
+const ownIdForm = /^(?!(?:has|is|no|missing|valid) ).* (?:patient|participant|respondent|proband) (?:id|identifier)$/u;
 
 /** Whole names, without their spaces, and with or without the words for a person and for an id. */
 const wholeNames: readonly (readonly [RegExp, Holding])[] = [
   [/^(?:mrn|u?subjid|seqn|ssn|kvnr|empi|pseudonym|medicalrecord|socialsecurity|nationalinsurance)$/u, 'person id'],
   [/^(?:(?:nhs|passport|national|(?:sozial)?versicherungs)(?:id|no|nr|number|nummer))$/u, 'person id'],
-  [/^(?:pid|sid|eid|nhs|nino|bsn|cpr|dni|nif|cpf|nir|ipp|nhc)$/u, 'short form'],
+  [/^(?:pid|sid|eid|nhs|nino|bsn|cpr|dni|nif|cpf|nir|ipp|nhc)$/u, 'short id'],
   [/^(?:fullname|nomcomplet|nombrecompleto|vollstandigername|nom(?:et)?prenom|nombreyapellidos?)$/u, 'full name'],
   [/^(?:e?mail(?:addr|address|adresse)?|adressee?mail|courriel|correo(?:electronico)?)$/u, 'email'],
   [/^(?:(?:home|work|cell|mobile|contact)?(?:tele)?phone|mobile|tel|telefono?|handy|movil|celular)$/u, 'phone'],
@@ -98,7 +110,8 @@ const singularOf = (word: string): string => [word.replace(/[ns]$/u, ''), word.r
 function holdingOfWord(who: string): Holding | undefined {
   if (personWords.has(who)) return 'person';
   if (roleWords.has(who)) return 'role';
-  return shortPersonWords.has(who) || childWords.has(who) ? 'short form' : undefined;
+  if (propertyWords.has(who)) return 'property';
+  return shortPersonWords.has(who) || childWords.has(who) ? 'short word' : undefined;
 }
 
 /** A name of words for a person, and of `rest`, which are words for an id or a name. */
@@ -129,7 +142,9 @@ export function holdingOf(column: string): Holding | undefined {
 
   if (who.length === 0 && bareIdForms.some((form) => form.test(rest.join('')))) return 'id';
   if (rest.length === 0) return who.length === 1 && !isNumbered ? holdingOfWord(who[0]!) : undefined;
-  const named = rest.filter((word) => who.length === 0 || word !== 'study');
+  if (ownIdForm.test(words.join(' '))) return holdingOfPhrase(who, ['id']);
+  const isIssuer = (word: string): boolean => issuerWords.has(word) && words.indexOf(word) < words.findIndex(isWho);
+  const named = rest.filter((word) => who.length === 0 || !(recordWords.has(word) || isIssuer(word)));
   if (named.length === 0 || !named.every((word) => idWords.has(word) || nameWords.has(word))) return undefined;
   if (who.length > 0) return holdingOfPhrase(who, named);
   if (rest.length > 1 || !nameWords.has(rest[0]!)) return undefined;

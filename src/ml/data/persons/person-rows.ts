@@ -126,7 +126,7 @@ export function findUnusableRows(table: ReadTable, persons: TablePersons): Unusa
 }
 
 /** Numbers the persons of some rows in the order of their first rows. It is undefined if no person has two of them. */
-export function numberPersons({ unit, keys }: TablePersons, rows: Uint32Array): SamplePersons | undefined {
+export function numberSamplePersons({ unit, keys }: TablePersons, rows: Uint32Array): SamplePersons | undefined {
   if (unit === undefined) return undefined;
   const numbers = new Map<string | number, number>();
   const ofRows = rows.map((row) => {

@@ -91,6 +91,10 @@ export function readRefusal(cell: string): RefusalKind | undefined {
   return bareEnding.test(text) && isStatement(cell) && readDecision(cell) === 'no' ? 'statement' : undefined;
 }
 
+/** Whether a cell such as "withdrew from the study" names what it refuses, so that no column gives it another topic. */
+export const refusesThisUse = (cell: string): boolean =>
+  readRefusal(cell) === 'ofUse' && namesThisUse.test(splitClauses(foldCell(cell)).join(' '));
+
 /** Whether a cell such as "I consent" or "I agree to take part" shows that its column asks for consent. */
 export const statesConsent = (cell: string): boolean =>
   /consen[ts]|willige|participate|take part/iu.test(cell) && isStatement(cell) && readDecision(cell) === 'yes';

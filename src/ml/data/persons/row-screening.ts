@@ -2,7 +2,8 @@
  * Finds the persons whom the columns of a data table exclude. It is the one screen of sites, enrolments and data sets.
  *
  * A column that may or may not be about consent refuses the table, until its owner declares it. Under `privacy`, one
- * person's cell must not refuse a table. There only a name can do so, and a doubtful cell leaves its person out.
+ * person's cell must not refuse a table. There only a name or the cells of many can do so, and a doubtful cell leaves
+ * its person out.
  */
 import { ConsentDateMissing } from '../../../kernel/consent-date.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
@@ -53,8 +54,9 @@ export interface ScreenedRows {
   readonly changesOn: string | undefined;
 }
 
-const codedPersonsMin = 5;
-const codedShareMin = 0.1;
+/** Under `privacy`, the cells of this many persons and this share of them can refuse a table. */
+const manyPersonsMin = 5;
+const manyShareMin = 0.1;
 
 type AnyFinding = Finding & Partial<Pick<DateFinding, 'dates' | 'comingDays'>>;
 
@@ -105,20 +107,27 @@ function refuse({ file = 'the table', advice }: ScreeningRules, ...sentences: re
   throw new DatasetRefused(file, [...sentences, advice].join(' '));
 }
 
-const isUndeclaredLabel = ({ labelChosenBy, declared }: DataColumn): boolean =>
-  labelChosenBy !== undefined && declared === undefined;
+/** Only the owner can make a column data by predicting it. Another node could otherwise get at the refusers. */
+const isOwnersLabel = ({ labelChosenBy, declared }: DataColumn): boolean =>
+  labelChosenBy === 'owner' && declared === undefined;
 
-/** The owner's label is data, whatever its name. Another node must not get at the refusers by predicting `consent`. */
-function judgeLabel(column: DataColumn, persons: readonly string[], rules: ScreeningRules): Finding[] {
+const isOthersLabel = ({ labelChosenBy, declared }: DataColumn): boolean =>
+  labelChosenBy !== undefined && labelChosenBy !== 'owner' && declared === undefined;
+
+function isNamedForConsent(column: TextColumn): boolean {
   const { holds, match } = meaningOf(column) ?? {};
-  const isAboutConsent =
-    match === 'unambiguous' || match === 'qualified' || (match === 'mention' && holds === 'answers');
-  if (isAboutConsent && column.labelChosenBy !== 'owner') {
-    refuse(rules, `the column ${quoted(column.name)} is to be predicted, but it may say who consents to a training.`);
-  }
-  if (isAboutConsent) return [];
+  return match === 'unambiguous' || match === 'qualified' || (match === 'mention' && holds === 'answers');
+}
+
+/** The owner's label is data, whatever its name. Only a cell such as "withdrew consent" counts in it. */
+function judgeOwnersLabel(column: TextColumn, persons: readonly string[]): Finding[] {
+  if (isNamedForConsent(column)) return [];
   const refusals = findRefusing(column, persons, (cell) => readRefusal(cell) === 'ofConsent');
   return refusals.persons.size === 0 ? [] : [refusals];
+}
+
+function refuseLabel({ name }: TextColumn, rules: ScreeningRules): never {
+  refuse(rules, `the column ${quoted(name)} is to be predicted, but it may say who consents to a training.`);
 }
 
 /** Under a name such as `agreed`, leaving out every no could halve the data, and no cell may decide. */
@@ -143,12 +152,14 @@ function doubtMissingStart(column: TextColumn, persons: readonly string[], isPri
 /** Throws `DatasetRefused`. */
 function judgeTable(all: readonly DataColumn[], persons: readonly string[], rules: ScreeningRules): AnyFinding[] {
   const { isPrivate = false, at = '' } = rules;
-  const columns = all.filter((column) => !isUndeclaredLabel(column));
+  const columns = all.filter((column) => !isOwnersLabel(column));
+  const askingLabel = columns.filter(isOthersLabel).find(isNamedForConsent);
+  if (askingLabel !== undefined) refuseLabel(askingLabel, rules);
   if (isPrivate) for (const column of columns) refuseAmbiguousName(column, rules);
 
   const isAsked = columns.some(isPlainQuestion);
   return [
-    ...all.filter(isUndeclaredLabel).flatMap((column) => judgeLabel(column, persons, rules)),
+    ...all.filter(isOwnersLabel).flatMap((column) => judgeOwnersLabel(column, persons)),
     ...judgeColumns(columns, persons, isPrivate),
     ...columns.flatMap((column) => judgeDates(column, { persons, isPrivate, at })),
     ...(isAsked ? [] : columns.flatMap((column) => doubtMissingStart(column, persons, isPrivate))),
@@ -158,10 +169,13 @@ function judgeTable(all: readonly DataColumn[], persons: readonly string[], rule
 const personsOf = (findings: readonly Finding[]): Set<string> =>
   new Set(findings.flatMap(({ persons }) => [...persons]));
 
+const areMany = (count: number, persons: readonly string[]): boolean =>
+  count >= Math.max(manyPersonsMin, manyShareMin * new Set(persons).size);
+
 /** Under `privacy`, a stray 2 only leaves its person out. So many persons with an unread code show a form's coding. */
 function isCodeOfForm({ unknown }: Finding, persons: readonly string[]): boolean {
   const [, count = 0] = unknown[0] ?? [];
-  return count >= Math.max(codedPersonsMin, codedShareMin * new Set(persons).size);
+  return areMany(count, persons);
 }
 
 /**
@@ -173,10 +187,16 @@ export function screenRows(
   persons: readonly string[],
   rules: ScreeningRules,
 ): ScreenedRows {
-  const needsDate = rules.at === undefined && columns.some((column) => !isUndeclaredLabel(column) && hasDates(column));
+  const needsDate = rules.at === undefined && columns.some((column) => !isOwnersLabel(column) && hasDates(column));
   if (needsDate) throw new ConsentDateMissing(rules.file ?? 'the table');
 
   const findings = judgeTable(columns, persons, rules);
+  const undeclared = findings.find(({ weight }) => weight === 'undeclared');
+  if (undeclared !== undefined) {
+    const problem = `the answers in the column ${quoted(undeclared.column.name)} show that it asks for consent`;
+    refuse(rules, `${problem}, and under privacy its cells must not decide that.`);
+  }
+
   const certain = findings.filter(({ weight }) => weight === 'certain');
   const surelyLeftOut = personsOf(certain);
   // A doubt about persons who are left out anyway cannot make the result wrong.
@@ -188,6 +208,9 @@ export function screenRows(
     const question = 'Only its owner can tell whether that concerns the consent to a training.';
     refuse(rules, `the ${describeFinding(doubt, rules)}.`, question, ...describeUnknown(doubt, rules));
   }
+  // Leaving out so many would remove a class that may be ordinary data.
+  const ofLabel = doubts.find((finding) => isOthersLabel(finding.column) && areMany(finding.persons.size, persons));
+  if (ofLabel !== undefined) refuseLabel(ofLabel.column, rules);
 
   const coded = certain.find(
     ({ column, polarity, unknown }) => polarity === 'answers' && hasUnclearCodes(column, unknown),

@@ -50,8 +50,8 @@ export function refuseUncheckedErasures({ erased = [] }: PersonRules): void {
 
 /**
  * The column that tells whose each row is, if there is one. `asked` are all columns that the scenario reads. None of
- * them counts as data for being the label, because the coordinator could then choose who a person is. Throws
- * `SiteRefused`.
+ * them counts as data for being the label or for its declared categories, because the coordinator could then choose who
+ * a person is. Throws `SiteRefused`.
  */
 export function findIdColumn(
   { name, header, idColumns }: SiteTable,
@@ -65,10 +65,11 @@ export function findIdColumn(
     person: policy.person,
     personKey: `person ${inPolicy}`,
     features: asked,
+    cellsOf: (column: string) => cellsOf(columnOf(column)!),
+    isPrivate,
   };
   try {
-    const cells = isPrivate !== true && { cellsOf: (column: string) => cellsOf(columnOf(column)!) };
-    return columnOf(findPersonColumns({ ...search, ...cells }).unit);
+    return columnOf(findPersonColumns(search).unit);
   } catch (error) {
     if (!(error instanceof DatasetRefused)) throw error;
     throw new SiteRefused(
@@ -111,8 +112,16 @@ function describeUnnamed({ placeOf }: SiteTable, { name }: IdColumn, rowsWithout
   return [`It leaves out ${counted(rowsWithoutId.length, 'row')} without a person: ${places}${more}. ${remedy}`];
 }
 
+/** A found column with too few different values stops the site. It may hold a yes or a no, and not the persons. */
+function describeFewIds({ idColumns }: SiteTable, { name, categories }: IdColumn, { policy }: PersonRules): string[] {
+  if (policy.person !== undefined || categories.length >= policy.personsMin) return [];
+  const orOff = idColumns.length > 1 ? '' : ', or to off if none does';
+  const remedy = `If that is wrong, set person ${inPolicy} to the column that does${orOff}.`;
+  return [`It assumes that its column ${quoted(name)} identifies the persons. ${remedy}`];
+}
+
 /** Numbers the persons of these rows. A person's id is the first of their spellings in the order of texts. */
-function numberPersons(keys: readonly string[], spellings: readonly string[]): Persons {
+function numberSitePersons(keys: readonly string[], spellings: readonly string[]): Persons {
   const numberOfKey = new Map<string, number>();
   const ids: string[] = [];
   const numberOfRow = Uint32Array.from(keys, (key, row) => {
@@ -160,11 +169,11 @@ export function assignPersons(table: SiteTable, asked: readonly DeclaredFeature[
   const erasedNote = `It leaves out ${counted(erasedRows, 'row')} of erased persons, which its files still hold.`;
   return {
     table: selectRows(table, kept),
-    persons: numberPersons(
+    persons: numberSitePersons(
       kept.map((row) => keys[row]!),
       kept.map((row) => column.categories[column.values[row]!]!),
     ),
     notes: [...(rules.policy.person === undefined ? [foundNote] : []), ...(erasedRows === 0 ? [] : [erasedNote])],
-    warnings: [...describeUnnamed(table, column, rowsWithoutId), ...warnings],
+    warnings: [...describeFewIds(table, column, rules), ...describeUnnamed(table, column, rowsWithoutId), ...warnings],
   };
 }

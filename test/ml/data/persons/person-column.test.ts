@@ -11,16 +11,22 @@ const among =
   (row: number) =>
     values[Math.floor((row * row) / 7) % values.length]!;
 
+const search = { file: 't.csv', person: undefined, personKey: 'the key person' };
 const fromHeader = (columns: readonly string[], more: Partial<PersonSearch> = {}) =>
-  findPersonColumns({ file: 't.csv', columns, person: undefined, personKey: 'the key person', ...more });
+  findPersonColumns({ ...search, columns, isPrivate: true, ...more });
 const fromCells = (cells: Cells, more: Partial<PersonSearch> = {}) =>
-  fromHeader(Object.keys(cells), { cellsOf: (column) => rows.map((row) => String(cells[column]!(row))), ...more });
+  fromHeader(Object.keys(cells), {
+    isPrivate: false,
+    cellsOf: (column) => rows.map((row) => String(cells[column]!(row))),
+    ...more,
+  });
 
 const namesOfIds =
   `patient_id|PatientID|Patient No.|Patient #|patientid|Patient's name|MRN|subject|Subject|USUBJID|SUBJID|
   participant|respondent|person|pid|ptid|id|ID|nr|record_id|customer_id|user|users_id|ssn|NHS number|name|full_name|
   last_name|FirstName|patient_name|Patient Name (last, first)|unique_subject_id|Patientennummer|Patienten-ID|Pat-Nr|
-  Nachname|Kundennummer|Numéro du patient|N° patient|id_paciente|Nombre del paciente|apellidos|childid`.split(/\|\s*/u);
+  Nachname|Kundennummer|Numéro du patient|N° patient|id_paciente|Nombre del paciente|apellidos|childid|
+  hospital_patient_id|clinic_patient_no|site_subject_id|patient_record_id|MayoPatientID`.split(/\|\s*/u);
 
 test.each(namesOfIds)('%j names the person of a row, with the cells and without them', (column) => {
   const expected = { identifying: [column], unit: column };
@@ -45,6 +51,10 @@ test.each([
   'child5',
   'child_no',
   'product_id',
+  'patient_site_id',
+  'patient_visit_id',
+  'hospital_patient',
+  'has_patient_id',
   'county_name',
   'no',
 ])('%j says nothing about who a person is', (column) =>
@@ -89,7 +99,7 @@ describe('among several columns', () => {
 
 describe('the key person', () => {
   test('is asked for where the unit is ambiguous, and no cell is quoted', () => {
-    const asking = /may name the person of a row.*set the key person to the column that does, or to off/u;
+    const asking = /may name the person of a row.*set the key person to the column that does/u;
     expect(() => fromCells({ customer_id: ofForty, employee_id: (row) => row % 7 })).toThrow(asking);
     expect(() => fromCells({ user: among('alice', 'carol', 'dave') })).toThrow(asking);
     expect(() => fromCells({ user: among('alice', 'carol', 'dave') })).not.toThrow(/alice/u);
@@ -117,6 +127,66 @@ describe('the key person', () => {
       [],
     );
   });
+});
+
+describe.each([false, true])('with isPrivate: %s', (isPrivate) => {
+  const find = (cells: Cells, more: Partial<PersonSearch> = {}) => fromCells(cells, { isPrivate, ...more });
+  const staff = (row: number): number => row % 7;
+  const rate = (row: number): number => 10 + ((7 * row) % 23);
+
+  test.for<Cells>([
+    { id: ofForty, user_id: staff },
+    { pid: ofForty, reviewer_id: staff },
+    { pat: ofForty, user_id: staff },
+    { patient_name: ofForty, user_id: staff },
+    { participant_no: staff, patient_id: ofForty },
+    { patient_id: staff, participant: ofForty },
+    { id: (row) => row, resp: rate },
+  ])('ids that cross need the key, and off is not advised: %o', (cells) => {
+    expect(() => find(cells)).toThrow(/set the key person to the column that does$/u);
+  });
+
+  test.for<[string, Cells]>([
+    ['patient_id', { id: (row) => row, visit_id: (row) => row % 3, user_id: staff, patient_id: ofForty }],
+    ['subject', { id: (row) => row, subject: ofForty }],
+    ['id', { insured: among('yes', 'no'), id: ofForty }],
+    ['id', { phone: among('yes', 'no'), id: ofForty }],
+    ['customer_id', { customer_id: ofForty, customer_name: (row) => `Ann Lee${row % 20}` }],
+  ])('%s is the unit without a key', ([unit, cells]) => {
+    expect(find(cells).unit).toBe(unit);
+  });
+
+  test("numbers under a short word are data beside a person's id, and unclear elsewhere", () => {
+    const features = [{ name: 'resp' }];
+    const expected = { identifying: ['patient_id'], unit: 'patient_id' };
+    expect(find({ patient_id: ofForty, resp: rate }, { features })).toEqual(expected);
+    expect(() => find({ resp: rate })).toThrow('the column "resp" may name the person of a row');
+    expect(() => find({ id: ofForty, resp: rate }, { features })).toThrow(/person to "id" if it is ordinary data$/u);
+    expect(find({ id: ofForty, resp: rate }, { features, person: 'id' }).identifying).toEqual(['id']);
+    expect(() => find({ patient_id: ofForty, resp: (row) => `R${ofForty(row)}` }, { features })).toThrow(
+      '"resp" identifies persons',
+    );
+  });
+});
+
+test('under privacy, no odd cell stops a site or changes its unit', () => {
+  const tables: Cells[] = [
+    { id: ofForty, student: among('Yes', 'No') },
+    { id: ofForty, subject: among('Math', 'Art', 'Music', 'French', 'Sport') },
+    { user_id: ofForty, id: ofForty },
+    { user_id: ofForty, id: () => 1 },
+    { id: (row) => row, phone: (row) => `555-0100${row}` },
+    { child: among(0, 1) },
+  ];
+  const more = { isPrivate: true, features: [{ name: 'student' }, { name: 'subject' }] };
+  for (const cells of tables) {
+    const { unit } = fromCells(cells, more);
+    for (const [column, usual] of Object.entries(cells)) {
+      for (const odd of ['x7', 'Ann Lee', usual(1)]) {
+        expect(fromCells({ ...cells, [column]: (row) => (row === 0 ? odd : usual(row)) }, more).unit).toBe(unit);
+      }
+    }
+  }
 });
 
 test('two spellings of an id have one key, and a gap has none', () => {

@@ -73,7 +73,7 @@ test.each([
   ['withdrawals unambiguous', ['no_consent', 'non_consent', 'nonconsent', 'consent_not_given', "didn't consent"]],
   ['withdrawals ambiguous', ['declined', 'refused', 'Reason for not giving consent']],
   ['withdrawals qualified', ['withdrawn', 'Withdrawal date', 'Widerruf', 'revoked_at', 'Withdrawn?', 'objection']],
-  ['withdrawals mention', ['amount_withdrawn', 'withdrew_early']],
+  ['withdrawals mention', ['withdrew_early']],
   ['withdrawals otherUse', ['marketing_opt_out']],
   ['decisions ambiguous', ['opt_out_revoked', 'no_consent_or_withdrawn']],
   ['decisions mention', ['status']],

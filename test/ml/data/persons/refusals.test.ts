@@ -73,6 +73,8 @@ test.for([
   ['erasure_requested', '', 'yes'],
   ['nurse notes', '', 'withdrawn'],
   ['treatment', 'placebo', 'withdrew consent'],
+  ['treatment', 'opted out', 'withdrew from the study'],
+  ['marketing_consent', 'no', 'opted out of research'],
   ['consent_form', 'yes', ''],
   ['consent_expiry', '2031-01-01', '2029-12-31'],
 ])('%s = %j leaves out the person with %j', ([name, usual, odd]) => {
@@ -116,13 +118,40 @@ test("a label is data, but another node cannot predict a consent without the own
   expect(predict(withLastCell('opted_out', 'no', 'yes'), 'owner')).toEqual([]);
   expect(() => predict(withLastCell('opted_out', 'no', 'yes'), 'requester')).toThrow('is to be predicted');
   expect(() => predict(withLastCell('consent', 'yes', 'no'), 'guess')).toThrow('is to be predicted');
-  expect(predict(withLastCell('outcome', 'Pass', 'Withdrawn'), 'requester')).toEqual([]);
+  expect(predict(withLastCell('outcome', 'Pass', 'Withdrawn'), 'owner')).toEqual([]);
   expect(predict(withLastCell('outcome', 'cured', 'withdrew consent'), 'owner')).toEqual(['p149']);
+});
+
+test.for(['requester', 'guess'])('a label that is chosen by %s is judged as any other column', (labelChosenBy) => {
+  const predict = (table: Table, isPrivate) => findLeftOut(table, { labelChosenBy, isPrivate } as never);
+  for (const isPrivate of [false, true]) {
+    expect(predict(withLastCell('status', 'active', 'opted out'), isPrivate)).toEqual(['p149']);
+    expect(() => predict(withLastCell('agreed', 'yes', 'no'), isPrivate)).toThrow(/"agreed".*Declare it/u);
+    expect(() => predict(withLastCell('outcome', 'Withdrawn', 'Pass'), isPrivate)).toThrow(/"outcome".*Declare it/u);
+  }
+  expect(predict(withLastCell('Q7', 'I consent', 'No'), false)).toEqual(['p149']);
+  expect(predict(withLastCell('outcome', 'Pass', 'Withdrawn'), true)).toEqual(['p149']);
+});
+
+const askedByCells = 'show that it asks for consent';
+
+test.for(['No', '', 'I consent'])('under privacy, a question that only its cells show stops, also with %j', (last) => {
+  expect(() => findLeftOut(withLastCell('Q7', 'I consent', last), { isPrivate: true })).toThrow(askedByCells);
+});
+
+test('under privacy, one person who says "I consent" stops no table, however small it is', () => {
+  const rows = ['a,I consent', 'a,I consent', 'b,fine', 'c,fine'].map((line) => line.split(','));
+  expect(findLeftOut({ names: ['Q7'], rows }, { isPrivate: true })).toEqual([]);
+});
+
+test.for(['amount_withdrawn', 'Cash withdrawn', 'withdrawn_usd'])('%s holds no dates and no answers', (name) => {
+  const rows = ['40000', '45658', '46000', '1'].map((cell, row) => [`p${row}`, cell]);
+  for (const isPrivate of [false, true]) expect(findLeftOut({ names: [name], rows }, { isPrivate })).toEqual([]);
 });
 
 const drawnNames =
   split(`consent | consent_form | consent_clerk | biobank_consent | consent_date | consent_until | agreed
-  | valid_until | withdrawn | amount_withdrawn | opt_out | status | notes | Q1 | newsletter | Do you not consent?`);
+  | valid_until | withdrawn | withdrew_early | opt_out | status | notes | Q1 | newsletter | Do you not consent?`);
 const drawnCells =
   split(`yes | no | | | 1 | 0 | 2 | 350 | 12.5 | 7 | Ann | v2 | 45658 | 2001-01-01 | 2099-01-01 | 1/2/2030
   | 31/3/2030 | 3/31/2030 | I consent | I do not consent | I do not agree | Neutral | declined | withdrawn | opted out`);
@@ -147,8 +176,10 @@ function findFateOfOthers(table: Table, isPrivate: boolean): string[] | 'refused
   try {
     return findLeftOut(table, { isPrivate }).filter((person) => person !== 'odd');
   } catch (error) {
-    if (error instanceof DatasetRefused) return 'refused';
-    throw error;
+    if (!(error instanceof DatasetRefused)) throw error;
+    // This stop needs several persons, and any person can be the last of them.
+    fc.pre(!error.message.includes(askedByCells));
+    return 'refused';
   }
 }
 
