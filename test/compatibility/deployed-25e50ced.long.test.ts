@@ -56,7 +56,9 @@ test('a federation has its roster, model and privacy accounts, and charges a sec
     'ε ≤ 1.35',
   );
 
-  const second = await project.run('node training submit scenarios/federation.yaml --wait --config federation');
+  const second = await project.run(
+    'node training submit scenarios/federation.yaml --set training.secureAggregation=off --wait --config federation',
+  );
   expect(second).toMatch(/wards-2 +finished[^]*worker-01 declined: .*is spent/u);
   await expect.poll(() => existsSync(join(project.folder, north, 'models/wards-2')), patiently).toBe(true);
   expect(await project.askAccount(north)).toMatchObject({ spent: expect.closeTo(1.99, 2) });

@@ -32,11 +32,15 @@ async function startNetwork(name: string): Promise<Map<string, NodeProcess>> {
 
 /**
  * A site releases the figures that it began with. The one addition is that exact metrics always come with the counts
- * behind the recall of each class, which editions 1 to 4 left out.
+ * behind the recall of each class, which editions 1 to 4 left out. A private site now holds out other rows, so it states
+ * its count of persons in place of a noised score.
  */
 function listAllowedFigures(recorded: readonly string[]): string[] {
   const counts = ['classRows', 'isRegression', 'recall.correct', 'recall.rows'].map((name) => `metrics.sums.${name}`);
-  return [...new Set([...recorded, ...(recorded.includes('metrics.figures.accuracy') ? counts : [])])].toSorted();
+  const unscored = recorded
+    .filter((name) => !name.startsWith('noised scores.scores'))
+    .map((name) => name.replace('noised scores', 'count of persons'));
+  return [...new Set([...unscored, ...(recorded.includes('metrics.figures.accuracy') ? counts : [])])].toSorted();
 }
 
 /** Lets a training of two sites go on, and compares its end with the recorded one. */

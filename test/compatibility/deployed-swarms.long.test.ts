@@ -60,7 +60,9 @@ test('a site that has lost its folder is restored from its backup, and starts', 
   project = new DeployedProject('e45463cb');
   const key = project.read(`${south}/identity.pem`);
   rmSync(join(project.folder, south), { recursive: true });
-  await project.run('restore backup south/node.yaml');
+  rmSync(join(project.folder, 'south/roster.json'));
+  const { stderr } = await project.orrery('restore backup south/node.yaml');
+  expect(stderr).toContain('takes no part until you repeat its later erasures');
   expect(project.read(`${south}/identity.pem`)).toBe(key);
 
   const proxy = await project.relocateBehindProxy(JSON.parse(project.read('swarm.json')).firstPort, nodeFiles);

@@ -29,9 +29,11 @@ describe("without the service's sources", () => {
   });
 });
 
-test("the scenario of the training's run gives the same model again", async () => {
+// Its sites are private, and now hold out other rows, so the weights differ.
+test("the scenario of the training's run passes again, and spends the same ε", async () => {
   await expectSameVerdict(project, 'runs/rounds');
-  expect(project.readVerdict('again').modelHash).toBe(project.readVerdict('runs/rounds').modelHash);
+  const epsilonOf = (run: string): number => JSON.parse(project.read(`${run}/artifact.json`)).epsilon;
+  expect(epsilonOf('again')).toBeCloseTo(epsilonOf('runs/rounds'), 6);
 });
 
 test("the scenario of the service's run loses an update again", async () => {

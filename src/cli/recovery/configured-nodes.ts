@@ -38,12 +38,14 @@ export interface ConfiguredNode {
   readonly rule: RecoveryRule | undefined;
   /** All nodes of its role in the roster. */
   readonly nodesOfRole: number;
+  /** Whether its configuration names data of its own. */
+  readonly hasSite: boolean;
 }
 
 const refusalOf = ({ problems }: { readonly problems: readonly Problem[] }): Error =>
   new CommandRefused(problems.map(problemText).join('\n'));
 
-type ListedNode = Omit<ConfiguredNode, 'data'>;
+type ListedNode = Omit<ConfiguredNode, 'data' | 'hasSite'>;
 
 type ListedNetwork = { readonly nodes: readonly ListedNode[]; readonly machines?: readonly MachineNodes[] | undefined };
 
@@ -101,20 +103,25 @@ function filesOf(place: string): readonly string[] {
   );
 }
 
-/** Lists the configured nodes in id order: all of them, or exactly `wantedNodes`. Throws `CommandRefused`. */
+/**
+ * Lists the configured nodes in id order: all of them, or exactly `wantedNodes`. `supplyRoster` is called for a joined
+ * site whose roster file is missing. Throws `CommandRefused`.
+ */
 export async function configuredNodes(
   places: readonly string[],
   wantedNodes: readonly string[] | undefined,
   environment: Environment,
+  supplyRoster?: (node: NodeId, file: string) => void,
 ): Promise<readonly ConfiguredNode[]> {
   const networks = new Map<string, ListedNetwork>();
   const found = new Map<NodeId, ConfiguredNode>();
   for (const file of places.length === 0 ? [undefined] : places.flatMap(filesOf)) {
     const read = await readNodeConfiguration({ file, flags: {}, environment, hostname: hostname() });
     if (read.kind === 'refused') throw refusalOf(read);
-    const { id, data, scenario, set, roster } = read.configuration;
+    const { id, data, scenario, set, roster, site } = read.configuration;
     // Only the scenario shows which other nodes a file configures.
     if (wantedNodes?.every((wanted) => found.has(wanted)) === true && !wantedNodes.includes(id)) continue;
+    if (scenario === '' && !existsSync(roster)) supplyRoster?.(id, roster);
     const key = JSON.stringify([scenario, set, roster, isStrangerId(id) && id]);
     if (!networks.has(key)) networks.set(key, await networkOf(read.configuration, environment));
     const { nodes, machines } = networks.get(key)!;
@@ -126,7 +133,7 @@ export async function configuredNodes(
       const node = nodes.find((one) => one.node === member);
       if (node === undefined) throw new CommandRefused(`${roster} has no ${member}`);
       const folder = machine === undefined ? data : join(machineFolderOf(read.configuration, machine), member);
-      found.set(member, { ...node, data: folder });
+      found.set(member, { ...node, data: folder, hasSite: site !== undefined });
     }
   }
   const missing = wantedNodes?.find((id) => !found.has(id));

@@ -19,6 +19,8 @@ import {
 } from '../../live/node/storage/node-copy.ts';
 import { backupTimeName } from '../../live/node/storage/node-folder.ts';
 import { backedUpFiles } from '../../live/service/data/system-files.ts';
+import { keptRosterName } from '../../live/service/membership/roster-store.ts';
+import { createFile } from '../../platform/whole-file.ts';
 import { CommandRefused } from '../../terminal/command-refused.ts';
 import { exitCodes } from '../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../terminal/surroundings.ts';
@@ -87,6 +89,13 @@ const livesAt = ({ lives, takenAtMs }: BackedUpNode, nowMs: number): number =>
 const markOf = ({ takenAtMs }: BackedUpNode): Uint8Array =>
   new TextEncoder().encode(`${new Date(takenAtMs).toISOString()}\n`);
 
+/** A joined site has its roster from the registrar, and no `deploy` can write it again, so the backup's copy serves. */
+function restoreRoster(backup: string, nodes: readonly BackedUpNode[], node: string, file: string): void {
+  const backedUp = nodes.find((one) => one.node === node);
+  const bytes = backedUp && readBackedUp(backup, backedUp).files?.[keptRosterName];
+  if (bytes !== undefined) createFile(file, bytes, { flush: true });
+}
+
 /** Writes what the checks need of a network's folder, and returns the files that wait for them. */
 function prepareFolder(place: string, files: FolderFiles, tell: (words: string) => void): FolderFiles {
   const { beforeChecks, afterChecks, leftOut } = missingFolderFiles(place, files);
@@ -112,7 +121,9 @@ export async function restore(
   if (described.kind === 'refused') throw new CommandRefused(described.words);
   const isWhole = places.length === 1 && flags.node === undefined;
   const keys = isWhole ? prepareFolder(places[0]!, folderFilesIn(folder, described.nodes), terminal.words) : [];
-  const configured = await configuredNodes(places, flags.node, terminal.environment);
+  const configured = await configuredNodes(places, flags.node, terminal.environment, (node, file) =>
+    restoreRoster(folder, described.nodes, node, file),
+  );
   const chosen = configured.flatMap((node): Chosen[] => {
     const backedUp = described.nodes.find((one) => one.node === node.node);
     // A stranger's id follows from its key, so the backup of that id has the right one.
@@ -162,6 +173,11 @@ export async function restore(
   ) {
     warnings.push(
       `Restored vaults are not encrypted until their nodes start with ${variablesOf('VAULT').join(' or ')}.`,
+    );
+  }
+  for (const { node, data } of chosen.filter(({ hasSite }) => hasSite)) {
+    warnings.push(
+      `${node} takes no part until you repeat its later erasures, and remove ${join(data, backupTimeName)}.`,
     );
   }
   for (const warning of warnings) terminal.words(warning);
