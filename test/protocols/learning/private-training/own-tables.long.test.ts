@@ -48,7 +48,7 @@ test('an update weighs as much as its worker has persons, however many visits th
 test.each([inRounds, buffered])('$key tells of persons left out, and of a withdrawal without effect', async (way) => {
   const project = await makeProject();
   const scenario = scenarioOf(way);
-  const mistyped = { ...scenario.operate[0], node: `${way.role}-01`, input: { subject: 'Ada' } };
+  const mistyped = { ...scenario.operate[0], node: `${way.role}-01`, input: { subject: 'adda' } };
   project.write('told.yaml', JSON.stringify({ ...scenario, operate: [...scenario.operate, mistyped] }));
   const { stderr } = await project.orrery('run told.yaml --out run');
   expect(stderr).toContain('visits.csv: 2 of 3 persons consent.');
