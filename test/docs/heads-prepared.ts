@@ -19,10 +19,10 @@ const makeTable = (header: string, rows: number, cellsOf: (row: number) => unkno
   [header, ...Array.from({ length: rows }, (_, row) => cellsOf(row))].join('\n');
 
 /** Two visits of each person. */
-const makePatients = (rows: number, pulseUnit = 1): string =>
+const makePatients = (rows: number): string =>
   makeTable('patient_id,age,pulse,crp,ward,outcome', rows, (row) => {
     const [age, pulse] = [20 + ((7 * row) % 37) + ((11 * row) % 31), 60 + ((13 * row) % 41)];
-    return [`p${row >> 1}`, age, pulse / pulseUnit, row % 23, 'aaabbc'[row % 6], age + pulse > 140 ? 'ill' : 'well'];
+    return [`p${row >> 1}`, age, pulse, row % 23, 'aaabbc'[row % 6], age + pulse > 140 ? 'ill' : 'well'];
   });
 
 const pets = makeTable('name,weight,height,coat,species', 240, (row) => {
@@ -51,7 +51,7 @@ function replaceTrainer(reader: Reader): void {
 
 async function startGuardedSite(reader: Reader): Promise<void> {
   replaceTrainer(reader);
-  reader.write('patients.csv', makePatients(300, 60));
+  reader.write('patients.csv', makePatients(300));
   reader.write('policy.yaml', blocksOf(readGuide('learning/site-policy'), 'yaml')[0]!);
   await deploy(reader, 'hospitals.yaml --invite worker', 'bootstrap', 'client');
   await reader.run('node join net/invitations/worker-00.invitation --site patients.csv');

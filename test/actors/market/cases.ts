@@ -75,6 +75,7 @@ export const cases: SystemCases = {
         requesters: { inFlight: 1 },
         'requesters.tables.mine': {
           decimal: 'comma',
+          person: 'off',
           categories: ['a'],
           inputs: 'a',
           colour: 'grey',

@@ -135,7 +135,6 @@ export const idleSiteKeys: readonly IdleKeys[] = [
     isAtSites,
     'the key sites gives the shape of the data',
   ),
-  idleIf(['person'], isAtSites, "only a site's owner says who a person is", "write it in the site's policy.yaml"),
   idleIf(['consentColumns'], isAtSites, "only a site's owner says who consents", "write it in the site's policy.yaml"),
   idleIf(
     ['ignore'],

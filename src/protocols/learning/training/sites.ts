@@ -99,6 +99,7 @@ type OtherRawOptions = {
   readonly aggregate?: unknown;
   readonly clientTest?: number;
   readonly consentColumns?: ConsentDeclarations;
+  readonly person?: unknown;
 };
 
 /** Throws `SectionRefused` for options that cannot work with sites. */
@@ -112,8 +113,11 @@ export function refuseOptionsUnfitForSites(raw: RawSiteOptions & OtherRawOptions
     const why = 'fltrust trains on data at the aggregators, and with dataset: sites they have none';
     throw new SectionRefused(`${why}: take another rule, such as median`, ['aggregate']);
   }
+  const remedy = "move this key into each site's policy.yaml";
+  if (raw.person !== undefined) {
+    throw new SectionRefused(`only a site's owner says which column identifies persons: ${remedy}`, ['person']);
+  }
   if (Object.values(raw.consentColumns ?? {}).some((declared) => declared !== 'ignore')) {
-    const remedy = "move this key into each site's policy.yaml";
     throw new SectionRefused(`only a site's owner says who consents: ${remedy}`, ['consentColumns']);
   }
   if (raw.clientTest !== undefined) {

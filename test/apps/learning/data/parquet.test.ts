@@ -152,7 +152,8 @@ it('continues a model that learned an index, took codes as amounts, and counted 
   };
   const model = writeSafetensors([], { 'orrery.encoding': JSON.stringify(earlier) });
   const folder = folderWith({ 'a.parquet': fixture('parquet/frame.parquet'), 'model.safetensors': model });
-  const words = { dataset: 'parquet:a.parquet', testData: 'a.parquet', ignore: ['count', 'smokes', 'dose'] };
+  const ignore = ['count', 'smokes', 'dose', 'region', 'stage', 'fee', 'vector[0]', 'vector[1]'];
+  const words = { dataset: 'parquet:a.parquet', testData: 'a.parquet', ignore };
 
   const { encoding, test } = await read({ ...words, person: 'off', start: 'model.safetensors' }, folder);
   expect(encoding).toEqual({ ...earlier, durations: [{ column: 'stay', ticksPerSecond: 1e9 }] });

@@ -50,3 +50,8 @@ test("a scenario that says who consents at the sites is refused, because they fo
   expect(refuseWith({ no: [2] })).toThrow("move this key into each site's policy.yaml");
   expect(refuseWith('ignore')).not.toThrow();
 });
+
+test('so is one that names their column of persons, which would otherwise protect nobody', () => {
+  const raw = { dataset: 'sites', model: 'mlp', trainer: 'python t.py', person: 'code' };
+  expect(() => refuseOptionsUnfitForSites(raw)).toThrow("move this key into each site's policy.yaml");
+});
