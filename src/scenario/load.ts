@@ -48,6 +48,7 @@ import { withGivenCopies } from './roles/second-copies.ts';
 import { notesOnStoredRoles, storedRolesAt, unchangedOriginal } from './roles/stored-roles.ts';
 import { withBeginning, type BeginningRequest, type Origin } from './stored/beginning.ts';
 import type { KeptDefaults } from './stored/kept-defaults.ts';
+import { findLostProtections } from './stored/protections.ts';
 import { switchedIn, type Variables } from './switches.ts';
 import { folderWords, otherKind } from './text/file-kinds.ts';
 import { findProjectSystem, withChange, type Change } from './text/overrides.ts';
@@ -226,6 +227,8 @@ async function loadAmong(
     return other === undefined ? resolution : { kind: 'refused', problems: [other] };
   }
   const { scenario } = resolution;
+  const lostProtections = begun.resumed === undefined ? [] : findLostProtections(begun.resumed, scenario, available);
+  if (lostProtections.length > 0) return { kind: 'refused', problems: lostProtections };
   const moduleRefusal = await loadModules(scenario, available, opened.root, request);
   if (moduleRefusal !== undefined) return moduleRefusal;
   // Built-in systems that the scenario does not use have no part in its run.

@@ -7,7 +7,7 @@ import { withDefaults } from '../text/overrides.ts';
 import { nodeAt, plainValue, withoutKey, type SourceNode } from '../text/source.ts';
 import { findEditionKey, firstEdition, lastEdition, readEdition } from './edition.ts';
 import { digestSettings, type KeptDefaults } from './kept-defaults.ts';
-import { findOfResumed, findResumed, type ResumeRequest } from './resumed.ts';
+import { findOfResumed, findResumed, type Resumed, type ResumeRequest } from './resumed.ts';
 import { rewriteStored } from './rewrite.ts';
 
 /** What the caller knows of a training that may be under way at a node. */
@@ -29,11 +29,16 @@ export interface Begun {
   readonly root: SourceNode;
   /** Sentences for the user about the scenario's mark, and about the defaults that it keeps. */
   readonly notes: readonly string[];
+  /** Set if the scenario begins to continue an earlier run. A replay or the restart of a node does not. */
+  readonly resumed?: Resumed | undefined;
 }
 
 /** The scenario with the defaults that it began with, if it has begun. */
 export function withBeginning(root: SourceNode, origin: Origin, registry: Registry, request: BeginningRequest): Begun {
-  if (origin === 'run') return { root: withKept(root, registry, findOfRun(root, registry)), notes: [] };
+  if (origin === 'run') {
+    const resumed = request.resumedFolder === undefined ? undefined : findResumed(root, registry, request);
+    return { root: withKept(root, registry, findOfRun(root, registry)), notes: [], resumed };
+  }
 
   // A find or a chain.yaml may have no mark, and yet have keys that only the migration reads.
   const isUnmarkedStored = origin === 'command' && request.underWay === undefined;
@@ -49,7 +54,7 @@ export function withBeginning(root: SourceNode, origin: Origin, registry: Regist
     ...describeEdition(begun, registry, request),
     ...(continued.note === undefined ? [] : [continued.note]),
   ];
-  return { root: begun, notes };
+  return { root: begun, notes, resumed: ofNode === undefined ? resumed : undefined };
 }
 
 function withKept(root: SourceNode, registry: Registry, kept: KeptDefaults): SourceNode {

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import type { SectionDefinition } from '../../authoring/protocols/define.ts';
-import { checkpointScenarioFile } from '../../authoring/protocols/results/checkpoints.ts';
+import { checkpointScenarioFile, type CheckpointDefinition } from '../../authoring/protocols/results/checkpoints.ts';
 import { encode, type Value, type ValueMap } from '../../kernel/codec.ts';
 import { equalBytes } from '../../kernel/encoding/bytes.ts';
 import { parseJson } from '../../kernel/values/plain-values.ts';
@@ -31,6 +31,7 @@ export interface Resumed {
   /** The section that resumes, and its key that names the checkpoint. */
   readonly definition: SectionDefinition;
   readonly resumeKey: string;
+  readonly listProtections: CheckpointDefinition['listProtections'];
   /** The resolved scenario of the earlier run. */
   readonly earlier: SourceNode;
   /** Whether the checkpoint is the last of a run that has reached its end. */
@@ -47,14 +48,14 @@ export const runOfCheckpoint = (folder: string): string => folder.replace(/[/\\]
 export function findResumed(root: SourceNode, registry: Registry, request: ResumeRequest): Resumed | undefined {
   if (request.refuseModule !== undefined) return undefined;
   for (const { section: definition, outcome } of registry.protocols.values()) {
-    const resumeKey = outcome?.checkpoints?.key;
+    const { key: resumeKey, listProtections } = outcome?.checkpoints ?? {};
     if (definition === undefined || resumeKey === undefined) continue;
     const named = nodeAt(root, [definition.key, resumeKey]);
     if (named?.kind !== 'scalar') continue;
 
     const folder = request.resumedFolder ?? locate(String(named.value), root, registry, request.file);
     const earlier = readEarlierScenario(folder);
-    return earlier && { root, definition, resumeKey, earlier, isFinished: hasPassed(folder) };
+    return earlier && { root, definition, resumeKey, listProtections, earlier, isFinished: hasPassed(folder) };
   }
   return undefined;
 }
@@ -78,8 +79,14 @@ function hasPassed(folder: string): boolean {
   return isRecord(content) && content['verdict'] === 'pass';
 }
 
-const isSame = (a: Value | undefined, b: Value | undefined): boolean =>
+export const isSame = (a: Value | undefined, b: Value | undefined): boolean =>
   equalBytes(encode(a ?? null), encode(b ?? null));
+
+/** The keys that a scenario writes under a section, in today's spelling. */
+export function readSection(scenario: SourceNode, key: string, registry: Registry): ValueMap {
+  const node = nodeAt(rewriteStored(scenario, registry, { isStored: true }).root, [key]);
+  return node?.kind === 'map' ? (plainValue(node) as ValueMap) : {};
+}
 
 /** The section with today's defaults, if its written keys were `written`; undefined if that scenario is refused. */
 function completeToday(
@@ -107,11 +114,7 @@ export interface Continued {
 export function findOfResumed(resumed: Resumed, registry: Registry, options: ResolveOptions): Continued {
   const { root, earlier, definition, resumeKey, isFinished } = resumed;
   const { key, sizes = [], migration } = definition;
-  const readSection = (scenario: SourceNode): ValueMap => {
-    const node = nodeAt(rewriteStored(scenario, registry, { isStored: true }).root, [key]);
-    return node?.kind === 'map' ? (plainValue(node) as ValueMap) : {};
-  };
-  const [written, before] = [readSection(root), readSection(earlier)];
+  const [written, before] = [readSection(root, key, registry), readSection(earlier, key, registry)];
   const edition = readEdition(earlier, registry) ?? firstEdition;
   const today = completeToday(resumed, written, registry, options);
   if (today === undefined) return edition < lastEdition ? { kept: { edition } } : {};
@@ -135,7 +138,8 @@ export function findOfResumed(resumed: Resumed, registry: Registry, options: Res
   }
   if (edition < lastEdition) return { kept: { edition } };
 
-  // A key without a default is one that the user has removed. The size of a finished run would leave nothing to train.
+  // A key without a default is one that the user has removed, which protections.ts may refuse.
+  // The size of a finished run would leave nothing to train.
   const keysWithDefaults = [...Object.keys(today), ...(migration?.ownKeys ?? [])];
   const taken = omitKeys(pickKeys(before, keysWithDefaults), isFinished ? sizes : []);
   return { kept: { values: { [key]: listUnwritten(taken, written) } } };

@@ -17,6 +17,7 @@ import {
   makePersonalModelFile,
   replacesComparison,
 } from '../../../protocols/learning/result/site-results.ts';
+import { hasOtherSplit } from '../../../protocols/learning/training/resumed-split.ts';
 import { isKind, siteFileNames } from '../../../protocols/learning/training/site-delivery.ts';
 import { preferStored, putFile } from './delivered-model.ts';
 import type { ModelKeeperParts } from './model-keeper.ts';
@@ -45,7 +46,7 @@ export class SiteResultsKeeper {
     if (entry.entry !== 'observed') return;
     try {
       if (entry.kind === 'model-received') this.#takeModel(String(entry.data['weights']));
-      if (isKind(entry, 'site-compared')) this.#takeComparison(entry.data);
+      if (isKind(entry, 'site-compared') && !hasOtherSplit(this.#parts.section)) this.#takeComparison(entry.data);
     } catch (error) {
       const { folder, log } = this.#parts;
       log.say('error', `this site's own results were not written to ${folder}: ${(error as Error).message}`);

@@ -2,7 +2,7 @@
  * How a protocol makes checkpoints of a run from its observations. The run writes them into its folder
  * (docs/learning/checkpoints.md).
  */
-import type { ValueMap } from '../../../kernel/codec.ts';
+import type { Value, ValueMap } from '../../../kernel/codec.ts';
 import type { Observation } from '../../../kernel/properties.ts';
 
 /** The newest checkpoint in a run's folder, and the folder of the earlier checkpoints. */
@@ -15,9 +15,22 @@ export const checkpointScenarioFile = 'settings.yaml';
 /** The bytes of a blob by its name; undefined if the blob is gone. */
 export type BlobsByName = (name: string) => Uint8Array | undefined;
 
+/** A key of a section that protects somebody, with the value that switches it off, if there is one. @internal */
+export interface Protection {
+  readonly path: readonly string[];
+  readonly off?: Value;
+}
+
 export interface CheckpointDefinition {
   /** The key of the protocol's section that names the folder to continue from. */
   readonly key: string;
+  /**
+   * The keys whose earlier value a resumed run may lose only if its scenario writes another. Both sections are as a
+   * file writes them.
+   *
+   * @internal
+   */
+  readonly listProtections?: (earlier: ValueMap, now: ValueMap) => readonly Protection[];
   /** Starts observing a run. `section` is the protocol's prepared section. */
   readonly watch: (section: ValueMap, blobs: BlobsByName) => CheckpointWatch;
 }

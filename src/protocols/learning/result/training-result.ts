@@ -190,6 +190,7 @@ export function makeResult(
     selectsSites: selectsSites(section),
     isDealt: section['sites'] === undefined,
     isMasked: section['secureAggregation'] !== undefined,
+    totalWeight: sumWeights(lineage?.sites ?? []),
   });
   const noiseWarnings = warnOfFewPersons(section as ValueMap & PreparedPrivateTraining, received.noised, way.key);
   const history = { ...readHistory(received), ...observed };
@@ -350,7 +351,8 @@ function writeNote(
   const choiceNote = noteOnChosenRound(received.bestRound, section);
   if (section['sites'] === undefined) return choiceNote;
   const figuresNote = noisesMetrics(section) ? noteOnNoise(received, section) : noteOnFigures(section, way, figures);
-  const sites = listExpectedSites(section).length;
+  // The warning on too few persons counts the sites that have reported, and both must name the same size.
+  const sites = received.noised?.sites ?? listExpectedSites(section).length;
   const isUncounted = received.noised?.trainedPersons === undefined && sites > 0;
   const personsNote = isUncounted ? noteNeededPersons(section as ValueMap & PreparedPrivateTraining, sites) : undefined;
   const notes = [

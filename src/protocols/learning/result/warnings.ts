@@ -17,6 +17,8 @@ type Training = {
   readonly key: string;
   readonly selectsSites: boolean;
   readonly isMasked?: boolean;
+  /** The weights of all sites together. Each round that is not empty adds 1. */
+  readonly totalWeight?: number;
   readonly warnsOfStop?: boolean;
   /** Whether its workers were dealt their rows. One sentence then names all that hardly counted. */
   readonly isDealt?: boolean;
@@ -52,11 +54,12 @@ function warnOfStop({ round, stopped }: TrainingResult, { warnsOfStop }: Trainin
 
 /** With secure aggregation, a round may be empty. Where all sites miss the same rounds, none falls below the median. */
 function warnOfEmptyRounds({ round, resumedRounds = 0, sites = [] }: TrainingResult, training: Training): string[] {
-  const most = Math.max(0, ...sites.map(({ rounds }) => rounds));
+  // Sites may miss different rounds, so their own counts give only a lower bound.
+  const filled = Math.max(Math.round(training.totalWeight ?? 0), ...sites.map(({ rounds }) => rounds));
   const all = round - resumedRounds;
-  if (training.isMasked !== true || training.selectsSites || most === 0 || most >= all) return [];
+  if (training.isMasked !== true || training.selectsSites || filled === 0 || filled >= all) return [];
   const why = 'Behind masks, a round is empty if too few sites stay, or if every training fails or changes nothing.';
-  return [`No site counted in more than ${most} of ${all} rounds. ${why}`];
+  return [`Sites counted in only ${filled} of ${all} rounds. ${why}`];
 }
 
 function warnOfSites(

@@ -17,7 +17,7 @@ import { hasOtherSplit, whyUnscored } from '../training/resumed-split.ts';
 import { EarlierFigures, siteMeanNames, type LowestLoss, type ShownEvaluation } from '../training/site-figures.ts';
 import { DealtWatch } from './dealt-watch.ts';
 import { describeResult, isTrainingResult, listResultLines } from './description.ts';
-import { ObservedRounds } from './observed-rounds.ts';
+import { ObservedRounds, type WeighUpdates } from './observed-rounds.ts';
 import { SiteResultsWatch } from './site-results.ts';
 import { makeResult, readReceived, type Received, type ResultFigures, type ResultWay } from './training-result.ts';
 
@@ -26,6 +26,9 @@ type Measures = DeliveredResult['measures'];
 const { isKind } = observing<{ 'round-evaluated': ShownEvaluation }>();
 
 const fruitless = 'no site contributed to the training';
+
+/** Nodes count a masked round in the same way. */
+const weighEqually: WeighUpdates = (updates) => updates.map(() => 1 / updates.length);
 
 /** Puts the delivered model's figures in place of those in `latest`, which may be of another model. */
 export function replaceFigures(
@@ -103,7 +106,8 @@ class SitesWatch implements ResultWatch {
 
     const { node, received } = receipt;
     const sitesCountedByNodes = this.#rounds.hasHiddenFailures ? undefined : received.lineage?.sites;
-    const sites = sitesCountedByNodes ?? this.#rounds.count(node, received.round);
+    const weigh = this.#section['secureAggregation'] === undefined ? undefined : weighEqually;
+    const sites = sitesCountedByNodes ?? this.#rounds.count(node, received.round, weigh);
     const completed = { ...defined({ earlier: this.#earlier }), ...received, lineage: { ...received.lineage, sites } };
     const result = makeResult(completed, this.#section, this.#way, defined({ lowest: this.#lowest }));
     const isEmpty = sites.every(({ rounds }) => rounds === 0) && result.round !== result.resumedRounds;
@@ -119,8 +123,13 @@ class SitesWatch implements ResultWatch {
 export function findWrongFigures(section: ValueMap): Withheld {
   if (section['statistics'] !== undefined) return {};
   const unaccounted = hasPrivacy(section) ? whyUnaccounted(privateTermsOf(section)) : undefined;
+  const unscored = `the model has no held-out score, because ${whyUnscored}`;
   return {
-    ...(hasOtherSplit(section) && { 'round-evaluated': `the model has no held-out score, because ${whyUnscored}` }),
+    ...(hasOtherSplit(section) && {
+      'round-evaluated': unscored,
+      'site-evaluated': unscored,
+      'site-compared': unscored,
+    }),
     ...(unaccounted !== undefined && { 'budget-charged': `the model has no ε, because ${unaccounted}` }),
   };
 }

@@ -19,6 +19,7 @@ import { federatedModelFile } from '../private-training/terms.ts';
 import { defined, type CarriedState } from '../round-commit/carried.ts';
 import { blobsIn, encodeCheckpointFile, type RecordedSplit, type TrainingCheckpoint } from './checkpoint-file.ts';
 import type { TrainingConfig } from './options.ts';
+import { listProtections } from './protections.ts';
 import { describeStrategy } from './resume.ts';
 import { recordSplit } from './resumed-split.ts';
 import { isKind } from './site-delivery.ts';
@@ -180,5 +181,6 @@ class TrainingCheckpoints implements CheckpointWatch {
 
 export const trainingCheckpoints: CheckpointDefinition = {
   key: 'resume',
+  listProtections,
   watch: (section, blobs) => new TrainingCheckpoints(section, blobs),
 };

@@ -225,7 +225,7 @@ describe('behind masks', () => {
     const { observations, result } = await train(rounds, { ...marking('0123', 2), ...masked, rounds: 3 }, {}, policy);
     const told = observations.find(({ kind }) => kind === 'model-received')!.data['lineage'];
     expect(told).toMatchObject({ sites: sites.map(() => ({ rounds: 1 })) });
-    expect(result.warnings![0]).toContain('No site counted in more than 1 of 3 rounds');
+    expect(result.warnings![0]).toContain('Sites counted in only 1 of 3 rounds');
   });
 
   const noised = { ...masked, privacy: { mechanism: 'dp-fedavg', epsilon: 8, noiseMultiplier: 3 }, rounds: 2 };

@@ -103,3 +103,16 @@ test('a withheld ε meets no bound, and no withheld figure has a chart', async (
   expect(await readReport('first')).toMatch(/accuracy by/iu);
   expect(await readReport('second')).not.toMatch(/(?:accuracy|epsilon) by/iu);
 });
+
+test.each([
+  ['heldOut: 20%', true],
+  ['heldOut: 40%', false],
+])("under %s, the summary and the report show the sites' own scores: %s", async (policy, isShown) => {
+  const project = new ResumedProject(atSites);
+  await project.run('first', { rounds: 1 });
+  project.write('sites/site-0/policy.yaml', policy);
+  const printed = await project.run('second', { rounds: 2 }, '--resume first');
+  await project.output('report second');
+  const texts = [printed, project.read('second/report.html')];
+  expect(texts.map((text) => /calibrationError|Did joining pay/u.test(text))).toEqual([isShown, isShown]);
+});
