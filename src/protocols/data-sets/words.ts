@@ -38,12 +38,12 @@ const Answers = Schema.optionalKey(listOf(Schema.Union([Schema.String, Schema.Fi
 /** Decodes to `ConsentDeclarations`. */
 export const RawConsentColumns = Schema.Record(
   Schema.String,
-  Schema.Union([Schema.Literal('ignore'), Schema.Struct({ yes: Answers, no: Answers })]),
+  Schema.Union([Schema.Literals(['ignore', 'until']), Schema.Struct({ yes: Answers, no: Answers })]),
 );
 
 /** Describes the key `consentColumns` wherever it stands. */
 export const consentColumnsAbout =
-  'By column of a table: the answers with which a person consents (yes) or does not (no), or ignore if the column is something else.';
+  'By column of a table: the answers with which a person consents (yes) or does not (no), until if its dates end the consents, or ignore if the column is something else.';
 
 /** Options for user-supplied data; omitted ones are inferred. */
 const ownWords = {

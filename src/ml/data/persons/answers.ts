@@ -24,7 +24,7 @@ const consentingWords = wordSet(
 );
 const refusingWords = wordSet(
   'declined decline refused denied rejected disagree disagreed objected withheld withdrawn withdrew revoked',
-  'expired lapsed optout unconsented abgelehnt verweigert widerrufen refusé retiré',
+  'rescinded retracted expired lapsed optout unconsented abgelehnt verweigert widerrufen refusé retiré',
 );
 const negatingWords = wordSet('no not non never without nicht');
 

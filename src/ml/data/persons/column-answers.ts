@@ -5,7 +5,7 @@
 import { abridged, counted } from '../../../kernel/text/plain-words.ts';
 import { visibleText } from '../table/values.ts';
 import { foldCell, readYesOrNo, splitLegend, type Answer } from './answers.ts';
-import type { DeclaredAnswers } from './declarations.ts';
+import type { DeclaredAnswers, DeclaredColumn } from './declarations.ts';
 
 /** The cells of a column, one for each row. A cell is undefined if the file of its row lacks the column. */
 export interface TextColumn {
@@ -13,7 +13,7 @@ export interface TextColumn {
   readonly cells: readonly (string | undefined)[];
   /** The text of the question, where an export has it in a second header row. */
   readonly question?: string | undefined;
-  readonly declared?: DeclaredAnswers | undefined;
+  readonly declared?: DeclaredColumn | undefined;
 }
 
 /**

@@ -77,6 +77,9 @@ const withdrawingVerb = /^(?:withdrawn|withdrew|revoked|widerrufen)$/u;
 const quantity =
   /^(?:amounts?|amt|sum|total|cash|money|funds?|balance|savings|volume|units|usd|eur|gbp|dollars?|euros?)$/u;
 
+/** Whether the words of a name say that its column holds amounts. */
+export const namesQuantity = (words: readonly string[]): boolean => words.some((word) => quantity.test(word));
+
 /** How surely a name says who has withdrawn. `match` is what the kinds of its words say alone. */
 function matchOfWithdrawals(words: readonly string[], match: ColumnMeaning['match']): ColumnMeaning['match'] {
   const kinds = kindsOf(words.filter((word) => word !== 'reason'));
@@ -96,7 +99,7 @@ function meaningOfWords(words: readonly string[]): ColumnMeaning | undefined {
   const has = (kind: WordKind): boolean => kinds.includes(kind);
   const namesConsent = has('consent') || has('optOut');
   if (!namesConsent && (has('other') || has('otherUse') || has('record'))) {
-    if (words.some((word) => quantity.test(word))) return undefined;
+    if (namesQuantity(words)) return undefined;
     const mayWithdraw = !has('otherUse') && !has('negation') && words.some((word) => withdrawingVerb.test(word));
     return mayWithdraw ? { holds: 'withdrawals', match: 'mention' } : undefined;
   }

@@ -5,6 +5,7 @@ import type { TableText } from '../table/text.ts';
 import { textOfCell } from '../table/typed-table.ts';
 import type { TextColumn } from './column-answers.ts';
 import { meaningOf } from './consent-columns.ts';
+import { datesOf } from './consent-dates.ts';
 import { placeDeclarations, type ConsentDeclarations } from './declarations.ts';
 import { readRefusal, refusalClue, statesConsent } from './refusals.ts';
 
@@ -66,7 +67,8 @@ function searchFile(
     }
   }
   const heads = columns.map((name, place) => ({ name, question: questions?.[place] }));
-  return heads.filter((head, place) => stating.has(place) || meaningOf(head) !== undefined || isDeclared(head.name));
+  const isNamed = (head: ColumnHead): boolean => meaningOf(head) !== undefined || datesOf(head, true).length > 0;
+  return heads.filter((head, place) => stating.has(place) || isNamed(head) || isDeclared(head.name));
 }
 
 /**

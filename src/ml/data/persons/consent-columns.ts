@@ -26,9 +26,14 @@ import { spellingKeyOf } from './spelling.ts';
 /** A yes means consent among `answers`, and the opposite among `withdrawals`. */
 export type Polarity = 'answers' | 'withdrawals';
 
-/** What a column's header suggests. The question of an export comes first, because its name may be only `Q1`. */
-export const meaningOf = ({ name, question }: Omit<TextColumn, 'cells'>): ColumnMeaning | undefined =>
-  (question === undefined ? undefined : meaningOfColumn(question)) ?? meaningOfColumn(name);
+/**
+ * What a column's header suggests, unless its owner has declared it as `until`. The question of an export comes first,
+ * because its name may be only `Q1`.
+ */
+export function meaningOf({ name, question, declared }: Omit<TextColumn, 'cells'>): ColumnMeaning | undefined {
+  if (declared?.holdsEnds === true) return { holds: 'ends', match: 'unambiguous' };
+  return (question === undefined ? undefined : meaningOfColumn(question)) ?? meaningOfColumn(name);
+}
 
 /** Whether a cell is a date, also as a serial number of Excel. */
 export const isDay = (cell: string): boolean => isDate(visibleText(cell)) || isSerialDate(cell);
@@ -150,8 +155,10 @@ function isAskedByCells(column: TextColumn): boolean {
 const isStatedBySeveral = ({ cells }: TextColumn, persons: readonly string[]): boolean =>
   new Set(persons.filter((_, row) => statesConsent(visibleText(cells[row] ?? '')))).size > 1;
 
-/** Under a name such as `status`, these words may be a person's answer, or the fate of a payment. */
-const refusingStatus = /^(?:declined|refused|objected|revoked|verweigert|refusé)$/u;
+/** Whether a column has a plain yes or no among a few options. */
+const holdsYesOrNo = (column: TextColumn): boolean =>
+  ['answers', 'options'].includes(readTogether(column)) &&
+  distinctCellsOf(column).some((text) => readYesOrNo(text) !== 'unknown');
 
 /** Whether "I do not agree" is an opinion in this column, and no answer to a question for consent. */
 function holdsOpinions(column: TextColumn, isPrivate: boolean): boolean {
@@ -175,12 +182,14 @@ function judgeConsentCells(column: TextColumn, { persons, isPrivate }: TableCont
 
   const isStatus = meaningOf(column) !== undefined;
   const isOfOpinions = !isStatus && holdsOpinions(column, isPrivate);
+  // Under `privacy`, the other cells must not decide whether "refused" is an answer.
+  const mayHoldAnswers = isStatus || isPrivate || holdsYesOrNo(column);
   const weigh = (cell: string): Finding['weight'] | undefined => {
     const kind = readRefusal(cell);
     if (kind === 'ofConsent' || kind === 'ofUse') return 'certain';
     if (kind === 'withdrawn') return isStatus || namesRemarks(column.name) ? 'certain' : 'doubtful';
     if (kind === 'statement') return isOfOpinions ? undefined : 'doubtful';
-    return isStatus && refusingStatus.test(foldCell(cell)) ? 'doubtful' : undefined;
+    return kind === 'word' && mayHoldAnswers ? 'doubtful' : undefined;
   };
   return [
     findRefusing(column, persons, (cell) => weigh(cell) === 'certain'),

@@ -2,6 +2,7 @@
 import { visibleText } from '../table/values.ts';
 import { readYesOrNo } from './answers.ts';
 import { distinctCellsOf, type AnswerReader, type TextColumn } from './column-answers.ts';
+import { namesOtherUse, namesQuantity } from './column-names.ts';
 import { applyColumn, isDay, meaningOf, type Finding } from './consent-columns.ts';
 import { inferDateOrder, meansNoEnd, readPossibleTimes } from './dates.ts';
 import { kindOfWord, splitName } from './name-words.ts';
@@ -13,24 +14,63 @@ export interface DateFinding extends Finding {
   readonly comingDays: readonly string[];
 }
 
-/** Whether the dates of a column, if it has any, begin or end consents. A day under `consent` is a beginning. */
-export function datesOf(column: TextColumn): DateFinding['dates'] | undefined {
+type DatedHead = Omit<TextColumn, 'cells'>;
+
+const wordsOfHead = ({ name, question }: DatedHead): string[] => splitName(question ?? name);
+
+const endingPhrase = /\b(?:(?:runs?|ran) out|due|renew(?:als?)?|lapses?|(?:valid|good) (?:to|for)|lauft ab|frist)\b/u;
+/** A word for a beginning, or the date of the consent itself, as in `consent_form_date` and `date_of_consent`. */
+const beginningPhrase =
+  /\b(?:signed|signature|given|obtained|granted|received|consented|erteilt|unterschrieben)\b|^(?:date|datum) (?:of|de|du|der) |\b(?:consent|form|permission|einwilligung) (?:date|day|datum|time|timestamp|dt)\b/u;
+
+const namesEnding = (words: readonly string[]): boolean =>
+  words.some((word) => kindOfWord(word) === 'expiry') || endingPhrase.test(words.join(' '));
+
+const namesBeginning = (words: readonly string[]): boolean =>
+  words.some((word) => kindOfWord(word) === 'start') || beginningPhrase.test(words.join(' '));
+
+const namesConsent = (words: readonly string[]): boolean =>
+  words.some((word) => kindOfWord(word) === 'consent' || word === 'permission');
+
+/** Whether a name such as `consent_version` or `consent_witness` describes a consent, and says nothing of its period. */
+const namesDetail = (words: readonly string[]): boolean =>
+  words.some((word) => word !== 'by' && ['detail', 'record'].includes(kindOfWord(word)));
+
+/**
+ * What the dates of a column may be, if it has any. Under a name such as `consent_review` they may be either. A name
+ * such as `renewal_due` counts only in a table that `hasConsents`.
+ */
+export function datesOf(column: DatedHead, hasConsents: boolean): readonly DateFinding['dates'][] {
   const { holds, match } = meaningOf(column) ?? {};
-  if (column.declared !== undefined && holds !== 'withdrawals') return holds === 'ends' ? 'ends' : 'starts';
-  if (match === 'otherUse' || match === 'description') return undefined;
-  if (holds === 'answers') return match === 'ambiguous' ? undefined : 'starts';
-  return holds === 'starts' || holds === 'ends' ? holds : undefined;
+  const isDeclared = column.declared !== undefined;
+  const isOfOtherUse = holds === undefined ? namesOtherUse(column.name) : match === 'otherUse';
+  if (holds === 'withdrawals' || (isOfOtherUse && !isDeclared)) return [];
+  if (holds === 'ends') return ['ends'];
+
+  const words = wordsOfHead(column);
+  const isOfConsent = isDeclared || namesConsent(words);
+  if (namesEnding(words) && (isOfConsent || (hasConsents && !namesQuantity(words)))) return ['ends'];
+  if (!isDeclared && (match === 'description' || (holds === undefined && namesDetail(words)))) return [];
+
+  // A day is a yes to a question such as `consent`, so it is the day of that yes.
+  const isQuestion = holds === 'answers' && (match === 'unambiguous' || match === 'qualified');
+  const namesValidity = words.some((word) => kindOfWord(word) === 'validity');
+  if (isQuestion && !namesValidity) return ['starts'];
+  if (!isOfConsent && holds !== 'starts') return [];
+  if (namesBeginning(words) || (holds === 'starts' && match === 'unambiguous' && !namesValidity)) return ['starts'];
+  return isOfConsent || hasConsents ? ['ends', 'starts'] : [];
 }
 
-/** Whether a name tells what its dates are. A later day under `consent` or `consent_renewal` may also be an end. */
-function namesDates(column: TextColumn): boolean {
+/** Whether the name or the owner leaves no doubt that the dates of a column are of this kind. */
+function isSureOf(column: TextColumn, dates: DateFinding['dates']): boolean {
   const { holds, match } = meaningOf(column) ?? {};
-  return holds === 'answers' ? kindOfWord(splitName(column.name).at(-1) ?? '') === 'start' : match !== 'ambiguous';
+  if (holds === dates) return column.declared !== undefined || match !== 'ambiguous';
+  return dates === 'starts' && holds === 'answers' && kindOfWord(splitName(column.name).at(-1) ?? '') === 'start';
 }
 
-/** Whether the judgement of a column depends on the date. */
+/** Whether a column has a cell that is a date. */
 export const hasDates = (column: TextColumn): boolean =>
-  datesOf(column) !== undefined && distinctCellsOf(column).some((text) => readPossibleTimes(text).length > 0);
+  distinctCellsOf(column).some((text) => readPossibleTimes(text).length > 0);
 
 /** The table around a column of dates. */
 export interface DateContext {
@@ -46,10 +86,9 @@ export interface DateContext {
  * Finds the persons whose consent has lapsed or not begun. A consent covers its first day, and not its last. Where day
  * and month could be confused, the reading counts that makes the consent shorter.
  */
-export function judgeDates(column: TextColumn, { persons, isPrivate, at }: DateContext): DateFinding[] {
-  const dates = datesOf(column);
-  if (dates === undefined) return [];
-  const isSure = column.declared !== undefined || namesDates(column);
+export function judgeDates(column: TextColumn, dates: DateFinding['dates'], context: DateContext): DateFinding {
+  const { persons, isPrivate, at } = context;
+  const isSure = isSureOf(column, dates);
   const order = isPrivate ? undefined : inferDateOrder(distinctCellsOf(column));
 
   const dayOf = (cell: string): string | undefined =>
@@ -67,7 +106,5 @@ export function judgeDates(column: TextColumn, { persons, isPrivate, at }: DateC
   };
   const found = applyColumn(column, 'withdrawals', persons, dates === 'starts' ? readStart : readEnd);
   const comingDays = [...days.values()].filter((day): day is string => isComing(day));
-  return [
-    { ...found, dates, comingDays, weight: isSure ? 'certain' : 'doubtful', isOfSingleCells: dates === 'starts' },
-  ];
+  return { ...found, dates, comingDays, weight: isSure ? 'certain' : 'doubtful', isOfSingleCells: dates === 'starts' };
 }

@@ -9,8 +9,11 @@ type WrittenAnswer = string | number | boolean;
 /** The answers with which a person consents (`yes`) or does not (`no`), whichever way the question is put. */
 export type DeclaredAnswers = { readonly yes?: readonly WrittenAnswer[]; readonly no?: readonly WrittenAnswer[] };
 
-/** By the name of a column. With `ignore`, the column says nothing about this consent. */
-export type ConsentDeclarations = { readonly [column: string]: 'ignore' | DeclaredAnswers };
+/** What the owner says about a column that is not ignored. */
+export type DeclaredColumn = DeclaredAnswers & { readonly holdsEnds?: boolean };
+
+/** By the name of a column. With `ignore` it says nothing about this consent, and with `until` its dates end it. */
+export type ConsentDeclarations = { readonly [column: string]: 'ignore' | 'until' | DeclaredAnswers };
 
 /**
  * The declarations by the place of their column among `names`. Throws `DatasetRefused` for a column that is not there,
@@ -20,13 +23,13 @@ export function placeDeclarations(
   file: string,
   names: readonly string[],
   declarations: ConsentDeclarations = {},
-): Map<number, 'ignore' | DeclaredAnswers> {
-  const placed = new Map<number, 'ignore' | DeclaredAnswers>();
+): Map<number, 'ignore' | DeclaredColumn> {
+  const placed = new Map<number, 'ignore' | DeclaredColumn>();
   for (const [name, declared] of Object.entries(declarations)) {
     const place = columnNamed(file, names, name);
     if (place < 0) throw new DatasetRefused(file, `there is no column ${quoted(name)} to read consents from or ignore`);
     if (placed.has(place)) throw new DatasetRefused(file, `the column ${quoted(name)} is declared twice: keep one`);
-    placed.set(place, declared);
+    placed.set(place, declared === 'until' ? { holdsEnds: true } : declared);
   }
   return placed;
 }
@@ -35,6 +38,10 @@ export function placeDeclarations(
 export const adviseOnKey = (place: string): string =>
   `Say what the answers mean with consentColumns: { COLUMN: { yes: [ANSWER], no: [ANSWER] } } ${place}, ` +
   'or write COLUMN: ignore there if the column is something else';
+
+/** Tells an owner how to say that the dates of a column end the consents. Renaming also works in a command. */
+export const adviceOnEnds: string =
+  'If it has the days on which the consents end, write consentColumns: { COLUMN: until }, or rename it to consent_until.';
 
 /** Tells an owner how to declare a column in a command. */
 export const adviceOnFlags: string =

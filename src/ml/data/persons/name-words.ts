@@ -35,7 +35,7 @@ const vocabulary = {
   /** Such a column mostly describes a consent too. */
   record: 'name signature witness witnessed staff site location place source copy complete',
   filler: `has have is was did does of for given gave granted provided received recorded confirmed accepted informed
-    obtained signed written erteilt flag file patient person subject participant user informado informato eclaire
+    obtained signed written erteilt unterschrieben unterzeichnet vorhanden flag file patient person subject participant user informado informato eclaire
     informierte`,
 } as const;
 
@@ -53,6 +53,12 @@ export const kindOfWord = (word: string): WordKind => kindsByWord.get(word) ?? '
 export const isDenial = (kind: WordKind | undefined): boolean =>
   kind === 'optOut' || kind === 'refusal' || kind === 'loss';
 
+/** These short forms have other meanings too, such as intensive care, so they count only beside a word on its state. */
+const shortForm = '(?:icf|ic|gdpr|dsgvo|ewe)';
+const consentState =
+  '(?:signed|given|obtained|granted|received|accepted|agreed|ok|withdrawn|withdrawal|revoked|refused|declined|valid|' +
+  'until|expir[a-z]+|renewal|unterschrieben|unterzeichnet|erteilt|vorhanden|widerruf(?:en)?|gultig|ablauf|bis)';
+
 /** Rewrites phrases, compounds and scripts without spaces as words of the vocabulary, in this order. */
 const rewritings: readonly (readonly [RegExp, string])[] = [
   [/不同意|同意しない|同意しません|비동의|미동의/gu, ' not consent '],
@@ -60,6 +66,11 @@ const rewritings: readonly (readonly [RegExp, string])[] = [
   [/是否|しますか|します|하십니까|합니다|여부/gu, ' '],
   [/同意|동의/gu, ' consent '],
   [/(einwilligung|einverstandnis|zustimmung|toestemming|widerruf(?!en))s?(?:erklarung)?/gu, ' $1 '],
+  [new RegExp(`\\b${shortForm} ?(?:form )?(?=(?:not |date )?${consentState}\\b)`, 'u'), 'consent '],
+  [new RegExp(`(?<=\\b${consentState} )${shortForm}$`, 'u'), 'consent'],
+  [/^(?:icf|gdpr|dsgvo) (?=(?:date|datum|status)$)/u, 'consent '],
+  [/\bconsent (?:ok|agreed)$/u, 'consent'],
+  [/^(?:icf|gdpr|dsgvo)$/u, 'agreed'],
   [/\bstimmen? ((?:\S+ )*?)zu\b/u, '$1 zustimmen'],
   [/\bwilligen? ((?:\S+ )*?)ein\b/u, '$1 einwilligen'],
   [/\b(?:yes no|yes or no|y n|yn|ja nein|or not)\b/u, ''],

@@ -6,9 +6,10 @@ import { namesOtherUse } from './column-names.ts';
  * - `ofConsent`: "withdrew consent" and "I do not consent" can mean nothing else.
  * - `ofUse`: "opted out" and "withdrew from the study" are refusals too, unless their column is about something else.
  * - `withdrawn`: this word alone may also describe an application or a drug.
+ * - `word`: "revoked" or "refused" alone may also describe a licence or a payment.
  * - `statement`: "I do not agree" may also answer an opinion poll.
  */
-export type RefusalKind = 'ofConsent' | 'ofUse' | 'withdrawn' | 'statement';
+export type RefusalKind = 'ofConsent' | 'ofUse' | 'withdrawn' | 'word' | 'statement';
 
 /** A pattern that matches any of the alternatives, which white space separates. */
 const anyOf = (alternatives: string): string => `(?:${alternatives.trim().split(/\s+/u).join('|')})`;
@@ -50,7 +51,7 @@ const useRefusal = phrasesOf(
 
 /** Every refusal has one of these pieces. Most cells have none, and need no closer look. */
 export const refusalClue: RegExp =
-  /consen|willig|einverst|stimm|toestem|samty|zgod|souhlas|соглас|同意|동의|withdr|widerr|opt(?:ed|s|ing)?[ _-]?out|refus|declin|agree|a[cs]c?e[pit]|particip|take part|t[ _-](?:use|want|give)|object|eras|delet|remov/iu;
+  /consen|willig|einverst|stimm|toestem|samty|zgod|souhlas|соглас|同意|동의|withdr|widerr|opt(?:ed|s|ing)?[ _-]?out|refus|declin|revok|rescind|retract|verweig|agree|a[cs]c?e[pit]|particip|take part|t[ _-](?:use|want|give)|object|eras|delet|remov/iu;
 
 /** After these words a phrase is denied, or is only a possibility: "has not opted out", "may withdraw consent". */
 const noFactBefore =
@@ -80,6 +81,8 @@ function splitClauses(text: string): string[] {
 /** A statement that goes on, as "I do not agree with the plot" does, has a topic of its own. */
 const bareEnding = /(?:agree|accept|decline|refuse|terms|nicht zu|einverstanden|pas|acepto|aceito|accetto)$/u;
 
+const refusingWord = /^(?:revoked|rescinded|retracted|refused|declined|objected|verweigert|refusé)\P{L}*$/u;
+
 /** Undefined for a cell that states no refusal. */
 export function readRefusal(cell: string): RefusalKind | undefined {
   if (!refusalClue.test(cell)) return undefined;
@@ -88,6 +91,7 @@ export function readRefusal(cell: string): RefusalKind | undefined {
   if (clauses.some((clause) => statesFact(clause, consentRefusal))) return 'ofConsent';
   if (clauses.some((clause) => statesFact(clause, useRefusal))) return 'ofUse';
   if (/^(?:withdrawn|widerrufen)\b[^\p{L}]*$/u.test(text)) return 'withdrawn';
+  if (refusingWord.test(text)) return 'word';
   return bareEnding.test(text) && isStatement(cell) && readDecision(cell) === 'no' ? 'statement' : undefined;
 }
 

@@ -19,7 +19,8 @@ import {
   meaningOf,
   type Finding,
 } from './consent-columns.ts';
-import { hasDates, judgeDates, type DateFinding } from './consent-dates.ts';
+import { datesOf, hasDates, judgeDates, type DateFinding } from './consent-dates.ts';
+import { adviceOnEnds } from './declarations.ts';
 import { readRefusal } from './refusals.ts';
 
 /** A column of a data table. */
@@ -75,7 +76,8 @@ function describeFinding(finding: AnyFinding, rules: ScreeningRules): string {
   const who = describeWho(persons.size, rules);
   if (dates === undefined) return `column ${quoted(column.name)} has ${describeContent(finding)} ${who}`;
   const fault = dates === 'ends' ? 'has lapsed by' : 'begins after';
-  return `column ${quoted(column.name)} says that the consent ${who} ${fault} ${rules.at?.slice(0, 10)}`;
+  const says = finding.weight === 'certain' ? 'says' : 'may say';
+  return `column ${quoted(column.name)} ${says} that the consent ${who} ${fault} ${rules.at?.slice(0, 10)}`;
 }
 
 function describeUnknown({ column, unknown, dates }: AnyFinding, { unit }: ScreeningRules): string[] {
@@ -134,10 +136,8 @@ function refuseLabel({ name }: TextColumn, rules: ScreeningRules): never {
 function refuseAmbiguousName(column: TextColumn, rules: ScreeningRules): void {
   const { holds, match } = meaningOf(column) ?? {};
   if (match !== 'ambiguous' || holds === 'starts' || column.declared !== undefined) return;
-  refuse(
-    rules,
-    `the column ${quoted(column.name)} may say who consents, and under privacy its cells must not decide that.`,
-  );
+  const problem = `the column ${quoted(column.name)} may say who consents, and under privacy its cells must not decide that.`;
+  refuse(rules, problem, ...(holds === 'ends' ? [adviceOnEnds] : []));
 }
 
 /** Where nothing else says who consents, a person without a `consent_date` may never have consented. */
@@ -149,19 +149,38 @@ function doubtMissingStart(column: TextColumn, persons: readonly string[], isPri
   return [{ ...found, weight: 'doubtful' }];
 }
 
-/** Throws `DatasetRefused`. */
+/** Judges the dates in these columns, beside the findings on their `answers`. Throws `ConsentDateMissing`. */
+function judgeAllDates(
+  columns: readonly TextColumn[],
+  answers: readonly Finding[],
+  persons: readonly string[],
+  { isPrivate = false, at, file = 'the table' }: ScreeningRules,
+): DateFinding[] {
+  const hasConsents =
+    answers.some(({ weight, isOfSingleCells }) => weight === 'certain' && isOfSingleCells !== true) ||
+    columns.some(isNamedForConsent);
+  return columns.flatMap((column) =>
+    datesOf(column, hasConsents).map((dates) => {
+      if (at === undefined && hasDates(column)) throw new ConsentDateMissing(file);
+      return judgeDates(column, dates, { persons, isPrivate, at: at ?? '' });
+    }),
+  );
+}
+
+/** Throws `DatasetRefused` and `ConsentDateMissing`. */
 function judgeTable(all: readonly DataColumn[], persons: readonly string[], rules: ScreeningRules): AnyFinding[] {
-  const { isPrivate = false, at = '' } = rules;
+  const { isPrivate = false } = rules;
   const columns = all.filter((column) => !isOwnersLabel(column));
   const askingLabel = columns.filter(isOthersLabel).find(isNamedForConsent);
   if (askingLabel !== undefined) refuseLabel(askingLabel, rules);
   if (isPrivate) for (const column of columns) refuseAmbiguousName(column, rules);
 
   const isAsked = columns.some(isPlainQuestion);
+  const answers = judgeColumns(columns, persons, isPrivate);
   return [
     ...all.filter(isOwnersLabel).flatMap((column) => judgeOwnersLabel(column, persons)),
-    ...judgeColumns(columns, persons, isPrivate),
-    ...columns.flatMap((column) => judgeDates(column, { persons, isPrivate, at })),
+    ...answers,
+    ...judgeAllDates(columns, answers, persons, rules),
     ...(isAsked ? [] : columns.flatMap((column) => doubtMissingStart(column, persons, isPrivate))),
   ];
 }
@@ -187,9 +206,6 @@ export function screenRows(
   persons: readonly string[],
   rules: ScreeningRules,
 ): ScreenedRows {
-  const needsDate = rules.at === undefined && columns.some((column) => !isOwnersLabel(column) && hasDates(column));
-  if (needsDate) throw new ConsentDateMissing(rules.file ?? 'the table');
-
   const findings = judgeTable(columns, persons, rules);
   const undeclared = findings.find(({ weight }) => weight === 'undeclared');
   if (undeclared !== undefined) {
@@ -203,10 +219,14 @@ export function screenRows(
   const concernsOthers = (finding: Finding): boolean =>
     [...finding.persons].some((person) => !surelyLeftOut.has(person));
   const doubts = findings.filter((finding) => finding.weight === 'doubtful' && concernsOthers(finding));
-  const [doubt] = doubts;
-  if (doubt !== undefined && rules.isPrivate !== true) {
+  // If the dates of many are doubtful, leaving them out could keep exactly those whose consent has lapsed.
+  const stops = ({ dates, persons: doubted }: AnyFinding): boolean =>
+    rules.isPrivate !== true || (dates !== undefined && areMany(doubted.size, persons));
+  const doubt = doubts.find(stops);
+  if (doubt !== undefined) {
     const question = 'Only its owner can tell whether that concerns the consent to a training.';
-    refuse(rules, `the ${describeFinding(doubt, rules)}.`, question, ...describeUnknown(doubt, rules));
+    const remedies = [...describeUnknown(doubt, rules), ...(doubt.dates === undefined ? [] : [adviceOnEnds])];
+    refuse(rules, `the ${describeFinding(doubt, rules)}.`, question, ...remedies);
   }
   // Leaving out so many would remove a class that may be ordinary data.
   const ofLabel = doubts.find((finding) => isOthersLabel(finding.column) && areMany(finding.persons.size, persons));

@@ -142,7 +142,7 @@ const siteAssumptions = (terms: UnitTerms): string[] => [
     ? 'it is public how many rows a site trains on and holds out: ε compares a true row with one that contributes nothing'
     : "it is public which persons a site trains on: ε compares a person's rows with rows that contribute nothing",
   "the scenario's columns, classes and scaling are public, and so are the names of a site's columns and whether its " +
-    'data fit the scenario',
+    "data fit the scenario, including whether its columns of persons and consent need the owner's declaration",
   "it is public how long a site's training takes, and whether it fails",
 ];
 

@@ -11,10 +11,13 @@ import { file } from '../site-files.ts';
 type Table = { readonly names: readonly string[]; readonly rows: readonly (readonly string[])[] };
 
 /** Searches and screens a table as its readers do. The first cell of a row is its person. */
-function findLeftOut({ names, rows }: Table, { isPrivate = false, labelChosenBy = undefined } = {}): string[] {
+function findLeftOut(
+  { names, rows }: Table,
+  { isPrivate = false, labelChosenBy = undefined, declarations = {} } = {},
+): string[] {
   const text = [['id', ...names], ...rows].map((cells) => cells.map((cell) => `"${cell}"`).join()).join('\n');
   const opened = openTableFile({ ...file(text), isTest: false }, 'id', gunzipSync);
-  const columns = findConsentColumns([toSearchedFile(opened)]).map((head) => ({
+  const columns = findConsentColumns([toSearchedFile(opened)], declarations).map((head) => ({
     ...head,
     labelChosenBy,
     cells: rows.map((cells) => cells[1 + names.indexOf(head.name)]),
@@ -41,7 +44,7 @@ const refusals = `withdrew consent | Consent withdrawn | CONSENT_WITHDRAWN | con
 const remarks = `consent given | has not withdrawn consent | may withdraw consent at any time | did not opt out
   | informed of the right to withdraw consent | no consent required | consent obtained, refused analgesia
   | refused consent to surgery | marketing consent withdrawn | opted out of the pension plan | opted out of emails
-  | alcohol withdrawal | cash withdrawn | withdrew from the race | study drug withdrawn | Refused | Declined | Disagree
+  | alcohol withdrawal | cash withdrawn | withdrew from the race | study drug withdrawn | Disagree
   | no consensus | taking a car without consent | I do not agree with the ending | does not want surgery | expired`;
 
 const split = (texts: string): string[] => texts.split('|').map((text) => text.trim());
@@ -76,6 +79,14 @@ test.for([
   ['treatment', 'opted out', 'withdrew from the study'],
   ['marketing_consent', 'no', 'opted out of research'],
   ['consent_form', 'yes', ''],
+  ['ICF_signed', 'Y', 'N'],
+  ['ICFSigned', 'Y', 'rescinded'],
+  ['IC obtained', '1', '0'],
+  ['signed_icf', 'yes', ''],
+  ['gdpr_ok', 'true', 'false'],
+  ['DSGVO unterschrieben', 'ja', 'nein'],
+  ['EWE_widerrufen', 'nein', 'ja'],
+  ['ICF_expiry', '2031-01-01', '2029-12-31'],
   ['consent_expiry', '2031-01-01', '2029-12-31'],
 ])('%s = %j leaves out the person with %j', ([name, usual, odd]) => {
   for (const isPrivate of [false, true]) {
@@ -87,6 +98,11 @@ test.for([
   ['Q1', 'I agree', 'I do not agree'],
   ['status', 'enrolled', 'declined'],
   ['final_result', 'Pass', 'Withdrawn'],
+  ['flag', 'Y', 'revoked'],
+  ['flag', 'no', 'Refused'],
+  ['form_b', '1', 'rescinded 2029-03-01'],
+  ['Permission runs out', '2031-01-01', '2029-12-31'],
+  ['consent_renew_by', '2031-01-01', '2029-12-31'],
   ['withdrew_early', 'no', 'yes'],
   ['consent_date', '2026-01-01', ''],
 ])('%s = %j with one %j stops a training, and under privacy leaves that person out', ([name, usual, odd]) => {
@@ -108,6 +124,11 @@ test.for([
   ['withdrawn', '0|1|20|350|45658|12.5'],
   ['informed consent version', '1|2|'],
   ['loan_status', 'approved|declined'],
+  ['income', 'low|high|Refused'],
+  ['IC', 'yes|no'],
+  ['ewe_status', 'yes|no'],
+  ['ICF_score', '0|1'],
+  ['renewal_due', '2001-01-01|2031-01-01'],
   ['status', 'approved|rejected|expired'],
 ])('%s = %s is plainly data', ([name, cells]) => {
   expect(findLeftOut({ names: [name], rows: cells.split('|').map((cell, row) => [`p${row}`, cell]) })).toEqual([]);
@@ -149,9 +170,41 @@ test.for(['amount_withdrawn', 'Cash withdrawn', 'withdrawn_usd'])('%s holds no d
   for (const isPrivate of [false, true]) expect(findLeftOut({ names: [name], rows }, { isPrivate })).toEqual([]);
 });
 
+/** Everybody consents, and every third person has the earlier of two days. */
+const withDates = (name: string, earlier = '2029-12-31', later = '2031-01-01'): Table => ({
+  names: ['consent', name],
+  rows: Array.from({ length: 30 }, (_, row) => [`p${row}`, 'yes', row % 3 === 0 ? earlier : later]),
+});
+
+const unclearEnds = `Permission runs out | Renewal due | consent_good_through | licence valid to | cover_until
+  | consent_review_date | consent_cutoff | consent_valid`;
+
+test.for(split(unclearEnds))('the dates under %j stop a table until they are declared as ends', (name) => {
+  for (const isPrivate of [false, true]) {
+    const screen = (declarations = {}) => findLeftOut(withDates(name), { isPrivate, declarations });
+    expect(() => screen()).toThrow('{ COLUMN: until }, or rename it to consent_until');
+    expect(screen({ [name]: 'until' })).toEqual(['p0', 'p12', 'p15', 'p18', 'p21', 'p24', 'p27', 'p3', 'p6', 'p9']);
+    expect(screen({ [name]: 'ignore' })).toEqual([]);
+  }
+});
+
+test.for(['Permission runs out', 'Q9'])('declared answers make no beginnings of the dates under %j', (name) => {
+  const declarations = { [name]: { yes: ['given'] } };
+  for (const isPrivate of [false, true]) {
+    expect(() => findLeftOut(withDates(name), { isPrivate, declarations })).toThrow('of 10 persons has lapsed');
+  }
+});
+
+test.for(
+  split('visit_date | end_date | vaccination_due | amount_due | consent_form_date | ICF_date | consent_version'),
+)('past days under %j end no consent', (name) => {
+  const table = withDates(name, '2001-01-01', '45658');
+  for (const isPrivate of [false, true]) expect(findLeftOut(table, { isPrivate })).toEqual([]);
+});
+
 const drawnNames =
   split(`consent | consent_form | consent_clerk | biobank_consent | consent_date | consent_until | agreed
-  | valid_until | withdrawn | withdrew_early | opt_out | status | notes | Q1 | newsletter | Do you not consent?`);
+  | renewal_due | valid_until | withdrawn | withdrew_early | opt_out | status | notes | Q1 | newsletter | Do you not consent?`);
 const drawnCells =
   split(`yes | no | | | 1 | 0 | 2 | 350 | 12.5 | 7 | Ann | v2 | 45658 | 2001-01-01 | 2099-01-01 | 1/2/2030
   | 31/3/2030 | 3/31/2030 | I consent | I do not consent | I do not agree | Neutral | declined | withdrawn | opted out`);
@@ -177,8 +230,8 @@ function findFateOfOthers(table: Table, isPrivate: boolean): string[] | 'refused
     return findLeftOut(table, { isPrivate }).filter((person) => person !== 'odd');
   } catch (error) {
     if (!(error instanceof DatasetRefused)) throw error;
-    // This stop needs several persons, and any person can be the last of them.
-    fc.pre(!error.message.includes(askedByCells));
+    // These stops need several persons, and any person can be the last of them.
+    fc.pre(!error.message.includes(askedByCells) && !error.message.includes('the consent of 5 persons'));
     return 'refused';
   }
 }

@@ -135,10 +135,13 @@ function chooseEnds(
   { until }: ConsentColumns,
 ): { readonly ends: TextColumn | undefined; readonly doubts: readonly string[] } {
   const dated = columns.flatMap((column) => {
-    const meaning = meaningOf(column);
-    if (meaning?.holds !== 'ends') return [];
+    const named = meaningOf(column);
+    const mayEnd = datesOf(column, true).includes('ends') && hasDates(column);
+    if (named?.holds !== 'ends' && !mayEnd) return [];
     const texts = distinctCellsOf({ ...column, cells: cellsOf(column) });
-    const match = column.declared !== undefined || meaning.match === 'qualified' ? 'unambiguous' : meaning.match;
+    const isSure = column.declared !== undefined || named?.match === 'qualified';
+    const matchOfEnds = isSure ? 'unambiguous' : named?.match;
+    const match = named?.holds === 'ends' ? matchOfEnds : 'ambiguous';
     const order = inferDateOrder(texts);
     const times = texts.flatMap((text) => readPossibleTimes(text, order)[0] ?? []);
     return { column, match, hasEnds: !texts.every(meansNoEnd), times };
@@ -165,13 +168,13 @@ function checkUnusedStarts(
   persons: readonly string[],
   { at }: ConsentColumns,
 ): string[] {
-  const dated = columns.filter((column) => datesOf(column) === 'starts' && hasDates(column));
+  const dated = columns.filter((column) => datesOf(column, true).includes('starts') && hasDates(column));
   if (dated.length === 0) return [];
 
   const remedy = 'name the column with --from-column, or else with --ignore-column';
   const doubt = `${fewOf(dated.map(({ name }) => name))} may say when a consent begins, and is not used: ${remedy}`;
   const findings =
-    at === undefined ? [] : dated.flatMap((column) => judgeDates(column, { persons, isPrivate: false, at }));
+    at === undefined ? [] : dated.map((column) => judgeDates(column, 'starts', { persons, isPrivate: false, at }));
   if (findings.some((finding) => finding.persons.size > 0)) throw new DatasetRefused(file, doubt);
   return [doubt];
 }
