@@ -34,7 +34,7 @@ import { compareText } from '../../kernel/ids.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import { classesMax, DatasetRefused, type NamedFile } from './dataset.ts';
 import type { Gunzip } from './datasets.ts';
-import { areAmounts, areHardlyClasses, byteClassesMax, labelsOf, type LabelArray } from './labels.ts';
+import { areHardlyClasses, byteClassesMax, labelsOf, type LabelArray } from './labels.ts';
 import { notesOnNegativeLabels } from './negative-labels.ts';
 import type { OwnOptions } from './own-options.ts';
 import { fewOf, inNaturalOrder, type DataFile, type OwnSamples, type SamplePersons } from './own-samples.ts';
@@ -94,11 +94,6 @@ export function parseCsvFiles(name: string, files: readonly DataFile[], options:
     hasTargets || outputs.length === 0
       ? { names: [], counts: [], labels: new Uint8Array(kept.rows.length) }
       : classesOf(cells, layout, kept.rows);
-  if (options.refusesAmounts === true && areAmounts(classes.names, kept.rows.length)) {
-    const finding = `the label ${quoted(learned[0]!)} holds ${classes.names.length} different numbers, which look like amounts`;
-    const remedy = 'write training.predict: numbers to learn amounts, or classes if each number names a class';
-    throw new DatasetRefused(name, `${finding}: ${remedy} (in orrery data show, --predict numbers)`);
-  }
   const columns = withCategoriesIn(kept.rows, ofAllRows, cells);
   const trained = kept.rows.filter((row) => row < trainingRows);
   const filled = options.missing === 'fill' ? countGaps(cells, columns, kept.rows) : undefined;

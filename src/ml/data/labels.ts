@@ -35,17 +35,3 @@ export function labelsOfBytes(classes: number, bytes: Uint8Array): LabelArray {
 export function areHardlyClasses(classes: number, samples: number): boolean {
   return classes > byteClassesMax && samples < 2 * classes;
 }
-
-/** More whole numbers than this are taken for classes only if they are numbered without a gap. */
-const unnumberedClassesMax = 20;
-
-/** Whether the different labels of a table look like the amounts of a measured quantity. */
-export function areAmounts(labels: readonly string[], samples: number): boolean {
-  const numbers = labels.map((label) => Number(label.replace(',', '.')));
-  if (numbers.length <= 2 || !numbers.every(Number.isFinite)) return false;
-  if (!numbers.every(Number.isInteger)) return true;
-  if (numbers.length <= unnumberedClassesMax) return false;
-
-  const areNumbered = numbers.every((number) => number >= 0 && number <= numbers.length);
-  return !areNumbered || samples < 2 * numbers.length;
-}

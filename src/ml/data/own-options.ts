@@ -38,8 +38,6 @@ export interface OwnOptions extends TableOptions {
   readonly given?: 'column' | 'files' | undefined;
   /** Whether the classes are declared elsewhere, so that the data may contain only one class. */
   readonly mayLackClasses?: boolean;
-  /** Whether a table is refused if its labels look like amounts, because nobody has said that they are classes. */
-  readonly refusesAmounts?: boolean;
   /** Whether the user has already been told what each file is used for, so that no note repeats it. */
   readonly hasToldRoles?: boolean;
   /** The column of a table that names the person of each row, or `off`. By default it is detected. */

@@ -52,7 +52,8 @@ export function checkedSplit({ name, labels }: LabelledTable, split: (labels: La
   }
   const parts = split(labels);
   if (parts.test.length === 0) {
-    throw new DatasetRefused(name, 'every class has only one row, so that none can be tested');
+    const remedy = 'if the labels are amounts, write training.predict: numbers (--predict numbers)';
+    throw new DatasetRefused(name, `every class has only one row, so that none can be tested: ${remedy}`);
   }
   return parts;
 }

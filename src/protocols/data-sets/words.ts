@@ -79,10 +79,8 @@ const ownWords = {
   missing: Schema.optionalKey(Schema.Literals(['skip', 'refuse', 'fill'])).annotateKey(
     about('Whether incomplete samples and damaged images are left out or refused, or the gaps of a table are filled.'),
   ),
-  predict: Schema.optionalKey(Schema.Literals(['auto', 'classes', 'numbers', 'text'])).annotateKey(
-    about(
-      'What the labels are; numbers is regression. With text there are none, and the text itself is learned. A table has auto: classes, unless they look like amounts, which is refused.',
-    ),
+  predict: Schema.optionalKey(Schema.Literals(['classes', 'numbers', 'text'])).annotateKey(
+    about('What the labels are; numbers is regression. With text there are none, and the text itself is learned.'),
   ),
   targets: Schema.optionalKey(Schema.Literals(['standardised', 'raw'])).annotateKey(
     about('Whether numbers to predict are brought to mean 0 and deviation 1.'),
@@ -166,11 +164,6 @@ export type WrittenData = Schema.Struct<typeof dataWords>['Type'];
 export type ReadingWords = Pick<WrittenData, 'dataset'> &
   Partial<Pick<WrittenData, keyof typeof ownWords | 'partition'>>;
 
-/** Adds the default of `predict`. A training that began without the key keeps its classes, whatever they look like. */
-export function withDefaultPrediction<Words extends { readonly dataset?: unknown }>(words: Words): Words {
-  return isTableFormat(ownName(String(words.dataset))?.format) ? { predict: 'auto', ...words } : words;
-}
-
 /** The options for reading user-supplied data. */
 export function ownOptionsOf(words: ReadingWords): OwnOptions {
   const {
@@ -191,7 +184,7 @@ export function ownOptionsOf(words: ReadingWords): OwnOptions {
   return {
     decimal,
     missing,
-    ...(predict === 'auto' ? { refusesAmounts: true } : { predict }),
+    predict,
     targets,
     features,
     testData,

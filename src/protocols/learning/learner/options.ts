@@ -23,7 +23,7 @@ import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import { faultOfSchedule } from '../../../ml/strategies/schedules.ts';
 import { faultOfSteps } from '../../../ml/tasks/local-training.ts';
 import { localStepsMax } from '../../../ml/tasks/task-inputs.ts';
-import { partitionAdvice, withDefaultPrediction } from '../../data-sets/words.ts';
+import { partitionAdvice } from '../../data-sets/words.ts';
 import { compressionOf, compressionOptionFields } from '../compression-options.ts';
 import { makeLearnerMigration } from '../migration.ts';
 import { withPrivateDefaults, type PrivateDefaults } from '../private-training/defaults.ts';
@@ -207,7 +207,7 @@ export function learnerSection<Raw extends RawLearnerOptions>(definition: Learne
         : written;
       const atSites = withSiteNames(withDefaultComparison(section), input, role);
       const plain = withSiteDefaults(withDefaultScore(withDefaultFigures(atSites)), input, definition);
-      return withPrivateDefaults(withDefaultPrediction(plain), input, definition);
+      return withPrivateDefaults(plain, input, definition);
     },
     migration: makeLearnerMigration(definition),
     summaryFor: (section, node) => summaryUseOf(asRawOptions(section), parseNodeId(node)?.role === role),

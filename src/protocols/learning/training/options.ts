@@ -28,7 +28,7 @@ import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { takesEachUpdate } from '../../../ml/strategies/strategy.ts';
-import { partitionAdvice, withDefaultPrediction } from '../../data-sets/words.ts';
+import { partitionAdvice } from '../../data-sets/words.ts';
 import { compressionOptionFields, sparsityAdvice } from '../compression-options.ts';
 import { comparisonOptionFields, withDefaultComparison } from '../learner/comparison.ts';
 import { withSiteDefaults } from '../learner/site-defaults.ts';
@@ -339,7 +339,6 @@ const defaultingSteps: readonly ((section: ValueMap, input: DefaultsInput) => Va
   (section, input) => withSiteNames(section, input, federatedRounds.role),
   withDefaultResting,
   withDefaultPartition,
-  withDefaultPrediction,
   withDefaultFigures,
   withDefaultScore,
   withDefaultMasks,

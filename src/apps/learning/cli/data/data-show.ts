@@ -31,7 +31,6 @@ import {
   requireFittingWords,
   tableAdvice,
   type ReadingWords,
-  withDefaultPrediction,
 } from '../../../../protocols/data-sets/words.ts';
 import { readNamedFiles, type DataPlaces } from '../../../../scenario/data/data-files.ts';
 import { dataFoldersOf } from '../../../../scenario/data/data-folders.ts';
@@ -256,7 +255,7 @@ interface Loading {
 async function load(words: ReadingWords, { seed, places, site }: Loading): Promise<Shown> {
   const name = site === undefined ? words.dataset : words.dataset.replace(/^parquet:/u, 'csv:');
   const dataset = datasetNamed(name, {
-    ...ownOptionsOf(withDefaultPrediction(words)),
+    ...ownOptionsOf(words),
     consentDate: now(),
     ...(site && { hasToldRoles: true }),
   });
