@@ -47,7 +47,7 @@ test('deployed parties sign with their own keys, and a provider defends its leas
     scenarioFile({ market: { ...smallMarket.market, strategies: { sponsors: { griefing: 1 } } } }),
   );
   expect(Object.keys(made.json['accounts']!)).toEqual(expect.arrayContaining(nodes));
-  await network.deploy();
+  await network.deploy('--with-attackers');
   const until = (node: string, kind: string) =>
     network.until(['status'], () => network.observed(node).some((one) => one.kind === kind));
   const others = nodes.filter((node) => node !== 'provider-00');

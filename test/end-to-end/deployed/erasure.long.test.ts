@@ -1,5 +1,5 @@
 /** A signed withdrawal and a deletion at a deployed worker, while its trainer is at work. */
-import { rmSync } from 'node:fs';
+import { appendFileSync, rmSync } from 'node:fs';
 import { expect, onTestFailed, test, vi } from 'vitest';
 import { project as network } from '../../live/service/membership/network.ts';
 import { clinic, PrivateProject } from '../../support/learning/private-project.ts';
@@ -22,6 +22,7 @@ test('the trainer that has the rows ends, and no later one gets them, also after
   project.write('clinic.yaml', clinic({ trainer, model: undefined, privacy: undefined, ...patient }, 1));
   await project.output(`deploy clinic.yaml --target systemd --out net --port ${await freeRange(16)}`);
   project.write(`${host}/public.csv`, project.read('public.csv'));
+  appendFileSync(project.path(`${host}/worker-00/node.yaml`), `trainer: ${JSON.stringify(trainer)}\n`);
 
   await project.output('privacy key ada.pem');
   await project.output(`privacy consent ada --key ada.pem --site ${site} --until 2999-01-01 --out ada.json`);

@@ -48,12 +48,18 @@ const simulate = (project: Project, scenario: string): Promise<void> =>
 /** Beside an aggregator, these run none of an example's code. The drawn trainings start them. */
 const bystanders = ['bootstrap-00', 'client-00'];
 
+/** The examples with attackers, which `deploy` refuses without further flags. */
+const flagsForAttackers: Readonly<Record<string, readonly string[]>> = {
+  'hierarchical.yaml': ['--with-attackers'],
+  'zeno.yaml': ['--with-attackers'],
+  // These attackers overhear the honest workers, which only the simulator allows.
+  'foolsgold.yaml': ['--set', 'wrap={}'],
+};
+
 /** Simulates a scenario, deploys it, and starts one node of each role. */
 async function expectToRunAndDeploy(project: Project, scenario: string): Promise<void> {
   await simulate(project, scenario);
-  // The attackers of this example overhear the honest workers, which only the simulator allows.
-  const flags = scenario.endsWith('foolsgold.yaml') ? ['--set', 'wrap={}'] : [];
-  const machines = await deployApart(project, scenario, ...flags);
+  const machines = await deployApart(project, scenario, ...(flagsForAttackers[basename(scenario)] ?? []));
   if (machines.has('aggregator-00')) for (const id of bystanders) machines.delete(id);
   const firsts = [...machines].filter(([id]) => parseNodeId(id)?.index === 0);
   expect(firsts).not.toEqual([]);

@@ -12,8 +12,8 @@ import { dealRows, findOwners } from './rows.ts';
 
 const dataOf = (id: string): string => `net/127.0.0.1/${id}/data`;
 
-async function deploy(project: Project): Promise<() => Promise<string>> {
-  const flags = `--port ${await freeRange(8)}`;
+async function deploy(project: Project, ...furtherFlags: string[]): Promise<() => Promise<string>> {
+  const flags = ['--port', await freeRange(8), ...furtherFlags].join(' ');
   await project.deploy('systemd', flags);
   return () => project.deploy('systemd', flags);
 }
@@ -108,7 +108,7 @@ test.for([
   if ('trainer' in models[kind]) needs(context, 'numpy');
   const project = makeProject({ nodes: { server: 1, device: 2 }, training: models[kind], ...words });
   const simulated = await simulate(project);
-  await deploy(project);
+  await deploy(project, ...('wrap' in words ? ['--with-attackers'] : []));
   project.remove('table.csv');
   const devices = ('machines' in words ? ['device-00'] : ['device-00', 'device-01']).map((id) =>
     startNode(project, id),

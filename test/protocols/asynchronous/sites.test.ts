@@ -20,10 +20,12 @@ it.each(['mean', 'median'])(
   'the default noise lasts under the %s, although one site is far faster',
   async (aggregate) => {
     const faults = [{ id: 'slow', at: '0s', slow: { nodes: { 'async-worker': '1..3' }, factor: 50 } }];
+    // A buffer of two updates is too small for a median that tolerates an attacker.
+    const rule = { aggregate, ...(aggregate === 'median' && { byzantine: 0 }) };
     const run = await runSites(
       buffered,
       tables,
-      { ...privately, aggregate },
+      { ...privately, ...rule },
       { faults, device: { speed: '200000 FLOP/s' } },
     );
     const trainings = aggregate === 'mean' ? 6 : 8;

@@ -14,7 +14,7 @@ const patient = Object.fromEntries(
 );
 const commonNodes = ['validator-00', 'auditor-00', 'auditor-01'];
 
-async function foundMarket(providers: number, sections: object) {
+async function foundMarket(providers: number, sections: object, ...deployFlags: string[]) {
   const network = new DeployedChain();
   const source = join(temporaryFolder(), 'large.yaml');
   const scenario = {
@@ -28,7 +28,7 @@ async function foundMarket(providers: number, sections: object) {
   };
   writeFileSync(source, JSON.stringify(scenario));
   await network.chain('init', source);
-  await network.deploy();
+  await network.deploy(...deployFlags);
 
   const observed = (node: string, wanted: string) =>
     network.observed(node).flatMap(({ kind, data }) => (kind === wanted ? [data] : []));
@@ -79,9 +79,8 @@ test('a post that is repeated after an upgrade to matched pays once, and a new o
 
 test('a cheater loses a dispute about half a million weights, and an honest provider delivers the model', async () => {
   const cheating = { strategies: { workers: { lazy: 1 } }, tactics: { patient: false, cautious: false } };
-  const { network, observed, market, untilStarts } = await foundMarket(2, {
-    market: { jobs: 0, workerStake: 500_000, ...cheating },
-  });
+  const sections = { market: { jobs: 0, workerStake: 500_000, ...cheating } };
+  const { network, observed, market, untilStarts } = await foundMarket(2, sections, '--with-attackers');
   const job = [join(writeWideTable(), 'wide.csv'), '--label', 'y', '--layers', largeLayers.join(), '--steps', '16'];
   network.startHere(...commonNodes, 'requester-00', 'provider-01');
   await untilStarts(1);
