@@ -87,12 +87,12 @@ test('the search knows every row, and finds one that is planted', async () => {
 });
 
 describe.each([
-  ['honest nodes', {}],
-  ['a wrapped node', { wrap: { device: { who: '1..1', as: 'label-flip' } } }],
-])('with %s', (_, words) => {
+  ['honest nodes', {}, []],
+  ['a wrapped node', { wrap: { device: { who: '1..1', as: 'label-flip' } } }, ['--with-attackers']],
+])('with %s', (_, words, flags) => {
   test('each machine of systemd gets only the rows of its node', async () => {
     const project = makeProject(words);
-    const said = await project.deploy('systemd', hosts.join(' '));
+    const said = await project.deploy('systemd', [...hosts, ...flags].join(' '));
     expect(said).toContain('Each device gets only its own 16 training rows, and every server gets the 12 test rows.');
     expect(said).not.toContain('table.csv');
     const machines = ['a', 'b', 'c', 'd'].map((name) => pathsUnder(project.path(`net/${name}.example`)));
@@ -106,7 +106,7 @@ describe.each([
     async (target) => {
       const project = makeProject(words);
       const rows = await dealRows(project);
-      await project.deploy(target);
+      await project.deploy(target, flags.join(' '));
       const containers = mountedFiles[target](project);
       expect(findOwnersOfEach(rows, containers)).toEqual(ownRows);
       expect(findOwners(rows, inImage(project))).toEqual([]);
