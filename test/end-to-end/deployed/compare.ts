@@ -1,7 +1,17 @@
 /** Trains once in the simulator and once on deployed nodes, each in a folder of its own. */
-import { cpSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  appendFileSync,
+  cpSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join } from 'node:path';
 import { assert } from 'vitest';
+import { parse } from 'yaml';
 import { makeNodeId, parseNodeId } from '../../../src/kernel/ids.ts';
 import { readSafetensors } from '../../../src/ml/models/safetensors-reader.ts';
 import type { NamedTensor } from '../../../src/ml/models/safetensors.ts';
@@ -83,6 +93,20 @@ async function enrolSites(project: Project, training: Training, machines: Readon
   }
 }
 
+/** The owner of each worker with enrolled persons approves the scenario's code, if it has any. */
+async function approveCode(project: Project, machines: ReadonlyMap<string, string>): Promise<void> {
+  const { run = project.release === undefined ? orreryHere : orrery } = project;
+  for (const [id, machine] of [...machines].filter(([node]) => node.startsWith('worker'))) {
+    const config = join(machine, id, 'node.yaml');
+    const flags = parse(readFileSync(config, 'utf8')).set.flatMap((override: string) => ['--set', override]);
+    const { stdout } = await run(['privacy', 'review', join(machine, 'scenario.yaml'), ...flags], project);
+    const [line] = /^roles: .*$/mu.exec(stdout) ?? [];
+    if (line === undefined) return;
+    writeFileSync(join(machine, id, 'approval.yaml'), line);
+    appendFileSync(config, 'policy: approval.yaml\n');
+  }
+}
+
 /** Waits until the client has finished, and stops the other nodes. Gives the folder of a node with the last model. */
 async function trainOn(project: Project, machines: ReadonlyMap<string, string>): Promise<string> {
   const nodes = new Map(Array.from(machines, ([id, machine]) => [id, startNode(project, id, machine)]));
@@ -119,6 +143,9 @@ export async function trainBothWays(
     if (!id.startsWith('aggregator')) continue;
     cpSync(join(project.folder, 'study', 'tables'), join(machine, 'tables'), { recursive: true });
   }
-  if (training.rows !== 'dealt') await enrolSites(project, training, machines);
+  if (training.rows !== 'dealt') {
+    await enrolSites(project, training, machines);
+    await approveCode(project, machines);
+  }
   return { simulated: tensorsIn(project.folder, 'simulated'), deployed: tensorsIn(await trainOn(project, machines)) };
 }

@@ -4,7 +4,7 @@
  * Importing a file runs it, so this check reads the scenario's text alone, and comes before any import.
  */
 import { dirname, resolve } from 'node:path';
-import { parseNodeId } from '../../../kernel/ids.ts';
+import { isStrangerId, parseNodeId } from '../../../kernel/ids.ts';
 import type { NodeConfiguration } from '../../../live/service/configuration/node-configuration.ts';
 import type { SitePolicy } from '../../../ml/data/sites/site-policy.ts';
 import { FolderRefused } from '../../../platform/refused.ts';
@@ -43,7 +43,9 @@ function valueAt(root: SourceNode, ...path: string[]): unknown {
 
 /** Whether a node has, or is meant to have, rows that the coordinator must not see. */
 function isSite({ id, site, policy }: Settings, root: SourceNode): boolean {
-  if (site !== undefined || policy !== undefined) return true;
+  if (site !== undefined) return true;
+  // A stranger of a market has no coordinator. Its scenario comes from a genesis, and only its owner adds code to that.
+  if (policy !== undefined) return !isStrangerId(id) || nodeAt(root, ['roles']) !== undefined;
   const key = findWayOfRole(parseNodeId(id)?.role)?.key;
   if (key === undefined) return false;
   return valueAt(root, key, 'dataset') === 'sites' || valueAt(root, key, 'consent', 'rows') === 'enrolled';
