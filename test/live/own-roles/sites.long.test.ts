@@ -103,11 +103,11 @@ test('an approved file that changes while the node runs is not loaded', async ()
   expect(project.has('loaded')).toBe(false);
 });
 
-test('a trainer starts only if the policy lists it', async () => {
+test('a trainer that was added after the approval does not start', async () => {
   const project = await deploy(makeProject(withoutJobs));
   await approve(project);
   project.edit('net/127.0.0.1/scenario.yaml', '"model": "softmax"', '"trainer": "touch started"');
-  expect(await readRefusal(project)).toContain('its policy does not list the trainer');
+  expect(await readRefusal(project)).toContain('that code has changed since its owner approved it');
   expect(filesUnder(project.folder).filter((name) => name.endsWith('started'))).toEqual([]);
 });
 
