@@ -1,4 +1,4 @@
-// Written by `npm run freeze` from the input 11a21b7896b0b8eeee75076d676a22e317080d79e20c6963e186b8817f93a823.
+// Written by `npm run freeze` from the input ae55eeffba6090e8877f137b6858070b97f35367fc3e4a40689f19e9257839c9.
 
 // Package orrery provides primitives to interact with the openapi HTTP API.
 //
@@ -2042,12 +2042,15 @@ func (e MarketModel200JSONResponseBodyResultResultFormat) Valid() bool {
 // Defines values for MarketOffers200JSONResponseBodyResultConsentColumns0.
 const (
 	MarketOffers200JSONResponseBodyResultConsentColumns0Ignore MarketOffers200JSONResponseBodyResultConsentColumns0 = "ignore"
+	MarketOffers200JSONResponseBodyResultConsentColumns0Until  MarketOffers200JSONResponseBodyResultConsentColumns0 = "until"
 )
 
 // Valid indicates whether the value is a known member of the MarketOffers200JSONResponseBodyResultConsentColumns0 enum.
 func (e MarketOffers200JSONResponseBodyResultConsentColumns0) Valid() bool {
 	switch e {
 	case MarketOffers200JSONResponseBodyResultConsentColumns0Ignore:
+		return true
+	case MarketOffers200JSONResponseBodyResultConsentColumns0Until:
 		return true
 	default:
 		return false

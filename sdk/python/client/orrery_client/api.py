@@ -1788,7 +1788,7 @@ class MarketOffersResultConsentColumnsValue(_MarketOffersResultConsentColumnsVal
 
 class _MarketOffersResult(TypedDict, total=False):
     person: str
-    consentColumns: Dict[str, Union[Literal["ignore"], MarketOffersResultConsentColumnsValue]]
+    consentColumns: Dict[str, Union[Literal["ignore", "until"], MarketOffersResultConsentColumnsValue]]
     stake: Union[int, bytes]
 
 
