@@ -173,9 +173,9 @@ test('a running node starts no trainer whose files have changed, and no compiled
 
 test('a site does not run a Flower project to guess its commands', async () => {
   const project = makeProject(rounds({ flower: { project: 'app' } }), '');
-  const marking = `import flwr\nopen(${JSON.stringify(project.path('loaded'))}, "w")\n`;
-  project.write('app/server.py', `${marking}flwr.server.start_server()\n`);
-  project.write('app/client.py', `${marking}flwr.client.start_client()\n`);
+  const opening = `import flwr\nopen(${JSON.stringify(project.path('loaded'))}, "w")\n`;
+  project.write('app/server.py', `${opening}flwr.server.start_server()\n`);
+  project.write('app/client.py', `${opening}flwr.client.start_client()\n`);
   const spawned = vi.spyOn(ProgramPool.prototype, 'call');
   onTestFinished(() => spawned.mockRestore());
   await loadAs(project, { id: 'worker-00', ...site });

@@ -4,10 +4,10 @@
  */
 import { DatasetRefused } from '../dataset.ts';
 import { fewOf } from '../own-samples.ts';
+import { noPersonColumn } from '../sites/site-policy.ts';
 import { columnNamed } from '../table/layout.ts';
 import { isMissing, isWeaklyMissing, quoted, visibleText } from '../table/values.ts';
 import { judgePersonCells } from './person-cells.ts';
-import { noPersonColumn } from './person-key.ts';
 import { holdingOf, type Holding } from './person-names.ts';
 import { chooseByCells, chooseByHeader, rankUnits, vagueHoldings, type Candidate, type Choice } from './person-unit.ts';
 import { spellingKeyOf } from './spelling.ts';
