@@ -7,7 +7,7 @@ const ofRules = { clippingRadius: 0.001, clippingIterations: 7, smoothing: 5, sm
 export const cases: SystemCases = {
   tour: { scenario: 'half-of-them-slow', surrogate: 'asynchronous.model=bowl' },
   appliedKeys: {
-    asynchronous: `dataset label ignore categories verbatim consentColumns
+    asynchronous: `dataset label ignore categories verbatim person consentColumns
       decimal missing predict targets features text testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase start rate trainer
       trainerConfig trainerTimeout trainerProcesses

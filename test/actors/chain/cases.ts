@@ -8,7 +8,7 @@ export const cases: SystemCases = {
   tour: { scenario: 'chain-drill' },
   appliedKeys: {
     chain: 'statusEvery snapshotEvery keepBlocks mempool checkpointFrom',
-    chainTraining: `dataset label ignore categories verbatim consentColumns
+    chainTraining: `dataset label ignore categories verbatim person consentColumns
       decimal missing predict targets features text testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase start rate seed
       rounds localEpochs batch momentum roundTimeout reward deadlineBlocks watchers`,

@@ -49,7 +49,7 @@ export const cases: SystemCases = {
     client: 'stopAfterRound',
     committee: 'electionTimeout heartbeatEvery checkpointEvery quorum trustDisk',
     membership: 'announceEvery presenceTimeout exchangeEvery retryAfter',
-    training: `dataset label ignore categories verbatim consentColumns
+    training: `dataset label ignore categories verbatim person consentColumns
       decimal missing predict targets features text testData testLabel inputs
       channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase start rate trainer
       trainerConfig trainerTimeout trainerProcesses

@@ -23,7 +23,7 @@ const ofRules = { clippingRadius: 0.001, clippingIterations: 7, smoothing: 5, sm
 export const cases: SystemCases = {
   tour: { scenario: 'liar-in-the-ring', surrogate: 'swarm.model=bowl' },
   appliedKeys: {
-    'gossip-averaging': `dataset label ignore categories verbatim consentColumns
+    'gossip-averaging': `dataset label ignore categories verbatim person consentColumns
       decimal missing predict targets features text testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase start rate trainer
       trainerConfig trainerTimeout trainerProcesses
@@ -33,7 +33,7 @@ export const cases: SystemCases = {
       clippingIterations smoothing smoothingIterations mixing wait staleness saveEvery
       sites siteMetrics privacy consent secureAggregation awaitSites figures trainAlone`,
     'shared-checkpoints': 'every vouchers keep retryAfter shareTimeout attempts',
-    swarm: `method dataset label ignore categories verbatim consentColumns
+    swarm: `method dataset label ignore categories verbatim person consentColumns
       decimal missing predict targets features text testData testLabel
       inputs channels imageSize colour partitionBy partition alpha gamma model hidden dimensions drawnInBase start rate trainer
       trainerConfig trainerTimeout trainerProcesses figures trainAlone joinTimeout

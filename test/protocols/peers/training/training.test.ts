@@ -146,14 +146,20 @@ test.each([0, 4])(
   },
 );
 
-test.each(['Cat', 'cat.', 'ｃａｔ'])('the owner is told that the label %s makes a class of its own', (label) => {
+function distributeWithLabel(label: string) {
   const network = new WorkNetwork('ann', ['bob']);
   const csv = network.blobs.write(
     new TextEncoder().encode(['pet,weight,age', ...rows, `${label},1,2`, `${label},2,3`].join('\n')),
   );
-  expect(network.ask('ann', 'dataset.distribute', { csv, label: 'pet', peers: ['bob'] })['notes']).toContainEqual(
-    expect.stringContaining(`"${label}"`),
-  );
+  return network.ask('ann', 'dataset.distribute', { csv, label: 'pet', peers: ['bob'] });
+}
+
+test.each(['Cat', 'cat.'])('the label %s is the class cat', (label) => {
+  expect(distributeWithLabel(label)).toEqual(distributeWithLabel('cat'));
+});
+
+test('the owner is told that a label in other letters makes a class of its own', () => {
+  expect(distributeWithLabel('ｃａｔ')['notes']).toContainEqual(expect.stringContaining('"ｃａｔ"'));
 });
 
 test.each([{}, { peers: [] }, { workers: 1 }])('a table goes to no peer if %j names none', (choice) => {
