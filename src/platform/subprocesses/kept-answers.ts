@@ -7,6 +7,7 @@
  */
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { crc32 } from 'node:zlib';
 import { limits } from '../../kernel/limits.ts';
 import { printable } from '../../kernel/text/plain-words.ts';
 import {
@@ -20,7 +21,6 @@ import { warnOnce } from '../../kernel/user-code/user-calls.ts';
 import { maskText } from '../masking.ts';
 import { readHead } from '../own-files.ts';
 import { FolderRefused, orRefuse } from '../refused.ts';
-import { crc32 } from './crc32.ts';
 
 export const answersFolder = 'answers';
 export const openingKey = 'opening';

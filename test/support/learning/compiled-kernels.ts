@@ -35,7 +35,6 @@ export const assemblyModules: readonly AssemblyModule[] = [
     file: pathOf('src/ml/compression/compression-kernels.ts'),
     constant: 'compressionKernels',
   },
-  { source: 'crc32.ts', file: pathOf('src/platform/subprocesses/crc32-code.ts'), constant: 'crc32Code' },
   { source: 'merging.ts', file: pathOf('src/ml/merging/merging-kernels.ts'), constant: 'mergingKernels' },
   { source: 'packing.ts', file: pathOf('src/ml/merging/packing-kernels.ts'), constant: 'packingKernels' },
   {
