@@ -11,9 +11,8 @@ import { isImage, programFolder } from '../program.ts';
 import { adviseOnAddon, refusals } from '../runtime/refusals.ts';
 import { rootOfBundle } from './cache.ts';
 import type { ProgramCode } from './find.ts';
-import { findPackage, isFile, isModuleName, type Manifest } from './image/project-files.ts';
+import { findPackage, isFile, isModuleName, readManifest } from './image/project-files.ts';
 import { isOfPackage } from './stamps.ts';
-import { readConfig } from './tsconfig.ts';
 
 const clientPattern = /^(?:redis|ioredis|iovalkey|mysql2?|mariadb|mongodb|mongoose|kafkajs)$/u;
 /** These have a stand-in, or do without their addon. */
@@ -42,7 +41,7 @@ function adviseOnPackage(project: string, name: string, others: readonly string[
 export function listUnsimulated(inputs: ReadonlySet<string>): string[] {
   const manifests = [...inputs].filter((path) => basename(path) === 'package.json' && !isOfPackage(path));
   const lines = manifests.flatMap((path) => {
-    const names = Object.keys(readConfig<Manifest>(path).dependencies ?? {});
+    const names = Object.keys(readManifest(dirname(path)).dependencies ?? {});
     return names.flatMap((name) => {
       const advice = adviseOnPackage(dirname(path), name, names);
       return advice === undefined ? [] : `fails if it uses its dependency ${name}: ${advice}`;

@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { readFileSync, readdirSync, readlinkSync, statSync, type Dirent } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
-import { withExtended, withReferenced } from './tsconfig.ts';
+import { readTsconfig, withReferenced } from './tsconfig.ts';
 
 const configNames = ['tsconfig.json', 'jsconfig.json', '.swcrc'];
 
@@ -56,7 +56,7 @@ export function stampOfInputs(files: readonly string[]): string {
   const holders = new Set(own.map((file) => dirname(file)));
   for (const folder of foldersAbove(files)) {
     const configs = isOfPackage(folder) ? [] : configNames.flatMap((name) => withReferenced(join(folder, name)));
-    const settings = [join(folder, 'package.json'), ...configs.flatMap((config) => [...withExtended(config)])];
+    const settings = [join(folder, 'package.json'), ...configs.flatMap((config) => readTsconfig(config).files)];
     stamps.push(...settings.map(stampOfFile));
     const packages = join(folder, 'node_modules');
     if (isFolder(packages)) stamps.push(namesIn(packages, isPackage));

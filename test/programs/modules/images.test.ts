@@ -125,6 +125,12 @@ test.each([
   expect((await codeOf(join(folder, 'main.ts'))).warnings).toEqual([expect.stringContaining('emitDecoratorMetadata')]);
 });
 
+test('decorators are not compiled without the options that tsconfig.json extends', async () => {
+  const folder = folderWith({ ...decoratedProject, 'main.ts': '@((c) => c) class A {}' });
+  rmSync(join(folder, 'base.json'));
+  expect(await printedBy(join(folder, 'main.ts'))).toMatch(/tsconfig\.json cannot be read.*base\.json/u);
+});
+
 test.each([
   ['./script.ts', 'script.ts', false, 'npm install --save-dev typescript'],
   ['.', 'image.ts', false, 'npm install --save-dev typescript'],

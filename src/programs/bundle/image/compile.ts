@@ -7,7 +7,7 @@ import { basename, dirname, join, parse, relative, resolve, sep } from 'node:pat
 import { build, transform, type BuildFailure, type Plugin } from 'esbuild';
 import { programLimits } from '../../limits.ts';
 import { isOfPackage } from '../stamps.ts';
-import { findOption, findOutputFolder, findPathOption, readConfig, withExtended, withReferenced } from '../tsconfig.ts';
+import { findOption, findOutputFolder, findPathOption, readTsconfig, withReferenced } from '../tsconfig.ts';
 import {
   findAbove,
   findCommandIn,
@@ -32,14 +32,14 @@ export interface Output {
 function findMetadataConfig(path: string): string | undefined {
   const nearest = findAbove(dirname(path), 'tsconfig.json');
   const configs = nearest === undefined ? [] : withReferenced(nearest);
-  return configs.find((config) => findOption(config, 'emitDecoratorMetadata')?.value === true);
+  return configs.find((config) => findOption(config, 'emitDecoratorMetadata') === true);
 }
 
 /** Whether a .swcrc asks for the decorator metadata of a file. It holds one configuration, or a list of them. */
 function hasSwcMetadata(path: string): boolean {
   type SwcConfig = { jsc: { transform?: { decoratorMetadata?: boolean } } };
   const file = findAbove(dirname(path), '.swcrc');
-  const configs = file === undefined ? [] : [readConfig<SwcConfig>(file)].flat();
+  const configs = file === undefined ? [] : [readTsconfig(file).config as Partial<SwcConfig>].flat();
   return configs.some(({ jsc }) => jsc?.transform?.decoratorMetadata === true);
 }
 
@@ -81,6 +81,9 @@ export function findDeclaredFormat(path: string): Format | undefined {
 /** Whether a file has decorators, and its project wants their metadata. `text` has no lines of comment. */
 export function needsMetadata(path: string, text: string): boolean {
   if (!needsCompiler(path) || !/(?:^|[\s({},;])@[\p{L}_$(]/u.test(text)) return false;
+  const nearest = findAbove(dirname(path), 'tsconfig.json');
+  const mistake = nearest === undefined ? undefined : readTsconfig(nearest).mistake;
+  if (mistake !== undefined) throw new ProgramRefused(`cannot be compiled: ${nearest} cannot be read (${mistake})`);
   return findMetadataConfig(path) !== undefined || hasSwcMetadata(path);
 }
 
@@ -138,7 +141,7 @@ export function buildProject(
 ): Map<string, Output> {
   const compiler = findPackage(dirname(config), 'typescript');
   if (compiler === undefined) throw new ProgramRefused('is built by tsc, which is not installed: run "npm install"');
-  for (const path of [...withExtended(config), join(compiler, 'package.json')]) inputs.add(path);
+  for (const path of [...readTsconfig(config).files, join(compiler, 'package.json')]) inputs.add(path);
 
   const folder = realpathSync(mkdtempSync(join(tmpdir(), 'orrery-tsc-')));
   try {
@@ -177,7 +180,7 @@ type Format = 'cjs' | 'esm';
 function compileWithSwc(path: string, format: Format): Output {
   type Swc = { transformFileSync(path: string, options: object): { code: string; map: string } };
   const config = findMetadataConfig(path);
-  const option = (name: string): unknown => config && findOption(config, name)?.value;
+  const option = (name: string): unknown => config && findOption(config, name);
   const isModern = /^es(?:next|202[2-9]|20[3-9]\d)$/iu.test(String(option('target')));
   const useDefineForClassFields = option('useDefineForClassFields') ?? isModern;
   const jsc = {
@@ -250,7 +253,7 @@ export class Compiler {
   /** Offers a build of the start script, which may spare a second run of `tsc`. */
   reuse(config: string, outputs: ReadonlyMap<string, Output>): void {
     const bySource = new Map(Array.from(outputs.values(), (output) => [output.source, output]));
-    for (const one of withExtended(config)) this.#started.set(one, bySource);
+    for (const one of readTsconfig(config).files) this.#started.set(one, bySource);
   }
 
   #needsBabel(path: string, text: string): boolean {
