@@ -2,6 +2,7 @@
  * Keeps a peer from directing this node into a network where the peer is not. An address that a peer has announced is
  * dialled only if it is public, or lies in the range in which the peer was met.
  */
+import ipaddr from 'ipaddr.js';
 
 export const addressRanges = ['public', 'private', 'link-local', 'loopback'] as const;
 export type AddressRange = (typeof addressRanges)[number];
@@ -24,8 +25,7 @@ export function readLink(link: string): { readonly address: string; readonly met
  */
 export function rangeOf(address: string): AddressRange {
   const host = canonicalHost(address);
-  if (host.startsWith('[')) return rangeOfIpv6(groupsOf(host.slice(1, -1)));
-  if (/^[\d.]+$/u.test(host)) return rangeOfIpv4(host.split('.').map(Number));
+  if (/^(?:\[.*\]|[\d.]+)$/u.test(host)) return rangeOfIp(ipaddr.parse(host.replaceAll(/[[\]]/gu, '')));
   if (/(?:^|\.)localhost$/u.test(host)) return 'loopback';
   return /^[^.]+$|\.(?:local|lan|internal|home\.arpa)$/u.test(host) ? 'private' : 'public';
 }
@@ -38,40 +38,28 @@ function canonicalHost(address: string): string {
   return url?.hostname.replace(/\.$/u, '') ?? '';
 }
 
+type Ip = ipaddr.IPv4 | ipaddr.IPv6;
+
 /** RFC 6890. A connection to 0.0.0.0 reaches this machine. */
-function rangeOfIpv4([first = 0, second = 0]: readonly number[]): AddressRange {
-  if (first === 127 || first === 0) return 'loopback';
-  if (first === 169 && second === 254) return 'link-local';
-  const isPrivate = first === 10 || (first === 172 && second >> 4 === 1) || (first === 192 && second === 168);
-  const isOfCarrier = first === 100 && second >> 6 === 1;
-  return isPrivate || isOfCarrier ? 'private' : 'public';
-}
-
-function groupsOf(address: string): number[] {
-  const [head = [], tail = []] = address.split('::').map((half) =>
-    half
-      .split(':')
-      .filter((group) => group !== '')
-      .map((group) => Number.parseInt(group, 16)),
-  );
-  return [...head, ...Array.from({ length: 8 - head.length - tail.length }, () => 0), ...tail];
-}
-
-/** The groups before an embedded IPv4 address: compatible (with `::` and `::1`), mapped, translated, NAT64 and 6to4. */
-const embeddings = [
-  [0, 0, 0, 0, 0, 0],
-  [0, 0, 0, 0, 0, 0xffff],
-  [0, 0, 0, 0, 0xffff, 0],
-  [0x64, 0xff9b, 0, 0, 0, 0],
-  [0x2002],
+const localRanges: readonly (readonly [AddressRange, readonly string[]])[] = [
+  ['loopback', ['0.0.0.0/8', '127.0.0.0/8']],
+  ['link-local', ['169.254.0.0/16', 'fe80::/10']],
+  ['private', ['10.0.0.0/8', '100.64.0.0/10', '172.16.0.0/12', '192.168.0.0/16', 'fc00::/6', '64:ff9b:1::/48']],
 ];
 
-function rangeOfIpv6(groups: readonly number[]): AddressRange {
-  const startsWith = (prefix: readonly number[]): boolean => prefix.every((group, index) => groups[index] === group);
-  const embedding = embeddings.find(startsWith);
-  const group = groups[embedding?.length ?? 0]!;
-  if (embedding !== undefined) return rangeOfIpv4([group >> 8, group & 0xff]);
-  if ((group & 0xffc0) === 0xfe80) return 'link-local';
-  // Unique local and site-local addresses, and NAT64 for local use.
-  return group >= 0xfc00 || startsWith([0x64, 0xff9b, 1]) ? 'private' : 'public';
+/** The prefixes before an embedded IPv4 address: compatible (with `::` and `::1`), mapped, translated, NAT64 and 6to4. */
+const embeddings = ['::/96', '::ffff:0:0/96', '::ffff:0:0:0/96', '64:ff9b::/96', '2002::/16'];
+
+function isWithin(ip: Ip, subnet: string): boolean {
+  const [network, bits] = ipaddr.parseCIDR(subnet);
+  return ip.kind() === network.kind() && ip.match(network, bits);
+}
+
+function rangeOfIp(ip: Ip): AddressRange {
+  const embedding = embeddings.find((subnet) => isWithin(ip, subnet));
+  if (embedding !== undefined) {
+    const prefixBytes = ipaddr.parseCIDR(embedding)[1] / 8;
+    return rangeOfIp(ipaddr.fromByteArray(ip.toByteArray().slice(prefixBytes, prefixBytes + 4)));
+  }
+  return localRanges.find(([, subnets]) => subnets.some((subnet) => isWithin(ip, subnet)))?.[0] ?? 'public';
 }
