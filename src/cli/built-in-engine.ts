@@ -28,7 +28,7 @@ const readSummaryTables: Engine['readSummaryTables'] = async (folder, { sections
   if (!registry.systems.some((system) => maySummarise(system, sections))) return [];
 
   const { maskMaterial, readRunMaterial } = await import('../report/run-report.ts');
-  const { alignedLines } = await import('../kernel/text/table.ts');
+  const { alignedLines } = await import('../kernel/text/aligned-lines.ts');
   try {
     const { tables } = await maskMaterial(readRunMaterial(folder, { registry, verifies: false }));
     const shown = tables.listings.filter(({ isInSummary }) => isInSummary === true);

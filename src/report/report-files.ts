@@ -6,7 +6,8 @@
  */
 import { join } from 'node:path';
 import type { SystemDefinition } from '../authoring/actors/system.ts';
-import { alignedLines, type Table } from '../kernel/text/table.ts';
+import { alignedLines } from '../kernel/text/aligned-lines.ts';
+import type { Table } from '../kernel/text/table.ts';
 import { maskKnown } from '../platform/masking.ts';
 import { writeOwnFiles, writeResults, type OnKept, type OwnFile } from '../platform/own-files.ts';
 import { replaceFile } from '../platform/whole-file.ts';

@@ -1,3 +1,4 @@
+import { median } from 'd3-array';
 /** The report of a soak: its verdict, the trends nearest to their tolerances, and charts of every network. */
 import { html } from 'htm/preact';
 import type { VNode } from 'preact';
@@ -9,7 +10,7 @@ import type { JudgedSoak } from '../run/soak/judge-soak.ts';
 import { workParts, type NetworkHistory } from '../run/soak/soak-properties.ts';
 import { isLongLived, measures, pointsOf, type SampledProcess, type SoakSeries } from '../run/soak/soak-series.ts';
 import { figureWords, timeWords, type JudgedTrend, type SoakVerdict } from '../run/soak/soak-verdict.ts';
-import { medianOf, warmUpShare, type Point } from '../run/soak/trend.ts';
+import { warmUpShare, type Point } from '../run/soak/trend.ts';
 import { readChart, withParameters } from './chart.ts';
 import { slugOf, type PageChart } from './figure.ts';
 import { pageOf, type PageSection } from './page.ts';
@@ -105,7 +106,7 @@ export async function soakReport({ verdict, series, histories }: JudgedSoak): Pr
 
 function thinned(points: readonly Point[], durationUs: number): Point[] {
   return [...Map.groupBy(points, ([at]) => Math.floor((at * pointsPerLine) / Math.max(1, durationUs))).values()].map(
-    (part) => [medianOf(part.map(([at]) => at)), Number(medianOf(part.map(([, value]) => value)).toPrecision(4))],
+    (part) => [median(part, ([at]) => at)!, Number(median(part, ([, value]) => value)!.toPrecision(4))],
   );
 }
 

@@ -1,4 +1,5 @@
 /** Counts the calls of a run in any world, and judges what the scenario expects of them. */
+import { quantile } from 'd3-array';
 import type { RoleDefinition } from '../authoring/actors/role-definition.ts';
 import { isClientError, isRateLimited, readStatus } from '../authoring/protocols/http-callers.ts';
 import { unroutedWords } from '../authoring/protocols/http-calls.ts';
@@ -184,9 +185,8 @@ export class CallTally {
   }
 
   counts(): CallCounts {
-    const sorted = Float64Array.from(this.#latenciesUs).sort();
-    const answered = sorted.length;
-    const quantileMs = (share: number): number => sorted[Math.ceil(share * answered) - 1]! / microsPerMs;
+    const answered = this.#latenciesUs.length;
+    const quantileMs = (share: number): number => Math.round(quantile(this.#latenciesUs, share)!) / microsPerMs;
     const counts = { answered, declined: this.#declined, open: this.#calls - answered - this.#declined };
     return answered === 0 ? counts : { ...counts, medianMs: quantileMs(0.5), p99Ms: quantileMs(0.99) };
   }

@@ -1,4 +1,5 @@
 /** What the report of a run shows of the mesh. */
+import { median } from 'd3-array';
 import type { ReportDefinition, ReportReader } from '../../authoring/actors/system.ts';
 import { tableOf } from '../../kernel/text/table.ts';
 import { crossingUs, emptyHistory, fatesOf, note, type Fate } from '../../protocols/mesh/reach.ts';
@@ -33,7 +34,7 @@ function read(): ReportReader {
         Object.entries(groups).flatMap(([recipients, reaches]) => {
           const group = fates.filter(({ reach }) => reaches.includes(reach));
           const delays = delaysOf(group);
-          const median_s = delays.length === 0 ? null : seconds(delays[delays.length >> 1]!);
+          const median_s = delays.length === 0 ? null : seconds(median(delays)!);
           const count = group.length;
           const delivered = delays.length;
           return count === 0

@@ -19,6 +19,6 @@ export const callMeasures: readonly Measure[] = [
     name: 'call-latency-p99',
     field: 'p99Ms',
     unit: 'ms',
-    about: 'The time within which 99 % of the answers came, in milliseconds.',
+    about: 'The 99th percentile of the times until an answer, in milliseconds.',
   },
 ];

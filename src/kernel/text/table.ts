@@ -14,19 +14,3 @@ export interface Table {
 export function tableOf(columns: readonly string[], records: Iterable<Readonly<Record<string, TableCell>>>): Table {
   return { columns, rows: Array.from(records, (record) => columns.map((column) => record[column] ?? null)) };
 }
-
-/** A table for a terminal. Columns of numbers are aligned to the right. */
-export function alignedLines({ columns, rows }: Table): string[] {
-  const texts = [columns, ...rows].map((row) => row.map((cell) => String(cell ?? '')));
-  const pads = columns.map((_, column) => {
-    const width = Math.max(...texts.map((row) => row[column]!.length));
-    return (text: string): string =>
-      rows.some((row) => typeof row[column] === 'number') ? text.padStart(width) : text.padEnd(width);
-  });
-  return texts.map((row) =>
-    row
-      .map((text, column) => pads[column]!(text))
-      .join('  ')
-      .trimEnd(),
-  );
-}

@@ -3,6 +3,7 @@
  * Selection", OSDI 2021): prefer workers whose data the model fits badly and that answer in time, and keep trying new
  * ones.
  */
+import { quantileIndex } from 'd3-array';
 import { log, pow } from '../../kernel/arithmetic.ts';
 import type { DrawKey } from '../../kernel/draws.ts';
 import { compareNodeIds, type NodeId } from '../../kernel/ids.ts';
@@ -37,8 +38,9 @@ const cutOff = 0.95;
 /** Keeps weights and divisors positive. */
 const tiny = 1e-12;
 
+/** One of the values, never a point between two, so that the greatest value has no part in a lower percentile. */
 function percentileOf(values: readonly number[], percentile: number): number {
-  return Float64Array.from(values).sort()[Math.floor(((values.length - 1) * percentile) / 100)] ?? 0;
+  return values[quantileIndex(values, percentile / 100)] ?? 0;
 }
 
 /**

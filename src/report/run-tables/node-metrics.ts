@@ -1,6 +1,7 @@
 /**
  * Tables of the numbers that each node records in each round. Those for charts do not grow with the number of nodes.
  */
+import { quantile } from 'd3-array';
 import type { NodeMetricsDefinition, SeenObservation, SystemDefinition } from '../../authoring/actors/system.ts';
 import type { ValueMap } from '../../kernel/codec.ts';
 import { inIdOrder } from '../../kernel/ids.ts';
@@ -91,7 +92,7 @@ export class NodeMetrics implements RunReader {
     const rows = this.distributions(field).map(({ round, values }) => [
       round,
       values.length,
-      ...[0, 0.1, 0.5, 0.9, 1].map((share) => quantile(values, share)),
+      ...[0, 0.1, 0.5, 0.9, 1].map((share) => quantile(values, share)!),
     ]);
     return { columns: ['round', 'nodes', 'min', 'p10', 'median', 'p90', 'max'], rows };
   }
@@ -137,14 +138,6 @@ function sortedValues(records: Iterable<ValueMap>, field: string): Float64Array 
   return Float64Array.from(records, (data) => numberIn(data, field) ?? Number.NaN)
     .filter((value) => Number.isFinite(value))
     .sort();
-}
-
-/** Interpolates linearly between two values, as NumPy does. */
-function quantile(sorted: Float64Array, share: number): number {
-  const place = (sorted.length - 1) * share;
-  const below = sorted[Math.floor(place)]!;
-  const above = sorted[Math.ceil(place)]!;
-  return below + (above - below) * (place % 1);
 }
 
 /** Bins of equal width from the least value to the greatest; a single one where all values are equal. */

@@ -4,6 +4,7 @@
  * Bytes are those that links charged: message, blobs, envelope and signature. The table by time combines
  * kinds with little traffic as "other kinds"; the table of totals has all of them.
  */
+import { quantileSorted } from 'd3-array';
 import { compareText } from '../../kernel/ids.ts';
 import { tableOf, type Table } from '../../kernel/text/table.ts';
 import type { Micros } from '../../kernel/time.ts';
@@ -144,8 +145,8 @@ export class Traffic implements FrameListener {
     const rows = [...this.#kinds]
       .filter(([, { delaysUs }]) => delaysUs.length > 0)
       .map(([kind, { delaysUs }]) => {
-        const sorted = Float64Array.from(delaysUs).sort();
-        const at = (share: number): number => milliseconds(quantile(sorted, share));
+        const sorted = Array.from(Float64Array.from(delaysUs).sort());
+        const at = (share: number): number => milliseconds(Math.round(quantileSorted(sorted, share)!));
         return {
           kind,
           arrived: sorted.length,
@@ -159,9 +160,4 @@ export class Traffic implements FrameListener {
     rows.sort((a, b) => a.median_ms - b.median_ms || compareText(a.kind, b.kind));
     return tableOf(['kind', 'arrived', 'p10_ms', 'median_ms', 'p90_ms', 'p99_ms', 'max_ms'], rows);
   }
-}
-
-/** The least value that at least a share of all values does not exceed (nearest rank). */
-export function quantile(sorted: Float64Array, share: number): number {
-  return sorted[Math.max(0, Math.ceil(share * sorted.length) - 1)] ?? 0;
 }

@@ -6,6 +6,7 @@
  * K. Sen, "Estimates of the Regression Coefficient Based on Kendall's Tau", JASA 63, 1968), and the test of H. B. Mann
  * ("Nonparametric Tests Against Trend", Econometrica 13, 1945) tells a rise from noise.
  */
+import { median } from 'd3-array';
 import type { Micros } from '../../kernel/time.ts';
 
 export const warmUpShare = 0.25;
@@ -38,11 +39,6 @@ export interface Trend {
   readonly tolerated: number;
 }
 
-export function medianOf(values: readonly number[]): number {
-  const sorted = values.toSorted((a, b) => a - b);
-  return (sorted[Math.floor((sorted.length - 1) / 2)]! + sorted[Math.floor(sorted.length / 2)]!) / 2;
-}
-
 export const windowUsOf = (durationUs: Micros): Micros => (durationUs * (1 - warmUpShare)) / windowCount;
 
 /** Negative during the warm-up. `at` counts from the beginning of the soak. */
@@ -54,7 +50,7 @@ export function windowOf(at: Micros, durationUs: Micros): number {
 export function windowsOf(points: readonly Point[], durationUs: Micros, samplesMin: number = 1): number[] | undefined {
   const windows = Array.from({ length: windowCount }, (): number[] => []);
   for (const [at, value] of points) windows[windowOf(at, durationUs)]?.push(value);
-  return windows.every(({ length }) => length >= samplesMin) ? windows.map(medianOf) : undefined;
+  return windows.every(({ length }) => length >= samplesMin) ? windows.map((values) => median(values)!) : undefined;
 }
 
 export function trendOf(windows: readonly number[], { share, amount }: Tolerance, durationUs: Micros): Trend {
@@ -62,7 +58,7 @@ export function trendOf(windows: readonly number[], { share, amount }: Tolerance
     windows.slice(0, to).map((earlier, from) => (later - earlier) / (to - from)),
   );
   // The robust slope would ignore a rise that begins late, so the last window is also compared with the others.
-  const growth = Math.max(medianOf(slopes) * windowCount, windows.at(-1)! - medianOf(windows));
+  const growth = Math.max(median(slopes)! * windowCount, windows.at(-1)! - median(windows)!);
   const tolerated = Math.max(share * windows[0]!, amount) * (durationUs < conclusiveUs ? shortSoakFactor : 1);
   const isSteady = slopes.reduce((score, slope) => score + Math.sign(slope), 0) >= significantScore;
   return { outcome: growth <= tolerated ? 'flat' : isSteady ? 'grows' : 'unclear', windows, growth, tolerated };

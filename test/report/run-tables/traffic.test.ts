@@ -1,7 +1,7 @@
 /** Traffic as tables: buckets, totals, quantiles. */
 import { fc } from '@fast-check/vitest';
 import { describe, expect, it } from 'vitest';
-import { Traffic, bucketWidthUs, otherKinds, quantile } from '../../../src/report/run-tables/traffic.ts';
+import { Traffic, bucketWidthUs, otherKinds } from '../../../src/report/run-tables/traffic.ts';
 import { recordsOf } from '../../../src/report/table.ts';
 
 describe('traffic', () => {
@@ -59,10 +59,10 @@ describe('traffic', () => {
     expect(slow).toEqual({
       kind: 'Slow',
       arrived: 100,
-      p10_ms: 10,
-      median_ms: 50,
-      p90_ms: 90,
-      p99_ms: 99,
+      p10_ms: 10.9, // As numpy.quantile gives them.
+      median_ms: 50.5,
+      p90_ms: 90.1,
+      p99_ms: 99.01,
       max_ms: 100,
     });
   });
@@ -74,18 +74,6 @@ it('has at most 120 buckets, as narrow as that allows', () => {
       const width = bucketWidthUs(endUs);
       expect(Math.ceil(endUs / width)).toBeLessThanOrEqual(120);
       expect(width === 1_000 || endUs / width > 40).toBe(true);
-    }),
-  );
-});
-
-it('has quantiles that enough values do not exceed', () => {
-  const share = fc.double({ min: 0, max: 1, noNaN: true });
-  fc.assert(
-    fc.property(fc.array(fc.integer(), { minLength: 1 }), share, (values, wanted) => {
-      const found = quantile(Float64Array.from(values).sort(), wanted);
-      expect(values).toContain(found);
-      expect(values.filter((value) => value <= found).length).toBeGreaterThanOrEqual(wanted * values.length);
-      expect(values.filter((value) => value < found).length).toBeLessThanOrEqual(wanted * values.length);
     }),
   );
 });

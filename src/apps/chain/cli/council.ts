@@ -1,9 +1,10 @@
+import { equalBytes, fromHex } from '../../../kernel/encoding/bytes.ts';
+import { compareText } from '../../../kernel/ids.ts';
 /**
  * `orrery chain council`: an order is written to a file, which members sign without a network, and which any account
  * then sends.
  */
-import { equalBytes, fromHex } from '../../../kernel/encoding/bytes.ts';
-import { compareText } from '../../../kernel/ids.ts';
+import { alignRows } from '../../../kernel/text/aligned-lines.ts';
 import { counted } from '../../../kernel/text/plain-words.ts';
 import { primitivesNode } from '../../../platform/primitives.ts';
 import { councilKey, pauseKey } from '../../../protocols/chain/ledger/entries.ts';
@@ -16,7 +17,7 @@ import {
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import { readFile, replaceFile, writeNewFile, type Files } from './files.ts';
 import { changeWords, countOf, idOf, motionOf, walletFileOf, type Call } from './flags.ts';
-import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
+import { ChainFailed, type Shown } from './outcomes.ts';
 import { readerOf } from './reader.ts';
 import { sendTransaction } from './sending.ts';
 import { notVerified } from './verifier.ts';
@@ -44,7 +45,7 @@ function shownOrder(file: string, { chain, nonce, order, approvals }: Files['ord
   const signers = approvals.map(({ signer }) => signer);
   const signed =
     signers.length === 0 ? [['signed by', 'no member yet']] : signers.map((signer) => ['signed by', signer]);
-  const lines = tableLines([['file', file], ['chain', chain], ['nonce', nonce], ...rowsOf(order), ...signed]);
+  const lines = alignRows([['file', file], ['chain', chain], ['nonce', nonce], ...rowsOf(order), ...signed]);
   return { json: { file, chain, nonce, order, signers }, lines };
 }
 
@@ -126,7 +127,7 @@ export async function show(call: Call, file: string | undefined): Promise<Shown>
   ];
   return reader.shown(
     { members: entry.members, threshold: entry.threshold, nonce: entry.nonce, mayPause },
-    tableLines(rows),
+    alignRows(rows),
   );
 }
 

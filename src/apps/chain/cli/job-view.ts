@@ -1,16 +1,17 @@
-/**
- * Summarises and formats jobs for all commands: the ledger's own training jobs, and those of modules such as the
- * market.
- */
 import { deadlineWords, roundAwaited, type JobSummary } from '../../../actors/chain/explorer/job-summary.ts';
 import type { ViewCell, ViewTable } from '../../../authoring/actors/system-view.ts';
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { toBigInt } from '../../../kernel/numbers/integers.ts';
+/**
+ * Summarises and formats jobs for all commands: the ledger's own training jobs, and those of modules such as the
+ * market.
+ */
+import { alignRows } from '../../../kernel/text/aligned-lines.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { jobKey, type JobEntry } from '../../../protocols/chain/ledger/entries.ts';
 import { CommandRefused } from '../../../terminal/command-refused.ts';
 import type { ModuleView } from './module-view.ts';
-import { ChainFailed, tableLines } from './outcomes.ts';
+import { ChainFailed } from './outcomes.ts';
 import type { State } from './state.ts';
 
 /** Summarises a training job of the ledger itself, whose progress is counted in rounds. */
@@ -72,7 +73,7 @@ function textOf(cell: ViewCell): string {
 
 /** A table of the explorer for the terminal. One without rows has no lines. */
 export const linesOf = ({ columns, rows }: ViewTable): string[] =>
-  rows.length === 0 ? [] : tableLines([columns, ...rows.map((row) => row.map(textOf))]);
+  rows.length === 0 ? [] : alignRows([columns, ...rows.map((row) => row.map(textOf))]);
 
 export const isIdPrefix = (text: string): boolean => /^[0-9a-f]{6,64}$/iu.test(text);
 

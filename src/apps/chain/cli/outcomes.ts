@@ -76,16 +76,3 @@ export async function show(verb: () => Shown | Promise<Shown>, asJson: boolean, 
     await closeConnections(terminal);
   }
 }
-
-/** Rows with aligned columns. */
-export function tableLines(rows: readonly (readonly (string | number)[])[]): string[] {
-  const texts = rows.map((row) => row.map(String));
-  const widthOf = (column: number): number => Math.max(...texts.map((row) => row[column]?.length ?? 0));
-  const widths = (texts[0] ?? []).map((_, column) => widthOf(column));
-  return texts.map((row) =>
-    row
-      .map((text, column) => text.padEnd(widths[column] ?? 0))
-      .join('  ')
-      .trimEnd(),
-  );
-}

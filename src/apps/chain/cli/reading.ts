@@ -1,5 +1,6 @@
-/** The verbs that show a chain: `status`, `block`, `account`, `validators`, `parameters`, `proposal` and `model`. */
 import { type Unsigned } from '../../../kernel/numbers/integers.ts';
+/** The verbs that show a chain: `status`, `block`, `account`, `validators`, `parameters`, `proposal` and `model`. */
+import { alignRows } from '../../../kernel/text/aligned-lines.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
 import { clockOf } from '../../../protocols/chain/ledger/clock.ts';
 import {
@@ -28,7 +29,7 @@ import { changeWords, countOf, decimal, idOf, isDigest, type Call } from './flag
 import { completedId, idPrefixOf, jobsIn, summaryJson, summaryOfRounds, summaryRows } from './job-view.ts';
 import type { AccountPart } from './module-view.ts';
 import { standingOf, validatorsOf, type Standing, type Validator } from './nodes.ts';
-import { ChainFailed, ignoreChainFailure, tableLines, type Shown } from './outcomes.ts';
+import { ChainFailed, ignoreChainFailure, type Shown } from './outcomes.ts';
 import { describePauses } from './pauses.ts';
 import { openReader, readerOf, type Reader } from './reader.ts';
 import { readState, readStateIfListed } from './state.ts';
@@ -90,7 +91,7 @@ export async function status(call: Call): Promise<Shown> {
     furthest === undefined
       ? []
       : [
-          ...tableLines([['node', 'standing', 'height', 'block', 'epoch', 'view', 'leader', 'mempool'], ...rows]),
+          ...alignRows([['node', 'standing', 'height', 'block', 'epoch', 'view', 'leader', 'mempool'], ...rows]),
           ...describePauses(furthest),
           `Chain ${answers[0]!.chain}. Each row is the node's own word.`,
         ];
@@ -124,7 +125,7 @@ export async function block(call: Call, written: string | undefined): Promise<Sh
   const shown = transactions.map(shownTransaction);
   const { epoch, view, parent, state, next } = header;
   return reader.shown({ digest, header, transactions: shown, evidence }, [
-    ...tableLines([
+    ...alignRows([
       ['block', `${height}, of epoch ${epoch} and view ${view}${next === null ? '' : '; it ends its epoch'}`],
       ['digest', digest],
       ['parent', parent],
@@ -197,7 +198,7 @@ export async function account(call: Call, name: string): Promise<Shown> {
   };
   return reader.shown(
     json,
-    tableLines([
+    alignRows([
       ['account', id],
       ['balance', entry === null ? '0 (the chain has no such account)' : balance],
       ['next nonce', nonce],
@@ -252,7 +253,7 @@ export async function validators(call: Call): Promise<Shown> {
   ]);
   return reader.shown({ epoch, validators: listed }, [
     `Epoch ${epoch} has ${counted(members.length, 'validator')}.`,
-    ...tableLines([
+    ...alignRows([
       ['node', 'standing', 'power', ...(turns ? ['turns'] : []), 'bonded', 'missed turns', 'account'],
       ...rows,
     ]),
@@ -271,7 +272,7 @@ export async function parameters(call: Call): Promise<Shown> {
     const value = values?.[field] ?? unset;
     if (value !== undefined) rows.push([name, decimal(value), about]);
   }
-  return reader.shown({ parameters: Object.fromEntries(rows.map(([name, value]) => [name, value])) }, tableLines(rows));
+  return reader.shown({ parameters: Object.fromEntries(rows.map(([name, value]) => [name, value])) }, alignRows(rows));
 }
 
 function shownProposal(id: string, { title, proposer, changes, status: stage, poll, executesAt }: ProposalEntry) {
@@ -284,7 +285,7 @@ function shownProposal(id: string, { title, proposer, changes, status: stage, po
     deadline: poll.deadline,
   };
   const values = Object.fromEntries(changes.map(({ parameter, value }) => [parameter, decimal(value)]));
-  const lines = tableLines([
+  const lines = alignRows([
     ['proposal', id],
     ['title', printable(title)],
     ['changes', changeWords(changes)],
@@ -359,12 +360,12 @@ export async function shownJob(call: Call, reader: Reader, id: string, asked?: n
   };
   const progress = `${stage}; ${closed} of ${counted(rounds, 'round')} closed`;
   const rows = summaryRows({ ...summary, status: progress });
-  if (round === null) return reader.shown(json, tableLines(rows));
+  if (round === null) return reader.shown(json, alignRows(rows));
   rows.push(
     ['round', `${number}, closed in block ${round.height}`],
     ['its model', round.model],
     ['evidence', round.evidence],
   );
   const earners = contributors.map((one) => [one.account, one.samples, one.pay]);
-  return reader.shown(json, [...tableLines(rows), ...tableLines([['contributor', 'samples', 'pay'], ...earners])]);
+  return reader.shown(json, [...alignRows(rows), ...alignRows([['contributor', 'samples', 'pay'], ...earners])]);
 }

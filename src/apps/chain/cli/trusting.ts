@@ -1,4 +1,5 @@
 /** The verbs about checkpoints and proofs: `checkpoint`, `trust`, `prove` and `verify`. */
+import { alignRows } from '../../../kernel/text/aligned-lines.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import { valueToJson } from '../../../platform/json-value.ts';
 import { handoversMax, isExpired, type Head } from '../../../protocols/chain/heads.ts';
@@ -10,7 +11,7 @@ import { exitCodes } from '../../../terminal/exit-codes.ts';
 import { readFile, replaceFile } from './files.ts';
 import type { Call } from './flags.ts';
 import { validatorsOf } from './nodes.ts';
-import { ChainFailed, tableLines, type Shown } from './outcomes.ts';
+import { ChainFailed, type Shown } from './outcomes.ts';
 import { ownVerifier, readerOf, type Reader } from './reader.ts';
 import { notVerified, trustOf, type Proved, type Verifier } from './verifier.ts';
 import { accountToRead } from './wallets.ts';
@@ -51,7 +52,7 @@ export async function checkpoint(call: Call, file: string): Promise<Shown> {
     ['digest', digest],
     ['expires', `at block ${expiresAt}`],
   ];
-  return reader.shown({ file, chain, digest, expiresAt }, tableLines(rows));
+  return reader.shown({ file, chain, digest, expiresAt }, alignRows(rows));
 }
 
 export async function trust(call: Call, file: string): Promise<Shown> {
@@ -101,7 +102,7 @@ export async function handoversBefore(header: Header, reader: Reader): Promise<H
 }
 
 const entryLines = ({ key, value, header }: Proved): string[] =>
-  tableLines([
+  alignRows([
     ['key', printable(key)],
     ['value', value === null ? 'none: the state has no such entry' : printable(valueToJson(value))],
     ['block', header.height],

@@ -1,4 +1,5 @@
 /** Compares the result of a merge with its honest updates. It keeps sums of the updates, and never the updates. */
+import { median } from 'd3-array';
 import type { NodeId } from '../../../kernel/ids.ts';
 import type { MeasuredMerge } from '../../../scenario/merge-watch.ts';
 
@@ -21,11 +22,6 @@ export type MergeFigures = Omit<MeasuredMerge, 'round' | 'node' | 'rule' | 'merg
 const roundingShare = 1e-14;
 
 const addUp = (numbers: readonly number[]): number => numbers.reduce((sum, number) => sum + number, 0);
-
-function findMedian(numbers: readonly number[]): number {
-  const sorted = numbers.toSorted((a, b) => a - b);
-  return (sorted[(sorted.length - 1) >> 1]! + sorted[sorted.length >> 1]!) / 2;
-}
 
 /** The weighted sums of the honest updates and of the attackers' updates of one merge, or of a part of one. */
 export class UpdateSums {
@@ -82,7 +78,7 @@ export class UpdateSums {
     const productOfLengths = Math.sqrt(squares.mean) * Math.sqrt(squares.result);
     return {
       honestUpdates: honest.length,
-      honestLength: findMedian(honest.map(({ squaredLength }) => Math.sqrt(squaredLength))),
+      honestLength: median(honest, ({ squaredLength }) => Math.sqrt(squaredLength)) ?? Number.NaN,
       spread: variance > roundingShare * squares.mean ? Math.sqrt(variance) : 0,
       attackerUpdates: attackers.length,
       attackerLengthMin: lengths[0]!,

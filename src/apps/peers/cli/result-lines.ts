@@ -1,4 +1,5 @@
 /** Shows the result of any operation as text: a line for each value, and a table for each list of records. */
+import { alignRows } from '../../../kernel/text/aligned-lines.ts';
 import { printable } from '../../../kernel/text/plain-words.ts';
 import type { Json } from '../routes.ts';
 
@@ -24,13 +25,7 @@ function table(records: readonly Json[]): string[] {
   const all = new Set(records.flatMap((record) => Object.keys(record)));
   const columns = [...all].filter((column) => column !== 'key' || !all.has('fingerprint'));
   const rows = [columns.map(printable), ...records.map((record) => columns.map((column) => cell(record[column])))];
-  const widths = columns.map((_, index) => Math.max(...rows.map((row) => row[index]!.length)));
-  return rows.map((row) =>
-    row
-      .map((text, index) => text.padEnd(widths[index]!))
-      .join('  ')
-      .trimEnd(),
-  );
+  return alignRows(rows);
 }
 
 export function resultLines(result: Json): string[] {

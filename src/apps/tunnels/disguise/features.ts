@@ -6,6 +6,7 @@
  * Fingerprinting at Internet Scale", NDSS 2016), and bursts and size histograms (Dyer et al.: "Peek-a-Boo, I Still See
  * You", IEEE S&P 2012).
  */
+import { quantileSorted } from 'd3-array';
 
 /**
  * A packet with payload. `bytes` is positive from the client and negative from the server; `gapUs` is the time since
@@ -35,7 +36,7 @@ function summary(values: readonly number[]): number[] {
   const count = Math.max(1, values.length);
   const mean = sum(values) / count;
   const deviation = Math.sqrt(sum(values.map((value) => (value - mean) ** 2)) / count);
-  const quantiles = [0, 0.1, 0.25, 0.5, 0.75, 0.9, 1].map((share) => sorted[Math.round(share * (count - 1))] ?? 0);
+  const quantiles = [0, 0.1, 0.25, 0.5, 0.75, 0.9, 1].map((share) => quantileSorted(sorted, share) ?? 0);
   return [values.length, sum(values), mean, deviation, ...quantiles];
 }
 

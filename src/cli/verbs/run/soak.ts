@@ -76,7 +76,7 @@ async function judge(
   const [{ judgeSoak }, { networksTable, soakReport, steepestTable }, { alignedLines }] = await Promise.all([
     import('../../../run/soak/judge-soak.ts'),
     import('../../../report/soak-report.ts'),
-    import('../../../kernel/text/table.ts'),
+    import('../../../kernel/text/aligned-lines.ts'),
   ]);
   const judged = await judgeSoak(folder, systems, dataFoldersOf(terminal.environment));
   const { verdict } = judged;

@@ -1,8 +1,9 @@
 /** Describes the result of a training for a terminal or a report. Texts in the result come from other nodes. */
 import * as Schema from 'effect/Schema';
 import type { ResultSummary } from '../../../authoring/protocols/results/result.ts';
+import { alignedLines } from '../../../kernel/text/aligned-lines.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
-import { alignedLines, tableOf, type Table } from '../../../kernel/text/table.ts';
+import { tableOf, type Table } from '../../../kernel/text/table.ts';
 import { chartCurves, describeCurves, formatWithMargin } from './curves.ts';
 import { describeRareClass } from './rare-outcome.ts';
 import { BackdoorResult, TrainingResult, type ResultFigures, type SiteResult } from './training-result.ts';

@@ -7,8 +7,8 @@ import type { BlobReader } from '../../../authoring/protocols/results/result.ts'
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import type { Observation } from '../../../kernel/properties.ts';
+import { alignedLines } from '../../../kernel/text/aligned-lines.ts';
 import { counted, printable } from '../../../kernel/text/plain-words.ts';
-import { alignedLines } from '../../../kernel/text/table.ts';
 import { parseEncoding } from '../../../ml/data/encoding.ts';
 import { bytesOfFloats, floatsOfBytes } from '../../../ml/floats.ts';
 import { withPersonalValues } from '../../../ml/strategies/strategy.ts';

@@ -2,8 +2,9 @@
 import * as Schema from 'effect/Schema';
 import { CountSchema as Count } from '../../../authoring/protocols/define.ts';
 import type { StatisticsDefinition, StatisticsSection } from '../../../authoring/protocols/results/statistics.ts';
+import { alignedLines } from '../../../kernel/text/aligned-lines.ts';
 import { counted, printable, printableJson } from '../../../kernel/text/plain-words.ts';
-import { alignedLines, type TableCell, type Table } from '../../../kernel/text/table.ts';
+import type { TableCell, Table } from '../../../kernel/text/table.ts';
 import { floatsOfBytes } from '../../../ml/floats.ts';
 import type { Model, StatisticsColumn, StatisticsModel } from '../../../ml/models/models.ts';
 import { aucOf, errorOfTies, noiseOnAuc, rocCurveOf, rowsIn } from '../../../ml/statistics/auc.ts';

@@ -1,8 +1,9 @@
+import { parseNodeId } from '../../../../kernel/ids.ts';
 /**
  * `orrery receipts PLACE`: asks each layer server and client there. It ends as `stalled` if one is silent, and `fail`
  * if one declines.
  */
-import { parseNodeId } from '../../../../kernel/ids.ts';
+import { alignRows } from '../../../../kernel/text/aligned-lines.ts';
 import { groupDigits, printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import { ControlClient } from '../../../../live/client/control-client.ts';
 import { NoAnswer, NodeApiError, Refused } from '../../../../live/client/errors.ts';
@@ -17,7 +18,6 @@ import { problemText } from '../../../../scenario/problems.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Terminal } from '../../../../terminal/terminal.ts';
-import { tableLines } from '../../../chain/cli/outcomes.ts';
 
 export interface ReceiptsFlags {
   readonly tokenFile?: string;
@@ -59,7 +59,7 @@ async function ask(
 }
 
 const table = (head: readonly string[], rows: readonly (readonly (string | number)[])[]): string[] =>
-  rows.length === 0 ? [] : tableLines([head, ...rows]).map((line) => `  ${line}`);
+  rows.length === 0 ? [] : alignRows([head, ...rows]).map((line) => `  ${line}`);
 
 function linesOf(name: string, status: Status): string[] {
   if (status.side === 'client') {

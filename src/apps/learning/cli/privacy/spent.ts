@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { TraceRefused } from '../../../../judge/trace-format.ts';
 import { compareText, parseNodeId } from '../../../../kernel/ids.ts';
+import { alignRows } from '../../../../kernel/text/aligned-lines.ts';
 import { counted, printable, printableJson } from '../../../../kernel/text/plain-words.ts';
 import { sha256Node } from '../../../../platform/sha256.ts';
 import {
@@ -39,16 +40,7 @@ function observerOf(node: string): { readonly observer: string; readonly words: 
     : { observer: 'everyone', words: 'Each ε is against everyone, the nodes that see the updates included.' };
 }
 
-function aligned(rows: readonly (readonly string[])[]): string[] {
-  const cells = rows.map((row) => row.map(printable));
-  const widths = cells[0]!.map((_, column) => cells.reduce((most, row) => Math.max(most, row[column]!.length), 0));
-  return cells.map((row) =>
-    row
-      .map((cell, column) => cell.padEnd(widths[column]!))
-      .join('  ')
-      .trimEnd(),
-  );
-}
+const aligned = (rows: readonly (readonly string[])[]): string[] => alignRows(rows.map((row) => row.map(printable)));
 
 const consentWords = {
   revoked: 'revoked',

@@ -1,5 +1,6 @@
-/** What `orrery chain` shows of the market for training: the whole, or one of its members, sponsors or jobs. */
 import { jobsTable, type JobSummary } from '../../../../actors/chain/explorer/job-summary.ts';
+/** What `orrery chain` shows of the market for training: the whole, or one of its members, sponsors or jobs. */
+import { alignRows } from '../../../../kernel/text/aligned-lines.ts';
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import { jobKey } from '../../../../protocols/chain/ledger/entries.ts';
 import {
@@ -19,7 +20,7 @@ import {
 import { decimal, type Call } from '../../../chain/cli/flags.ts';
 import { linesOf } from '../../../chain/cli/job-view.ts';
 import type { AccountPart, ModuleView } from '../../../chain/cli/module-view.ts';
-import { ChainFailed, tableLines, type Shown } from '../../../chain/cli/outcomes.ts';
+import { ChainFailed, type Shown } from '../../../chain/cli/outcomes.ts';
 import { readerOf, type Reader } from '../../../chain/cli/reader.ts';
 import { shownJob } from '../../../chain/cli/reading.ts';
 import { accountToRead } from '../../../chain/cli/wallets.ts';
@@ -95,13 +96,13 @@ async function overview(reader: Reader, sweepBlocks: number): Promise<Shown> {
       jobs: jobs.map((job) => workJson(job, summaryOf)),
     },
     [
-      ...tableLines([
+      ...alignRows([
         ['base fee', `${baseFee} for a unit of work`],
         ['beacon', beacon],
       ]),
       '',
       `The market has ${counted(workers.length, 'worker')} and ${counted(auditors.length, 'auditor')}.`,
-      ...(members.length === 0 ? [] : tableLines([heads, ...members])),
+      ...(members.length === 0 ? [] : alignRows([heads, ...members])),
       '',
       `The state holds ${counted(jobs.length, 'job')}. ${deletionWords(sweepBlocks)}`,
       ...jobLines(jobs.map(summaryOf)),
@@ -168,7 +169,7 @@ async function shownParty(reader: Reader, account: string, sweepBlocks: number):
   const summaryOf = await readSummariesOfWork(reader);
   const counts = sponsor && { drafted: sponsor.drafted, open: sponsor.jobs.length };
   return reader.shown({ account, member, sponsor: counts, jobs: jobs.map((job) => workJson(job, summaryOf)) }, [
-    ...tableLines([
+    ...alignRows([
       ['account', account],
       ...(member === null ? [] : memberRows(member)),
       ...(counts === null ? [] : [['sponsor', `${counted(counts.drafted, 'job')} drafted, ${counts.open} open`]]),

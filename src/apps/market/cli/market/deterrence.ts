@@ -1,4 +1,5 @@
 /** `orrery market deterrence`. It fails if cheating would pay, so a script can use it as a check. */
+import { alignRows } from '../../../../kernel/text/aligned-lines.ts';
 import { capitalized, groupDigits } from '../../../../kernel/text/plain-words.ts';
 import {
   deterrenceOf,
@@ -11,7 +12,7 @@ import { shirkingOf, shirkingRefusal, type Shirking } from '../../../../protocol
 import type { MarketParameters } from '../../../../protocols/market/parameters.ts';
 import { exitCodes } from '../../../../terminal/exit-codes.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
-import { show, tableLines } from '../../../chain/cli/outcomes.ts';
+import { show } from '../../../chain/cli/outcomes.ts';
 import { loadMarket, type MarketFlags } from './market-scenario.ts';
 
 const signed = (share: number): string => `${share > 0 ? '+' : ''}${percent(share)}`;
@@ -28,14 +29,14 @@ function linesOf(parameters: MarketParameters, figures: Deterrence, refusal: str
   const { audited, panelFails, draws, loss, skipping, shortcut, auditRateBpsMin, stakeBpsMin } = figures;
   const limits = `It stays one down to auditRateBps ${auditRateBpsMin}, or down to stakeBps ${stakeBpsMin}.`;
   return [
-    ...tableLines([
+    ...alignRows([
       ['leases that are audited (p)', percent(audited)],
       ['panels without an honest auditor (q)', percent(panelFails)],
       ['draws that withheld secrets give a cheater', draws],
       ['loss of a convicted worker, less the bounty (R + S)', `${Number(loss.toPrecision(4))} times the pay`],
     ]),
     '',
-    ...tableLines([
+    ...alignRows([
       ['cheat', 'pay saved (g)', 'sampled (d)', 'convicted', 'gain over honest work'],
       rowOf(`skip ${skipping.falseSegments} of ${parameters.segments} segments`, skipping),
       rowOf('one false segment, then a state that needs no work', shortcut),
@@ -52,7 +53,7 @@ function shirkingLines(
   const leases = payMax === null ? 'of every size' : `that pay up to ${groupDigits(payMax)}`;
   return [
     '',
-    ...tableLines([
+    ...alignRows([
       ['audits with a planted error (f)', percent(planted)],
       ['loss of an auditor that misses one (A + F)', `${loss} times the pay`],
       ['gain of confirming without a check', signed(advantage)],

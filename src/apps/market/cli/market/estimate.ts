@@ -1,6 +1,7 @@
-/** `orrery market estimate`. */
 import type { Value, ValueMap } from '../../../../kernel/codec.ts';
 import type { Unsigned } from '../../../../kernel/numbers/integers.ts';
+/** `orrery market estimate`. */
+import { alignRows } from '../../../../kernel/text/aligned-lines.ts';
 import { counted, groupDigits, printable } from '../../../../kernel/text/plain-words.ts';
 import { byteClassesMax } from '../../../../ml/data/labels.ts';
 import { isLess } from '../../../../protocols/chain/ledger/amounts.ts';
@@ -26,7 +27,7 @@ import { pickWitnessLimit, type WitnessLimit } from '../../../../protocols/marke
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import type { Surroundings } from '../../../../terminal/surroundings.ts';
 import { amountOf, countOf, decimal } from '../../../chain/cli/flags.ts';
-import { show, tableLines } from '../../../chain/cli/outcomes.ts';
+import { show } from '../../../chain/cli/outcomes.ts';
 import { planEstimatedPost, type EstimatedPost } from './estimated-post.ts';
 import { jobOfScenario, loadMarket, type LoadedMarket, type MarketFlags, type ScenarioJob } from './market-scenario.ts';
 import type { PostFlags } from './posting/settings.ts';
@@ -121,7 +122,7 @@ function linesOf(plan: JobPlan, { gas, units, auditBudget, now, atWorst, lease, 
   return [
     `${counted(plan.steps, 'step')} of ${groupDigits(plan.stepGas)} gas: ${groupDigits(gas)} gas in ${counted(units, 'unit')}.`,
     '',
-    ...tableLines([
+    ...alignRows([
       ['the sponsor pays', 'now', `after ${counted(plan.waitBlocks, 'full block')}`],
       ['reward', tokens(plan.reward), tokens(plan.reward)],
       ['audit budget, refunded if unused', tokens(auditBudget), tokens(auditBudget)],

@@ -1,15 +1,16 @@
-/** `orrery market jobs`: lists all jobs of a chain and the data products on offer, or shows one job or product. */
 import { compareJobs, isOpenJob, jobColumns, jobsTable } from '../../../../actors/chain/explorer/job-summary.ts';
 import { ownerStandingOf, type Overview } from '../../../../actors/market/explorer/overview.ts';
 import { namingOf, productsTable, shortId } from '../../../../actors/market/explorer/tables.ts';
 import type { ValueMap } from '../../../../kernel/codec.ts';
+/** `orrery market jobs`: lists all jobs of a chain and the data products on offer, or shows one job or product. */
+import { alignRows } from '../../../../kernel/text/aligned-lines.ts';
 import { counted, printable } from '../../../../kernel/text/plain-words.ts';
 import { productKey, type Product } from '../../../../protocols/market/data-leases/entries.ts';
 import { CommandRefused } from '../../../../terminal/command-refused.ts';
 import { localNamesOf } from '../../../chain/cli/accounts.ts';
 import { decimal, isDigest, type Call } from '../../../chain/cli/flags.ts';
 import { completedId, isIdPrefix, linesOf, summaryJson } from '../../../chain/cli/job-view.ts';
-import { tableLines, type Shown } from '../../../chain/cli/outcomes.ts';
+import { type Shown } from '../../../chain/cli/outcomes.ts';
 import { readerOf, type Reader } from '../../../chain/cli/reader.ts';
 import { shownJob } from '../../../chain/cli/reading.ts';
 import { readState, type State } from '../../../chain/cli/state.ts';
@@ -92,12 +93,12 @@ function shownProduct({ reader, overview }: JobSources, entry: Product): Shown {
     ['consents', entry.manifests],
     ['as its owner says', details],
   ];
-  return reader.shown(productJson(overview, entry), tableLines(rows));
+  return reader.shown(productJson(overview, entry), alignRows(rows));
 }
 
 function shownRecord(record: OwnJob): Shown {
   const rows = recordRow(record, record.job).map((text, column) => [jobColumns[column]!, printable(text)]);
-  return { json: recordJson(record), lines: tableLines(rows.filter(([, text]) => text !== '')) };
+  return { json: recordJson(record), lines: alignRows(rows.filter(([, text]) => text !== '')) };
 }
 
 /** Shows the requester's record of a sharded job, and the pieces of that job that the state proves. */

@@ -1,12 +1,13 @@
-/** The view of one job of the market: of work, of work that the ledger has deleted, or a lease of data. */
 import type { ValueMap } from '../../../../kernel/codec.ts';
+/** The view of one job of the market: of work, of work that the ledger has deleted, or a lease of data. */
+import { alignRows } from '../../../../kernel/text/aligned-lines.ts';
 import { counted } from '../../../../kernel/text/plain-words.ts';
 import { dataLeaseKey, type DataLease } from '../../../../protocols/market/data-leases/entries.ts';
 import { marketJobKey, type MarketJob } from '../../../../protocols/market/entries.ts';
 import { outcomeKey, type Outcome } from '../../../../protocols/market/jobs/outcomes.ts';
 import { decimal } from '../../../chain/cli/flags.ts';
 import { summaryJson, summaryRows } from '../../../chain/cli/job-view.ts';
-import { tableLines, type Shown } from '../../../chain/cli/outcomes.ts';
+import { type Shown } from '../../../chain/cli/outcomes.ts';
 import type { Reader } from '../../../chain/cli/reader.ts';
 import { readStateIfListed } from '../../../chain/cli/state.ts';
 import { leaseOfData } from './from-state.ts';
@@ -51,13 +52,13 @@ function shownWork(reader: Reader, job: MarketJob, summaryOf: SummaryOfWork): Sh
   }
   for (const { node, finding } of lease?.seats ?? []) rows.push(['auditor', `${node}: ${finding ?? 'no finding yet'}`]);
   if (dispute !== null) rows.push(['dispute', `about the ${dispute.subject}, by ${dispute.challenger}`]);
-  return reader.shown(workJson(job, summaryOf), tableLines(rows));
+  return reader.shown(workJson(job, summaryOf), alignRows(rows));
 }
 
 function shownOutcome(reader: Reader, id: string, outcome: Outcome): Shown {
   const summary = summaryOfOutcome(id, outcome);
   const workFields = { steps: outcome.steps, deadline: outcome.endedAt, reward: decimal(outcome.reward) };
-  return reader.shown({ ...summaryJson(summary), ...workFields }, tableLines(summaryRows(summary)));
+  return reader.shown({ ...summaryJson(summary), ...workFields }, alignRows(summaryRows(summary)));
 }
 
 function shownData(reader: Reader, lease: DataLease): Shown {
@@ -71,7 +72,7 @@ function shownData(reader: Reader, lease: DataLease): Shown {
     ['consents', manifests],
     ['artifact', artifact ?? 'none'],
   ];
-  return reader.shown({ ...summaryJson(summary), product, owner, manifests, artifact }, tableLines(rows));
+  return reader.shown({ ...summaryJson(summary), product, owner, manifests, artifact }, alignRows(rows));
 }
 
 /** Describes the job, the ended job or the lease of data that has this id. Returns undefined if the market has none. */

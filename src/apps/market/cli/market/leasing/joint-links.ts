@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { between } from '../../../../../authoring/protocols/define.ts';
 import { toHex } from '../../../../../kernel/encoding/bytes.ts';
+import { alignRows } from '../../../../../kernel/text/aligned-lines.ts';
 import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import { sha256Node } from '../../../../../platform/sha256.ts';
 import { findSteps } from '../../../../../protocols/learning/private-training/artifact-steps.ts';
@@ -15,7 +16,6 @@ import type { AnyConsent } from '../../../../../protocols/personal-data/consent.
 import { withHash } from '../../../../../protocols/personal-data/documents.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { decimal } from '../../../../chain/cli/flags.ts';
-import { tableLines } from '../../../../chain/cli/outcomes.ts';
 import { readBytes, type Found } from '../../../../learning/cli/privacy/document-files.ts';
 import { jointFiles, jointFormat, leaseFiles } from './folder.ts';
 import {
@@ -174,7 +174,7 @@ export async function followJointLinks(folder: string, given: Given): Promise<Fo
     ...privacyLines(members),
     'Proved:',
     `  Merging every round again gives this model, ${shortHex(sha256)}, from these leases alone:`,
-    ...tableLines(links),
+    ...alignRows(links),
     ...absent.map((id) => `  The terms also name product ${shortHex(id)}, of which no round is in the model.`),
     ...trustLines('Each owner', checkpoint),
   ];

@@ -5,6 +5,7 @@
 import { dirname, join } from 'node:path';
 import * as Schema from 'effect/Schema';
 import { toHex } from '../../../../../kernel/encoding/bytes.ts';
+import { alignRows } from '../../../../../kernel/text/aligned-lines.ts';
 import { counted } from '../../../../../kernel/text/plain-words.ts';
 import { decodeText } from '../../../../../kernel/text/text-encoding.ts';
 import { sha256Node } from '../../../../../platform/sha256.ts';
@@ -22,7 +23,7 @@ import { withHash } from '../../../../../protocols/personal-data/documents.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { readFile } from '../../../../chain/cli/files.ts';
 import { decimal } from '../../../../chain/cli/flags.ts';
-import { ChainFailed, tableLines } from '../../../../chain/cli/outcomes.ts';
+import { ChainFailed } from '../../../../chain/cli/outcomes.ts';
 import { verifiedProof } from '../../../../chain/cli/trusting.ts';
 import { Verifier } from '../../../../chain/cli/verifier.ts';
 import { verifyArtifact } from '../../../../learning/cli/privacy/artifacts.ts';
@@ -166,7 +167,7 @@ export async function followLinks(artifactFile: string, given: Given): Promise<F
   const { artifact, artifactLines, lease, height, round, terms } = linked;
 
   const place = `round ${round} of ${lease.rounds}${round > lease.done ? ', which the requester had not confirmed' : ''}`;
-  const links = tableLines([
+  const links = alignRows([
     ['  model → artifact', `the artifact names the SHA-256 of ${modelFile}, ${shortHex(artifact.model.sha256)}`],
     ['  artifact → lease', `final block ${height} has its hash, ${shortHex(artifact.hash)}, for ${place}`],
     ['  lease → terms', `the lease commits to the values in ${beside('terms')}, and the artifact agrees with them`],

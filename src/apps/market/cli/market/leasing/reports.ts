@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import * as Schema from 'effect/Schema';
 import { toBigInt } from '../../../../../kernel/numbers/integers.ts';
+import { alignRows } from '../../../../../kernel/text/aligned-lines.ts';
 import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import { deliveryFaults } from '../../../../../protocols/market/data-leases/delivery.ts';
 import { leaseOperations, type LeaseReport } from '../../../../../protocols/market/data-leases/operations.ts';
@@ -10,7 +11,7 @@ import { requesterOperations } from '../../../../../protocols/market/posting/ope
 import { Name } from '../../../../../protocols/personal-data/documents.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { countOf, decimal, type Call } from '../../../../chain/cli/flags.ts';
-import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
+import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { describePauseChange } from '../../../../chain/cli/pauses.ts';
 import { modelCommandOf, partyOf, type PartyNode } from '../party.ts';
 
@@ -84,7 +85,7 @@ function shownJoint(report: LeaseReport, members: NonNullable<LeaseReport['membe
     },
     lines: [
       `Joint lease ${shortHex(report.lease)} is ${statusWords(report)}: ${progress}.`,
-      ...tableLines(rows),
+      ...alignRows(rows),
       ...departures,
     ],
   };

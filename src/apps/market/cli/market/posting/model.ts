@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import type { ValueMap } from '../../../../../kernel/codec.ts';
+import { alignRows } from '../../../../../kernel/text/aligned-lines.ts';
 import { addVersion } from '../../../../../platform/model-version.ts';
 import { isEmptyOrBeginsAs } from '../../../../../platform/own-files.ts';
 import { replaceFile } from '../../../../../platform/whole-file.ts';
@@ -18,7 +19,7 @@ import type { Form, JobSummary } from '../../../../../protocols/market/posting/o
 import { averageStates } from '../../../../../protocols/market/posting/shards.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import type { Call } from '../../../../chain/cli/flags.ts';
-import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
+import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { readerOf } from '../../../../chain/cli/reader.ts';
 import { notVerified } from '../../../../chain/cli/verifier.ts';
 import type { DeclarationFlags } from '../../../../learning/cli/consent-flags.ts';
@@ -161,5 +162,5 @@ export async function fetchModel(call: Call<ModelFlags>, text: string): Promise<
     job.sharding === undefined ? '' : `, the mean of ${job.sharding.averaged.length} of ${job.sharding.shards} shards`;
   const rows = [['file', out], ['state', `${digest}${origin}`], ...(form === null ? [] : formRows(form, job.accuracy))];
   const resultLines = result === undefined ? [] : listResultLines(result);
-  return verified(json, [`${standingWords(job)}.`, ...tableLines(rows), ...resultLines]);
+  return verified(json, [`${standingWords(job)}.`, ...alignRows(rows), ...resultLines]);
 }

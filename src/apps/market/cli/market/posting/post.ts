@@ -1,4 +1,5 @@
 /** `orrery market post`: hands a job to the requester's node, and waits until it is funded. */
+import { alignRows } from '../../../../../kernel/text/aligned-lines.ts';
 import { counted, printable } from '../../../../../kernel/text/plain-words.ts';
 import {
   pieceBytesMax,
@@ -10,7 +11,7 @@ import {
 import { adviseProviders } from '../../../../../protocols/market/result/tuning.ts';
 import { CommandRefused } from '../../../../../terminal/command-refused.ts';
 import { decimal, type Call } from '../../../../chain/cli/flags.ts';
-import { ChainFailed, tableLines, type Shown } from '../../../../chain/cli/outcomes.ts';
+import { ChainFailed, type Shown } from '../../../../chain/cli/outcomes.ts';
 import { digestOf } from '../../vm/files.ts';
 import { modelCommandOf } from '../party.ts';
 import { readMaterial } from './material.ts';
@@ -98,7 +99,7 @@ export async function post(call: Call<PostFlags>, file: string): Promise<Shown> 
   return {
     json: { ...jobJson(job), isNew, ...terms },
     lines: [
-      ...tableLines([
+      ...alignRows([
         ['job', job.job],
         ['name', titleOf(job)],
         ['status', printable(job.status)],
