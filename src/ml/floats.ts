@@ -37,3 +37,21 @@ export function copyFloats(target: Float32Array, source: Float32Array): void {
   if (source.length < nativeCopyLengthMin) target.set(source);
   else copyBytes(bytesOfFloats(target), bytesOfFloats(source));
 }
+
+/** Shorter rows are copied faster number by number, because a view of each would cost more than its copy. */
+const viewedRowLengthMin = 64;
+
+/** Copies the `rows` of a matrix whose rows have `length` numbers, one after another. */
+export function copyRows<Numbers extends Float32Array | Uint8Array>(
+  matrix: Numbers,
+  rows: ArrayLike<number>,
+  length: number,
+  into: Numbers,
+): void {
+  for (let place = 0; place < rows.length; place += 1) {
+    const from = rows[place]! * length;
+    const to = place * length;
+    if (length >= viewedRowLengthMin) into.set(matrix.subarray(from, from + length), to);
+    else for (let at = 0; at < length; at += 1) into[to + at] = matrix[from + at]!;
+  }
+}

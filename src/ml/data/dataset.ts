@@ -15,7 +15,7 @@
  */
 import { assert } from '../../kernel/assert.ts';
 import { concatBytes } from '../../kernel/encoding/bytes.ts';
-import { bytesOfFloats, floatsOfBytes } from '../floats.ts';
+import { bytesOfFloats, copyRows, floatsOfBytes } from '../floats.ts';
 import { bytesOfLabels, bytesPerLabel, labelsOfBytes, newLabels, type LabelArray } from './labels.ts';
 import { hasText, joinText, selectText, textBytesMax } from './texts.ts';
 
@@ -115,6 +115,8 @@ export const datasetHeaderBytes = 32;
 export const sampleSideMax = 4_096;
 /** Maximum number of samples in a dataset. */
 export const samplesMax = 10_000_000;
+/** Maximum size of an encoded dataset. It is below the 2 GiB that Node reads or writes in one call. */
+export const datasetBytesMax = 2_000_000_000;
 /** Maximum number of classes, or of targets per sample. */
 export const classesMax = 65_535;
 /** Token ids are kept as float32, which holds every whole number below this. */
@@ -330,9 +332,9 @@ export function selectSamples<Kind extends Dataset>(dataset: Kind, indices: Arra
     const index = indices[position]!;
     assert(index >= 0 && index < dataset.labels.length, `sample ${index} is not in the dataset`);
     labels[position] = dataset.labels[index]!;
-    values.set(from.subarray(index * size, (index + 1) * size), position * size);
-    targets?.set(dataset.targets!.subarray(index * classes, (index + 1) * classes), position * classes);
   }
+  copyRows(from, indices, size, values);
+  if (targets !== undefined) copyRows(dataset.targets!, indices, classes, targets);
   return {
     ...common,
     labels,

@@ -3,11 +3,11 @@
  *
  * All scaling statistics are computed from the training samples only.
  */
-import { limits } from '../../kernel/limits.ts';
 import { inNaturalOrder } from '../../kernel/text/natural-order.ts';
 import { counted } from '../../kernel/text/plain-words.ts';
 import {
   DatasetRefused,
+  datasetBytesMax,
   datasetHeaderBytes,
   pixelStatistics,
   sampleSideMax,
@@ -237,7 +237,7 @@ export function refuseTooLarge(
     (readTargets === undefined ? 0 : 4 * classes) +
     labelAndOwner +
     person;
-  const most = Math.floor((limits.blobBytesMax - 2 * datasetHeaderBytes) / each);
+  const most = Math.floor((datasetBytesMax - 2 * datasetHeaderBytes) / each);
   if (rows > most) {
     throw new DatasetRefused(
       name,

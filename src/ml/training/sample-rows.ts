@@ -1,6 +1,7 @@
 /** Writes samples into kernel memory as normalised network inputs, one row each. */
 import { copyBytes } from '../../kernel/storage/shared-bytes.ts';
 import { featuresPerSample, normalisedPixels, type Dataset } from '../data/dataset.ts';
+import { copyRows } from '../floats.ts';
 import { floatBytes, type KernelMemory } from './kernel-memory.ts';
 
 /** Up to this size, all pixels are copied into the kernels' memory at once: that is faster than a copy for each use. */
@@ -32,6 +33,9 @@ export class SampleRows {
   write(samples: Uint32Array, into: number): void {
     const memory = this.#memory;
     const features = this.#features;
+    if ('values' in this.#dataset) {
+      return copyRows(this.#dataset.values, samples, features, memory.floatsAt(into, samples.length * features));
+    }
     const pixels = memory.bytesAt(this.#pixels, features);
     for (let row = 0; row < samples.length; row += 1) {
       const sample = samples[row]!;
@@ -40,8 +44,6 @@ export class SampleRows {
       const end = first + features;
       if (this.#hasAllPixels) {
         memory.kernels.look(this.#pixels + first, features, this.#table, at);
-      } else if ('values' in this.#dataset) {
-        memory.floatsAt(at, features).set(this.#dataset.values.subarray(first, end));
       } else {
         pixels.set(this.#dataset.pixels.subarray(first, end));
         memory.kernels.look(this.#pixels, features, this.#table, at);

@@ -49,6 +49,7 @@ interface Wait {
   readonly valueUs: Micros;
   readonly peers: number;
   readonly transfer: TimedTransfer | undefined;
+  readonly computingUs: Micros;
 }
 
 /** What a piece adds to its share of a message, about (host/carriage/pieces.ts). */
@@ -122,7 +123,8 @@ function fitToNetwork(scenario: ResolvedScenario, registry: Registry, sections: 
   const warnings = checkStated(slow.filter(isKept), undefined, figures);
 
   const open = slow.filter((wait) => !isKept(wait));
-  const forKnown = grantGraces(raiseDefaults(sections, open, figures), open, figures);
+  const computing = waits.filter((wait) => wait.computingUs > 0 && !isKept(wait));
+  const forKnown = grantGraces(raiseDefaults(sections, open, figures), [...open, ...computing], figures);
   // Longer periods would slow every start, and direct messages are small enough for the slowest line.
   const deadlines = waits.filter((wait) => !isKept(wait) && wait.timeout.sparesLine !== true);
   const unknown = assumesSlowLines(scenario, registry) ? deadlines : [];
@@ -187,7 +189,7 @@ function grantGraces(prepared: Sections, waits: readonly Wait[], figures: Carrie
     const senders = (figures.hops ?? 1) > 1 && to?.includes(from) === true ? wait.peers + 1 : 1;
     const us = recommendedTimeoutUs(wait, { ...figures, bytesPerSecond: figures.bytesPerSecond / senders });
     const granted = (sections[wait.section]![graceKey] ?? 0) as Micros;
-    sections = withValueAt(sections, [wait.section, graceKey], Math.max(granted, us)) as Sections;
+    sections = withValueAt(sections, [wait.section, graceKey], Math.max(granted, us + wait.computingUs)) as Sections;
   }
   return sections;
 }
@@ -287,9 +289,11 @@ function listWaits(
       // A built-in section whose name a user's section has taken looks for its options under that name.
       const ownName = registry.sections.get(section)!.configures ?? section;
       const asNamed = { ...sections, [ownName]: sections[section]! };
-      const transfer = timeout.transfer?.({ sections: asNamed, counts: countsOf(scenario), peers });
+      const input = { sections: asNamed, counts: countsOf(scenario), peers };
+      const transfer = timeout.transfer?.(input);
+      const computingUs = timeout.computingUs?.(input) ?? 0;
       if (timeout.ifTooShort === 'refusal' && over !== undefined) checkSize(transfer, section, over);
-      return [{ section, timeout, path, preparedPath, valueUs, peers, transfer }];
+      return [{ section, timeout, path, preparedPath, valueUs, peers, transfer, computingUs }];
     }),
   );
 }

@@ -69,6 +69,8 @@ export interface CarriedTimeout {
    * is unknown. That can be hours, so a role grants it only to peers that show signs of life.
    */
   readonly graceKey?: string;
+  /** What the grace also allows for the computing of the peers, on any line. */
+  readonly computingUs?: (input: TransferInput) => Micros;
   /** Another key of the section. If a scenario states that key, this entry does not apply. */
   readonly unlessStated?: string;
   /**

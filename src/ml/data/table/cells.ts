@@ -13,8 +13,8 @@ import { categoryText, isMissing, quickNumber, visibleText, writtenNumber, type 
 
 /** Maximum number of distinct strings tracked per column; a column with more is useless as a feature. */
 export const textsMax = 1_000;
-/** Maximum number of cells: as many float32 values as fit in a blob of 256 MiB. */
-export const cellsMax = 64 * 1024 * 1024;
+/** Maximum number of cells: they take 2 GiB while the table is read. */
+export const cellsMax = 256 * 1024 * 1024;
 const blockCells = 128 * 1024;
 
 /**

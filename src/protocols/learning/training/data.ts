@@ -12,7 +12,7 @@ import { ownName, type OwnOptions } from '../../../ml/data/own-options.ts';
 import type { Partition } from '../../../ml/data/partitions.ts';
 import { recoded, scalesOf } from '../../../ml/data/recoding.ts';
 import { modelColumnsOf } from '../../../ml/data/table/earlier-model.ts';
-import { mergedSamplesMax } from '../../../ml/merging/merge.ts';
+import { samplesUnitFor } from '../../../ml/merging/merge.ts';
 import { ownOptionsOf, requireFittingWords, type ReadingWords, type WrittenData } from '../../data-sets/words.ts';
 import { describeConsentFeature } from './consent-features.ts';
 import { describePersonFeature, refuseDividedPersons } from './data-persons.ts';
@@ -26,7 +26,7 @@ import {
   type SectionProvenance,
   type RawStartOptions,
 } from './provenance.ts';
-import type { WithWay } from './site-options.ts';
+import type { SiteOptions, WithWay } from './site-options.ts';
 import { hasSites } from './site-shape.ts';
 import { dealSites, fittedShape, notesOnSites, makeSiteSettings } from './sites.ts';
 
@@ -67,7 +67,8 @@ export function prepareData(
   const { train, test, ...fitted } = loadTrainAndTest(raw, input);
   refuseDividedPersons(raw, train, workers);
   const parts = { train: input.write(encodeDataset(train)), test: input.write(encodeDataset(test)) };
-  return { options: { partition, ...parts, ...provenanceOf(fitted, raw, input) }, train };
+  const unit = chooseSamplesUnit(train.labels.length, workers, input);
+  return { options: { partition, ...parts, ...unit, ...provenanceOf(fitted, raw, input) }, train };
 }
 
 /** The model is fitted to a probe of the declared shape. */
@@ -217,7 +218,6 @@ export function loadTrainAndTest(
   const definition = present(findDataset(raw.dataset, readingOptionsOf(raw, files)), `dataset ${raw.dataset}`);
   try {
     const parts = definition.load({ files, gunzip, seed: raw.seed });
-    refuseTooMany(parts.train.labels.length);
     const samples = definition.samples?.({ files, gunzip });
     if (samples === undefined) return parts;
     const earlier = encodingIn(readStartMetadata(raw, files) ?? {});
@@ -250,13 +250,15 @@ function refuseEarlierModel(raw: RawDataOptions, cause: string | undefined): voi
   throw new SectionRefused(`the earlier model ${cause}. ${remedy}`, [key]);
 }
 
-/** Updates are weighted by sample count, so beyond this limit no round could merge the updates of all workers. */
-function refuseTooMany(samples: number): void {
-  if (samples < mergedSamplesMax) return;
-  throw new SectionRefused(
-    `${samples} training samples are more than the ${mergedSamplesMax - 1} that a round can weigh`,
-    ['dataset'],
-  );
+/** A round may weigh some rows twice: when a worker has left, the others get its rows while its update still counts. */
+const weightReserveFactor = 4;
+
+/** The unit in which a merge counts the rows, if they are too many to count singly. */
+function chooseSamplesUnit(rows: number, workers: number, { withoutData = [] }: PrepareInput): SiteOptions {
+  // A worker without data claims as many rows as the others have on average, rounded up.
+  const claimedRows = withoutData.length * Math.ceil(rows / Math.max(1, workers - withoutData.length));
+  const weight = rows + claimedRows;
+  return samplesUnitFor(weight) === 1 ? {} : { samplesUnit: samplesUnitFor(weightReserveFactor * weight) };
 }
 
 /** Up to this many workers, `iid` divides ten thousand rows in less than a second. */

@@ -24,7 +24,6 @@ import type { SummaryUse } from '../../../authoring/protocols/sections/section-s
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { parseNodeId } from '../../../kernel/ids.ts';
 import type { BlobRef } from '../../../kernel/storage/blobs.ts';
-import { decodeDataset } from '../../../ml/data/dataset.ts';
 import { quadraticSamplesPerWorker } from '../../../ml/models/quadratic.ts';
 import type { AggregationRule } from '../../../ml/rules/aggregation-rule.ts';
 import { takesEachUpdate } from '../../../ml/strategies/strategy.ts';
@@ -73,11 +72,13 @@ import {
   type LearningOptions,
 } from './learning.ts';
 import {
+  chooseWork,
   localWorkOptionFields,
   refuseTooManySteps,
   refuseUnfitLocalWork,
-  withPlaceholderEpochs,
+  withAutomaticWork,
   withoutEpochsIfStepsAreSet,
+  type Work,
 } from './local-work.ts';
 import { maskOptionFields, roundsExposure, withDefaultMasks } from './masks.ts';
 import { modelModules } from './model.ts';
@@ -104,7 +105,7 @@ import {
   withDefaultFigures,
   withDefaultScore,
 } from './site-metrics.ts';
-import { federatedRounds } from './site-options.ts';
+import { federatedRounds, unitField } from './site-options.ts';
 import { hasSites, siteOptionFields, withPrediction } from './site-shape.ts';
 import { policyFiles, refuseOptionsUnfitForSites, siteHooks } from './sites.ts';
 import { asStatistics, refuseUnfitStatistics, statisticsOptionFields, withStatistics } from './statistics.ts';
@@ -156,11 +157,7 @@ const RawTrainingOptions = Schema.Struct({
   ...earlyStoppingOptionFields,
   ...resumeOptionFields,
   ...aggregationOptionFields,
-  localEpochs: withDefault(between(1, 1_000), 2).annotateKey(
-    about('Passes over its shard that a worker makes a round.'),
-  ),
   ...localWorkOptionFields,
-  batch: withDefault(between(1, 65_536), 32).annotateKey(about('Samples of one step.')),
   momentum: withDefault(numberBetween(0, 1), 0.9).annotateKey(about('Momentum, reset each round.')),
   ...regulariserOptionFields,
   ...strategyOptionFields,
@@ -181,7 +178,7 @@ const RawTrainingOptions = Schema.Struct({
   ),
 });
 
-type RawOptions = typeof RawTrainingOptions.Type;
+type RawOptions = Omit<typeof RawTrainingOptions.Type, keyof Work> & Work;
 
 /** `config.training` of every role that speaks the protocol. */
 export type TrainingConfig = Omit<
@@ -251,27 +248,28 @@ function refuseWhatCannotWork(raw: RawOptions, counts: PrepareInput['counts']): 
 
 /** Makes `TrainingConfig` of the decoded section. Throws `SectionRefused`. */
 function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
-  const section = withPlaceholderEpochs(decoded);
-  const raw = section as unknown as RawOptions;
-  refuseWhatCannotWork(raw, input.counts);
+  const beforeData = { ...decoded, ...chooseWork(decoded, 0) } as unknown as RawOptions;
+  refuseWhatCannotWork(beforeData, input.counts);
   const writtenBlobs = new Map<string, Uint8Array>();
   const write = (bytes: Uint8Array): BlobRef => {
     const ref = input.write(bytes);
     writtenBlobs.set(ref.blob, bytes);
     return ref;
   };
-  const modelAndData = prepareLearning(withPrediction(raw), { ...input, write }, (train) =>
-    refuseTooManySteps(raw, train),
-  );
+  const workers = input.counts['worker'] ?? 0;
+  let rows = 0;
+  const modelAndData = prepareLearning(withPrediction(beforeData), { ...input, write }, (train) => {
+    refuseTooManySteps(beforeData, train);
+    rows = train.labels.length;
+  });
+  const section: ValueMap = { ...decoded, ...chooseWork(decoded, rows / workers) };
+  const raw = section as unknown as RawOptions;
   // The steps below read the rule as the scenario names it. The prepared rule replaces it in the result.
   const learning = { aggregate: ruleOf(raw), ...withStatistics(raw, modelAndData, input) };
-  const samplesIn = (data: BlobRef): number =>
-    decodeDataset(writtenBlobs.get(data.blob)!, 'training set').labels.length;
   const read = ({ blob }: BlobRef): Uint8Array => writtenBlobs.get(blob)!;
-  const workers = input.counts['worker'] ?? 0;
   const weighing = prepareWeighing(raw, learning, input);
   const strategy = withShareOfRound(
-    prepareStrategy(raw, { ...learning, ...weighing }, input, samplesIn),
+    prepareStrategy(raw, { ...learning, ...weighing }, input, () => rows),
     raw,
     weighing,
     workers,
@@ -285,7 +283,7 @@ function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
       vectors: vectorsOfUpdate(strategy),
       keepsState: keepsWorkerState(strategy),
       earlier: findEarlierAccount(raw, input.files, learning.modelProvenance),
-      rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : samplesIn(learning.train) / workers,
+      rowsPerWorker: learning.train === null ? quadraticSamplesPerWorker : rows / workers,
     });
   const ruleSettings = { ...raw, ...learning, rootSteps: raw.localSteps };
   const preparedRule = prepareAggregation(raw, ruleSettings, updatesPerRound(raw, workers), {
@@ -309,7 +307,7 @@ function prepareTraining(decoded: ValueMap, input: PrepareInput): ValueMap {
     ...strategy,
     ...prepareParticipation(raw, input),
     ...prepareWithoutData(input),
-    ...(isWeightedByAssignedRows && prepareRowClaims(aggregate, () => samplesIn(learning.train!), input)),
+    ...(isWeightedByAssignedRows && prepareRowClaims({ rule: aggregate, ...unitField(learning) }, rows, input)),
     ...privacyOptions,
     ...dealTables(raw, input, 'worker'),
     ...compressionOptions,
@@ -335,6 +333,7 @@ const defaultingSteps: readonly ((section: ValueMap, input: DefaultsInput) => Va
   (section, input) => withPrivateDefaults(section, input, federatedRounds),
   asStatistics,
   withoutEpochsIfStepsAreSet,
+  withAutomaticWork,
   withDefaultComparison,
   (section, input) => withSiteNames(section, input, federatedRounds.role),
   withDefaultResting,

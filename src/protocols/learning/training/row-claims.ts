@@ -16,14 +16,14 @@ export interface RowClaimOptions {
   readonly rowClaims?: { readonly workers: readonly NodeId[]; readonly rowsMax: number };
 }
 
-/** The mean adds whole numbers, so all updates together must stay below `mergedSamplesMax`. The other rules have no such limit. */
+/** The mean adds whole numbers, so all updates together must stay below `mergedSamplesMax` units. The other rules have no such limit. */
 export function prepareRowClaims(
-  rule: AggregationRule,
-  countDealtRows: () => number,
+  { rule, samplesUnit = 1 }: { readonly rule: AggregationRule; readonly samplesUnit?: number },
+  dealtRows: number,
   { rowClaimers = [] }: PrepareInput,
 ): RowClaimOptions {
   if (rowClaimers.length === 0) return {};
-  const rowsMaxUnderMean = Math.floor((mergedSamplesMax - 1 - countDealtRows()) / rowClaimers.length);
+  const rowsMaxUnderMean = Math.floor((mergedSamplesMax * samplesUnit - 1 - dealtRows) / rowClaimers.length);
   return { rowClaims: { workers: rowClaimers, rowsMax: rule.name === 'mean' ? rowsMaxUnderMean : claimedRowsMax } };
 }
 

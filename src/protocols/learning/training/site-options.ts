@@ -70,6 +70,8 @@ export type SiteRefusal = { readonly refused: string };
 
 export type SiteOptions = {
   readonly sites?: Sites;
+  /** As that of `sites`, for a large data set that is dealt to the workers. */
+  readonly samplesUnit?: number;
   /** Only in the configuration of that site's worker. */
   readonly site?: SiteData | SiteRefusal;
   /** Only at that site's worker. A deployed site always has a policy, and a simulated site if it has a policy.yaml. */
@@ -86,9 +88,10 @@ const unread: SiteData = { train: null, test: null, samples: 0, testSamples: 0 }
 /** The data of a worker's site. There are none where the trainer reads them, or where they were refused. */
 export const siteDataOf = ({ site = unread }: SiteOptions): SiteData => ('refused' in site ? unread : site);
 
-/** The field that tasks and acts need to weigh the updates of sites. */
-export const unitField = ({ sites }: SiteOptions): { readonly samplesUnit?: number } =>
-  sites === undefined ? {} : { samplesUnit: sites.samplesUnit };
+/** The field that tasks and acts need to weigh updates of many rows. */
+export function unitField({ sites, samplesUnit = sites?.samplesUnit }: SiteOptions): { readonly samplesUnit?: number } {
+  return samplesUnit === undefined ? {} : { samplesUnit };
+}
 
 /**
  * Why a site's count of samples is refused; undefined if it is valid. The text omits the count, which secure

@@ -18,6 +18,7 @@ import type { DefaultsInput } from '../../../authoring/protocols/sections/sectio
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { counted, groupDigits } from '../../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
+import { ownName } from '../../../ml/data/own-options.ts';
 import { parameterCount } from '../../../ml/models/models.ts';
 import { largestWeights, largestSumOfWeights, updateBytesOf } from './blob-sizes.ts';
 import type { TrainingConfig } from './options.ts';
@@ -164,6 +165,22 @@ function transferOfShards(input: TransferInput): TimedTransfer {
   };
 }
 
+/** A worker of usual speed trains on less than this within the plain `roundTimeout`. */
+const largeShardBytesMin = 1_000_000;
+/** The default model takes about a hundredth of this on a simulated device of usual speed. */
+const computingUsPerByte = 100;
+
+/**
+ * How long a round waits for workers that are alive and train on large shards of a user's data. Otherwise the same slow
+ * workers would miss every round, and the model would never see their rows.
+ */
+function computingUsOfRound(input: TransferInput): Micros {
+  const { dataset, localEpochs } = optionsOf(input);
+  const { largestBytes: shardBytes } = transferOfShards(input);
+  const isLarge = ownName(dataset) !== undefined && shardBytes >= largeShardBytesMin;
+  return isLarge ? Math.min(allowanceSecondsMax * microsPerSecond, localEpochs * shardBytes * computingUsPerByte) : 0;
+}
+
 const transferOfUpdate = (input: TransferInput): TimedTransfer =>
   toEachPeer('updates', updateBytesOf(optionsOf(input)), 1);
 
@@ -183,6 +200,7 @@ export const carriedTrainingTimeouts: readonly CarriedTimeout[] = [
     ...withWorkers,
     key: 'roundTimeout',
     graceKey: 'roundGraceUs',
+    computingUs: computingUsOfRound,
     roundTrips: 6,
     transfer: transferOfRound,
     ifTooShort: 'refusal',
