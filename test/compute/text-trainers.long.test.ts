@@ -25,7 +25,7 @@ def predict(weights, job):
     return count(job.x) @ weights["w"]
 def evaluate(weights, job):
     if job.y is None:
-        return {"loss": 2, "accuracy": 0.25, "bleu": 0.5}
+        return {"loss": 2, "accuracy": 0.25, "bleu": 0.5, "scored_tokens": 9 * len(job.x)}
     return {"loss": 1, "accuracy": np.mean(predict(weights, job).argmax(1) == job.y)}
 def measure(job):
     note(job)
@@ -124,6 +124,75 @@ test.for([
     expect(project.calls().map(({ y }) => y)).toEqual(Array(6).fill(null));
   },
 );
+
+/** Each letter is a token, whose loss is its place in the alphabet. Only "a" is predicted. */
+const letterTrainer = `from orrery_trainer import serve
+import numpy as np
+def score(job):
+    losses = np.array([ord(letter) - 96 for text in job.x for letter in text])
+    own = {"perplexity": np.exp(losses.mean()), "length": len(losses) / len(job.x)}
+    return {"loss": losses.mean(), "accuracy": np.mean(losses == 1), "scored_tokens": len(losses), **own}
+serve(lambda job: {"w": np.zeros(2)}, lambda w, job: ({"w": w["w"] + 1}, score(job)), lambda w, job: score(job))`;
+
+/** The sites hold out 10 texts each, with 500, 20 and 80 tokens in all. */
+function makeLetterProject(context: TestContext, training: object, words: object = {}): TextProject {
+  const section = { dataset: 'sites', sites: { folder: 'letters', columns: { text: 'text' } }, trainAlone: 'never' };
+  const project = new TextProject(context, { ...section, ...training }, words);
+  project.write('train.py', letterTrainer);
+  for (const text of ['a'.repeat(50), 'ee', 'b'.repeat(8)]) {
+    for (const [name, length] of [
+      ['train', 30],
+      ['test', 10],
+    ] as const) {
+      project.write(`letters/${text[0]}/${name}.jsonl`, asJsonLines(Array.from({ length }, () => ({ text }))));
+    }
+  }
+  return project;
+}
+
+const lossOfLetters = (500 * 1 + 20 * 5 + 80 * 2) / 600;
+const lettersSection = {
+  dataset: 'sites',
+  sites: { folder: 'letters', columns: { text: 'text' } },
+  rounds: 2,
+  trainer: `"${python}" train.py`,
+};
+
+test.for<[string, object, object, string?]>([
+  ['in rounds', { secureAggregation: 'off' }, {}],
+  ['under masks', { secureAggregation: {} }, {}],
+  ['under a policy', {}, {}, 'metrics: [loss, accuracy, length]'],
+  [
+    'in a swarm',
+    {},
+    {
+      nodes: { bootstrap: 1, 'swarm-peer': 3 },
+      training: undefined,
+      swarm: lettersSection,
+      expect: [{ sometimes: 'round-evaluated' }],
+    },
+  ],
+])('all tokens of all sites weigh alike in the perplexity: %s', async ([, training, words, policy], context) => {
+  const project = makeLetterProject(context, training, words);
+  if (policy !== undefined) project.write('letters/policy.yaml', policy);
+  await project.pass();
+  const { evaluation } = JSON.parse(project.read('run/metrics.json'));
+  expect(evaluation).toMatchObject({
+    samples: 30,
+    scoredTokens: 600,
+    loss: expect.closeTo(lossOfLetters, 9),
+    accuracy: expect.closeTo(500 / 600, 9),
+    metrics: { perplexity: expect.closeTo(Math.exp(lossOfLetters), 9), length: expect.closeTo(20, 9) },
+  });
+  expect(evaluation.metrics['train.loss'] ?? lossOfLetters).toBeCloseTo(lossOfLetters, 9);
+});
+
+test('sites that do not count their tokens give no perplexity', async (context) => {
+  const project = makeLetterProject(context, {});
+  project.write('train.py', letterTrainer.replace('"scored_tokens": len(losses), ', ''));
+  expect(await project.pass()).toContain('there is no perplexity: let evaluate return the number of its tokens');
+  expect(JSON.parse(project.read('run/metrics.json')).evaluation.metrics).not.toHaveProperty('perplexity');
+});
 
 test.for([
   ['swarm', { bootstrap: 1, 'swarm-peer': 3 }],

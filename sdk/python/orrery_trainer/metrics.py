@@ -7,7 +7,10 @@ from collections.abc import Mapping
 import numpy as np
 from numpy.typing import ArrayLike
 
-KEYS = {"loss": "loss", "accuracy": "accuracy", "loss_rms": "lossRms", "steps": "steps", "samples": "samples"}
+KEYS = {
+    "loss": "loss", "accuracy": "accuracy", "loss_rms": "lossRms", "steps": "steps", "samples": "samples",
+    "scored_tokens": "scoredTokens",
+}
 OWN_METRICS_MAX = 32
 SUMMED_TARGETS_MAX = 100
 OWN_NAME = re.compile(r"(?!__proto__$)[\w@./+-][\w@./+ -]{0,63}", re.ASCII)

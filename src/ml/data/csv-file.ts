@@ -42,7 +42,7 @@ import { textRowsOf } from './persons/column-search.ts';
 import { screenDataSet, type ScreenedDataSet } from './persons/data-set-rows.ts';
 import { findTablePersons, findUnusableRows, numberSamplePersons, type TablePersons } from './persons/person-rows.ts';
 import { otherText, type TableCells } from './table/cells.ts';
-import { columnsOf, gapsOf, proseColumnsOf, withCategoriesIn, type Columns } from './table/columns.ts';
+import { columnsOf, gapsOf, proseColumnsOf, withCategoriesIn, type Columns, type Feature } from './table/columns.ts';
 import { notesOnUnit } from './table/earlier-model.ts';
 import { countGaps, fillGaps, rowReader } from './table/feature-rows.ts';
 import { countsRows } from './table/label-leaks.ts';
@@ -50,7 +50,7 @@ import { columnNamed, type Layout } from './table/layout.ts';
 import type { TableOptions, TableReading } from './table/reading.ts';
 import { readTable, type ReadTable } from './table/table-files.ts';
 import { isMissing, isWeaklyMissing, quoted } from './table/values.ts';
-import { fitsTextLimit, textBytesMax } from './texts.ts';
+import { fitsTextLimit, listNeededTexts, textBytesMax } from './texts.ts';
 
 export interface CsvTable extends OwnSamples {
   readonly reading: TableReading;
@@ -264,7 +264,8 @@ function keptRows(
     trainingRows,
   } = table;
   const learned = outputs.map((at) => ({ at, gaps: gapsOf(cells.texts[at], predict === 'numbers') }));
-  const required = missing === 'fill' ? learned : [...learned, ...features];
+  const texts = table.prose.length > 0 ? listNeededTexts(features, predict) : [];
+  const required = missing === 'fill' || texts.length > 0 ? learned : [...learned, ...features];
   const inTests = required.filter(({ at }) => cells.texts[at] !== undefined);
   const needed =
     client === undefined ? inTests : [...inTests, { at: client, gaps: gapsOf(cells.texts[client], false) }];
@@ -273,7 +274,9 @@ function keptRows(
   let firstGapLine = 0;
   for (let row = 0; row < cells.rows; row += 1) {
     if (excluded.has(row)) continue;
-    const lacking = (row < trainingRows ? needed : inTests).filter((one) => one.gaps.has(cells.texts[one.at]!.at(row)));
+    const hasGap = (one: Pick<Feature, 'at' | 'gaps'>): boolean => one.gaps.has(cells.texts[one.at]!.at(row));
+    const lacking = (row < trainingRows ? needed : inTests).filter(hasGap);
+    if (texts.every(hasGap)) lacking.push(...texts);
     if (lacking.length === 0) rows.push(row);
     else if (firstGapLine === 0) firstGapLine = cells.lineOf(row);
     for (const { at } of lacking) gaps.set(cells.columns[at]!, (gaps.get(cells.columns[at]!) ?? 0) + 1);

@@ -26,6 +26,13 @@ export const hasText = (data: Dataset): data is TextDataset => 'text' in data &&
 export const predictsText = (data: Dataset): boolean =>
   hasText(data) && data.classes === 1 && data.targets === undefined;
 
+/**
+ * Of the columns of text, a row needs at least one of these not to be blank. A language model needs its answer, which is
+ * the last column, and any part of its prompt may be blank. A row with a label needs any of its texts.
+ */
+export const listNeededTexts = <Column>(columns: readonly Column[], predicts: string | undefined): readonly Column[] =>
+  predicts === 'text' ? columns.slice(-1) : columns;
+
 function joinParts(parts: readonly Uint8Array[]): Pick<TextDataset, 'values' | 'text'> {
   const text = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
   let end = 0;

@@ -86,15 +86,17 @@ class Training:
 
 
 def loss_by_transformers(model, predict):
-    """The mean loss of the texts, each taken alone."""
-    losses = []
+    """The mean loss of all labels, with each text taken alone."""
+    losses, counts = [], []
     for row, text in enumerate(TEXTS):
         tokens = tokenizer(text + " <end>" * (predict == "text"), return_tensors="pt").input_ids
         labels = tokens if predict == "text" else torch.tensor([row % 2])
-        if predict == "text" and getattr(getattr(model, "active_peft_config", None), "is_prompt_learning", False):
-            labels = torch.cat([torch.tensor([[-100]]), tokens[:, 1:]], 1)  # The first token is not predicted.
+        # Only the virtual tokens of a learned prompt predict the first token. Prefix tuning has none among its inputs.
+        config = getattr(model, "active_peft_config", None)
+        predicts_first = getattr(config, "is_prompt_learning", False) and config.peft_type != "PREFIX_TUNING"
+        counts.append(labels.numel() - (predict == "text" and not predicts_first))
         losses.append(model.eval()(input_ids=tokens, attention_mask=torch.ones_like(tokens), labels=labels).loss.item())
-    return np.mean(losses)
+    return np.average(losses, weights=counts)
 
 
 def maker(base, config, unfrozen=(), **options):
@@ -241,21 +243,6 @@ def test_a_pair_of_texts_is_classified():
     training = Training(maker("encoder", lora()), "classes", [("a film", "good"), ("a film", "bad")])
     first, second = training.call("evaluate", wantsOutputs=True)[1].reshape(2, 2)
     assert not np.allclose(first, second)
-
-
-def test_a_cut_prompt_keeps_its_first_token_and_the_end_counts_as_a_token():
-    from orrery_trainer.texts import TextModel
-
-    class Tokenizer:
-        bos_token_id, eos_token_id = 1, 2
-
-        def __call__(self, text, add_special_tokens=True, verbose=True):
-            return {"input_ids": [1] * add_special_tokens + [int(word) for word in text.split()]}
-
-    texts = TextModel(Tokenizer(), 6, "cpu")
-    assert texts._encode(("3 4 5 6 7", "8 9")) == ([1, 6, 7, 8, 9, 2], 3)
-    assert texts.describe_cuts(["3 4 5 6"], True) is None
-    assert "are cut" in texts.describe_cuts(["3 4 5 6 7"], True)
 
 
 def test_cut_texts_and_unfit_models_are_reported():

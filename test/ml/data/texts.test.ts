@@ -17,7 +17,7 @@ import { recoded } from '../../../src/ml/data/recoding.ts';
 import { defaultPolicy } from '../../../src/ml/data/sites/site-policy.ts';
 import { readSiteTable } from '../../../src/ml/data/sites/site-table.ts';
 import { packTexts, textBytesMax, unpackTexts, type TextDataset } from '../../../src/ml/data/texts.ts';
-import { file, readEntries } from './site-files.ts';
+import { file, readEntries, underDpSgd } from './site-files.ts';
 
 const textsOf = (data: Dataset): string[] => unpackTexts(data as TextDataset);
 
@@ -249,6 +249,75 @@ describe('the texts of a table stay as they are written', () => {
     ['csv:a.csv', `${asCsv(',')}\n${'é'.repeat(textBytesMax / 2 + 1)},1`, {}, 'a.csv:14: a text has more than'],
   ])('refusal %#', ([name, content, options, reason]) => {
     expect(() => open(name, content, options)).toThrow(reason);
+  });
+});
+
+describe('a blank text', () => {
+  const columns = ['instruction', 'input', 'output'] as const;
+  type Task = Partial<Record<(typeof columns)[number] | 'y', string | null>>;
+  const blanks = ['', ' ', null, undefined];
+  // The first row already lacks a part, and each column is blank in each form.
+  const tasks: Task[] = Array.from({ length: 80 }, (_, row) => ({
+    instruction: row % 5 === 0 ? blanks[row % 4] : `Do ${row}.`,
+    input: row % 3 === 1 ? `with ${row}` : blanks[row % 4],
+    output: `Done ${row}`,
+    y: 'ab'[row % 2],
+  }));
+  const cellsOf = (task: Task): string[] => columns.map((column) => task[column] ?? '');
+  const asLines = (separator: string) => (all: readonly Task[]) =>
+    [[...columns, 'y'], ...all.map((task) => [...cellsOf(task), task.y])]
+      .map((cells) => cells.join(separator))
+      .join('\n');
+  const formats = [
+    ['jsonl:a.jsonl', asJsonLines],
+    ['csv:a.csv', asLines(',')],
+    ['csv:a.tsv', asLines('\t')],
+  ] as const;
+  const listRows = (parts: readonly Dataset[]): string[] =>
+    parts
+      .flatMap((part) => {
+        const all = textsOf(part);
+        return Array.from(part.labels, (_, row) => all.slice(row * part.width, (row + 1) * part.width).join('|'));
+      })
+      .toSorted();
+
+  const readers = {
+    'from one file': (name: string, content: string, text: readonly string[], label?: string) => {
+      const { train, test: heldOut } = open(name, content, {
+        text,
+        ...(label ? { label } : { predict: 'text' }),
+      }).load();
+      return listRows([train, heldOut]);
+    },
+    'at a site': readSiteRows({}),
+    'at a site under privacy': readSiteRows(underDpSgd),
+  };
+
+  function readSiteRows(reading: object) {
+    return (name: string, content: string, text: readonly string[], label?: string): string[] => {
+      const sites = {
+        columns: Object.fromEntries(text.map((column) => [column, 'text'] as const)),
+        ...(label && { classes: ['a', 'b'] }),
+      };
+      const policy = { ...defaultPolicy, groupMin: 1 };
+      const { train, test: heldOut } = readEntries(sites, [file(content, name.split(':')[1])], { policy, ...reading });
+      return listRows([train, heldOut]);
+    };
+  }
+
+  describe.for(Object.entries(readers))('%s', ([, read]) => {
+    test.for(formats)('is no gap in a prompt, and is one as the answer: %s', ([name, write]) => {
+      const unanswered = blanks.map((output) => ({ instruction: 'Do nothing.', input: 'at all', output, y: 'a' }));
+      const expected = tasks.map((task) => cellsOf(task).join('|'));
+      expect(read(name, write([...tasks, ...unanswered]), columns)).toEqual(expected.toSorted());
+    });
+
+    test.for(formats)('is a gap beside a label only if all texts of its row are blank: %s', ([name, write]) => {
+      const pairs = tasks.map((task) => cellsOf(task).slice(0, 2));
+      const expected = pairs.filter((pair) => pair.join('').trim() !== '').map((pair) => pair.join('|'));
+      expect(expected).toHaveLength(69);
+      expect(read(name, write(tasks), columns.slice(0, 2), 'y')).toEqual(expected.toSorted());
+    });
   });
 });
 

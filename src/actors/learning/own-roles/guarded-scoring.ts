@@ -130,9 +130,11 @@ function releaseEvaluation(node: JobNode, request: EvaluateJob, result: Scored):
   const { round, on, predict } = request;
   if (!hasScored(result)) return {};
   if (on === 'train') {
-    const { accuracy, loss } = result;
+    const { accuracy, loss, scoredTokens } = result as TrainerReport;
     const { samples } = siteDataOf(readGuardedTraining(node.step));
-    return releaseFigures(node, round, { training: measuredFiguresOf({ accuracy, loss } as TrainerReport, samples) });
+    return releaseFigures(node, round, {
+      training: measuredFiguresOf({ accuracy, loss, scoredTokens } as TrainerReport, samples),
+    });
   }
   const model = { round, weights: findWeights(node, request), to: nameReceiver(node) };
   const figures = predict === undefined ? (result as Value) : withoutScoreGroups(result);
@@ -189,8 +191,10 @@ export const deliverAtSites: LearningJobKind<DeliverJob, Scored> = {
 /** The owner's files get the exact score of a personal model, and the role gets what may leave the site. */
 function endPersonalDelivery(node: JobNode, request: DeliverJob, result: Scored): JobEnding {
   const { testSamples } = siteDataOf(readGuardedTraining(node.step));
-  const { accuracy, loss, samples = testSamples } = result as Partial<TrainerReport>;
-  const exact = hasScored(result) ? measuredFiguresOf({ accuracy, loss } as TrainerReport, samples) : undefined;
+  const { accuracy, loss, scoredTokens, samples = testSamples } = result as Partial<TrainerReport>;
+  const exact = hasScored(result)
+    ? measuredFiguresOf({ accuracy, loss, scoredTokens } as TrainerReport, samples)
+    : undefined;
   const ending = endDelivery(node, request, { scores: toEventFigures(exact), file: result.file, observeModel() {} });
   const released = exact && releaseFigures(node, request.round, { test: exact }).test;
   return { ...ending, event: { ...ending.event, ...toEventFigures(released) } };

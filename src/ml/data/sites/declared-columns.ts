@@ -5,7 +5,8 @@ import type { OwnSamples } from '../own-samples.ts';
 import type { DeclaredFeature } from '../persons/person-column.ts';
 import { alikeAmong, categoryFinder } from '../table/category-names.ts';
 import type { ColumnScale } from '../table/scale-check.ts';
-import { isMissing, quoted } from '../table/values.ts';
+import { isMissing, quoted, visibleText } from '../table/values.ts';
+import { listNeededTexts } from '../texts.ts';
 import type { SiteColumn, SiteTable, WantedColumn } from './site-table.ts';
 
 export interface DeclaredColumn {
@@ -69,12 +70,23 @@ export const askedColumns = (encoding: Encoding): DeclaredFeature[] =>
 
 /** `table` begins with the `wantedColumns`. */
 export function declaredColumns(table: SiteTable, encoding: Encoding): DeclaredColumn[] {
-  return declarationsOf(encoding).map(({ isProse, ...declaration }, at) => ({
+  const columns = declarationsOf(encoding).map(({ isProse, ...declaration }, at) => ({
     ...declaration,
     ...(isProse === true && { prose: table.columns[at]!.categories }),
     values: valuesAsDeclared(table.columns[at]!, declaration),
   }));
+  const texts = columns.filter(({ prose }) => prose !== undefined);
+  const needed = listNeededTexts(texts, encoding.predicts);
+  const hasGap = (row: number): boolean => needed.every((column) => isBlankAt(column, row));
+  return columns.map((column) =>
+    needed.includes(column)
+      ? { ...column, values: column.values.map((value, row) => (hasGap(row) ? Number.NaN : value)) }
+      : column,
+  );
 }
+
+const isBlankAt = ({ prose, values }: DeclaredColumn, row: number): boolean =>
+  Number.isFinite(values[row]) && visibleText(prose![values[row]!]!) === '';
 
 function valuesAsDeclared(own: SiteColumn, { categories }: Declaration): Float64Array {
   if (categories.length === 0) return own.values;

@@ -24,7 +24,7 @@ import {
 /** A column by its name, and how its cells are read. */
 export interface WantedColumn {
   readonly name: string;
-  /** A `text` is a category that stays as it is written, and only a blank one is a gap. */
+  /** A `text` is a category that stays as it is written. None is a gap, and a cell without a value is the empty text. */
   readonly as: 'number' | 'category' | 'text';
   /** Categories that are no gaps in a text file either, such as "NA". */
   readonly known?: ReadonlySet<string>;
@@ -111,10 +111,8 @@ function typedNumber(cell: number | string): number {
 }
 
 /** A text beyond the limit does not fit, as a word does not among numbers. */
-function placeText(text: string, builder: ColumnBuilder): number {
-  if (visibleText(text) === '') return Number.NaN;
-  return fitsTextLimit(text) ? builder.placeOf(text) : Infinity;
-}
+const placeText = (text: string, builder: ColumnBuilder): number =>
+  fitsTextLimit(text) ? builder.placeOf(text) : Infinity;
 
 /** Collects the wanted columns of one file after another. */
 export class NamedColumns {

@@ -100,9 +100,10 @@ function releasableFigures(
 ): MeasuredFigures | undefined {
   const { metrics: allowed } = policyOf(options);
   if (figures === undefined || figures.samples < samplesMinOf(options)) return undefined;
-  const { samples, metrics = {}, sums, isNamed, probabilities: _, ...common } = figures;
+  const { samples, scoredTokens, metrics = {}, sums, isNamed, probabilities: _, ...common } = figures;
   const probabilities = releasableProbabilities(options, figures.probabilities);
   const beside = {
+    ...(scoredTokens !== undefined && { scoredTokens }),
     ...(sums && { sums: releasableSums(options, sums) }),
     ...(isNamed && { isNamed }),
     ...(probabilities && { probabilities }),
@@ -196,8 +197,10 @@ export function reportEntry(round: number, report: SiteReport): ValueMap | undef
     round,
     figures: figuresByName(report),
     ...(test && { testSamples: test.samples }),
+    ...(test?.scoredTokens !== undefined && { testTokens: test.scoredTokens }),
     ...(test?.sums && { sums: test.sums }),
     ...(training && { samples: training.samples }),
+    ...(training?.scoredTokens !== undefined && { tokens: training.scoredTokens }),
     ...(hasFailed && { hasFailed }),
   };
 }

@@ -9,6 +9,7 @@ import { floatsOfBytes } from '../../../ml/floats.ts';
 import { isPackedPredictor } from '../../../ml/models/predictor-file.ts';
 import { addUp } from '../../../ml/training/held-out-sums.ts';
 import { evaluateLocally } from '../../../ml/training/local-training.ts';
+import type { TrainerReport } from '../../../ml/training/trainer-reports.ts';
 import type { LowestLoss } from '../training/site-figures.ts';
 import { readData, tryModel, type DealtOptions } from './dealt-data.ts';
 import { hasLossRisen, type LossHistory } from './overfitting.ts';
@@ -48,10 +49,16 @@ export class DealtLosses {
   #measureTrainingLoss(weights: Float32Array, read: BlobReader): number | undefined {
     const { model, seed } = this.#options;
     const sets = this.#trainingSets.flatMap((ref) => readData(ref, read) ?? []);
-    const rows = addUp(sets.map(({ labels }) => labels.length));
-    if (rows === 0) return undefined;
+    if (sets.every(({ labels }) => labels.length === 0)) return undefined;
 
-    const sumLosses = (set: Dataset): number => evaluateLocally(model, weights, set, seed).loss * set.labels.length;
-    return tryModel(model, () => addUp(sets.map(sumLosses)) / rows);
+    const score = (set: Dataset): { sum: number; count: number } => {
+      const report: TrainerReport = evaluateLocally(model, weights, set, seed);
+      const count = report.scoredTokens ?? set.labels.length;
+      return { sum: report.loss * count, count };
+    };
+    return tryModel(model, () => {
+      const scores = sets.map(score);
+      return addUp(scores.map(({ sum }) => sum)) / addUp(scores.map(({ count }) => count));
+    });
   }
 }

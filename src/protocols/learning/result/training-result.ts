@@ -37,6 +37,8 @@ const ResultFigures = Schema.Struct({
   samples: Finite,
   /** What `samples` counts, if not rows. */
   unit: optional(Schema.Literal('person')),
+  /** For a language model at sites: the tokens over which the loss and the accuracy are means. */
+  scoredTokens: optional(Int),
   loss: optional(Finite),
   /** R² for a regression. */
   accuracy: optional(Finite),
@@ -263,17 +265,22 @@ function makeFigures(received: Received, section: ValueMap, way: ResultWay): Res
   return addMarginToMetrics({ ...figures, ...figuresFromSums });
 }
 
+/** Whether the sites' losses could only be weighted by their texts, which does not give the loss on all tokens. */
+const lacksTokenCounts = ({ sites, scoredTokens }: ResultFigures): boolean => sites > 1 && scoredTokens === undefined;
+
 /**
- * Adds the metrics of a text model. The perplexity is computed from the loss on all rows, because a mean of the sites'
- * own perplexities would be too high.
+ * Adds the metrics of a text model. The perplexity is computed from the loss on all tokens. At several sites it replaces
+ * a trainer's own, because a mean of the sites' perplexities would be too high.
  */
 function addTextFigures(figures: ResultFigures, section: ValueMap): ResultFigures {
   const { kind, predicts } = parseEncoding(asTrainedSection(section).modelProvenance?.encoding) ?? {};
   if (kind !== 'text') return figures;
   if (predicts !== 'text') return { ...figures, ofText: 'labels' };
 
-  const perplexity = figures.loss === undefined ? Infinity : exp(figures.loss);
-  const metrics = { ...(Number.isFinite(perplexity) && { perplexity }), ...figures.metrics };
+  const { perplexity: stated, ...others } = figures.metrics ?? {};
+  const pooled = figures.loss === undefined || lacksTokenCounts(figures) ? Infinity : exp(figures.loss);
+  const perplexity = figures.sites > 1 ? pooled : (stated ?? pooled);
+  const metrics = { ...(Number.isFinite(perplexity) && { perplexity }), ...others };
   return { ...figures, ofText: 'tokens', metrics };
 }
 
@@ -426,7 +433,12 @@ function noteOnFigures(section: ValueMap, way: ResultWay, figures: ResultFigures
   if (figures === undefined || figures.sites === 0) return undefined;
 
   const meanNote = `${siteMeanNames.accuracy} is a mean of the sites' own scores, not this model's score on all rows.`;
-  if (figures.ofText === 'tokens') return undefined;
+  if (figures.ofText === 'tokens') {
+    const remedy = 'let evaluate return the number of its tokens as "scored_tokens"';
+    return lacksTokenCounts(figures)
+      ? `The sites weigh by their texts, so there is no perplexity: ${remedy}.`
+      : undefined;
+  }
   if ((section['sites'] as ValueMap)['format'] === null && figures.isRegression !== true) {
     const mean = "The accuracy is the mean of the sites' own, by their rows. For an R², that is not the R² of all rows";
     return figures.accuracy === undefined ? undefined : `${mean}: let evaluate return score_regression(y, predicted).`;

@@ -1,15 +1,15 @@
 /**
  * The metrics (*figures*) that sites report about a model, and how they are pooled: each as a mean over the sites that
- * report it, weighted by their counts of samples. R² and the AUC are not such means, and are computed from the sites'
- * sums.
+ * report it, weighted by their counts of samples, or of tokens for the loss and accuracy of a language model. R² and the
+ * AUC are not such means, and are computed from the sites' sums.
  */
 import * as Schema from 'effect/Schema';
 import { CountSchema, listOf, NodeIdSchema } from '../../../authoring/protocols/define.ts';
 import { compareText, inIdOrder, type NodeId } from '../../../kernel/ids.ts';
 import { ProbabilityScores } from '../../../ml/training/held-out-scores.ts';
-import { areSumsPossible, computeRSquared, HeldOutSums, joinSums } from '../../../ml/training/held-out-sums.ts';
+import { addUp, areSumsPossible, computeRSquared, HeldOutSums, joinSums } from '../../../ml/training/held-out-sums.ts';
 import { computeAuc, computeCalibrationError, type ScoreGroups } from '../../../ml/training/score-groups.ts';
-import { OwnMetrics, type TrainerReport } from '../../../ml/training/trainer-reports.ts';
+import { OwnMetrics, ScoredTokens, type TrainerReport } from '../../../ml/training/trainer-reports.ts';
 import { estimateScores, joinNoisedPools, NoisedPool, NoisedReport } from '../learner/noised-scores.ts';
 import { defined } from '../round-commit/carried.ts';
 import { listedSitesMax } from './contributions.ts';
@@ -27,6 +27,7 @@ const Name = Schema.String.check(Schema.isPattern(/^[\w@./+ -]{1,70}$/u));
 export type MeasuredFigures = typeof FiguresSchema.Type;
 const FiguresSchema = Schema.Struct({
   samples: CountSchema,
+  scoredTokens: Schema.optionalKey(ScoredTokens),
   loss: optionalFigure,
   accuracy: optionalFigure,
   metrics: Schema.optionalKey(OwnMetrics),
@@ -50,6 +51,7 @@ export const SiteReportSchema = Schema.Struct({
   noised: Schema.optionalKey(NoisedReport),
 });
 
+/** `samples` is the weight of the sum, so it may count tokens. */
 type Total = typeof TotalSchema.Type;
 const TotalSchema = Schema.Struct({ name: Name, sum: Schema.Finite, samples: CountSchema, sites: CountSchema });
 
@@ -57,6 +59,8 @@ const TotalSchema = Schema.Struct({ name: Name, sum: Schema.Finite, samples: Cou
 const counts = {
   sites: CountSchema,
   samples: CountSchema,
+  /** Set only if each of these sites has counted its tokens. */
+  scoredTokens: Schema.optionalKey(CountSchema),
   failed: CountSchema,
   sums: FiguresSchema.fields.sums,
   /** The names of the sites that evaluated the model, unless there are too many. */
@@ -102,12 +106,13 @@ export const PooledEvaluationSchema = Schema.Struct({
  * name.
  */
 export function measuredFiguresOf(
-  { loss, accuracy, metrics, sums, probabilities, unmeasured = [] }: TrainerReport,
+  { loss, accuracy, metrics, sums, probabilities, scoredTokens, unmeasured = [] }: TrainerReport,
   samples: number,
 ): MeasuredFigures {
   const remainingProbabilities = Object.entries(probabilities ?? {}).filter(([name]) => metrics?.[name] === undefined);
   return {
     samples,
+    ...defined({ scoredTokens }),
     ...(Number.isFinite(loss) && !unmeasured.includes('loss') && { loss }),
     ...(Number.isFinite(accuracy) && !unmeasured.includes('accuracy') && { accuracy }),
     ...(metrics && { metrics }),
@@ -147,14 +152,18 @@ function nameForPool({ probabilities = {}, ...figures }: MeasuredFigures): Measu
   return { ...figures, metrics: { ...defined({ meanSiteAuc: auc, brier }), ...figures.metrics } };
 }
 
-/** Turns one site's report into a pool, in which each metric is multiplied by its number of samples. */
+/** Whether a language model's figure of this name is a mean over tokens. */
+const isMeanOfTokens = (name: string): boolean => /^(?:train\.|alone\.)?(?:loss|accuracy)$/u.test(name);
+
+/** Turns one site's report into a pool, in which each metric is multiplied by its number of samples or tokens. */
 export function poolOf(report: SiteReport): Pool {
   const { test, training, hasFailed } = report;
   const trainingFigures = training ? figuresByName({ training }) : {};
   const totals = Object.entries(figuresByName({ ...report, ...(test && { test: nameForPool(test) }) })).map(
     ([name, figure]): Total => {
-      const { samples } = Object.hasOwn(trainingFigures, name) ? training! : test!;
-      return { name, sum: figure * samples, samples, sites: 1 };
+      const { samples, scoredTokens = samples } = Object.hasOwn(trainingFigures, name) ? training! : test!;
+      const weight = isMeanOfTokens(name) ? scoredTokens : samples;
+      return { name, sum: figure * weight, samples: weight, sites: 1 };
     },
   );
   return { sites: test ? 1 : 0, samples: test?.samples ?? 0, failed: hasFailed ? 1 : 0, totals };
@@ -178,8 +187,8 @@ function poolOfNoised(site: NodeId, noised: NoisedReport): Pool {
 /** The pool of one site's report, with its sums and its name if it has given them. */
 export function poolOfSite(site: NodeId, report: SiteReport): Pool {
   if (report.noised !== undefined) return poolOfNoised(site, report.noised);
-  const { sums, isNamed } = report.test ?? {};
-  return { ...poolOf(report), ...(sums && { sums }), ...(isNamed && { evaluators: [site] }) };
+  const { sums, scoredTokens, isNamed } = report.test ?? {};
+  return { ...poolOf(report), ...defined({ sums, scoredTokens }), ...(isNamed && { evaluators: [site] }) };
 }
 
 /** Adds pools up, metric by metric. */
@@ -197,7 +206,9 @@ export function joinPools(pools: readonly Pool[]): Pool {
   const evaluators = inIdOrder(pools.flatMap((pool) => pool.evaluators ?? []));
   const noised = pools.flatMap((pool) => pool.noised ?? []);
   const areAllNamed = evaluators.length > 0 && evaluators.length === sumOf(pools, 'sites');
+  const tokens = pools.filter(({ sites }) => sites > 0).map(({ scoredTokens }) => scoredTokens);
   return {
+    ...(tokens.length > 0 && tokens.every((count) => count !== undefined) && { scoredTokens: addUp(tokens) }),
     ...(sums.length > 0 && { sums: joinSums(sums) }),
     ...(areAllNamed && evaluators.length <= listedSitesMax && { evaluators }),
     ...(noised.length > 0 && { noised: joinNoisedPools(noised) }),
@@ -269,13 +280,13 @@ export function evaluationOf(round: number, { totals, ...poolCounts }: Pool): Po
 export type ShownEvaluation = MeasuredFigures & { readonly round: number; readonly sites: number };
 
 /** An evaluation in the form that observations have: `loss` and `accuracy`, and all other means under `metrics`. */
-export function shownEvaluation({ round, sites, samples, means }: PooledEvaluation): ShownEvaluation {
+export function shownEvaluation({ round, sites, samples, scoredTokens, means }: PooledEvaluation): ShownEvaluation {
   const { loss, accuracy, ...metrics } = Object.fromEntries(means.map(({ name, mean }) => [name, mean]));
   return {
     round,
     sites,
     samples,
-    ...defined({ loss, accuracy }),
+    ...defined({ scoredTokens, loss, accuracy }),
     metrics,
   };
 }
