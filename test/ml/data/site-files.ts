@@ -7,8 +7,8 @@ import { defaultPolicy } from '../../../src/ml/data/sites/site-policy.ts';
 import { sha256Node } from '../../../src/platform/sha256.ts';
 import {
   declaredEncoding,
+  declaresText,
   formatOf,
-  predictionOf,
   type SiteDataShape,
 } from '../../../src/protocols/learning/training/site-shape.ts';
 
@@ -23,7 +23,7 @@ export function readEntries(
   { label = 'y', ...given }: Partial<SiteReading> & { label?: string } = {},
 ): SiteParts {
   const { missing } = given.options ?? {};
-  const learned = predictionOf(sites) !== 'text' && { label };
+  const learned = !(declaresText(sites) && (sites.classes ?? sites.targets) === undefined) && { label };
   const encoding = declaredEncoding({
     dataset: 'sites',
     model: 'mlp',
