@@ -18,8 +18,9 @@ import type { DefaultsInput } from '../../../authoring/protocols/sections/sectio
 import type { ValueMap } from '../../../kernel/codec.ts';
 import { counted, groupDigits } from '../../../kernel/text/plain-words.ts';
 import { microsPerSecond, type Micros } from '../../../kernel/time.ts';
+import { samplesInBytes } from '../../../ml/data/dataset.ts';
 import { ownName } from '../../../ml/data/own-options.ts';
-import { parameterCount } from '../../../ml/models/models.ts';
+import { forwardOperations, inputsOf, parameterCount } from '../../../ml/models/models.ts';
 import { largestWeights, largestSumOfWeights, updateBytesOf } from './blob-sizes.ts';
 import type { TrainingConfig } from './options.ts';
 import { workersPerRound } from './participation.ts';
@@ -165,20 +166,24 @@ function transferOfShards(input: TransferInput): TimedTransfer {
   };
 }
 
-/** A worker of usual speed trains on less than this within the plain `roundTimeout`. */
-const largeShardBytesMin = 1_000_000;
-/** The default model takes about a hundredth of this on a simulated device of usual speed. */
-const computingUsPerByte = 100;
+/** A simulated device of usual speed computes this many operations in about a second. */
+const longWorkMin = 1_000_000_000;
+/** The slowest worker that a round waits for has a hundredth of that speed. */
+const slowOperationsPerUs = 10;
+/** However small its model, a trainer in Python spends about this much on each byte of its rows. */
+const operationsPerByteMin = 1_000;
 
 /**
- * How long a round waits for workers that are alive and train on large shards of a user's data. Otherwise the same slow
+ * How long a round waits for workers that are alive and have much to compute on a user's data. Otherwise the same slow
  * workers would miss every round, and the model would never see their rows.
  */
 function computingUsOfRound(input: TransferInput): Micros {
-  const { dataset, localEpochs } = optionsOf(input);
+  const { dataset, model, localEpochs } = optionsOf(input);
+  if (ownName(dataset) === undefined || model.name === 'bowl' || model.name === 'statistics') return 0;
   const { largestBytes: shardBytes } = transferOfShards(input);
-  const isLarge = ownName(dataset) !== undefined && shardBytes >= largeShardBytesMin;
-  return isLarge ? Math.min(allowanceSecondsMax * microsPerSecond, localEpochs * shardBytes * computingUsPerByte) : 0;
+  const ofModel = 3 * forwardOperations(model) * samplesInBytes(shardBytes, inputsOf(model));
+  const work = localEpochs * Math.max(ofModel, operationsPerByteMin * shardBytes);
+  return work < longWorkMin ? 0 : Math.ceil(Math.min(allowanceSecondsMax * microsPerSecond, work / slowOperationsPerUs));
 }
 
 const transferOfUpdate = (input: TransferInput): TimedTransfer =>
