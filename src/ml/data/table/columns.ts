@@ -128,7 +128,7 @@ function readingOf(cells: TableCells, at: number, asked: boolean): Omit<Feature,
   if (inWords === 0) {
     return { column, kind: 'number', texts: [], at, width: 1, gaps, places: new Map() };
   }
-  const isDated = texts!.texts.filter(isDate).length * 2 > texts!.texts.length;
+  const isDated = numbers <= inWords && texts!.texts.filter(isDate).length * 2 > texts!.texts.length;
   if (isDated) return 'it holds dates or times';
   if (texts!.isTyped && numbers === 0) return typedTextsOf(cells, at, texts!);
   const otherMark = cells.fileAt(texts!.lines[words[0]!] ?? 0).decimal === 'comma' ? 'point' : 'comma';
@@ -136,7 +136,20 @@ function readingOf(cells: TableCells, at: number, asked: boolean): Omit<Feature,
   if (isOfOtherMark) throw mixedColumn(cells, at, words[0]!);
   const reading = numbers > inWords ? undefined : textsOf(cells, at, texts!);
   if (numbers === 0 || typeof reading === 'string') return reading!;
-  throw mixedColumn(cells, at, words[0]!);
+  throw numbers < inWords ? numberAmongTexts(cells, at) : mixedColumn(cells, at, words[0]!);
+}
+
+function adviseOnMixed(column: string): string {
+  const names = `take all of its values as names (training.categories: [${quoted(column)}])`;
+  const whole = quoted(column.replace(/\[\d+\]$/u, ''));
+  return `correct it, leave the column out (training.ignore: [${whole}]), or ${names}`;
+}
+
+function numberAmongTexts(cells: TableCells, at: number): DatasetRefused {
+  let row = 0;
+  while (Number.isNaN(cells.numberAt(row, at))) row += 1;
+  const found = `column ${quoted(cells.columns[at]!)} holds the number ${cells.numberAt(row, at)} among texts`;
+  return new DatasetRefused(cells.placeOf(cells.lineOf(row)), `${found}: ${adviseOnMixed(cells.columns[at]!)}`);
 }
 
 function typedTextsOf(cells: TableCells, at: number, texts: ColumnTexts): Omit<Feature, 'slot'> | string {
@@ -148,8 +161,7 @@ function typedTextsOf(cells: TableCells, at: number, texts: ColumnTexts): Omit<F
 function mixedColumn(cells: TableCells, at: number, text: number): DatasetRefused {
   const name = quoted(cells.columns[at]!);
   const { texts, lines } = cells.texts[at]!;
-  const names = `take all of its values as names (training.categories: [${name}])`;
-  const fix = `correct it, leave the column out (training.ignore: [${name}]), or ${names}`;
+  const fix = adviseOnMixed(cells.columns[at]!);
   const { decimal } = cells.fileAt(lines[text]!);
   const mark = /\d[.,]\d/u.test(texts[text]!)
     ? `, where a ${decimal} marks decimals (training.decimal says otherwise)`

@@ -5,7 +5,7 @@ import { decimalShownBy, writtenNumber, type Decimal } from './values.ts';
 
 /** A file's decimal mark is decided by this many numbers that have one. */
 const decimalVotes = 25;
-/** One number that shows its mark can make thousands of at most this many others. Otherwise it may be a slip. */
+/** The first number that shows its mark may be a slip. Each further one can make thousands of this many others. */
 const groupedPerVoteMax = 20;
 
 const markIn = (cell: string): Decimal => (cell.includes(',') ? 'comma' : 'point');
@@ -27,7 +27,8 @@ export function commonDecimal(rows: Iterable<Row>, columns: readonly number[]): 
   }
   if (votes.point + votes.comma === 0) return undefined;
   const mark = votes.comma > votes.point ? 'comma' : 'point';
-  return unclear[otherMark(mark)] > groupedPerVoteMax * votes[mark] ? undefined : mark;
+  const groupedMax = Math.max(1, groupedPerVoteMax * (votes[mark] - 1));
+  return unclear[otherMark(mark)] > groupedMax ? undefined : mark;
 }
 
 /** Where the decimal mark is unknown, 1.234 is no number, unless commas separate the fields. */

@@ -100,12 +100,7 @@ export function layoutOf(
     return askedLabel === null ? layout : { ...layout, label: labelIn(name, layout.columns, [], askedLabel) };
   }
 
-  // Free text may contain a column's name between commas, so for prose only the most regular reading may supply the
-  // header.
-  const candidates = hasProse ? [mostRegular(readings)] : readings;
-  const readingWithLabel = candidates.find(({ rows }) =>
-    rows.some(({ fields }) => fields.length > 1 && namesAny(fields, names)),
-  );
+  const readingWithLabel = readings.find((reading) => namesLabel(reading, readings, names, hasProse));
   const { separator, rows } = readingWithLabel ?? mostRegular(readings);
   const width = usualWidth(rows);
   if (width < 2 && readingWithLabel === undefined) {
@@ -219,6 +214,25 @@ function regularity({ rows }: Reading): number {
  */
 const titledRegularityMin = 0.75;
 
+/** Titles and notes may make the right reading less regular than another one by this share of the rows. */
+const regularityMargin = 0.25;
+
+/**
+ * Whether a reading has a header that names the label. A cell may have that name between commas or spaces, so below the
+ * first row, and in free text, the name counts only in a reading that is about as regular as any.
+ */
+function namesLabel(reading: Reading, all: readonly Reading[], names: readonly string[], hasProse: boolean): boolean {
+  const { separator, rows } = reading;
+  const naming = rows.filter(({ fields }) => fields.length > 1 && namesAny(fields, names));
+  if (naming.length === 0) return false;
+  if (naming[0] === rows[0] && !hasProse) return true;
+
+  const best = Math.max(...all.filter((other) => other !== reading).map(regularity), 0);
+  if (separator === 'spaces' && best >= titledRegularityMin) return false;
+  const width = usualWidth(rows);
+  return regularity(reading) >= best - regularityMargin && naming.some((row) => filledCells(row).length <= width);
+}
+
 /** The reading of a file that has only a name in its first line, and a text in each further row. */
 function findSingleColumnOfProse(readings: readonly Reading[]): Reading | undefined {
   if (readings.some((reading) => reading.rows[0]?.fields.length !== 1 || regularity(reading) >= titledRegularityMin)) {
@@ -240,11 +254,21 @@ function mostRegular(readings: readonly Reading[]): Reading {
   )[0]!;
 }
 
+/** Whether at least half of a row's cells occur in their columns in rows that are not copies of it. */
+function hasRecurringCells(row: Row, rows: readonly Row[]): boolean {
+  const others = rows.filter(({ fields }) => fields.some((cell, column) => cell !== row.fields[column]));
+  const recurs = (cell: string, column: number): boolean =>
+    isFilled(cell) && others.some(({ fields }) => fields[column] === cell);
+  return 2 * row.fields.filter(recurs).length >= filledCells(row).length;
+}
+
 /** The row that names the columns; undefined if the table has no header. */
 function headerOf(rows: readonly Row[], width: number, names: readonly string[]): Row | undefined {
   const filledRows = rows.filter((row) => filledCells(row).length >= Math.max(2, width / 2));
-  // A data value may equal a column name, so a row with numbers can be the header only if it is the first.
-  const mayName = rows.filter((row) => row.fields.length > 1 && (row === filledRows[0] || !row.fields.some(isNumber)));
+  // A cell may equal a column's name, so a row with numbers or recurring values can be the header only if it is the first.
+  const isData = (row: Row): boolean => row.fields.some(isNumber) || hasRecurringCells(row, filledRows);
+  const naming = rows.filter(({ fields }) => fields.length > 1 && namesAny(fields, [...names, ...labelNames]));
+  const mayName = naming.filter((row) => row === filledRows[0] || !isData(row));
   const rowWithLabel =
     mayName.find(({ fields }) => namesAny(fields, names)) ??
     mayName.find(({ fields }) => fields.length >= width - 1 && namesAny(fields, labelNames));
@@ -323,6 +347,9 @@ function subheadersOf(header: Row, rows: readonly Row[]): Row[] {
   return asksResponseId(header, questions) ? [questions] : [];
 }
 
+/** The other rows of a table with row names are notes, or are refused with their own lines. */
+const rowNamesShareMin = 0.75;
+
 function withColumns(
   name: string,
   separator: Separator,
@@ -348,12 +375,12 @@ function withColumns(
   }
   const index = new Set<number>();
   // R writes row names in a first column that has no header field.
+  const longer = body.filter(({ fields }) => fields.length === written.length + 1);
   const hasRowNames =
     header !== undefined &&
-    body.length > 0 &&
-    body.every(({ fields }) => fields.length === written.length + 1) &&
-    body.some(({ fields }) => isFilled(fields.at(-1)!)) &&
-    namesRows(body, separator);
+    longer.length > rowNamesShareMin * body.length &&
+    longer.some(({ fields }) => isFilled(fields.at(-1)!)) &&
+    namesRows(longer, separator);
   if (hasRowNames) written.unshift('');
   if (header !== undefined && written.length > 2 && written[0] === '') index.add(0);
   const columns = header === undefined ? written.map((_, column) => `${column + 1}`) : withUniqueNames(written);

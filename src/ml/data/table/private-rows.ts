@@ -6,7 +6,8 @@
  */
 import { DatasetRefused } from '../dataset.ts';
 import { columnNamed, headerLayoutOf, layoutOf, type Layout } from './layout.ts';
-import { isQuoted, refuseJoinedLines, splitLines, unquoted, withQuoting } from './prose.ts';
+import { asSingleColumn, isQuoted, refuseJoinedLines, splitLines, unquoted } from './prose.ts';
+import { refuseSwallowedRows, searchQuotes, withLiteralQuotes } from './quoting.ts';
 import { isBlank, rowCharactersMax, rowsOf, type Row, type Separator } from './rows.ts';
 import type { TableText } from './text.ts';
 
@@ -139,7 +140,7 @@ function layoutFrom(file: PrivateFile, fromLine: number): Layout | undefined {
  */
 function proposedLayoutOf(file: PrivateFile): Layout {
   const { name, text, textColumns } = file;
-  const { pieces } = textColumns.length === 0 ? text : withQuoting(name, text, textColumns);
+  const { pieces } = asSingleColumn(name, text, textColumns) ?? withLiteralQuotes(text);
   const proposed = layoutOf(name, pieces, null, textColumns);
   const { headerLine } = proposed;
   if (headerLine === null) {
@@ -177,8 +178,14 @@ function namesDeclaredColumns(file: PrivateFile, line: string): boolean {
 
 /** The layout, without a label. The caller refuses one that lacks a declared column. Throws `DatasetRefused`. */
 export function privateLayoutOf(file: PrivateFile): Layout {
-  const layout = (file.declaredColumns.length > 0 ? layoutFrom(file, 1) : undefined) ?? proposedLayoutOf(file);
+  return (file.declaredColumns.length > 0 ? layoutFrom(file, 1) : undefined) ?? proposedLayoutOf(file);
+}
+
+/** Throws `DatasetRefused` if quotes may or may not join the lines of several persons. */
+export function refuseUnclearRows(file: PrivateFile, layout: Layout): void {
   const cutting = cuttingOf(layout);
   if (hasRowALine(file, cutting)) refuseJoinedLines(file.name, file.text, cutting);
-  return layout;
+  else if (!cutting.isSingleColumn && searchQuotes(file.name, file.text).hasOpenField) {
+    refuseSwallowedRows(file.name, cutRows(file, cutting), layout);
+  }
 }

@@ -1,6 +1,6 @@
 /**
  * Reads a CSV or TSV file that has free text in a column. Such a file differs from one of numbers and categories: spaces
- * belong to its values, a row may begin with "#" or "Total", it may have a single column, and its quotes may mean nothing.
+ * belong to its values, a row may begin with "#" or "Total", and it may have a single column. quoting.ts reads its quotes.
  */
 import { DatasetRefused } from '../dataset.ts';
 import { folded, namesAny, type Layout } from './layout.ts';
@@ -12,27 +12,24 @@ import { visibleText } from './values.ts';
 export function* splitLines({ pieces }: TableText): Generator<string> {
   let rest = '';
   for (const piece of pieces()) {
-    const lines = (rest + piece).split('\n');
+    const lines = piece.split('\n');
+    lines[0] = rest + lines[0];
     rest = lines.pop()!;
     yield* lines;
   }
   yield rest;
 }
 
-function* filledLines(text: TableText): Generator<string> {
+/** The lines that are not blank. */
+export function* filledLines(text: TableText): Generator<string> {
   for (const line of splitLines(text)) if (line.trim() !== '') yield line;
 }
 
-/** Whether all lines that are not blank have the same number of tabs, and at least one. */
-function hasTabbedLines(text: TableText): boolean {
-  let width: number | undefined;
-  for (const line of filledLines(text)) {
-    const { length } = line.split('\t');
-    width ??= length;
-    if (width < 2 || length !== width) return false;
-  }
-  return true;
-}
+/** The text with the lines that `rewrite` makes of it. */
+export const rewritten = (text: TableText, rewrite: (text: TableText) => Iterable<string>): TableText => ({
+  ...text,
+  pieces: () => joinLines(rewrite(text)),
+});
 
 /** Whether the first line is the name of a text column. In another spelling, it may also be a title above the header. */
 function hasSingleColumn(text: TableText, textColumns: readonly string[]): boolean {
@@ -61,21 +58,21 @@ function findJoinedLines(text: TableText, fromLine: number): number | undefined 
   }
 }
 
-const quote = (field: string): string => `"${field.replaceAll('"', '""')}"`;
+/** A field with the quoting of RFC 4180. */
+export const quote = (field: string): string => `"${field.replaceAll('"', '""')}"`;
 /** Whether a field has the quoting of RFC 4180. */
 export const isQuoted = (field: string): boolean => /^"[^"]*(?:""[^"]*)*"$/u.test(field);
-const ensureQuoted = (field: string): string => (isQuoted(field) ? field : quote(field));
-export const unquoted = (field: string): string => (isQuoted(field) ? field.slice(1, -1).replaceAll('""', '"') : field);
+/** A text without the backslashes that escape a quote or a backslash. */
+export const unescaped = (text: string): string => text.replaceAll(/\\(["\\])/gu, '$1');
 
-function* quoteFields(text: TableText): Generator<string> {
-  for (const line of splitLines(text)) {
-    const fields = line.split('\t').map((field) => (field.includes('"') ? ensureQuoted(field) : field));
-    yield fields.join('\t');
-  }
+/** A field without its quotes, if they enclose it and each inner one is doubled or escaped. */
+export function unquoted(field: string): string {
+  if (isQuoted(field)) return field.slice(1, -1).replaceAll('""', '"');
+  return /^"[^"\\]*(?:\\.[^"\\]*)*"$/u.test(field) ? unescaped(field.slice(1, -1)) : field;
 }
 
 function* quoteLines(text: TableText): Generator<string> {
-  for (const line of splitLines(text)) yield ensureQuoted(line);
+  for (const line of splitLines(text)) yield quote(unquoted(line));
 }
 
 /** Quotes the lines that are no part of a quoted text, so that their commas and tabs separate nothing. */
@@ -89,20 +86,23 @@ function* quoteBareLines(text: TableText): Generator<string> {
 }
 
 /**
- * Gives a text the quoting of RFC 4180. Many TSV files, such as those of GLUE, have one row a line and no quoting, so a
- * text that begins with a quote would swallow the following rows. Throws `DatasetRefused` if the rows are ambiguous.
- *
- * A field within a line loses its quotes by its own form alone, and lines that could each be a row are never joined.
+ * Gives a file of a single column the quoting of RFC 4180, and returns undefined for any other file. Unless it is CSV,
+ * each line is a row. Throws `DatasetRefused` if the rows are ambiguous.
  */
-export function withQuoting(name: string, text: TableText, textColumns: readonly string[]): TableText {
-  const rewritten = (rewrite: typeof quoteLines): TableText => ({ ...text, pieces: () => joinLines(rewrite(text)) });
-  const isSingle = hasSingleColumn(text, textColumns);
-  if (isSingle && /\.csv(?:\.gz)?$/iu.test(name)) return rewritten(quoteBareLines);
-  if (!isSingle && !hasTabbedLines(text)) return text;
+export function asSingleColumn(name: string, text: TableText, textColumns: readonly string[]): TableText | undefined {
+  if (textColumns.length === 0 || !hasSingleColumn(text, textColumns)) return undefined;
+  if (/\.csv(?:\.gz)?$/iu.test(name)) return rewritten(text, quoteBareLines);
 
-  refuseJoinedLines(name, text, { isSingleColumn: isSingle, fromLine: 1 });
-  return rewritten(isSingle ? quoteLines : quoteFields);
+  refuseJoinedLines(name, text, { isSingleColumn: true, fromLine: 1 });
+  return rewritten(text, quoteLines);
 }
+
+/** The refusal of a file whose quotes may or may not join lines. */
+export const ambiguousLines = (place: string, furtherRemedy: string = ''): DatasetRefused =>
+  new DatasetRefused(
+    place,
+    `a quote here may enclose a text of several lines, or each line may be a row: save the table as JSON Lines${furtherRemedy}`,
+  );
 
 /** Before a text is read as one row a line: throws `DatasetRefused` if its quotes may join lines. */
 export function refuseJoinedLines(
@@ -112,10 +112,9 @@ export function refuseJoinedLines(
 ): void {
   const joined = findJoinedLines(text, fromLine);
   if (joined === undefined) return;
-  const remedy = `save the table as JSON Lines${isSingleColumn ? ', or name the file .csv if its quotes enclose texts' : ''}`;
-  throw new DatasetRefused(
+  throw ambiguousLines(
     `${name}:${joined}`,
-    `a quote here may enclose a text of several lines, or each line may be a row: ${remedy}`,
+    isSingleColumn ? ', or name the file .csv if its quotes enclose texts' : '',
   );
 }
 

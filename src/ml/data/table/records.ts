@@ -34,7 +34,7 @@ export function* recordsOf(name: string, text: TableText, layout: Layout, omitte
 
 /**
  * The same for a file with free text, whose spaces are kept. Any row that has all fields is a row of data, unless it
- * repeats the header. Throws `DatasetRefused`.
+ * repeats the header. A lone text between two rows may be a part of either, so it is refused. Throws `DatasetRefused`.
  */
 export function* recordsOfProse(
   name: string,
@@ -45,8 +45,13 @@ export function* recordsOfProse(
   // Misplaced quotes are slow to refuse if spaces are kept, so this pass refuses them first.
   for (const _ of rowsOf(name, text.pieces(), layout.separator));
   const rows = rowsOf(name, text.pieces(), layout.separator, { keepsSpaces: true });
-  for (const row of filledRowsOf(name, rows, layout, { ...omitted, keepsFullRows: true })) {
-    if (repeatsHeader(row.fields, layout)) omitted.onRemark?.(row.line);
+  let loneText: Row | undefined;
+  const rules: RowRules = { ...omitted, keepsFullRows: true, onLoneText: (row) => (loneText ??= row) };
+  for (const row of filledRowsOf(name, rows, layout, rules)) {
+    const isHeader = repeatsHeader(row.fields, layout);
+    if (loneText !== undefined && !isHeader) throw misfit(name, loneText, layout);
+    loneText = undefined;
+    if (isHeader) omitted.onRemark?.(row.line);
     else yield row;
   }
 }
@@ -91,6 +96,8 @@ const looksLikeComment = ([first = '', ...others]: readonly string[]): boolean =
 interface RowRules extends OmittedLines {
   /** Whether a row that has all fields is kept even if it begins with "#" among numbers. */
   readonly keepsFullRows?: boolean;
+  /** Hears of a remark that has no comment mark. */
+  readonly onLoneText?: (row: Row) => void;
 }
 
 /** The rows below the header that have a field for each column. */
@@ -98,10 +105,11 @@ function* filledRowsOf(
   name: string,
   rows: Iterable<Row>,
   layout: Layout,
-  { onRemark, onEmptyRow, keepsFullRows = false }: RowRules,
+  { onRemark, onEmptyRow, onLoneText, keepsFullRows = false }: RowRules,
 ): Generator<Row> {
   const width = layout.columns.length;
-  let beginsWithNumbers = false;
+  // By how many the numbers outnumber the texts in the first column.
+  let numbersAhead = 0;
   for (const row of rows) {
     const { line, fields } = row;
     const first = fields[0]!;
@@ -112,17 +120,23 @@ function* filledRowsOf(
     }
 
     const fits = fields.length === width || (fields.length > width && isBlank(fields.slice(width)));
-    const isComment = first.startsWith('#') && (!fits || (beginsWithNumbers && !isMissing(first)));
+    const isComment = first.startsWith('#') && (!fits || isCommentAmong(numbersAhead, first));
     if (isComment || (!fits && isRemark(fields))) {
+      if (!isComment) onLoneText?.(row);
       onRemark?.(line);
       continue;
     }
 
     if (!fits) throw misfit(name, row, layout);
-    beginsWithNumbers ||= !keepsFullRows && line <= layout.firstLine + inspectedLines && isNumber(first);
+    const isInspected = !keepsFullRows && line <= layout.firstLine + inspectedLines && !isMissing(first);
+    if (isInspected) numbersAhead += isNumber(first) ? 1 : -1;
     yield row;
   }
 }
+
+/** Whether a full row is commented out. A single number must not make comments of codes such as #ff0000. */
+const isCommentAmong = (numbersAhead: number, first: string): boolean =>
+  !isMissing(first) && numbersAhead >= (/^#+\s/u.test(first) ? 1 : 2);
 
 /** A single text in a table of several columns is a remark, as exports write them below their rows. */
 function isRemark(fields: readonly string[]): boolean {

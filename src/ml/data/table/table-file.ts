@@ -14,8 +14,9 @@ import {
   type AskedLabel,
   type Layout,
 } from './layout.ts';
-import { privateLayoutOf } from './private-rows.ts';
-import { withQuoting } from './prose.ts';
+import { privateLayoutOf, refuseUnclearRows } from './private-rows.ts';
+import { asSingleColumn, rewritten } from './prose.ts';
+import { doubleEscapedQuotes, isNamedBySpark, withUsualQuoting } from './quoting.ts';
 import { privateRecordsOf, recordsOf, recordsOfProse, type OmittedLines } from './records.ts';
 import type { Row } from './rows.ts';
 import { openText, type TableText } from './text.ts';
@@ -103,6 +104,11 @@ function layoutWithKeys(
   return { file, added: added.map(([, value]) => value) };
 }
 
+const ownLayoutOf = ({ layout, ownColumns }: OpenFile): Layout => ({
+  ...layout,
+  columns: layout.columns.slice(0, ownColumns),
+});
+
 function openTyped(source: DataFile, table: TypedTable, asked: AskedLabel, hasProse: boolean): TypedFile {
   const { file, added } = layoutWithKeys(source, (label) => typedLayoutOf(source.name, table, label, hasProse), asked);
   const keys = added.map((value, at): TypedColumn => ({
@@ -131,11 +137,17 @@ function withPrivateKeys({ name, keys = new Map() }: DataFile, { rows, columns }
   return { rows, columns: columns.map(withKey) };
 }
 
-function openPrivateText(source: TableSource, text: TableText): TextFile {
+function openPrivateText(source: TableSource, written: TableText): TextFile {
   const { name, keys = new Map(), textColumns = [], declaredColumns = textColumns } = source;
   const isOwn = (column: string): boolean => columnNamed(name, [...keys.keys()], column) < 0;
-  const read = { name, text, textColumns, declaredColumns: declaredColumns.filter(isOwn) };
-  const own = privateLayoutOf(read);
+  const declared = { name, textColumns, declaredColumns: declaredColumns.filter(isOwn) };
+  const own = privateLayoutOf({ ...declared, text: written });
+
+  // No row may decide what the backslashes of the others mean, so the name of the file does.
+  const undoEscapes = (): Iterable<string> => doubleEscapedQuotes(name, written, own.separator);
+  const text = isNamedBySpark(name) && own.columns.length > 1 ? rewritten(written, undoEscapes) : written;
+  const read = { ...declared, text };
+  refuseUnclearRows(read, own);
   const { file, added } = layoutWithKeys(source, () => own, null);
   const records: TextFile['records'] = (omitted) =>
     withKeys(privateRecordsOf(read, own, omitted), file.ownColumns, added);
@@ -167,10 +179,16 @@ export function openTableFile(
     return openTyped(source, isPrivate ? withPrivateKeys(source, table) : table, asked, hasProse);
   }
   if (isPrivate && !isDecoded) return openPrivateText(source, written);
-  const text = hasProse ? withQuoting(name, written, textColumns) : written;
-  const findLayout = isDecoded ? plainLayoutOf : layoutOf;
-  const { file, added } = layoutWithKeys(source, (label) => findLayout(name, text.pieces, label, textColumns), asked);
-  const own = { ...file.layout, columns: file.layout.columns.slice(0, file.ownColumns) };
+  const open = ({ pieces }: TableText): ReturnType<typeof layoutWithKeys> =>
+    layoutWithKeys(source, (label) => (isDecoded ? plainLayoutOf : layoutOf)(name, pieces, label, textColumns), asked);
+  const findLayout = (text: TableText): Layout => ownLayoutOf(open(text).file);
+  const readRecords = (text: TableText, layout: Layout, asProse: boolean): Iterable<Row> =>
+    (asProse ? recordsOfProse : recordsOf)(name, text, layout);
+  const text =
+    asSingleColumn(name, written, textColumns) ??
+    withUsualQuoting({ name, text: written, hasProse, findLayout, readRecords });
+  const { file, added } = open(text);
+  const own = ownLayoutOf(file);
   const records: TextFile['records'] = (omitted) => {
     const rows = (hasProse ? recordsOfProse : recordsOf)(name, text, own, omitted);
     return added.length === 0 ? rows : withKeys(rows, file.ownColumns, added);

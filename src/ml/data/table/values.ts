@@ -63,7 +63,7 @@ export function decimalShownBy(cell: string): Decimal | 'either' | undefined {
   return Number.isNaN(comma) ? 'point' : 'either';
 }
 
-/** Missing-value markers used by pandas, R, spreadsheets and data set archives. */
+/** Missing-value markers used by pandas, R, databases, spreadsheets and data set archives. */
 const missingMarks = new Set([
   '',
   '?',
@@ -81,6 +81,7 @@ const missingMarks = new Set([
   'NULL',
   'Null',
   '<NA>',
+  '\\N',
   '#NA',
   '#N/A',
   '#DIV/0!',
